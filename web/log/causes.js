@@ -1,25 +1,26 @@
-// What led to a line and what followed from it: each node's own order, and
-// from a message to its receipt. By columns, so that a long run is quick.
+// Causes and consequences of a log event. An event precedes the later events of its own node, and
+// sending a message precedes receiving it. Only the index columns are read, so this is fast even
+// for a long run.
 
 /** @import {Timeline} from "./timeline.js" */
 
 import { FATES } from "./columns.js";
 
-/** In a long run causality is looked for among so many lines on either side. */
+/** The number of events before and after the selected one that are searched. */
 const REACH = 50_000;
-/** How many consequences are told. */
+/** The maximum number of direct consequences that are listed. */
 const CONSEQUENCES = 12;
 
 /**
- * What happened before a line and because of it, and what followed from it.
+ * Find the events that happened before the event at `at`, and those that it happened before.
  * @param {Timeline} timeline @param {number} at
- * @returns {Uint8Array} per line: 1 in the past, 2 in the future, 3 itself, 0 unrelated
+ * @returns {Uint8Array} for each event: 1 causal past, 2 causal future, 3 the event itself, 0 concurrent
  */
 export function causality({ core, length }, at) {
   const { node, cause } = core.tables.lines.columns;
   const related = new Uint8Array(length);
   related[at] = 3;
-  /** Nodes whose earlier lines all belong to the past; lines quoted as a cause. */
+  /** The nodes whose earlier events are all in the causal past, and the events named as a cause. */
   const nodes = new Set([node[at]]);
   const causes = new Set([cause[at]]);
   for (let earlier = at - 1; earlier >= Math.max(0, at - REACH); earlier -= 1) {
@@ -40,7 +41,7 @@ export function causality({ core, length }, at) {
 }
 
 /**
- * The line's immediate reasons and consequences, for "because of" and "leads to".
+ * Return an event's direct cause and consequences, shown as "because of" and "leads to".
  * @param {Timeline} timeline @param {number} at
  */
 export function neighbours(timeline, at) {
@@ -50,7 +51,7 @@ export function neighbours(timeline, at) {
   const same = (/** @type {number} */ other) => node[other] === node[at] && instance[other] === instance[at];
   let because = cause[at];
   if (because < 0 && !input) {
-    // An effect follows from the input that its node took last in this instance.
+    // The cause of an effect is the last input that its node handled in this instance.
     for (because = at - 1; because >= 0; because -= 1) if (same(because) && isInput(timeline.eventOf(because))) break;
   }
   /** @type {number[]} */

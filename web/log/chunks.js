@@ -1,36 +1,42 @@
-// Chunks of lines that lie elsewhere: those that are here, and those that are
-// asked for. The ones used last stay, and so does what somebody waits for.
+// A least-recently-used cache of chunks of log events, which are loaded asynchronously. A chunk is
+// never evicted while a caller is waiting for it.
 
 import { logWords } from "./words.js";
 
-/** What cannot be had is asked for again so much later. */
+/** The delay before a chunk that failed to load is requested again. */
 const AGAIN_MS = 2_000;
 
-/** @template T what a chunk is while it is here */
+/** @template T the type of a loaded chunk */
 export class Chunks {
   /**
-   * @param {number} most how many stay, beside those that are waited for
-   * @param {(number: number) => Promise<T>} fetch brings one
-   * @param {(trouble: string | null) => void} changed called when a chunk has come, or cannot be had: why, as a sentence
+   * @param {number} most the cache size; it is exceeded if callers wait for more chunks than this
+   * @param {(number: number) => Promise<T>} fetch loads one chunk
+   * @param {(trouble: string | null) => void} changed called with null when a chunk has loaded, or with an error message
    */
   constructor(most, fetch, changed) {
     this.most = most;
     this.fetch = fetch;
     this.changed = changed;
-    /** The one used last at the end. @type {Map<number, T>} */
+    /** The loaded chunks, most recently used last. @type {Map<number, T>} */
     this.here = new Map();
     this.last = -1;
-    /** One that could not be had stays here for a while. @type {Map<number, Promise<void>>} */
+    /** The pending loads. A failed load stays here for AGAIN_MS. @type {Map<number, Promise<void>>} */
     this.coming = new Map();
-    /** How many wait for a chunk, or are about to read it. @type {Map<number, number>} */
+    /**
+     * For each chunk, the number of callers that are waiting for it or about to read it.
+     * @type {Map<number, number>}
+     */
     this.held = new Map();
   }
 
-  /** A chunk, or undefined when it is not here yet: it is asked for then. @param {number} number @returns {T | undefined} */
+  /**
+   * Return a chunk. If it is not loaded, start loading it and return undefined.
+   * @param {number} number @returns {T | undefined}
+   */
   get(number) {
     const chunk = this.here.get(number);
     if (chunk === undefined) {
-      // Whoever only looks is told by `changed`.
+      // Ignore a failure here, because `changed` reports it.
       this.#ask(number).catch(() => {});
       return undefined;
     }
@@ -43,9 +49,9 @@ export class Chunks {
   }
 
   /**
-   * Wait for chunks, however many; all of them are here when it returns, until
-   * the caller lets others run. Fails with the first that cannot be had.
-   * @param {Iterable<number>} numbers each once
+   * Wait until all these chunks are loaded. They stay in the cache until the caller yields to the
+   * event loop. Rejects as soon as one chunk fails to load.
+   * @param {Iterable<number>} numbers without duplicates
    */
   async want(numbers) {
     const wanted = [...numbers];
@@ -71,7 +77,7 @@ export class Chunks {
       chunk = await this.fetch(number);
     } catch (error) {
       const trouble = logWords.notHere(error instanceof Error ? error.message : String(error));
-      // Each drawing looks at it: asked for at once, it would never rest.
+      // Every redraw requests the chunk again, so retrying without a delay would loop forever.
       setTimeout(() => {
         this.coming.delete(number);
         this.changed(trouble);
@@ -96,7 +102,7 @@ export class Chunks {
     this.#trim();
   }
 
-  /** Let go of what was used longest ago. */
+  /** Evict the least recently used chunks. */
   #trim() {
     for (const number of this.here.keys()) {
       if (this.here.size <= this.most) return;

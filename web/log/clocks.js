@@ -1,47 +1,53 @@
-// When lines were written, by one clock. Each writer has its own, which may be
-// ahead of others or behind, and may be set anew: then a message would arrive
-// before it was sent, and a run would take minutes more or less than it did.
+// Corrects event timestamps for clock skew. Each node has its own clock, which may be ahead of the
+// others, behind them, or reset during the run. Without correction, a message could appear to
+// arrive before it was sent, and a run could appear minutes longer or shorter than it was.
 //
-// What one line says of another tells how far two clocks can be apart: a message
-// arrives no sooner than it was sent, and the lab reads no line before it is
-// written. Where the times of a log are at odds with that, clocks are moved, each
-// as a whole and no further than it takes; all other times stay as they are.
+// References between events bound the offset between two clocks: a message cannot arrive before it
+// is sent, and the orchestrator cannot read an event before it is written. If the timestamps
+// violate these bounds, all times of a clock are shifted by the same amount, and no further than
+// necessary. Otherwise the timestamps are left unchanged.
 //
-// orchestrator/results/index/clocks.py is its twin: change them together.
+// orchestrator/results/index/clocks.py implements the same algorithm: change them together.
 
 /** @import {Table} from "./columns.js" */
 
-/** The lab may note its time so long before it looks what it has read; and nobody sets a clock by less. */
+/**
+ * Discrepancies below this are ignored. The orchestrator may take its timestamp this long before it
+ * records which events it has read, and a clock reset is assumed to be larger.
+ */
 const SLIGHT_NS = 20e6;
-/** The lab begins a run when each node has answered it, which never takes so long, and mostly less than that. */
+/**
+ * The orchestrator starts a run once every node has answered it. That never takes BEGIN_MOST_NS,
+ * and usually takes less than BEGIN_NS.
+ */
 const BEGIN_MOST_NS = 10e9;
 const BEGIN_NS = 1e9;
-/** Whose clock is set has another one from then on. A log with more of them is beyond help. */
+/** A clock that is reset counts as a new clock. Resets beyond this many clocks are not corrected. */
 const MOST_CLOCKS = 32;
 
 export class Clocks {
   /** @param {Table} lines */
   constructor(lines) {
     this.lines = lines;
-    /** Per node, from which line on it had which clock. @type {{from: number, clock: number}[][]} */
+    /** For each node, its clocks and the first event of each. @type {{from: number, clock: number}[][]} */
     this.had = [];
-    /** Per node, its last line. @type {number[]} */
+    /** For each node, the position of its last event. @type {number[]} */
     this.last = [];
-    /** The line before the newest one of the same node. @type {number | undefined} */
+    /** The position of the previous event of the node that logged the newest event. @type {number | undefined} */
     this.before = undefined;
-    /** What one clock can be ahead of another, at most, if the times of their lines are to fit. @type {number[][]} */
+    /** `room[a][b]` is the most that clock b can be ahead of clock a, given the events so far. @type {number[][]} */
     this.room = [];
-    /** The clocks of the lab. @type {Set<number>} */
+    /** The orchestrator's clocks. @type {Set<number>} */
     this.ofLab = new Set();
-    /** By how much the lines of each clock were moved, as far as lines are settled. @type {number[]} */
+    /** For each clock, the shift that `settle` has already applied to its events. @type {number[]} */
     this.moved = [];
     this.settled = 0;
-    /** Whether times that stand in the log are at odds. */
+    /** Whether the logged timestamps contradict the order of events. */
     this.isOff = false;
   }
 
   /**
-   * Take the next line; its own time stands in its column.
+   * Add the next event. Its uncorrected time must already be in the `ms` column.
    * @param {number} at @param {number} node @param {boolean} isLab
    */
   add(at, node, isLab) {
@@ -56,8 +62,8 @@ export class Clocks {
   }
 
   /**
-   * A line came before another, which was just taken.
-   * @param {number} one @param {number} other @param {boolean} isRead whether all that is known is that the lab had read it by then
+   * Record that event `one` happened before event `other`, which was just added.
+   * @param {number} one @param {number} other @param {boolean} isRead true if the only evidence is that the orchestrator had read `one` when it wrote `other`
    */
   tie(one, other, isRead) {
     let apart = this.#timeOf(other) - this.#timeOf(one);
@@ -65,15 +71,15 @@ export class Clocks {
     const [first, second] = [this.#clockOf(one), this.#clockOf(other)];
     if (first === second || apart >= this.room[first][second]) return;
     const missing = -(this.room[second][first] + apart);
-    // No two clocks that only go on can have written that: one was set.
+    // No constant offset between the two clocks explains these times, so one clock was reset.
     if (missing > 0 && (missing < SLIGHT_NS || !this.#findSet(one, other, missing))) return;
     this.#narrow(this.#clockOf(one), this.#clockOf(other), apart);
   }
 
   /**
-   * A run began just after a line that the lab had asked for. No message has told
-   * of the node's clock by then, which may be far behind.
-   * @param {number} one @param {number} begin the newest line
+   * Record that the run started shortly after the node's event `one`, which the orchestrator had
+   * requested. This detects a node clock that is far behind before any message has revealed it.
+   * @param {number} one @param {number} begin the `run_started` event, which was just added
    */
   begin(one, begin) {
     const apart = this.#timeOf(one) - this.#timeOf(begin);
@@ -82,8 +88,8 @@ export class Clocks {
   }
 
   /**
-   * Write the times by one clock into the column.
-   * @returns {boolean} whether lines that were settled before have other times now
+   * Write the corrected times into the `ms` column.
+   * @returns {boolean} whether times that an earlier call had written have changed
    */
   settle() {
     const from = this.settled;
@@ -91,7 +97,7 @@ export class Clocks {
     if (!this.isOff) return false;
     const before = this.moved;
     const moves = this.#moves();
-    // Time begins with the first line.
+    // Keep the first event at time 0.
     const moved = moves.map((by) => by - moves[this.#clockOf(0)]);
     const isSame = moved.every((by, clock) => by === (before[clock] ?? 0));
     const { ms } = this.lines.columns;
@@ -104,7 +110,7 @@ export class Clocks {
     return !isSame && from > 0;
   }
 
-  /** By its writer's clock, in nanoseconds. @param {number} at */
+  /** Return an event's uncorrected time in nanoseconds. @param {number} at */
   #timeOf(at) {
     return nanoseconds(this.lines.columns.ms[at]) - (at < this.settled ? (this.moved[this.#clockOf(at)] ?? 0) : 0);
   }
@@ -126,7 +132,10 @@ export class Clocks {
     this.had[node].push({ from, clock });
   }
 
-  /** A node's clock was set between two of its lines. @param {number} node @param {number} last @param {number} from @returns {boolean} whether it could be told apart */
+  /**
+   * Record that a node's clock was reset between its events `last` and `from`.
+   * @param {number} node @param {number} last @param {number} from @returns {boolean} false if there are already too many clocks
+   */
   #set(node, last, from) {
     if (this.room.length >= MOST_CLOCKS) return false;
     const before = this.#clockOf(last);
@@ -134,16 +143,17 @@ export class Clocks {
     this.#begin(node, from);
     const clock = this.#clockOf(from);
     if (this.ofLab.has(before)) this.ofLab.add(clock);
-    // Lines that are settled were moved with the clock that they were thought to have.
+    // Events that are already corrected were shifted by the amount of the node's previous clock.
     if (this.moved.length > 0) this.moved[clock] = this.moved[before] ?? 0;
     this.#narrow(before, clock, apart);
     return true;
   }
 
   /**
-   * Find out whose clock was set: that of the earlier line ahead, where its
-   * writer's time once went on by so much at least, or that of the later one back.
-   * @param {number} one @param {number} other the newest line @param {number} missing
+   * Decide which clock was reset. If the node of the earlier event has a gap of at least `missing`
+   * between two of its events, assume that its clock jumped forward there. Otherwise assume that
+   * the clock of the later event jumped back.
+   * @param {number} one @param {number} other the newest event @param {number} missing
    */
   #findSet(one, other, missing) {
     const { node } = this.lines.columns;
@@ -167,13 +177,14 @@ export class Clocks {
     }
   }
 
-  /** By how much each clock is to be moved: not at all, or as another one was, where that will do. */
+  /** Compute each clock's shift. Prefer no shift, and then the same shift as another clock. */
   #moves() {
     /** @type {number[]} */
     const moves = [];
     /** @type {number[]} */
     const done = [];
-    // The nodes' messages tell more of their clocks than what the lab had read.
+    // Place the nodes' clocks first, because messages give tighter bounds than the orchestrator's
+    // reads.
     const all = [...this.room.keys()];
     for (const clock of [...all.filter((one) => !this.ofLab.has(one)), ...this.ofLab]) {
       const least = Math.max(...done.map((other) => moves[other] - this.room[other][clock]));

@@ -1,5 +1,5 @@
-// When nodes were up, and where walls stood: what concerns every instance. A part
-// of the indexer, and the one that folds with the reducer itself.
+// The part of the indexer that tracks cluster-wide state: when each node was up, and which links
+// were cut. Unlike the other parts, it calls the reducer.
 
 /** @import {Line, State} from "./types.d.ts" */
 /** @import {Draft} from "./draft.js" */
@@ -12,7 +12,7 @@ import { ORCHESTRATOR } from "./lines.js";
 import { empty, fold } from "./reducer.js";
 import { WALLS } from "./walls.js";
 
-/** What these say concerns every instance. */
+/** The event types that affect every instance. */
 const SHARED = new Set([
   "run_started", "node_started", "node_ready", "node_stopped", "failpoint_hit", "power_lost", "node_exited", "disk_read",
   "gate_changed", "fault_applied", "fault_undone",
@@ -27,21 +27,22 @@ export class Cluster {
     /** @type {{node: string, status: string, how: string | null, from: number, to: number}[]} */ this.nodeSpans = [];
     /** @type {Map<string, number>} */ this.openNode = new Map();
     /** @type {{cuts: string[], from: number, to: number}[]} */ this.walls = [];
-    /** Nodes that have been heard of. @type {Set<number>} */ this.heard = new Set();
+    /** The nodes that have logged an event. @type {Set<number>} */ this.heard = new Set();
     this.#seeNodes(empty(), 0);
   }
 
   /**
-   * What a line says about nodes and walls.
+   * Update the state of nodes and links from an event.
    * @param {Line} line @param {number} at @param {number} node
-   * @returns {boolean} whether it concerns every instance
+   * @returns {boolean} whether the event affects every instance
    */
   see(line, at, node) {
     const known = this.heard.has(node) || line.node === ORCHESTRATOR;
     if (known && !SHARED.has(line.event)) return false;
     this.heard.add(node);
     const before = this.draft.world;
-    // A disk that was read is about instances; of the first line of a node only counts that it is there.
+    // A `disk_read` holds per-instance state, and a node's first event matters here only because it
+    // shows that the node exists. Replace both with a `timer_set`, which has no other effect.
     const folds = SHARED.has(line.event) && line.event !== "disk_read";
     const { v, incarnation, seq, at_ns } = line;
     const after = fold(before, folds ? line : { v, node: line.node, incarnation, seq, at_ns, event: "timer_set" });
@@ -76,7 +77,11 @@ export class Cluster {
     }
   }
 
-  /** Memory goes with its process, and so does what waits at its gate or is on its way to it. @param {string} name @param {Line} line @param {number} at */
+  /**
+   * Handle a process exit: the node loses its memory, the messages that its filter holds, and those
+   * on their way to it.
+   * @param {string} name @param {Line} line @param {number} at
+   */
   #loseProcess(name, line, at) {
     const node = this.draft.nodeOf(name);
     this.notes.loseProcess(node, at);

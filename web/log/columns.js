@@ -1,23 +1,23 @@
-// A run as columns: typed arrays that grow, one entry per line, per message,
-// per span. Drawing a frame touches only the entries in sight, and a long run
-// is kept as one file, `columns.bin`, whose arrays are used as they lie there.
+// Columnar storage for the index of a run: growable typed arrays with one entry per event, message
+// or time span. Drawing a frame reads only the visible entries. The index of a long run is stored
+// as `columns.bin`, whose arrays are used directly, without parsing.
 //
-// The file: 8 bytes of magic; two 32-bit counts, the length of a JSON text and
-// zero; that text, padded with spaces to a multiple of 8; then the arrays, each
-// beginning at a multiple of 8. All numbers are little-endian. The text names
-// every array with its type, count and place behind the text, and holds what is
-// small: names, values, walls. orchestrator/results/index/file.py writes the same bytes.
+// File layout: an 8-byte magic string; the length of a JSON header as a 32-bit integer; a 32-bit
+// zero; the header, padded with spaces to a multiple of 8 bytes; then the arrays, each aligned to 8
+// bytes. All numbers are little-endian. The header lists each array's name, type, length and offset
+// from the end of the header. It also holds small data, such as names, values and partitions.
+// orchestrator/results/index/file.py writes the same bytes.
 
 const MAGIC = "PXLCOL01";
-/** As an end: it has not ended in this log. */
+/** The end position of a span that has not ended in this log. */
 export const OPEN = 0x7fffffff;
-/** How many messages share one entry of the tables by which drawing skips them. */
+/** The number of messages per block. Drawing skips a block whose messages have all ended. */
 export const BLOCK = 64;
 
 export const FATES = /** @type {const} */ (["received", "walled", "dropped", "failed", "died", "open"]);
 export const LEVELS = /** @type {const} */ (["story", "detail", "quiet"]);
 export const ENDS = /** @type {const} */ (["open", "refused", "chosen"]);
-/** How lines are marked on their lane; the first four have no sign, only words. */
+/** The marks for events on a node's lane. The first four are drawn as text only, without a symbol. */
 export const SHAPES = /** @type {const} */ ([
   "none", "begins", "pushes", "yields", "dot", "wish", "answer", "accept", "promise", "accept-disk", "promise-disk", "round",
   "learn", "timer", "stuck", "refuse", "start", "restart",
@@ -32,13 +32,13 @@ export const POINTS = /** @type {const} */ ([
 const ARRAYS = { u8: Uint8Array, i32: Int32Array, u32: Uint32Array, f64: Float64Array };
 
 /**
- * The tables and the types of their columns, in the order of the file. -1 is none.
+ * The tables and their column types, in file order. In a column, -1 means none.
  * @type {Record<string, Record<string, NumberType>>}
  */
 export const TABLES = {
-  // One entry per line. `size` in bytes, newline included; `head` is the first
-  // line of its fan-out; `flight` the message that it sends, receives or loses;
-  // `value` what its mark wears; `instance` 0 for none.
+  // One entry per event. `size` is in bytes, including the newline. `head` is the first event of
+  // the same broadcast. `flight` is the message that the event sends, receives or loses. `value` is
+  // the value shown on its mark. `instance` is 0 for none.
   lines: {
     ms: "f64", size: "u32", seq: "i32", incarnation: "i32", instance: "i32", head: "i32", flight: "i32", value: "i32",
     cause: "i32", event: "u8", node: "u8", rank: "u8", shape: "u8",
@@ -48,8 +48,8 @@ export const TABLES = {
     sent: "i32", ended: "i32", instance: "i32", ballot: "i32", value: "i32", acceptedBallot: "i32", acceptedValue: "i32",
     promised: "i32", hold: "i32", kind: "u8", source: "u8", to: "u8", fate: "u8",
   },
-  // When messages were lost; those that arrived though they were lost, or once
-  // more, and since when they were under way no more.
+  // `lost` has the position of every message loss. `late` has the messages that arrived after they
+  // were counted as lost or had already arrived, with the position at which that had happened.
   lost: { at: "i32" },
   late: { flight: "i32", at: "i32" },
   holds: { flight: "i32", from: "i32", to: "i32", next: "i32", node: "u8" },
@@ -57,25 +57,25 @@ export const TABLES = {
   chosen: { instance: "i32", ballot: "i32", value: "i32", quorum: "i32", at: "i32" },
   ballots: { instance: "i32", ballot: "i32", from: "i32", to: "i32", quorumAt: "i32", proposer: "u8", end: "u8" },
   points: { at: "i32", instance: "i32", kind: "u8" },
-  // The lines that concern every instance, and their text.
+  // The events that affect every instance, and their JSON text.
   shared: { at: "i32" },
   sharedText: { byte: "u8" },
 };
 
-/** From each name to its number. @param {readonly string[]} names @returns {Record<string, number>} */
+/** Map each name to its index. @param {readonly string[]} names @returns {Record<string, number>} */
 export function codesOf(names) {
   return Object.fromEntries(names.map((name, code) => [name, code]));
 }
 
-/** Up to so many entries room is doubled; beyond that a quarter is added, so that little of a long run's room is empty. */
+/** Arrays double up to this capacity. Larger ones grow by a quarter, to waste less memory. */
 const DOUBLED = 262_144;
 
-/** The next larger room for entries that come one by one. @param {number} room @returns {number} */
+/** Return the next capacity of a growing array. @param {number} room @returns {number} */
 export function roomier(room) {
   return Math.max(256, room < DOUBLED ? room * 2 : Math.ceil(room * 1.25));
 }
 
-/** The array, or a longer copy where it has no room for so many entries. @template {Uint8Array | Int32Array} T @param {T} array @param {number} count @returns {T} */
+/** Return the array, or a longer copy if it cannot hold `count` entries. @template {Uint8Array | Int32Array} T @param {T} array @param {number} count @returns {T} */
 export function withRoom(array, count) {
   if (count <= array.length) return array;
   const wider = new /** @type {any} */ (array.constructor)(Math.max(count, roomier(array.length)));
@@ -83,7 +83,7 @@ export function withRoom(array, count) {
   return wider;
 }
 
-/** A table of columns that grows at its end. */
+/** An append-only table, stored as one array per column. */
 export class Table {
   /** @param {Record<string, NumberType>} types */
   constructor(types) {
@@ -94,7 +94,7 @@ export class Table {
     for (const name of Object.keys(types)) this.columns[name] = new ARRAYS[types[name]](0);
   }
 
-  /** Make room for one more entry, and return its place: the caller fills every column. */
+  /** Append an entry and return its index. The caller must fill in every column. */
   add() {
     if (this.count === this.room) {
       this.room = roomier(this.room);
@@ -103,23 +103,26 @@ export class Table {
     return this.count++;
   }
 
-  /** Add a whole entry, and return its place: too slow for what every line needs. @param {Record<string, number>} entry */
+  /**
+   * Append a complete entry and return its index. Too slow to call for every event.
+   * @param {Record<string, number>} entry
+   */
   push(entry) {
     const place = this.add();
     for (const name in entry) this.columns[name][place] = entry[name];
     return place;
   }
 
-  /** One column, cut to what is filled. @param {string} name */
+  /** Return the filled part of a column. @param {string} name */
   full(name) {
     return this.columns[name].subarray(0, this.count);
   }
 }
 
 /**
- * Write an index.
+ * Serialize an index.
  * @param {Record<string, Table>} tables
- * @param {Record<string, any>} small what goes into the text
+ * @param {Record<string, any>} small the data for the JSON header
  * @returns {ArrayBuffer}
  */
 export function encodeColumns(tables, small) {
@@ -148,9 +151,9 @@ export function encodeColumns(tables, small) {
 }
 
 /**
- * Read an index; its columns are views of the buffer.
+ * Parse an index. The columns are views of the buffer, not copies.
  * @param {ArrayBuffer} buffer
- * @returns {{tables: Record<string, Table>, small: Record<string, any>} | null} null where it is none, or of another version
+ * @returns {{tables: Record<string, Table>, small: Record<string, any>} | null} null if the buffer is not an index of this version
  */
 export function decodeColumns(buffer) {
   if (buffer.byteLength < 16 || new TextDecoder().decode(new Uint8Array(buffer, 0, 8)) !== MAGIC) return null;
@@ -176,19 +179,23 @@ function padded(length) {
   return (length + 7) & ~7;
 }
 
-/** JSON in ASCII: the same text in every language, half characters included. @param {string} json */
+/**
+ * Escape non-ASCII characters, including lone surrogates, so that Python and JavaScript write the
+ * same bytes.
+ * @param {string} json
+ */
 function ascii(json) {
   return json.replace(/[\u007f-\uffff]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }
 
-/* --- is it still the index of its log? ------------------------------------------- */
+/* --- detecting a stale index --------------------------------------------------- */
 
 const SAMPLE_BYTES = 4096;
 const SAMPLE_COUNT = 16;
 
 /**
- * The places whose bytes stand for a whole file.
- * @param {number} size @returns {[number, number][]} from, to
+ * Return the byte ranges that are hashed to fingerprint a file.
+ * @param {number} size @returns {[number, number][]} the start and end of each range
  */
 export function samplePlaces(size) {
   if (size <= SAMPLE_BYTES * SAMPLE_COUNT) return [[0, size]];
@@ -204,7 +211,7 @@ const CRC = Uint32Array.from({ length: 256 }, (_, byte) => {
   return rest;
 });
 
-/** CRC-32 of pieces in their order. @param {Uint8Array[]} pieces */
+/** Return the CRC-32 of the concatenated pieces. @param {Uint8Array[]} pieces */
 export function digestOf(pieces) {
   let rest = 0xffffffff;
   for (const piece of pieces) for (const byte of piece) rest = CRC[(rest ^ byte) & 0xff] ^ (rest >>> 8);

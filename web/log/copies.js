@@ -1,5 +1,5 @@
-// States and their small copies: the next state is made of the one before it and
-// shares with it what has not changed. See reducer.js.
+// Helpers that read and update the reducer's immutable state. An update returns a new state that
+// shares all unchanged parts with the old one. See reducer.js.
 
 /** @import {AcceptorView, BallotView, InstanceView, Memory, NodeView, State} from "./types.d.ts" */
 
@@ -11,8 +11,8 @@ export const BLANK = { promised: NO_BALLOT, accepted: null };
 const UNSEEN = { status: "unseen", incarnation: 1, ended_by: null, gate: [] };
 
 /**
- * The state before the first line.
- * @param {string[]} [members] the acceptors, where something else than the log has named them
+ * Return the state before the first event.
+ * @param {string[]} [members] the acceptors, if they are known from outside the log
  * @returns {State}
  */
 export function empty(members = []) {
@@ -35,7 +35,7 @@ export function empty(members = []) {
 }
 
 /**
- * How many acceptors make a quorum.
+ * Return the number of acceptors in a quorum.
  * @param {State} state
  */
 export function quorum(state) {
@@ -57,7 +57,7 @@ export function withNode(state, node, change) {
 }
 
 /**
- * What is so in one instance; the state of one that nobody has touched, if so.
+ * Return the state of an instance, or the initial state if no event has mentioned it.
  * @param {State} state @param {number | string} instance @returns {InstanceView}
  */
 export function instanceOf(state, instance) {

@@ -1,5 +1,5 @@
-// What all versions of a timeline share: the columns, and what is found out
-// from them once and goes on as lines are added.
+// The data that all versions of a growing timeline share: the index columns, and data that is
+// derived from them incrementally as events are added.
 
 /** @import {Catalogue, Line, Value} from "./types.d.ts" */
 /** @import {Table} from "./columns.js" */
@@ -13,7 +13,8 @@ import { Names } from "./names.js";
 import { ValueColours } from "./values.js";
 
 /**
- * What an index knows beside its columns: an indexer itself, or what reading.js has written of one.
+ * The tables and metadata of an index. This is either an `Indexer` or an index that reading.js
+ * serialized.
  * @typedef {object} Known
  * @property {Record<string, Table>} tables
  * @property {string[]} events
@@ -31,60 +32,75 @@ import { ValueColours } from "./values.js";
 export class Core {
   /**
    * @param {Catalogue} catalogue
-   * @param {Known} known grows in place
-   * @param {(at: number) => Line | undefined} lineAt undefined while it is on its way
-   * @param {any} meta what run.json says, or null
+   * @param {Known} known updated in place as the log grows
+   * @param {(at: number) => Line | undefined} lineAt returns undefined while the event is loading
+   * @param {any} meta the contents of run.json, or null
    */
   constructor(catalogue, known, lineAt, meta) {
     this.catalogue = catalogue;
     this.known = known;
     this.tables = known.tables;
     this.lineAt = lineAt;
-    /** Called when lines that were asked for have come. @type {() => void} */
+    /** Called when requested events have loaded or failed to load. @type {() => void} */
     this.onLoaded = () => {};
-    /** Why lines that were asked for cannot be had; null while they can. @type {string | null} */
+    /** The error message if requested events failed to load, or else null. @type {string | null} */
     this.trouble = null;
-    /** Where the lines of a long run come from. @type {import("./store.js").LineStore | null} */
+    /** The source from which the events of a long run are loaded. @type {import("./store.js").LineStore | null} */
     this.store = null;
-    /** Of a short run the merged log as it came, a torn end included: that is what is judged. @type {string | undefined} */
+    /**
+     * For a short run, the original text of the merged log, including a truncated last line. The
+     * checker is given this text.
+     * @type {string | undefined}
+     */
     this.merged = undefined;
     /** @type {Line | null} */ this.run = null;
     this.given = meta?.instances ?? null;
     this.states = new States(membersOf(meta));
     /** @type {Map<number, string>} */ this.instanceNames = namesOf(this.given);
     this.count = 0;
-    /** How often times that were known have changed: clocks were found to differ. */
+    /** The number of times that clock correction has changed the times of earlier events. */
     this.timesChanged = 0;
     /** @type {number[]} */ this.instances = [];
-    /** Where each instance was spoken of first, others' too. @type {Map<number, number>} */ this.firstAt = new Map();
+    /**
+     * The first event of each instance, including instances of other runs.
+     * @type {Map<number, number>}
+     */
+    this.firstAt = new Map();
     this.ours = new Uint8Array(0);
-    /** The last own instance at or before each line. */
+    /** For each event, the instance of this run that was most recently mentioned. */
     this.current = new Int32Array(0);
     /** @type {Point[]} */ this.points = [];
     this.pointCount = 0;
     /** @type {Choice[]} */ this.chosen = [];
     this.choiceCount = 0;
-    /** Messages that arrived though they were under way no more: since when. @type {Map<number, number>} */ this.late = new Map();
+    /**
+     * For each message that arrived late or twice, when it had stopped being in flight.
+     * @type {Map<number, number>}
+     */
+    this.late = new Map();
     this.lateCount = 0;
     this.colours = new ValueColours();
-    // A column is replaced as it grows: it is looked up when it is used.
+    // Look up a column on each use, because its array is replaced when it grows.
     const [flight, ballot] = [this.tables.flights.columns, this.tables.ballots.columns];
     const unsettled = (/** @type {number} */ place) => FATES[flight.fate[place]] === "open";
     const getsFar = (/** @type {number} */ place) => FATES[flight.fate[place]] === "received" || flight.hold[place] >= 0;
-    /** By when messages have ended. */
+    /** When the messages ended. */
     this.endings = new Endings((place) => flight.ended[place], unsettled);
-    /** How far they are drawn: what never arrives ends near its beginning. */
+    /** Where the drawn messages end. A message that never arrives is drawn only near its sender. */
     this.reaches = new Endings((place) => (getsFar(place) ? flight.ended[place] : flight.sent[place]), unsettled);
     this.ballotEnds = new Endings((place) => ballot.to[place], (place) => ENDS[ballot.end[place]] === "open");
   }
 
-  /** Lines that were asked for have come, or cannot be had. @param {string | null} trouble why not, as a sentence */
+  /**
+   * Report that requested events have loaded or failed to load.
+   * @param {string | null} trouble the error message, or null
+   */
   loaded(trouble) {
     this.trouble = trouble;
     this.onLoaded();
   }
 
-  /** Take in what the columns have gained. */
+  /** Process the entries that were added to the columns since the last call. */
   extend() {
     const { tables } = this;
     const count = tables.lines.count;
@@ -118,7 +134,11 @@ export class Core {
     this.ballotEnds.extend(tables.ballots.count);
   }
 
-  /** Nodes know no runs: a restart reads what earlier runs have left on the disk, too. @param {number} instance */
+  /**
+   * Return whether an instance belongs to this run. A restarted node also recovers the instances of
+   * earlier runs from its disk.
+   * @param {number} instance
+   */
   isMine(instance) {
     return instance === 0 || this.instanceNames.size === 0 || this.instanceNames.has(instance);
   }
@@ -128,7 +148,7 @@ export class Core {
     const run = first === undefined ? null : (this.lineAt(first) ?? null);
     if (run !== null && this.given === null) {
       this.instanceNames = namesOf(run.instances);
-      // What came before it was not known to be another run's.
+      // Start over, because the earlier events were processed without knowing this run's instances.
       this.count = 0;
       this.firstAt.clear();
       this.instances.length = this.points.length = this.chosen.length = this.pointCount = this.choiceCount = 0;
@@ -171,14 +191,14 @@ export class Core {
     return this.known.nodes[this.tables.lines.columns.node[at]];
   }
 
-  /** A line's name. @param {number} at */
+  /** Return an event's ID. @param {number} at */
   nameOf(at) {
     const { incarnation, seq } = this.tables.lines.columns;
     return `${this.nodeAt(at)}/${incarnation[at]}/${seq[at]}`;
   }
 
   /**
-   * One message, made of the columns.
+   * Build a message object from the columns.
    * @param {number} place @returns {Flight}
    */
   flightOf(place) {
@@ -230,7 +250,7 @@ export class Core {
     return { instance: instance[place], node: this.known.nodes[node[place]], value: this.known.values[value[place]], from: from[place], to: to[place] };
   }
 
-  /** What can be said of a line before its bytes are here. @param {number} at @returns {Line} */
+  /** Build a placeholder from the columns for an event that is not loaded yet. @param {number} at @returns {Line} */
   stub(at) {
     const { incarnation, seq, instance, flight, ms } = this.tables.lines.columns;
     const event = this.eventAt(at);
@@ -250,7 +270,10 @@ function namesOf(instances) {
   return new Map(pairs.map(([name, number]) => [/** @type {number} */ (number), name]));
 }
 
-/** The names of an index's lines. @param {Record<string, Table>} tables @param {string[]} nodes */
+/**
+ * Build the map from event IDs to positions for an index.
+ * @param {Record<string, Table>} tables @param {string[]} nodes
+ */
 export function namesIn({ lines }, nodes) {
   const names = new Names();
   const { node, incarnation, seq } = lines.columns;

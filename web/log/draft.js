@@ -1,7 +1,6 @@
-// An index while it is written: its tables, the numbers of what they name, and
-// the cluster as it is now. All parts of the indexer write into it: what becomes
-// of messages (flights.js), of instances (notes.js), of nodes and walls
-// (cluster.js).
+// An index under construction: its tables, the numeric codes of nodes, ballots and values, and the
+// current state of the cluster. All parts of the indexer write to it: flights.js for messages,
+// notes.js for instances, and cluster.js for nodes and links.
 
 /** @import {Catalogue, State, Value} from "./types.d.ts" */
 
@@ -13,13 +12,16 @@ import { logWords } from "./words.js";
 
 export const SHAPE = codesOf(SHAPES);
 const POINT = codesOf(POINTS);
-/** Nodes fit into 8 bits. */
+/** Node codes are stored in 8 bits. */
 const NODE_LIMIT = 255;
 
-/** A log that is of this format, but too large in some number. */
+/** The log is valid, but exceeds a numeric limit of the index. */
 export class TooLarge extends Error {}
 
-/** What numbers things in the order in which they appear, and lists them. @template T @param {T[]} list */
+/**
+ * Return a function that numbers items in order of first appearance and appends new ones to `list`.
+ * @template T @param {T[]} list
+ */
 function numbering(list) {
   /** @type {Map<unknown, number>} */
   const codes = new Map();
@@ -41,7 +43,7 @@ export class Draft {
   #longOf = numbering(this.values);
   #quorumOf = numbering(this.quorums);
 
-  /** @param {Catalogue} catalogue @param {string[]} members where something else than the log names them */
+  /** @param {Catalogue} catalogue @param {string[]} members the members, if they are known from outside the log */
   constructor(catalogue, members) {
     this.ballotOf(NO_BALLOT);
     this.catalogue = catalogue;
@@ -49,7 +51,7 @@ export class Draft {
     this.lines = this.tables.lines;
     this.flights = this.tables.flights;
     this.names = new Names();
-    /** Nodes, faults and walls, without the turning points. @type {State} */
+    /** The reducer's state of nodes, faults and links, without turning points. @type {State} */
     this.world = empty(members);
     for (const node of this.world.members) this.nodeOf(node);
   }
@@ -87,7 +89,7 @@ export class Draft {
     this.tables.points.push({ at, instance, kind: POINT[kind] });
   }
 
-  /** The message that a line sent, -1 for none. @param {number} at */
+  /** Return the index of the message that an event sent, or -1. @param {number} at */
   sentBy(at) {
     if (at < 0) return -1;
     const place = this.lines.columns.flight[at];

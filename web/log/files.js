@@ -1,8 +1,8 @@
-// From files to lines: reading, checking, merging.
+// Reads log files, validates their events and merges them.
 //
-// A run is a folder; `events.jsonl` in it is the merged log. Where that is
-// missing, the nodes' own logs are merged here, each node's order kept and
-// causes before what they caused.
+// A run is a directory, and its `events.jsonl` is the merged log. If that file is missing, the
+// nodes' own logs are merged here, so that each node's order is kept and causes precede their
+// effects.
 
 /** @import {Catalogue, Line} from "./types.d.ts" */
 
@@ -10,23 +10,23 @@ import { lineId, lineOf, problem } from "./lines.js";
 import { merge } from "./order.js";
 import { words } from "../words.js";
 
-/** A file that cannot be shown; the text says what, where, and what to do. */
+/** A file cannot be displayed. The message says what is wrong, where, and what to do. */
 export class LogError extends Error {}
 
 export const MERGED = "events.jsonl";
-/** What may stand beside a log. */
+/** The optional files that accompany a log. */
 export const COMPANIONS = ["run.json", "verdict.json", "why.json"];
 
-/** Which of a run's files are read as its log: the merged one, else each writer's own. @param {string[]} files */
+/** Select the log files of a run: the merged log if there is one, or else the per-node logs. @param {string[]} files */
 export function logsAmong(files) {
-  // The history is no log of a node, though it ends like one.
+  // history.jsonl has the same extension, but is not a node's log.
   return files.includes(MERGED) ? [MERGED] : files.filter((file) => file.endsWith(".jsonl") && file !== "history.jsonl").sort();
 }
 
 /**
- * Read the text of one log file.
+ * Parse and validate one log file.
  * @param {Catalogue} catalogue @param {string} name @param {string} text
- * @returns {{lines: Line[], torn: boolean}} `torn`: an unfinished last line was left out
+ * @returns {{lines: Line[], torn: boolean}} `torn` is true if a truncated last line was skipped
  */
 function readLog(catalogue, name, text) {
   const rows = text.split("\n");
@@ -38,14 +38,15 @@ function readLog(catalogue, name, text) {
     const wrong = line === undefined ? words.notJson : problem(catalogue, line);
     if (wrong === null) lines.push(line);
     else if (index < rows.length - 1) throw new LogError(words.badLine(name, index + 1, wrong, index === 0));
-    // A line ends in a newline: what follows the last one was never finished.
+    // Every complete line ends with a newline, so invalid text after the last one is a truncated
+    // line.
     else if (lines.length > 0) return { lines, torn: true };
     else throw new LogError(words.badLine(name, 1, words.notJson, true));
   }
   return { lines, torn: false };
 }
 
-/** @param {string} row @param {(row: string) => any} [parse] @returns {any} undefined when it is no JSON */
+/** @param {string} row @param {(row: string) => any} [parse] @returns {any} undefined if the text is not JSON */
 export function parsed(row, parse = JSON.parse) {
   try {
     return parse(row);
@@ -55,10 +56,10 @@ export function parsed(row, parse = JSON.parse) {
 }
 
 /**
- * Make a run of the files of a folder, or of single logs.
+ * Read a run from the files of a run directory, or from individual logs.
  * @param {Catalogue} catalogue
- * @param {Map<string, string>} files texts by name
- * @param {string} name how the run is called when no file says so
+ * @param {Map<string, string>} files the contents of each file, by name
+ * @param {string} name the name of the run, for error messages
  */
 export function openFiles(catalogue, files, name) {
   const logs = logsAmong([...files.keys()]);
@@ -76,7 +77,11 @@ export function openFiles(catalogue, files, name) {
   };
 }
 
-/** Whether an effect stands before its cause, as where a machine prints what several nodes wrote. @param {Line[]} lines */
+/**
+ * Return whether an effect precedes its cause, as can happen in the combined output of several
+ * nodes.
+ * @param {Line[]} lines
+ */
 function isJumbled(lines) {
   const seen = new Set();
   const awaited = new Set();
@@ -93,9 +98,9 @@ const TABLE = "run.json";
 const MEMBER = /^n[1-9][0-9]{0,15}$/;
 
 /**
- * The table of the run that stands beside a log. Whoever breaks there must be
- * told that it is the table: the log may be a right one.
- * @param {Map<string, string>} files @returns {any} null when there is none
+ * Read and validate run.json. Errors name that file, so that the user does not look for the problem
+ * in the log.
+ * @param {Map<string, string>} files @returns {any} null if the file is missing
  */
 export function runTable(files) {
   const table = companion(files, TABLE);
@@ -104,8 +109,8 @@ export function runTable(files) {
 }
 
 /**
- * What stands beside a log, such as run.json.
- * @param {Map<string, string>} files @param {string} name @returns {any} null when there is none
+ * Parse a JSON file that accompanies the log, such as run.json.
+ * @param {Map<string, string>} files @param {string} name @returns {any} null if the file is missing
  */
 export function companion(files, name) {
   const text = files.get(name);
@@ -115,5 +120,5 @@ export function companion(files, name) {
   return object;
 }
 
-/** @param {any} table of a run, or null @returns {string[]} */
+/** @param {any} table the contents of run.json, or null @returns {string[]} */
 export const membersOf = (table) => (Array.isArray(table?.members) ? table.members : []);

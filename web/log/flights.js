@@ -1,5 +1,4 @@
-// What became of every message: when it was sent, held, received or lost. A part
-// of the indexer.
+// The part of the indexer that tracks when each message was sent, held, received or lost.
 
 /** @import {Line} from "./types.d.ts" */
 /** @import {Draft} from "./draft.js" */
@@ -15,16 +14,24 @@ export class Flights {
   /** @param {Draft} draft */
   constructor(draft) {
     this.draft = draft;
-    /** Messages under way, and what each answers. @type {Map<number, string>} */ this.flying = new Map();
+    /**
+     * The messages in flight, each with the ID of the request that it answers.
+     * @type {Map<number, string>}
+     */
+    this.flying = new Map();
     /** @type {Map<string, number[]>} */ this.replies = new Map();
     /** @type {Set<string>} */ this.failedCalls = new Set();
-    /** Where a gate holds a message: its open hold. @type {Map<number, number>} */ this.held = new Map();
+    /**
+     * For each message that a filter holds, its entry in the `holds` table.
+     * @type {Map<number, number>}
+     */
+    this.held = new Map();
   }
 
   /**
-   * A message is sent.
+   * Record that a message was sent.
    * @param {Line} line @param {number} at @param {number} node @param {string} kind
-   * @param {string} answers the name of the message that it answers, or nothing
+   * @param {string} answers the ID of the request that it answers, or ""
    */
   sent(line, at, node, kind, answers) {
     const to = this.draft.nodeOf(line.to);
@@ -43,8 +50,8 @@ export class Flights {
     flight.source[place] = node;
     flight.to[place] = to;
     this.draft.lines.columns.flight[at] = place;
-    // A guest keeps no log; whoever waited for this reply may have given up;
-    // and nothing gets through a wall.
+    // The message counts as lost at once if its link is cut, if it goes to a guest (which logs no
+    // receipt), or if it answers a call that has already failed.
     const cut = this.draft.isCut(place);
     if (cut || line.to.startsWith("g") || this.failedCalls.has(answers)) {
       flight.fate[place] = cut ? FATE.walled : FATE.died;
@@ -57,10 +64,11 @@ export class Flights {
     if (answers !== "") addTo(this.replies, answers, place);
   }
 
-  /** A message has arrived. @param {number} place @param {number} at */
+  /** Record that a message arrived. @param {number} place @param {number} at */
   arrive(place, at) {
     const flight = this.draft.flights.columns;
-    // It may have been given up for lost, or be a copy: its arrival knows better.
+    // The message may have been counted as lost, or this may be a duplicate. The arrival takes
+    // precedence.
     if (!this.flying.has(place)) this.draft.tables.late.push({ flight: place, at: flight.ended[place] });
     this.#leave(place, at);
     flight.ended[place] = at;
@@ -68,7 +76,10 @@ export class Flights {
     this.draft.lines.columns.flight[at] = place;
   }
 
-  /** A message is lost. @param {number} place @param {Line} line that tells of it @param {number} at */
+  /**
+   * Record that a message was lost.
+   * @param {number} place @param {Line} line the event that shows the loss @param {number} at
+   */
   lose(place, line, at) {
     const flight = this.draft.flights.columns;
     this.#leave(place, at);
@@ -77,7 +88,7 @@ export class Flights {
     this.draft.tables.lost.push({ at });
   }
 
-  /** A message is under way no more. @param {number} place @param {number} at */
+  /** Remove a message from those in flight. @param {number} place @param {number} at */
   #leave(place, at) {
     const answers = this.flying.get(place);
     this.flying.delete(place);
@@ -88,7 +99,7 @@ export class Flights {
     else this.replies.set(answers, others);
   }
 
-  /** No gate holds a message any more. @param {number} place @param {number} at */
+  /** Record that a filter no longer holds a message. @param {number} place @param {number} at */
   endHold(place, at) {
     const hold = this.held.get(place);
     if (hold === undefined) return;
@@ -96,7 +107,10 @@ export class Flights {
     this.held.delete(place);
   }
 
-  /** The gate of a node holds a message. @param {number} place @param {number} at @param {number} node */
+  /**
+   * Record that a node's message filter holds a message.
+   * @param {number} place @param {number} at @param {number} node
+   */
   hold(place, at, node) {
     this.endHold(place, at);
     const hold = this.draft.tables.holds.push({ flight: place, node, from: at, to: OPEN, next: -1 });
@@ -110,14 +124,21 @@ export class Flights {
     }
   }
 
-  /** A call has failed, and with it all that would have answered it. @param {Line} line @param {number} at @param {number} named the message, -1 for none */
+  /**
+   * Record that a call failed, which loses the request and all replies to it.
+   * @param {Line} line @param {number} at @param {number} named the request's index, or -1
+   */
   callFailed(line, at, named) {
     this.failedCalls.add(line.message);
     if (this.flying.has(named)) this.lose(named, line, at);
     for (const place of this.replies.get(line.message) ?? []) this.lose(place, line, at);
   }
 
-  /** What waits at the gate of a process that has ended, or is on its way to it. @param {number} node @param {Line} line @param {number} at */
+  /**
+   * Mark as lost the messages that an exited node's filter held, and those on their way to the
+   * node.
+   * @param {number} node @param {Line} line @param {number} at
+   */
   loseWithProcess(node, line, at) {
     const { to } = this.draft.flights.columns;
     for (const place of [...this.flying.keys()]) {
@@ -126,7 +147,11 @@ export class Flights {
     }
   }
 
-  /** What an earlier incarnation sent and nobody has received died with its connections. @param {Line} line @param {number} at @param {number} node */
+  /**
+   * Mark as lost the undelivered messages of a node's earlier incarnations, whose connections are
+   * closed.
+   * @param {Line} line @param {number} at @param {number} node
+   */
   loseEarlier(line, at, node) {
     const { source, sent } = this.draft.flights.columns;
     for (const place of [...this.flying.keys()]) {
@@ -134,7 +159,7 @@ export class Flights {
     }
   }
 
-  /** Nothing gets through a wall that has just gone up. @param {Line} line @param {number} at */
+  /** Mark as lost the messages in flight on links that were just cut. @param {Line} line @param {number} at */
   loseAtWalls(line, at) {
     for (const place of [...this.flying.keys()]) {
       if (!this.held.has(place) && this.draft.isCut(place)) this.lose(place, line, at);

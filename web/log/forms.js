@@ -1,36 +1,36 @@
-// Logs in the forms in which people hand them on: gzip, UTF-16, and with what
-// `docker compose logs` puts before each line. All become the plain lines, each
-// where it stood. The twin of paxos/checker/sources.py, which says more.
+// Converts logs to plain JSON lines from the formats in which people share them: gzip, UTF-16, and
+// the prefixed output of `docker compose logs`. Line numbers are preserved. This is the JavaScript
+// port of paxos/checker/sources.py, which has the details.
 
 import { LogError } from "./files.js";
 import { bytesOf } from "./packing.js";
 import { logWords } from "./words.js";
 import { words } from "../words.js";
 
-/** What a browser offers of a folder where a log is to be picked. */
+/** The file extensions that the file picker offers. */
 export const PICKED = ".jsonl,.json,.gz,.log,.txt";
-/** More than this is no run of this lab, and would only stall the page. */
+/** Larger files are rejected: no run is this large, and reading one would freeze the web UI. */
 const FILE_LIMIT_BYTES = 300_000_000;
-/** Up to so many bytes every line is looked at; of a larger file the first one says what it is. */
+/** Up to this size, every line is checked for a prefix. In a larger file, the first line determines the format. */
 const LOOKED_AT_BYTES = 5_000_000;
-/** By so many bytes a file is known. */
+/** The number of leading bytes that are used to detect a file's format. */
 const BEGIN_BYTES = 4_096;
 
 const GZIP = "\x1f\x8b";
-/** What each member of a gzip file begins with, and then flags below the reserved ones. */
+/** The first bytes of each member of a gzip file. A flags byte below RESERVED_FLAGS follows. */
 const MEMBER = [0x1f, 0x8b, 8];
 const RESERVED_FLAGS = 0x20;
 const MARK = "\xef\xbb\xbf";
-/** What a file of 16-bit characters begins with. @type {[string, string][]} */
+/** The first bytes of a UTF-16 file, and the encoding that they indicate. @type {[string, string][]} */
 const WIDE = [["\xff\xfe", "utf-16le"], ["\xfe\xff", "utf-16be"], ["{\0", "utf-16le"], ["\0{", "utf-16be"]];
 /** @type {[string, string][]} */
 const PACKED = [["PK\x03\x04", "zip"], ["7z\xbc\xaf\x27\x1c", "7z"], ["\xfd7zXZ\0", "xz"], ["BZh", "bzip2"], ["\x28\xb5\x2f\xfd", "zstd"]];
 const TAR_MARK_AT = 257;
 
 const COLOUR = /\x1b\[[0-9;]*m/g;
-/** Who wrote a line, and when. */
+/** The container name and timestamp that Docker puts before a line. */
 const PREFIX = /^\s*(?:[\w.-]+ *\| ?)?(?:\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:?\d\d) )?\s*$/;
-/** A container's complaints, and what compose itself says, are no lines of the log. */
+/** Matches a container's other output and Compose's own messages, which are not log events. */
 const SAID_BESIDE = /^(?:[\w.-]+ *\| ?|[\w.-]+ exited with code |Attaching to )/;
 
 /** @param {number} size in bytes */
@@ -42,15 +42,16 @@ const isLog = (/** @type {string} */ name) => /\.jsonl(\.gz)?$/.test(name);
 const isTable = (/** @type {string} */ name) => name.endsWith(".json");
 
 /**
- * The logs among dropped files, plain and called `….jsonl`, and the tables beside them.
+ * Convert the logs among the dropped files to plain `.jsonl` files, and return them with the
+ * `.json` files.
  * @param {File[]} files @returns {Promise<File[]>}
  */
 export async function plainFiles(files) {
   const names = new Set(files.map(({ name }) => name));
   const tables = files.filter(({ name }) => isTable(name));
-  // Of a file that lies there packed, too, the plain one is read.
+  // If a log is present both compressed and uncompressed, read the uncompressed file.
   const logs = files.filter(({ name }) => isLog(name) && !(name.endsWith(".gz") && names.has(name.slice(0, -3))));
-  // What somebody has saved of containers, one or each, may be called anything.
+  // Saved container output can have any name, so without a .jsonl file every other file is tried.
   const wanted = logs.length > 0 ? logs : files.filter(({ name }) => !isTable(name));
   if (wanted.length + tables.length === 0) throw new LogError(words.noLog(files[0]?.name ?? ""));
   return Promise.all([...wanted.map(plainFile), ...tables]);
@@ -88,15 +89,14 @@ async function plainFile(file) {
   return new File([found], `${file.name.replace(/(\.jsonl)?(\.gz)?$/, "")}.jsonl`);
 }
 
-/** The first bytes, a character for each. @param {Blob} file */
+/** Return the first bytes of a file as a string with one character per byte. @param {Blob} file */
 async function beginOf(file) {
   return String.fromCharCode(...new Uint8Array(await file.slice(0, BEGIN_BYTES).arrayBuffer()));
 }
 
 /**
- * What a file of gzip holds. It may have several members, one after another, as
- * where packed files were joined; browsers unpack one at a time, and don't tell
- * where it ends.
+ * Decompress a gzip file. Concatenated gzip files have several members, but browsers decompress
+ * only one member at a time and do not report where it ends. So each possible end is tried in turn.
  * @param {File} file @returns {Promise<Blob>}
  */
 async function unpacked(file) {
@@ -114,7 +114,7 @@ async function unpacked(file) {
       size += part.byteLength;
       from = to;
     } catch (error) {
-      // Else it is no whole member: these bytes only looked like the beginning of the next one.
+      // Any other error means that `to` is not the end of a member, so try the next candidate.
       if (error instanceof LogError) throw error;
     }
   }
@@ -122,7 +122,11 @@ async function unpacked(file) {
   return new Blob(parts);
 }
 
-/** Where members may end: before what looks like the beginning of one, and with the file. @param {Uint8Array} bytes */
+/**
+ * Yield the offsets at which a member may end: before each apparent gzip header, and at the end of
+ * the file.
+ * @param {Uint8Array} bytes
+ */
 function* endsOfMembers(bytes) {
   for (let at = bytes.indexOf(MEMBER[0], 1); at >= 0; at = bytes.indexOf(MEMBER[0], at + 1)) {
     if (MEMBER.every((byte, place) => bytes[at + place] === byte) && bytes[at + MEMBER.length] < RESERVED_FLAGS) yield at;
@@ -130,7 +134,11 @@ function* endsOfMembers(bytes) {
   yield bytes.length;
 }
 
-/** A line without what others put before it; nothing if it is none of the log's. @param {string} row */
+/**
+ * Remove Docker's prefix from a line. Return "" for a line that is other container or Compose
+ * output.
+ * @param {string} row
+ */
 function unwrapped(row) {
   const at = row.indexOf("{");
   const before = (at < 0 ? row : row.slice(0, at)).replace(COLOUR, "");
@@ -138,7 +146,7 @@ function unwrapped(row) {
   return before.trim() === "" || SAID_BESIDE.test(before) ? "" : row;
 }
 
-/** What a file is by its first line that is not blank; null where that may be a log's. @param {string} row */
+/** Describe a file's format from its first non-blank line, or return null if it may be a log. @param {string} row */
 function otherForm(row) {
   const text = row.trim();
   if (text === "{") return logWords.forms.rows;

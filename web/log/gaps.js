@@ -1,5 +1,5 @@
-// Which lines a log lacks, and which it holds twice: each node numbers its own, so a hole shows; and the
-// line that closes a log says where each node's part of it begins and ends.
+// Finds missing and duplicate events in a log. Each node numbers its events consecutively, so a gap
+// is visible. The `log_closed` event also lists the first and last event of each node.
 
 /** @import {Timeline} from "./timeline.js" */
 
@@ -7,20 +7,23 @@ import { words } from "../words.js";
 import { ORCHESTRATOR } from "./lines.js";
 
 /**
- * @typedef {object} Part the lines of one start of a node
+ * @typedef {object} Part the events of one incarnation of a node
  * @property {string} node
  * @property {number} incarnation
- * @property {number} first the number of the first line that must be there
+ * @property {number} first the `seq` of the first expected event
  * @property {number} last
- * @property {number} count how many are there, each once
- * @property {boolean} mixed whether they stand in another order than that of their numbers, or some twice
- * @property {string[]} twice the names of lines that stand there again
+ * @property {number} count the number of distinct events found
+ * @property {boolean} mixed whether any event is out of order or duplicated
+ * @property {string[]} twice the IDs of the duplicates
  */
 
-/** How many lines a part lacks. @param {Part} part */
+/** Return the number of events that are missing from a part. @param {Part} part */
 const lacks = ({ first, last, count }) => last - first + 1 - count;
 
-/** Both as sentences; none where each line is there once. @param {Timeline} timeline of the whole log @returns {string[]} */
+/**
+ * Return messages about missing and duplicate events, if there are any.
+ * @param {Timeline} timeline of the whole log @returns {string[]}
+ */
 export function gapNotices(timeline) {
   const parts = [...partsOf(timeline).values()];
   const holed = parts.filter((part) => lacks(part) > 0);
@@ -30,7 +33,7 @@ export function gapNotices(timeline) {
   return twice.length === 0 ? said : [...said, words.twice(twice.length, twice[0])];
 }
 
-/** @param {Timeline} timeline @returns {Map<string, Part>} by the start's name */
+/** @param {Timeline} timeline @returns {Map<string, Part>} by node and incarnation, such as "n1/2" */
 function partsOf(timeline) {
   const { core } = timeline;
   const { node, incarnation, seq } = core.tables.lines.columns;
@@ -52,12 +55,12 @@ function partsOf(timeline) {
   for (const part of seen.values()) if (part.mixed) recount(timeline, part);
   const parts = new Map([...seen.values()].map((part) => [`${part.node}/${part.incarnation}`, part]));
   if (closed >= 0) told(parts, timeline.line(closed).pieces);
-  // Nobody tells of the runner's own part: it begins with the run.
+  // `log_closed` does not list the orchestrator's own events, which always start at 1.
   for (const part of parts.values()) if (part.node === ORCHESTRATOR) part.first = Math.min(part.first, 1);
   return parts;
 }
 
-/** Count each line of a part once. @param {Timeline} timeline @param {Part} part */
+/** Count the distinct events of a part, and collect its duplicates. @param {Timeline} timeline @param {Part} part */
 function recount({ core }, part) {
   const { incarnation, seq } = core.tables.lines.columns;
   const found = new Set();
@@ -70,8 +73,8 @@ function recount({ core }, part) {
 }
 
 /**
- * Widen the parts to what the log's last line tells of them.
- * @param {Map<string, Part>} parts @param {any} pieces by node; of a stranger's log whatever it is
+ * Extend the parts to the ranges that `log_closed` lists.
+ * @param {Map<string, Part>} parts @param {any} pieces the ranges by node; not validated, because the log is untrusted
  */
 function told(parts, pieces) {
   for (const [node, own] of Object.entries(pieces ?? {})) {
@@ -84,7 +87,7 @@ function told(parts, pieces) {
   }
 }
 
-/** The name of the first line that a part lacks. @param {Timeline} timeline @param {Part} part */
+/** Return the ID of the first event that is missing from a part. @param {Timeline} timeline @param {Part} part */
 function firstMissing(timeline, { node, incarnation, first }) {
   let seq = first;
   while (timeline.at(`${node}/${incarnation}/${seq}`) >= 0) seq += 1;

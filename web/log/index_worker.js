@@ -1,8 +1,8 @@
-// Indexes a log outside the page's own thread, so that the page does not stop
-// while it is read. One request per worker: it ends by itself.
+// A web worker that indexes a log, so that the web UI stays responsive meanwhile. Each worker
+// handles one request.
 //
-// In: {blob, name, catalogue, members}. Out: {part} from 0 to 1 now and then,
-// at last {columns: ArrayBuffer} or {trouble: sentence}.
+// Request: {blob, name, catalogue, members}. Replies: {part} with the progress from 0 to 1, and
+// finally {columns: ArrayBuffer} or {trouble: error message}.
 
 import { digestOf, samplePlaces } from "./columns.js";
 import { LogError } from "./files.js";

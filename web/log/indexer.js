@@ -1,11 +1,10 @@
-// From the lines of a log to its columns, one line after another and each but
-// once. When lines were written is put right by clocks.js. What becomes of
-// messages stands in flights.js, of instances in notes.js, of nodes and walls in
-// cluster.js; all write into one draft.
+// Builds the index columns of a log in a single pass. clocks.js corrects timestamps, flights.js
+// tracks messages, notes.js tracks instances, and cluster.js tracks nodes and links. All of them
+// write to one `Draft`.
 //
-// It is the quick twin of folding the log with the reducer and looking at what
-// each line changed: tests hold it to that. orchestrator/results/index/file.py writes the
-// same columns, byte for byte, in parts of the same names: change them together.
+// Tests check that the result equals that of the slower approach: running the reducer over the log
+// and comparing consecutive states. orchestrator/results/index/file.py writes the same columns,
+// byte for byte, and its parts have the same names: change them together.
 
 /** @import {Catalogue, Line} from "./types.d.ts" */
 
@@ -19,16 +18,16 @@ import { Notes } from "./notes.js";
 import { REPLIES } from "./messages.js";
 
 const RANKS = { story: 0, detail: 1, quiet: 2 };
-/** Numbers of lines and instances fit into 32 bits. */
+/** Sequence, incarnation and instance numbers are stored as signed 32-bit integers. */
 const NUMBER_LIMIT = 0x7fffffff;
 
 export class Indexer extends Draft {
-  /** @param {Catalogue} catalogue @param {string[]} [members] where something else than the log names them */
+  /** @param {Catalogue} catalogue @param {string[]} [members] the members, if they are known from outside the log */
   constructor(catalogue, members = []) {
     super(catalogue, members);
     this.events = Object.keys(catalogue.events);
     this.eventCode = new Map(this.events.map((event, code) => [event, code]));
-    /** The level of an event, -1 where it depends on the line. */
+    /** The level of each event type, or -1 if it depends on the event's fields. */
     this.ranks = this.events.map((event) => {
       const { level, say } = catalogue.events[event];
       return say.every((choice) => choice.level === undefined) ? RANKS[level] : -1;
@@ -47,10 +46,10 @@ export class Indexer extends Draft {
   }
 
   /**
-   * Take the next line.
+   * Add the next event.
    * @param {Line} line
    * @param {number} [size] in bytes, newline included
-   * @returns {boolean} whether it concerns every instance
+   * @returns {boolean} whether the event affects every instance
    */
   add(line, size = 0) {
     if (line.seq > NUMBER_LIMIT || line.incarnation > NUMBER_LIMIT || (line.instance ?? 0) > NUMBER_LIMIT) {
@@ -98,7 +97,7 @@ export class Indexer extends Draft {
     this.clocks.add(at, node, line.node === ORCHESTRATOR);
     if (cause >= 0) this.clocks.tie(cause, at, false);
     if (!Array.isArray(line.behind)) return;
-    // A stranger's log may hold anything here.
+    // The log is untrusted, so skip entries that are not event IDs.
     for (const name of line.behind.filter(isLineName)) {
       const place = this.names.get(name);
       if (place < 0) continue;

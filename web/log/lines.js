@@ -1,5 +1,5 @@
-// Lines of the log: their names, their order, and what is wrong with them.
-// The twin of paxos/events/lines.py.
+// IDs, ordering and validation of log events. The type `Line` is one parsed event. This is the
+// JavaScript port of paxos/events/lines.py.
 
 /** @import {Line, Value, Catalogue} from "./types.d.ts" */
 
@@ -15,11 +15,11 @@ const LINE = /^(?:n[1-9][0-9]{0,15}|g[1-9]|orchestrator)\/[1-9][0-9]{0,15}\/[1-9
 export const NO_BALLOT = "0.n0";
 export const ORCHESTRATOR = "orchestrator";
 
-/** Where a line carries the text that it was read from. */
+/** The key under which an event stores its original JSON text. */
 const TEXT = Symbol("text");
 
 /**
- * A line that remembers its text, so that nobody needs to write it anew.
+ * Parse an event and keep its original text, so that it need not be serialized again.
  * @param {string} row JSON, without a newline @returns {Line}
  */
 export function lineOf(row) {
@@ -28,19 +28,23 @@ export function lineOf(row) {
   return line;
 }
 
-/** @param {any} line @returns {string} with its newline */
+/** @param {any} line @returns {string} the event's JSON text, with a newline */
 export function rowOf(line) {
   return `${line[TEXT] ?? JSON.stringify(line)}\n`;
 }
 
-/** When a line was written, to the nanosecond: a number keeps too few digits of wall time. @param {Line} line */
+/**
+ * Return an event's exact timestamp. A JavaScript number cannot hold wall-clock time in
+ * nanoseconds.
+ * @param {Line} line
+ */
 export function exactNs(line) {
   if (Number.isSafeInteger(line.at_ns)) return BigInt(line.at_ns);
   return BigInt(/"at_ns": *(-?\d+)/.exec(/** @type {any} */ (line)[TEXT] ?? "")?.[1] ?? line.at_ns);
 }
 
 /**
- * The name of a line, as other lines quote it in `cause`: `n1/2/417`.
+ * Return an event's ID, such as `n1/2/417`, by which other events refer to it in `cause`.
  * @param {Line} line
  */
 export function lineId(line) {
@@ -48,7 +52,7 @@ export function lineId(line) {
 }
 
 /**
- * The number by which nodes are ordered: n5 is 5, g1 is 101, the orchestrator 0.
+ * Return a node's sort key: 5 for n5, 101 for g1, and 0 for the orchestrator.
  * @param {string} name
  */
 export function nodeKey(name) {
@@ -71,7 +75,7 @@ export function compareBallots(one, other) {
 }
 
 /**
- * A text that is equal for equal values, and only for those.
+ * Return a string that uniquely identifies a value, for use as a map key.
  * @param {Value} value
  */
 export function valueKey(value) {
@@ -85,7 +89,7 @@ export function sameValue(one, other) {
 }
 
 /**
- * Equality of what JSON can hold.
+ * Compare two JSON values deeply.
  * @param {any} one @param {any} other @returns {boolean}
  */
 export function equal(one, other) {
@@ -107,15 +111,22 @@ const hasExactly = (value, ...keys) =>
 
 /** @param {any} field */
 const isText = (field) => typeof field === "string";
-/** Whether something is a list of what fits. @type {(fits: (item: any) => boolean) => (field: any) => boolean} */
+/**
+ * Return a validator for a list whose items all pass `fits`.
+ * @type {(fits: (item: any) => boolean) => (field: any) => boolean}
+ */
 const lists = (fits) => (field) => Array.isArray(field) && field.every(fits);
 /** @param {any} field */
 const isNode = (field) => typeof field === "string" && NODE.test(field);
-/** Whether something can name a line. @param {any} field */
+/** Return whether a field is a valid event ID. @param {any} field */
 export const isLineName = (field) => typeof field === "string" && LINE.test(field);
 /** @param {any} field */
 const isWay = (field) => Array.isArray(field) && field.length === 2 && field.every(isNode);
-/** Whom a rule of a gate is about: a node by its name or number, or anybody. @param {any} field */
+/**
+ * Validate the sender or receiver of a filter rule: a node name, a node number, or null for any
+ * node.
+ * @param {any} field
+ */
 const isEnd = (field) => field === null || KINDS.int(field) || isNode(field);
 
 /** @type {Record<string, (field: any) => boolean>} */
@@ -138,7 +149,7 @@ const OF_A_RULE = {
   first_instance: (field) => KINDS.int(field),
 };
 /**
- * Whether this is an object whose parts, as far as it has them, are as readers expect.
+ * Return whether a field is an object in which each of the listed keys is either absent or valid.
  * @param {Record<string, (field: any) => boolean>} parts @param {any} field
  */
 const has = (parts, field) =>
@@ -146,7 +157,8 @@ const has = (parts, field) =>
 
 /** @type {Record<string, (field: any) => boolean>} */
 const KINDS = {
-  // What 63 bits hold; of a larger one a double keeps too little to be called an integer.
+  // Accept the range of a signed 64-bit integer. Every larger double would also pass
+  // `Number.isInteger`.
   int: (field) => Number.isInteger(field) && Math.abs(field) < 2 ** 63,
   instance: (field) => KINDS.int(field) && field >= 1,
   bool: (field) => typeof field === "boolean",
@@ -186,11 +198,11 @@ function testOf(kind) {
   return kind.endsWith("?") ? (field) => field === null || fits(field) : fits;
 }
 
-/** Whether something is what the catalogue calls by this name. @param {string} kind @param {any} field */
+/** Return whether a field has the given type of the event catalogue. @param {string} kind @param {any} field */
 export const isOfKind = (kind, field) => testOf(kind)(field);
 
 /**
- * The first thing that is wrong with a line by the catalogue, or null.
+ * Validate an event against the catalogue. Return the first error message, or null.
  * @param {Catalogue} catalogue @param {any} line @returns {string | null}
  */
 export function problem(catalogue, line) {
@@ -206,19 +218,26 @@ export function problem(catalogue, line) {
   return misfit(line, own.list) ?? (unknown === undefined ? null : format.unknown(line.event, unknown));
 }
 
-/** Taken apart once, because a million lines may ask. */
+/** The catalogue's field definitions. They are parsed only once, because a log may have millions of events. */
 const allFieldsOf = remembering((/** @type {Catalogue} */ { header, events }) => ({
   header: fieldsOf(header),
   events: new Map(Object.entries(events).map(([event, { fields }]) => [event, { ...fieldsOf(fields), names: fieldsOf({ ...header, ...fields }).names }])),
 }));
 
-/** Behind a name `?` says that the field may be missing, behind a kind that it may be null. @param {Record<string, string>} kinds by name */
+/**
+ * Parse field definitions. A `?` after a name marks an optional field, and a `?` after a type
+ * allows null.
+ * @param {Record<string, string>} kinds the type of each field, by name
+ */
 function fieldsOf(kinds) {
   const list = Object.entries(kinds).map(([name, kind]) => ({ name: name.replace("?", ""), optional: name.endsWith("?"), kind, fits: testOf(kind) }));
   return { list, names: new Set(list.map(({ name }) => name)) };
 }
 
-/** The first field that a line lacks or has of another kind. @param {Line} line @param {ReturnType<typeof fieldsOf>["list"]} fields */
+/**
+ * Return an error message for the first field that is missing or has the wrong type, or null.
+ * @param {Line} line @param {ReturnType<typeof fieldsOf>["list"]} fields
+ */
 function misfit(line, fields) {
   for (const { name, optional, kind, fits } of fields) {
     const field = line[name];

@@ -1,13 +1,19 @@
-// What is often done with lists and maps, and what the language has no word for.
+// Small helpers for lists and maps.
 
-/** Add to the list that stands under a key. @template K, T @param {Map<K, T[]>} lists @param {K} key @param {T} item */
+/**
+ * Append an item to the list under a key, creating the list if necessary.
+ * @template K, T @param {Map<K, T[]>} lists @param {K} key @param {T} item
+ */
 export function addTo(lists, key, item) {
   const list = lists.get(key);
   if (list === undefined) lists.set(key, [item]);
   else list.push(item);
 }
 
-/** Binary search: of how many places something holds that holds of the first ones only. @param {number} count @param {(place: number) => boolean} holds */
+/**
+ * Count by binary search the indices for which `holds` is true. Those indices must all come first.
+ * @param {number} count @param {(place: number) => boolean} holds
+ */
 export function countWhile(count, holds) {
   let [low, high] = [0, count];
   while (low < high) {
@@ -18,7 +24,7 @@ export function countWhile(count, holds) {
   return low;
 }
 
-/** The same function, worked out once for each object. @template {object} K @template T @param {(key: K) => T} make @returns {(key: K) => T} */
+/** Memoize a function of one object. @template {object} K @template T @param {(key: K) => T} make @returns {(key: K) => T} */
 export function remembering(make) {
   const known = new WeakMap();
   return (key) => known.get(key) ?? known.set(key, make(key)).get(key);

@@ -1,7 +1,7 @@
-// The lines of a run that is in memory. Of one that grows without end only the
-// newest stay as they are; older ones go to the shelf as text, and come back
-// when they are looked at. Those that concern every instance always stay: any
-// state is made with them.
+// The events of a run that is held in memory. To limit the memory of a long live run, only the
+// newest events are kept as objects. Older ones are compressed (see shelf.js) and restored on
+// demand. Events that affect every instance are always kept, because every state is computed from
+// them.
 
 /** @import {Line} from "./types.d.ts" */
 
@@ -9,29 +9,32 @@ import { Chunks } from "./chunks.js";
 import { rowOf } from "./lines.js";
 import { shelf } from "./shelf.js";
 
-/** Lines per chunk; how many chunks stay, and how many of those that came back. */
+/** The events per chunk, the number of newest chunks to keep, and the number of restored chunks to cache. */
 const CHUNK = 1_024;
 const NEWEST = 32;
 const LOOKED_AT = 24;
 
 export class MemoryLines {
-  /** @param {import("./shelf.js").Shelf} [old] where the text of old lines goes */
+  /** @param {import("./shelf.js").Shelf} [old] the compressed store for old events */
   constructor(old = shelf()) {
     this.length = 0;
     this.old = old;
-    /** Each a chunk of lines, or null: its text is on the shelf. @type {(Line[] | null)[]} */
+    /** The chunks of events. A chunk that has moved to the compressed store is null. @type {(Line[] | null)[]} */
     this.chunks = [];
-    /** The first chunk that is not on the shelf. */
+    /** The number of the first chunk that is not in the compressed store. */
     this.first = 0;
-    /** Lines that stay whatever becomes of their chunk. @type {Map<number, Line>} */
+    /** The events that are kept even after their chunk is compressed. @type {Map<number, Line>} */
     this.staying = new Map();
-    /** Called when lines have come back, or could not: why, as a sentence. @type {(trouble: string | null) => void} */
+    /**
+     * Called with null when events have been restored, or with an error message.
+     * @type {(trouble: string | null) => void}
+     */
     this.changed = () => {};
-    /** Chunks that came back. @type {Chunks<Line[]>} */
+    /** The cache of restored chunks. @type {Chunks<Line[]>} */
     this.back = new Chunks(LOOKED_AT, (number) => this.#fetched(number), (trouble) => this.changed(trouble));
   }
 
-  /** @param {Line} line @param {boolean} [stays] whether it must always be at hand */
+  /** @param {Line} line @param {boolean} [stays] whether the event must always be available without waiting */
   push(line, stays = false) {
     if (this.length % CHUNK === 0) this.#begin();
     /** @type {Line[]} */ (this.chunks[this.chunks.length - 1]).push(line);
@@ -39,7 +42,7 @@ export class MemoryLines {
     this.length += 1;
   }
 
-  /** A new chunk; the oldest of the newest becomes text. */
+  /** Start a new chunk. If there are too many, move the oldest to the compressed store. */
   #begin() {
     this.chunks.push([]);
     if (this.chunks.length - this.first <= NEWEST) return;
@@ -48,7 +51,7 @@ export class MemoryLines {
     this.first += 1;
   }
 
-  /** A line, or undefined while it comes back. @param {number} at @returns {Line | undefined} */
+  /** Return an event, or undefined while it is being restored. @param {number} at @returns {Line | undefined} */
   get(at) {
     const number = Math.floor(at / CHUNK);
     const chunk = this.chunks[number];
@@ -57,14 +60,15 @@ export class MemoryLines {
   }
 
   /**
-   * Wait for lines; they can be had when it returns, until the caller lets
-   * others run. Fails where one cannot be brought back.
+   * Wait until these events are available. They stay available until the caller yields to the event
+   * loop. Rejects if an event cannot be restored.
    * @param {Iterable<number>} places
    */
   async want(places) {
     const numbers = [...new Set([...places].map((at) => Math.floor(at / CHUNK)))];
     let first = -1;
-    // Lines that come meanwhile may send one that was here to the shelf.
+    // Repeat, because events that arrive during the wait may cause another wanted chunk to be
+    // compressed.
     while (first !== this.first) {
       first = this.first;
       await this.back.want(numbers.filter((number) => number < first));
@@ -77,7 +81,10 @@ export class MemoryLines {
     return text.trimEnd().split("\n").map((row) => JSON.parse(row));
   }
 
-  /** The text of lines: from `from` up to but not including `to`. @param {number} from @param {number} to @returns {Promise<string>} */
+  /**
+   * Return the JSON text of the events from `from` up to but not including `to`.
+   * @param {number} from @param {number} to @returns {Promise<string>}
+   */
   async text(from, to) {
     const last = Math.min(to, this.length);
     const begin = Math.floor(from / CHUNK);

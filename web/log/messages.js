@@ -1,8 +1,8 @@
-// The kinds of message, and what answers what: `messages` of the catalogue.
-// Modules need them while they load, before the catalogue has come; a test holds
-// both equal.
+// The message kinds, and the replies to each request. This duplicates `messages` in the event
+// catalogue, because modules need the data before the catalogue has loaded. A test checks that the
+// two are equal.
 
-/** In the order by which stored columns number them. */
+/** Stored indexes refer to a kind by its position in this list. */
 export const KINDS = ["prepare", "promise", "accept", "accepted", "nack", "learn", "learned", "status"];
 
 /** The requests, each with the kinds that answer it. @type {Record<string, string[]>} */
@@ -13,7 +13,7 @@ export const ANSWERED_BY = {
   status: ["learn"],
 };
 
-/** The kinds that ask or tell. */
+/** The kinds that are requests. */
 export const REQUESTS = new Set(Object.keys(ANSWERED_BY));
-/** The kinds that do nothing but answer. */
+/** The kinds that are only ever replies. */
 export const REPLIES = new Set(KINDS.filter((kind) => !REQUESTS.has(kind)));

@@ -1,13 +1,17 @@
-// From a line's name (n1/2/417) to its place, without a string per line.
+// Maps an event ID (n1/2/417) to the event's position in the log, without storing a string per
+// event.
 
 import { withRoom } from "./columns.js";
 
-/** A list that may be this much longer than it is full; what is sparser goes into a map. */
+/** The number of unused entries that an array may always have. Very sparse `seq` numbers go into a map instead. */
 const SPARE = 100_000;
 
 export class Names {
   constructor() {
-    /** `places` count from 1, so that empty room means none. @type {Map<string, {base: number, places: Int32Array, count: number, rest: Map<number, number>}>} */
+    /**
+     * `places` stores each position plus 1, so that 0 means no event.
+     * @type {Map<string, {base: number, places: Int32Array, count: number, rest: Map<number, number>}>}
+     */
     this.lists = new Map();
   }
 
@@ -17,7 +21,7 @@ export class Names {
   set(start, seq, at) {
     let list = this.lists.get(start);
     if (list === undefined) {
-      // The log of a run may begin in the middle of a node's life.
+      // The first `seq` need not be 1, because the node may have started before the run.
       list = { base: seq, places: new Int32Array(64), count: 0, rest: new Map() };
       this.lists.set(start, list);
     }
@@ -28,7 +32,7 @@ export class Names {
     list.count += 1;
   }
 
-  /** @param {string} name @returns {number} -1 for none */
+  /** @param {string} name @returns {number} the position, or -1 if there is no such event */
   get(name) {
     const cut = name.lastIndexOf("/");
     const list = this.lists.get(name.slice(0, cut));

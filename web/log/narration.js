@@ -1,5 +1,5 @@
-// Sentences for lines, from the catalogue that Python reads too.
-// The twin of paxos/events/narration.py; tests hold both to the same sentences.
+// Describes log events in sentences, using the templates of the event catalogue. This is the
+// JavaScript port of paxos/events/narration.py; tests check that both produce the same sentences.
 
 /** @import {Line, Catalogue} from "./types.d.ts" */
 
@@ -7,16 +7,16 @@ import { equal, nodeKey } from "./lines.js";
 import { logWords } from "./words.js";
 
 const HOLE = /\{([a-z_.]+)\}/g;
-// Values are quoted wherever they appear: they come from strangers, and a
-// sentence must not be able to pass for one of ours.
+// Values are untrusted, so they are always quoted. Otherwise a value could be mistaken for part of
+// the narration.
 const QUOTED = new Set(["value", "wanted"]);
 const UNPRINTABLE = /\p{C}|(?! )\p{Z}/gu;
 // A log is untrusted input, so bound the time that a regular expression can take.
 const MAX_REWORDED_CHARS = 300;
 
 /**
- * How much a line matters to someone who watches. It is the event's level,
- * unless the chosen sentence has one of its own.
+ * Return an event's level of detail: that of its sentence template if it has one, or else that of
+ * its event type.
  * @param {Catalogue} catalogue @param {Line} line
  */
 export function levelOf(catalogue, line) {
@@ -24,7 +24,7 @@ export function levelOf(catalogue, line) {
 }
 
 /**
- * The sentence of one line, in plain words and without markup.
+ * Describe an event in one sentence of plain text.
  * @param {Catalogue} catalogue @param {Line} line @returns {string}
  */
 export function narrate(catalogue, line) {
@@ -54,13 +54,13 @@ function choiceFor(catalogue, line) {
 }
 
 /**
- * A field as it stands in a sentence; `path` tells whether it is a value.
+ * Format a field for a sentence. `path` determines whether the field is a value, which is quoted.
  * @param {string} path @param {any} field @returns {string}
  */
 export function show(path, field) {
   if (QUOTED.has(path.slice(path.lastIndexOf(".") + 1)) && field !== null) {
     if (typeof field === "object") return logWords.longValue(field.bytes, field.sha256.slice(0, 8));
-    // A quote within must not be able to end the quotation.
+    // Escape quotes, so that the value cannot end its own quotation.
     return `'${printable(field.replace(/[\\']/g, "\\$&"))}'`;
   }
   if (field === null) return logWords.nothing;
@@ -73,7 +73,7 @@ export function show(path, field) {
 }
 
 /**
- * The text on one line.
+ * Replace unprintable characters, including line breaks.
  * @param {string} text
  */
 function printable(text) {
@@ -81,7 +81,8 @@ function printable(text) {
 }
 
 /**
- * Join neighbouring lines of one fan-out (five `prepare_sent`) to one sentence.
+ * Describe events, with one sentence for all the adjacent events of a broadcast (such as five
+ * `prepare_sent`).
  * @param {Catalogue} catalogue
  * @param {Line[]} lines
  * @returns {{first: number, count: number, text: string}[]} indices into `lines`
@@ -99,7 +100,7 @@ export function bundled(catalogue, lines) {
 }
 
 /**
- * The sentence of lines that differ only in whom they speak of.
+ * Describe in one sentence a group of events that differ only in the peer.
  * @param {Catalogue} catalogue @param {Line[]} run
  */
 export function sentence(catalogue, run) {
@@ -109,15 +110,15 @@ export function sentence(catalogue, run) {
 }
 
 /**
- * Whether two neighbouring lines belong to one fan-out.
+ * Return whether two adjacent events belong to the same broadcast.
  * @param {Catalogue} catalogue @param {Line} one @param {Line} other
  */
 export function sameFanOut(catalogue, one, other) {
   const field = catalogue.events[one.event].bundle;
   if (field === undefined || one.event !== other.event) return false;
-  // A fan-out goes up the node ids; whoever comes again begins another one.
+  // A broadcast goes to the nodes in ascending order, so a repeated or lower node starts a new one.
   if (nodeKey(one[field]) >= nodeKey(other[field])) return false;
-  // `message` names the single line that each of them is about.
+  // `message` is the ID of an individual message, so it differs within a broadcast too.
   const own = new Set([field, "seq", "at_ns", "message"]);
   const names = new Set([...Object.keys(one), ...Object.keys(other)]);
   for (const name of names) {

@@ -1,5 +1,5 @@
-// What is so in every instance: what acceptors remember and have on disk, how
-// far ballots are, what is chosen, and who has learned it. A part of the indexer.
+// The part of the indexer that tracks each instance: the acceptors' state in memory and on disk,
+// the progress of ballots, the chosen value, and which nodes have learned it.
 
 /** @import {Line, Proposal, Value} from "./types.d.ts" */
 /** @import {Draft} from "./draft.js" */
@@ -12,17 +12,17 @@ import { NO_BALLOT } from "./lines.js";
 const END = codesOf(ENDS);
 
 /**
- * What is so in one instance, as far as the columns need it. Nodes, ballots and
- * values are numbers. An acceptor: has it its memory; promised, accepted ballot
- * and value in memory; the same three on disk.
+ * The state of one instance, as far as the index needs it. Nodes, ballots and values are numeric
+ * codes. An acceptor is a tuple: whether its in-memory state exists; the promised ballot, accepted
+ * ballot and accepted value in memory; and the same three on disk.
  * @typedef {object} InstanceNotes
  * @property {number} instance
  * @property {Map<number, [boolean, number, number, number, number, number, number]>} acceptors
  * @property {Map<number, BallotNotes>} ballots
- * @property {Map<number, number>} learned by node: its open span
+ * @property {Map<number, number>} learned by node: its open entry in the `learned` table
  * @property {Map<number, number>} learnedFirst by node: the value that it learned first
  * @property {number[]} chosen values
- * @property {Map<number, string>} answering by node: the message that it took last
+ * @property {Map<number, string>} answering by node: the ID of the last message that it received
  */
 /** @typedef {{span: number, pushed: boolean, heard: string[], refused: Set<number>, tallies: {value: number, acceptors: number[]}[]}} BallotNotes */
 
@@ -31,26 +31,29 @@ export class Notes {
   constructor(draft) {
     this.draft = draft;
     /** By instance. @type {Map<number, InstanceNotes>} */ this.all = new Map();
-    /** The ballots that the present line is about. @type {Set<BallotNotes>} */ this.touched = new Set();
+    /** The ballots that the current event affects. @type {Set<BallotNotes>} */ this.touched = new Set();
   }
 
-  /** The line has been seen: how far its ballots are now. @param {number} at */
+  /** Finish an event by updating the progress of the ballots that it affected. @param {number} at */
   seen(at) {
     for (const notes of this.touched) this.#seeBallot(notes, at);
     this.touched.clear();
   }
 
-  /** The message that a node took last in an instance; nothing if none. @param {number | undefined} instance @param {number} node */
+  /**
+   * Return the ID of the last message that a node received in an instance, or "".
+   * @param {number | undefined} instance @param {number} node
+   */
   answering(instance, node) {
     return (instance === undefined ? undefined : this.all.get(instance)?.answering.get(node)) ?? "";
   }
 
-  /** A node has taken a message. @param {number} instance @param {number} node @param {string} message */
+  /** Record that a node received a message. @param {number} instance @param {number} node @param {string} message */
   took(instance, node, message) {
     this.#notesOf(instance).answering.set(node, message);
   }
 
-  /** What a node knew in memory is gone. @param {number} node @param {number} at */
+  /** Discard a node's in-memory state, because its process has exited. @param {number} node @param {number} at */
   loseProcess(node, at) {
     for (const notes of this.all.values()) {
       const acceptor = notes.acceptors.get(node);
@@ -62,7 +65,7 @@ export class Notes {
     }
   }
 
-  /** What a message that was sent says about its ballot. @param {Line} line @param {number} at @param {number} node @param {string} kind */
+  /** Update a ballot from a message that was sent. @param {Line} line @param {number} at @param {number} node @param {string} kind */
   sent(line, at, node, kind) {
     const { instance, ballot } = line;
     if (kind === "prepare" || kind === "promise") this.#touch(instance, ballot, at);
@@ -74,7 +77,11 @@ export class Notes {
     } else if (kind === "accepted") this.#accepted(this.#notesOf(instance), node, ballot, line.value, at);
   }
 
-  /** Whether an acceptor's step was a promise or an accept. @param {Line} line @param {number} at @param {number} node */
+  /**
+   * Update an acceptor's state, and mark the event as a promise or an acceptance if the state
+   * changed.
+   * @param {Line} line @param {number} at @param {number} node
+   */
   seeStep(line, at, node) {
     const before = this.all.get(line.instance)?.acceptors.get(node);
     const [was, ballot, value] = before?.[0] ? before.slice(1) : [-1, -1, -1];
@@ -85,7 +92,7 @@ export class Notes {
     else if (after[1] !== was) this.draft.lines.columns.shape[at] = SHAPE.promise;
   }
 
-  /** How far a proposer's quorum has come with a reply. @param {Line} line @param {number} at */
+  /** Count a reply towards the proposer's quorum. @param {Line} line @param {number} at */
   heardReply(line, at) {
     const { instance, ballot, source } = line;
     if (line.event === "accepted_received") this.#touch(instance, ballot, at);
@@ -103,11 +110,11 @@ export class Notes {
     const disk = this.#stateOf(line.promised, line.accepted);
     notes.acceptors.set(node, [true, ...disk, ...disk]);
     if (line.accepted !== null) this.#accepted(notes, node, line.accepted.ballot, line.accepted.value, at);
-    // It knew this before, so this is no moment of learning.
+    // The node learned the value before it restarted, so this is not a turning point.
     if (line.learned !== null && !notes.learned.has(node)) this.#openLearned(notes, node, line.learned.value, at);
   }
 
-  /** What was not recovered was not on disk. @param {number} node */
+  /** Finish a node's recovery. An instance that it did not recover has no state on its disk. @param {number} node */
   ready(node) {
     for (const { acceptors } of this.all.values()) {
       if (acceptors.get(node)?.[0] === false) acceptors.set(node, [true, 0, -1, -1, 0, -1, -1]);
@@ -134,7 +141,7 @@ export class Notes {
     }
     const notes = this.#notesOf(line.instance);
     const known = notes.acceptors.get(node) ?? [true, 0, -1, -1, 0, -1, -1];
-    // A log of another program may leave out that nothing was promised.
+    // Another implementation's log may omit `promised` if nothing was promised.
     const disk = this.#stateOf(line.promised ?? NO_BALLOT, line.accepted ?? null);
     if (line.accepted && (known[5] !== disk[1] || known[6] !== disk[2])) this.draft.mark(at, SHAPE["accept-disk"], line.accepted.value);
     else this.draft.lines.columns.shape[at] = SHAPE["promise-disk"];
@@ -162,7 +169,7 @@ export class Notes {
     notes.learned.set(node, span);
   }
 
-  /** Adopt the state that a step left in an acceptor's memory. @param {Line} line @param {number} node */
+  /** Record the acceptor's in-memory state after an event. @param {Line} line @param {number} node */
   remember(line, node) {
     const acceptor = line.instance === undefined ? undefined : line.after?.acceptor;
     if (acceptor === undefined) return;

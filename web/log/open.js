@@ -1,7 +1,6 @@
-// Opening a run, whatever its size: a short one is kept in memory line by
-// line; of a long one the index is, and lines come from the server or the file
-// when they are looked at. A server has an index ready; that of a dropped file
-// is made here, by a worker.
+// Opens a run of any size. All events of a short run are kept in memory. For a long run only the
+// index is kept, and events are loaded on demand from the server or the file. The server provides
+// the index for its own runs; a worker builds the index for a dropped file.
 
 /** @import {Catalogue, Line} from "./types.d.ts" */
 /** @import {Reader} from "./store.js" */
@@ -20,7 +19,7 @@ import { words } from "../words.js";
 import { bytesOf } from "./packing.js";
 import { workerAt } from "./trusted.js";
 
-/** Up to so many bytes a log is kept in memory. */
+/** The maximum size of a log that is kept in memory. */
 export const MEMORY_BYTES = 5_000_000;
 
 /** @typedef {(part: number) => void} Progress from 0 to 1 */
@@ -28,9 +27,9 @@ export const MEMORY_BYTES = 5_000_000;
 /** @typedef {NonNullable<ReturnType<typeof decodeColumns>>} Index */
 
 /**
- * The run in any folder of the server.
+ * Open the run in a directory on the server.
  * @param {Catalogue} catalogue @param {string} address relative to the page
- * @param {string[]} files in it @param {string} name @param {Progress} [progress] @param {number} [bytes] of the merged log, where known
+ * @param {string[]} files the names of the files in that directory @param {string} name @param {Progress} [progress] @param {number} [bytes] the size of the merged log, if known
  * @returns {Promise<Opened>}
  */
 export async function openAt(catalogue, address, files, name, progress = () => {}, bytes = 0) {
@@ -42,16 +41,17 @@ export async function openAt(catalogue, address, files, name, progress = () => {
     const index = columns === null ? null : decodeColumns(columns);
     if (index?.small.size === bytes) return withColumns(catalogue, index, given, name, rangesOf(log, bytes));
   } catch (error) {
-    // What is wrong with a file beside the log, no other index mends.
+    // A `LogError` is about an accompanying file such as run.json, so rebuilding the index would
+    // not help.
     if (error instanceof LogError) throw error;
     console.warn(error);
   }
-  // No index is to be had, or a damaged one, or that of another log: make it here.
+  // The index is missing, damaged or for another log, so build it in the browser.
   return openLong(catalogue, new File([await (await get(log)).blob()], MERGED), given, name, progress);
 }
 
 /**
- * Files that were dropped or picked.
+ * Open files that the user dropped or selected.
  * @param {Catalogue} catalogue @param {File[]} dropped @param {string} name @param {Progress} [progress]
  * @returns {Promise<Opened>}
  */
@@ -64,7 +64,7 @@ export async function openDropped(catalogue, dropped, name, progress = () => {})
 }
 
 /**
- * A run whose files are in memory.
+ * Open a run from the contents of its files.
  * @param {Catalogue} catalogue @param {Map<string, string>} texts by file @param {string} name
  * @returns {Opened}
  */
@@ -75,8 +75,8 @@ export function openTexts(catalogue, texts, name) {
     timeline.core.merged = texts.get(MERGED);
     return { name, timeline, notice: noticed(run.torn, timeline), meta: run.meta };
   } catch (error) {
-    // Lines that fit the format may still contradict each other: say so, and
-    // leave the details to whoever opens the console.
+    // Individually valid events can still contradict each other. Show a short error, and log the
+    // details to the browser console.
     console.warn(error);
     throw new LogError(words.damaged(error instanceof Error ? error.message : String(error)));
   }
@@ -126,8 +126,8 @@ function withColumns(catalogue, index, given, name, read) {
 }
 
 /**
- * Whether what every line of an index leads to is there: a damaged one would
- * break the page later, at whatever moment somebody steps there.
+ * Check that the references of every event in an index are in range. Otherwise a damaged index
+ * would crash the web UI later, when the user steps to the affected event.
  * @param {Catalogue} catalogue @param {Index} index
  */
 function leadsNowhereElse(catalogue, { tables, small }) {
@@ -140,12 +140,18 @@ function leadsNowhereElse(catalogue, { tables, small }) {
   return known;
 }
 
-/** What to say of a log that is not whole. @param {boolean} torn @param {Timeline} timeline @returns {string | null} */
+/**
+ * Return a notice about truncated, missing or duplicate events, or null.
+ * @param {boolean} torn @param {Timeline} timeline @returns {string | null}
+ */
 function noticed(torn, timeline) {
   return [...(torn ? [words.tornLog] : []), ...gapNotices(timeline)].join(" ") || null;
 }
 
-/** The lines that concern every instance: an index holds them. @param {Record<string, import("./columns.js").Table>} tables */
+/**
+ * Parse the events that affect every instance. The index contains their full text.
+ * @param {Record<string, import("./columns.js").Table>} tables
+ */
 function sharedLines({ shared, sharedText }) {
   const rows = new TextDecoder().decode(sharedText.full("byte")).split("\n");
   /** @type {Map<number, Line>} */
@@ -154,23 +160,26 @@ function sharedLines({ shared, sharedText }) {
   return lines;
 }
 
-/** The index that the server has or makes; null where there is none. @param {string} address @param {Progress} progress */
+/** Download the server's index, or return null if it has none. @param {string} address @param {Progress} progress */
 async function servedIndex(address, progress) {
   const { status, headers, body } = await get(address, {}, [404]);
   if (status === 404 || body === null) return null;
-  // Where a host packs the bytes, this is how many they are then.
+  // If the server compresses the response, this is the compressed size, so progress is capped at 1.
   const total = Number(headers.get("Content-Length"));
   return bytesOf(body, (count) => progress(total > 0 ? Math.min(count / total, 1) : 0), total);
 }
 
-/** Bytes of a served log. @param {string} address @param {number} size @returns {Reader} */
+/**
+ * Return a function that reads byte ranges of a log on the server.
+ * @param {string} address @param {number} size @returns {Reader}
+ */
 function rangesOf(address, size) {
-  /** Where the server knows no ranges, the whole. @type {Promise<Blob> | null} */
+  /** The entire log, if the server does not support range requests. @type {Promise<Blob> | null} */
   let whole = null;
   return async (from, to) => {
     if (whole !== null) return (await whole).slice(from, to).text();
     const response = await get(address, { headers: { Range: `bytes=${from}-${to - 1}` } }).catch((error) => {
-      // There was a server, or nothing of this run would be here.
+      // The run was loaded from this server, so report that it has stopped answering.
       throw error instanceof LogError && error.message === words.noServer ? new LogError(logWords.serverGone) : error;
     });
     if (response.status !== 206) {

@@ -1,23 +1,27 @@
-// Happened-before: one order for the lines of many writers, without a common clock.
-// The twin of `merge` in paxos/checker/order.py, which says why: change them together.
+// Merges the logs of several nodes in happened-before order, without a common clock. This is the
+// JavaScript port of `merge` in paxos/checker/order.py, which explains the algorithm: change them
+// together.
 
 /** @import {Line} from "./types.d.ts" */
 
 import { ORCHESTRATOR, exactNs, isLineName, lineId, nodeKey } from "./lines.js";
 import { addTo } from "./lists.js";
 
-/** Up to which of its lines, that one included, a writer comes first. @typedef {[node: string, key: number]} Need */
+/**
+ * A dependency: this node's events up to and including this key must come first.
+ * @typedef {[node: string, key: number]} Need
+ */
 
-/** Numbers of lines fit into 31 bits: the indexer refuses larger ones. */
+/** Sequence numbers fit into 31 bits, because the indexer rejects larger ones. */
 const MOST_LINES = 2 ** 31;
 
 /** @param {number} incarnation @param {number} seq */
 const keyAt = (incarnation, seq) => incarnation * MOST_LINES + seq;
 
-/** Where a line stands among its writer's: by incarnation, then by number. @param {Line} line */
+/** Return an event's sort key within its node's log: by incarnation, then by `seq`. @param {Line} line */
 export const keyOf = ({ incarnation, seq }) => keyAt(incarnation, seq);
 
-/** Whether a key stands for all lines of an incarnation, however many there are. @param {number} key */
+/** Return whether a key covers all events of an incarnation, however many there are. @param {number} key */
 export const isOpen = (key) => key % MOST_LINES === 0;
 
 /** @param {string} name as `n1/2/417` @returns {Need} */
@@ -26,7 +30,7 @@ function named(name) {
   return [node, keyAt(Number(incarnation), Number(seq))];
 }
 
-/** Each writer's lines, in its own order, whatever order they came in. @param {Line[]} lines */
+/** Group events by node, and sort each group into the order in which it was written. @param {Line[]} lines */
 function byWriter(lines) {
   /** @type {Map<string, Line[]>} */
   const writers = new Map();
@@ -35,32 +39,36 @@ function byWriter(lines) {
   return writers;
 }
 
-/** Up to where the lab had read the nodes' logs when it wrote a line. @param {Line} line @returns {Need[]} */
+/**
+ * Return how far the orchestrator had read each node's log when it wrote this event.
+ * @param {Line} line @returns {Need[]}
+ */
 function readBy({ event, of, behind }) {
-  // A stranger's log may hold anything here.
+  // The log is untrusted, so skip entries that are not event IDs.
   return (Array.isArray(behind) ? behind : []).filter(isLineName).map((name) => {
     const [node, key] = named(name);
-    // Its last lines may come later than the news of its end.
+    // The orchestrator may see a node exit before it has read the node's last events, so depend on
+    // the entire incarnation.
     return event === "node_exited" && node === of ? [node, keyAt(Math.floor(key / MOST_LINES) + 1, 0)] : [node, key];
   });
 }
 
-/** What must stand before lines, as far as they name it, or other lines do. */
+/** Finds the dependencies of events, from their own fields and from related events. */
 export class Needs {
   constructor() {
-    /** Whether the lab says how far it had read: where it does not, its clock decides. */
+    /** Whether the orchestrator's events say how far it had read. If they do not, timestamps decide. */
     this.tellsRead = false;
-    /** By operation of a client, the name of the line that began it. @type {Map<number, string>} */
+    /** For each client operation, the ID of its `propose_invoked` event. @type {Map<number, string>} */
     this.asked = new Map();
-    /** The same name by what its node calls the request. @type {Map<string, string>} */
+    /** The same IDs, by node, incarnation and the node's request number. @type {Map<string, string>} */
     this.requests = new Map();
-    /** By that name, the line with which its node answered. @type {Map<string | undefined, Need>} */
+    /** For each of those IDs, the event in which the node replied. @type {Map<string | undefined, Need>} */
     this.answers = new Map();
-    /** By the name of a message that was held, the line that let it go on. @type {Map<string, Need>} */
+    /** For each held message, by ID, the event that released it. @type {Map<string, Need>} */
     this.released = new Map();
   }
 
-  /** Find out what lines tell of others. @param {Line[]} lines */
+  /** Record the relations between these events. @param {Line[]} lines */
   learn(lines) {
     const writers = byWriter(lines);
     for (const line of writers.get(ORCHESTRATOR) ?? []) {
@@ -75,7 +83,7 @@ export class Needs {
     const { node, event, cause, message } = line;
     const request = `${node}/${line.incarnation}/${line.request}`;
     if (event === "propose_received") {
-      // It may arrive before the line that it names.
+      // In a live run, this event may arrive before the event that `cause` refers to.
       if (cause !== undefined) this.requests.set(request, cause);
     } else if (event === "propose_answered") {
       const asked = this.requests.get(request);
@@ -85,7 +93,7 @@ export class Needs {
     }
   }
 
-  /** With which line a node answered a client's operation, if that is known. @param {number} operation */
+  /** Return the event in which a node replied to a client operation, if it is known. @param {number} operation */
   answerOf(operation) {
     return this.answers.get(this.asked.get(operation));
   }
@@ -96,15 +104,15 @@ export class Needs {
     const found = [cause, message].filter((name) => typeof name === "string").map(named);
     if (event === "disk_read") found.push([line.of, keyAt(line.incarnation_read + 1, 0)]);
     if (node === ORCHESTRATOR) found.push(...readBy(line));
-    // A client that was told something had its answer from the node; one that was
-    // told nothing may have had none.
+    // A definite outcome must have come from the node's reply. With the outcome `unknown`, the
+    // client may have received no reply.
     const isTold = event === "propose_completed" && line.outcome !== "unknown";
     const more = isTold ? this.answerOf(line.operation) : this.released.get(cause);
     return more === undefined ? found : [...found, more];
   }
 }
 
-/** One writer's lines on their way into the sequence. */
+/** One node's events, and how many of them have been merged. */
 class Queue {
   /** @param {string} node @param {Line[]} lines */
   constructor(node, lines) {
@@ -112,9 +120,9 @@ class Queue {
     this.rank = nodeKey(node);
     this.lines = lines;
     this.next = 0;
-    /** Per line: how many of the runner's stand before it, as far as they tell. @type {number[]} */
+    /** For each event, the position of the first orchestrator event that must follow it. @type {number[]} */
     this.rounds = [];
-    /** What the next line was last seen to wait for; null when nothing holds it up. @type {Need | null | undefined} */
+    /** The dependency that last blocked the next event; null if the event is ready. @type {Need | null | undefined} */
     this.awaited = undefined;
   }
 
@@ -122,12 +130,16 @@ class Queue {
     return this.next === this.lines.length;
   }
 
-  /** Whether there are lines up to this key to come. @param {number} key */
+  /** Return whether any event up to this key has not been merged yet. @param {number} key */
   isPending(key) {
     return !this.isOver && keyOf(this.lines[this.next]) <= key;
   }
 
-  /** Whether the next line comes before that of another writer, where neither has to. @param {Queue} other */
+  /**
+   * Break the tie between this queue's next event and another queue's, when neither depends on the
+   * other.
+   * @param {Queue} other
+   */
   isBefore(other) {
     const [mine, theirs] = [this.lines[this.next], other.lines[other.next]];
     const sooner =
@@ -140,11 +152,11 @@ class Queue {
 }
 
 /**
- * All lines in one sequence: each writer's order kept, causes before what they
- * caused, and the runner's lines behind what the lab had read by then. Clocks
- * only choose among sequences that are equally right.
+ * Merge events into one sequence. Each node's order is kept, causes precede their effects, and each
+ * orchestrator event follows the events that the orchestrator had read by then. Timestamps only
+ * choose among sequences that satisfy these constraints.
  * @param {Line[]} lines in any order
- * @param {Needs} [needs] what is known of them, where lines before them told it, too
+ * @param {Needs} [needs] the known dependencies, if earlier events have contributed to them
  * @returns {Line[]}
  */
 export function merge(lines, needs) {
@@ -162,7 +174,7 @@ export function merge(lines, needs) {
       if (isReady(queue, queues, known)) first = first === undefined || queue.isBefore(first) ? queue : first;
       else if (first === undefined) stuck = stuck === undefined || queue.isBefore(stuck) ? queue : stuck;
     }
-    // Causes that run in a circle, which no real log holds, are cut at the earliest line.
+    // A real log has no dependency cycle. If there is one, break it at the earliest event.
     const queue = first ?? stuck;
     if (queue === undefined) return merged;
     merged.push(queue.lines[queue.next]);
@@ -171,7 +183,7 @@ export function merge(lines, needs) {
   }
 }
 
-/** Whether nothing that must stand before a writer's next line is still to come. @param {Queue} queue @param {Map<string, Queue>} queues @param {Needs} known */
+/** Return whether all dependencies of a queue's next event have been merged. @param {Queue} queue @param {Map<string, Queue>} queues @param {Needs} known */
 function isReady(queue, queues, known) {
   const isPending = (/** @type {Need} */ [node, key]) => node !== queue.node && queues.get(node)?.isPending(key);
   if (queue.awaited === undefined || (queue.awaited !== null && !isPending(queue.awaited))) {

@@ -1,4 +1,4 @@
-// Text, packed: that of lines to about a sixteenth of its size.
+// Text compression. Log events shrink to about a sixteenth of their size.
 
 import { withRoom } from "./columns.js";
 
@@ -8,7 +8,8 @@ export function packed(text) {
 }
 
 /**
- * Fails where the bytes are not what `packed` has made, or grow beyond `most`.
+ * Decompress the output of `packed`. Rejects if the data is invalid or expands to more than `most`
+ * bytes.
  * @param {BlobPart} bytes @param {number} [most] @returns {Promise<string>}
  */
 export async function unpacked(bytes, most = Infinity) {
@@ -19,10 +20,10 @@ export async function unpacked(bytes, most = Infinity) {
 }
 
 /**
- * All that a stream brings.
+ * Read a stream to its end.
  * @param {ReadableStream<Uint8Array>} stream
- * @param {(count: number) => void} [counted] told how many bytes have come; where it throws, no more are read
- * @param {number} [expected] about how many will come
+ * @param {(count: number) => void} [counted] called with the number of bytes so far; it may throw to stop reading
+ * @param {number} [expected] the estimated size in bytes
  */
 export async function bytesOf(stream, counted, expected = 0) {
   let [bytes, count] = [new Uint8Array(expected), 0];

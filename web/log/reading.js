@@ -1,5 +1,5 @@
-// From the bytes of a log to its index, piece by piece: for the worker that
-// indexes a dropped file, and for tests.
+// Builds an index incrementally from the bytes of a log. Used by tests and by the worker that
+// indexes a dropped file.
 
 /** @import {Catalogue} from "./types.d.ts" */
 
@@ -19,11 +19,11 @@ export class LogReader {
   constructor(catalogue, name, members) {
     this.name = name;
     this.indexer = new Indexer(catalogue, members);
-    /** Which line of the file was read last. */
+    /** The number of the last line read. */
     this.number = 0;
-    /** How many bytes of blank lines stand before the next one, to which they are counted. */
+    /** The bytes of blank lines since the last event. They are added to the size of the next event. */
     this.blank = 0;
-    /** What came behind the last newline. @type {Uint8Array} */
+    /** The bytes after the last newline so far. @type {Uint8Array} */
     this.rest = new Uint8Array(0);
     this.strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
   }
@@ -35,10 +35,11 @@ export class LogReader {
     this.rest = end > 0 ? bytes.slice(end) : joined(this.rest, bytes);
   }
 
-  /** Whole lines. @param {Uint8Array} bytes */
+  /** Index a buffer of complete lines. @param {Uint8Array} bytes */
   #lines(bytes) {
     const text = this.#decoded(bytes);
-    // Where every character is a byte, a row is cut out of the text: that is quicker.
+    // In ASCII, byte offsets equal character offsets, so lines can be sliced from the decoded text,
+    // which is faster.
     const isAscii = text?.length === bytes.length;
     for (let from = 0; from < bytes.length; ) {
       const to = isAscii ? text.indexOf("\n", from) : bytes.indexOf(NEWLINE, from);
@@ -48,7 +49,7 @@ export class LogReader {
     }
   }
 
-  /** @param {Uint8Array} bytes @returns {string | null} null when it is no UTF-8 */
+  /** @param {Uint8Array} bytes @returns {string | null} null if the bytes are not valid UTF-8 */
   #decoded(bytes) {
     try {
       return this.strict.decode(bytes);
@@ -57,7 +58,7 @@ export class LogReader {
     }
   }
 
-  /** @param {string | null} row @param {number} size in bytes @returns {string | null} what is wrong with it; then it is not taken */
+  /** @param {string | null} row @param {number} size in bytes @returns {string | null} an error message if the line is invalid and was not indexed */
   #line(row, size) {
     this.number += 1;
     const line = row === null ? undefined : parsed(row);
@@ -72,7 +73,7 @@ export class LogReader {
       if (isShared) for (const byte of new TextEncoder().encode(`${row}\n`)) this.indexer.tables.sharedText.push({ byte });
     } catch (error) {
       if (error instanceof TooLarge) throw new LogError(words.badLine(this.name, this.number, error.message, false));
-      // Lines that fit the format may still contradict each other.
+      // Individually valid events can still contradict each other.
       throw new LogError(logWords.contradicts(this.name, this.number));
     }
     this.blank = 0;
@@ -80,12 +81,13 @@ export class LogReader {
   }
 
   /**
-   * The index of what was read.
-   * @param {number} size of the file in bytes @param {string} digest of its samples
+   * Finish reading, and return the serialized index.
+   * @param {number} size of the file in bytes @param {string} digest the checksum of the file's `samplePlaces`
    * @returns {ArrayBuffer}
    */
   end(size, digest) {
-    // A line ends in a newline: what follows the last one was never finished.
+    // Every complete line ends with a newline, so invalid text after the last one is a truncated
+    // line.
     const wrong = this.rest.some((byte) => byte > BLANK) ? this.#line(this.#decoded(this.rest), this.rest.length) : null;
     const torn = wrong !== null;
     const { tables, clocks, events, nodes, ballots, values, quorums, members, nodeSpans, walls, steps } = this.indexer;

@@ -1,16 +1,16 @@
-// The reducer: from a state and one line of the log to the next state.
+// The reducer, which computes the next state from a state and one log event.
 //
-// It is pure. A state is plain JSON, is never changed once it exists, and
-// shares with its predecessor what a line did not touch, so that the page can
-// keep many of them and go backwards. paxos/events/fold.py is its twin: tests
-// hold both to the same states, line by line, so change them together.
+// It is a pure function. A state is immutable JSON data that shares its unchanged parts with the
+// previous state, so the web UI can keep many states and step backwards. paxos/events/fold.py is
+// the Python version. Tests check that both produce the same state after every event, so change
+// them together.
 //
-// The state is omniscient: it tells what is so in the cluster as far as the
-// lines say, not what any one node knows. What is *chosen* follows
-// docs/reference/log-format.md's words: a majority on disk at one ballot, or the reply
-// where one runs ahead of the disk.
+// The state is a global view of the cluster as the log shows it, not the knowledge of any one node.
+// As defined in docs/reference/log-format.md, a value is *chosen* once a majority has accepted it
+// at one ballot. An acceptance counts when it is on disk or when the reply is sent, whichever comes
+// first.
 //
-// How states are copied stands in copies.js, where walls are in walls.js.
+// copies.js has the helpers that update a state, and walls.js computes which links are cut.
 
 /** @import {Line, Message, NodeView, Proposal, State} from "./types.d.ts" */
 
@@ -27,7 +27,7 @@ export { empty, instanceOf, quorum } from "./copies.js";
 const CRASHES = new Set(["kill", "stop", "power_loss"]);
 
 /**
- * Fold one line.
+ * Apply one event to a state.
  * @param {State} state
  * @param {Line} line
  * @returns {State}
@@ -53,7 +53,8 @@ const HANDLERS = {
     const again = line.incarnation > 1;
     let next = lostWithProcess(withMembers(state, line.members), line.node);
     next = withNode(next, line.node, { status: "up", incarnation: line.incarnation, ended_by: null, gate: [] });
-    // What an earlier incarnation sent and nobody has received died with its connections.
+    // Undelivered messages of the node's earlier incarnations are lost, because their connections
+    // are closed.
     const old = (/** @type {Message} */ message) =>
       message.source === line.node && Number(message.line.split("/")[1]) < line.incarnation;
     next = lost(withCuts(next), old);
@@ -65,13 +66,13 @@ const HANDLERS = {
     let next = withAcceptor(state, line.instance, line.node, { memory: disk, disk });
     next = accepted(next, line.instance, line.node, line.accepted, id);
     if (line.learned === null) return next;
-    // It knew this before, so this is no moment of learning.
+    // The node learned the value before it restarted, so this is not a turning point.
     const known = { ...instanceOf(next, line.instance).learned, [line.node]: line.learned };
     return withInstance(next, line.instance, { learned: known });
   },
 
   node_ready(state, line) {
-    // What was not recovered was not on disk.
+    // An instance that the node did not recover has no state on its disk.
     let next = state;
     for (const [instance, view] of Object.entries(state.instances)) {
       if (view.acceptors[line.node]?.memory === null) {
@@ -100,7 +101,7 @@ const HANDLERS = {
 
   state_persisted(state, line, id) {
     if (line.record !== "acceptor") return state;
-    // A log of another program may leave out that nothing was promised.
+    // Another implementation's log may omit `promised` if nothing was promised.
     const disk = { promised: line.promised ?? NO_BALLOT, accepted: line.accepted ?? null };
     const memory = acceptorOf(state, line.instance, line.node).memory;
     const next = withAcceptor(state, line.instance, line.node, { memory, disk });
@@ -168,9 +169,8 @@ function onSent(state, line, id) {
   };
   const next = { ...state, messages: [...state.messages, message] };
   const marked = instance === null ? next : marks(next, kind, line, id);
-  // A guest keeps no log: nothing will ever tell that it received this. Whoever
-  // waited for this reply may have given up before it was sent. And nothing
-  // gets through a wall.
+  // The message counts as lost at once if it goes to a guest (which logs no receipt), if it answers
+  // a call that has already failed, or if its link is cut.
   const hopeless =
     line.to.startsWith("g") ||
     state.failed_calls.includes(message.in_reply_to ?? "") ||
@@ -179,7 +179,7 @@ function onSent(state, line, id) {
 }
 
 /**
- * What a message that was sent says about its ballot.
+ * Update a ballot from a message that was sent.
  * @param {State} state @param {string} kind @param {Line} line @param {string} id @returns {State}
  */
 function marks(state, kind, line, id) {
@@ -232,8 +232,8 @@ function onReceived(state, line) {
 }
 
 /**
- * How far a proposer's quorum has come with a reply. The line tells; a log made
- * by others may not.
+ * Count a reply towards the proposer's quorum. Use the event's `have` and `quorum` fields if it has
+ * them; another implementation's log may not.
  * @param {State} state @param {Line} line @returns {State}
  */
 function heardReply(state, line) {
@@ -252,7 +252,7 @@ function heardReply(state, line) {
 }
 
 /**
- * Take messages out of flight that will never arrive.
+ * Remove the matching messages from those in flight, and count them as lost.
  * @param {State} state @param {(message: Message) => boolean} fits @returns {State}
  */
 function lost(state, fits) {
@@ -275,7 +275,7 @@ function withHeld(state, id, node) {
 /* --- what acceptors, proposers and learners remember ----------------------------- */
 
 /**
- * Adopt the state that a step left in memory.
+ * Record the node's in-memory state after an event.
  * @param {State} state @param {Line} line @returns {State}
  */
 function remembered(state, line) {
@@ -300,8 +300,8 @@ function remembered(state, line) {
 }
 
 /**
- * An acceptor has accepted a pair: it is durable, or the reply was sent. The
- * quorum's last one makes the value chosen.
+ * Record that an acceptor has accepted a proposal, by writing it to disk or by sending its reply.
+ * The acceptance that completes a quorum makes the value chosen.
  * @param {State} state @param {number | string} instance @param {string} node
  * @param {Proposal | null} pair @param {string} id @returns {State}
  */
@@ -343,7 +343,7 @@ function learned(state, instance, node, known, id) {
 /* --- nodes, crashes, walls ------------------------------------------------------- */
 
 /**
- * Any line tells that its node lives, and names nodes.
+ * Mark a node as up when its first event appears.
  * @param {State} state @param {Line} line @returns {State}
  */
 function heard(state, line) {
@@ -359,14 +359,16 @@ function heard(state, line) {
 function ended(state, node, how, id) {
   const view = state.nodes[node];
   const already = view !== undefined && view.status === "down";
-  // The first word is the vaguest where only the exit was seen from outside.
+  // Keep the first reported cause, unless it is only the generic "exit" that the orchestrator
+  // observed.
   if (already) return view.ended_by === "exit" ? withNode(state, node, { ended_by: how }) : state;
   const next = lostWithProcess(withNode(state, node, { status: "down", ended_by: how, gate: [] }), node);
   return turned(withCuts(next), id, "kill", null);
 }
 
 /**
- * Memory goes with its process, and so does what waits at its gate or is on its way to it.
+ * Handle a process exit: the node loses its memory, the messages that its filter holds, and those
+ * on their way to it.
  * @param {State} state @param {string} node @returns {State}
  */
 function lostWithProcess(state, node) {

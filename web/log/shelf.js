@@ -1,7 +1,6 @@
-// Where the text of old lines lies while nobody looks at them: packed, in the
-// page's own memory. A worker packs it; until that is done the text stays as it
-// is, and where the worker has died the page packs by itself. So no text
-// depends on a worker that lives.
+// A compressed in-memory store for the text of old log events. A worker compresses each text, and
+// the original is kept until the worker has finished. If the worker dies, the main thread takes
+// over, so no text is lost.
 
 import { LogError } from "./files.js";
 import { packed, unpacked } from "./packing.js";
@@ -9,28 +8,28 @@ import { workerAt } from "./trusted.js";
 import { logWords } from "./words.js";
 
 /**
- * Texts by number; each is put there once.
+ * A store of texts by number. Each number is written once.
  * @typedef {object} Shelf
  * @property {(number: number, text: string) => void} put
- * @property {(number: number) => Promise<string>} get fails where the text cannot be unpacked, or was never put there
- * @property {() => number} waitingCount how many texts are not packed yet
+ * @property {(number: number) => Promise<string>} get rejects if the text was never stored or cannot be decompressed
+ * @property {() => number} waitingCount the number of texts that are not compressed yet
  */
 
-/** What the worker was asked to pack. @type {Map<number, {text: string, done: (bytes: ArrayBuffer) => void, failed: (reason: unknown) => void}>} */
+/** The worker's pending jobs. @type {Map<number, {text: string, done: (bytes: ArrayBuffer) => void, failed: (reason: unknown) => void}>} */
 const jobs = new Map();
 let jobCount = 0;
 /** @type {Worker | null} */
 let worker = null;
 let dead = typeof Worker === "undefined";
 
-/** A shelf of its own for one run; the worker begins with the first text. @returns {Shelf} */
+/** Create a store for one run. The worker starts when the first text is stored. @returns {Shelf} */
 export function shelf() {
-  /** Each as it is until it is packed. @type {Map<number, string | ArrayBuffer>} */
+  /** Each entry is a string until it has been compressed. @type {Map<number, string | ArrayBuffer>} */
   const kept = new Map();
   return {
     put(number, text) {
       kept.set(number, text);
-      // What cannot be packed stays as it is.
+      // If compression fails, the text is kept uncompressed.
       packedAside(text).then((bytes) => kept.set(number, bytes), console.warn);
     },
     async get(number) {
@@ -56,7 +55,7 @@ function packedAside(text) {
   });
 }
 
-/** The worker; null where there is none. */
+/** Return the worker, starting it if necessary, or null if no worker can run. */
 function begun() {
   if (worker !== null || dead) return worker;
   worker = workerAt(new URL("./shelf_worker.js", import.meta.url));
@@ -70,7 +69,7 @@ function begun() {
   return worker;
 }
 
-/** The worker could not be started, or has died: do what it has left, one text after another. */
+/** Finish the pending jobs on the main thread, because the worker failed to start or has died. */
 async function takeOver() {
   dead = true;
   worker?.terminate();

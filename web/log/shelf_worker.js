@@ -1,7 +1,7 @@
-// Packs the text of old lines outside the page's own thread, and keeps nothing:
-// what this worker has done is not lost with it.
+// A web worker that compresses the text of old log events. It keeps no state, so nothing is lost if
+// it dies.
 //
-// In: {job, text}. Out: {job, bytes: ArrayBuffer}, or {job} where that failed.
+// Request: {job, text}. Reply: {job, bytes: ArrayBuffer}, or only {job} if compression failed.
 
 import { packed } from "./packing.js";
 

@@ -1,17 +1,16 @@
-// Where runs come from: the server that serves this page, or files that were
-// dropped on it.
+// Loads the files of a run, from the web UI's server or from files that the user dropped.
 
 import { COMPANIONS, LogError, logsAmong } from "./files.js";
 import { refuseTooLarge } from "./forms.js";
 import { words } from "../words.js";
 
-/** How often a request is tried, and how long to wait before the next. */
+/** The number of attempts per request, and the delay between them. */
 const TRIES = 4;
 const TRY_AGAIN_MS = 250;
 
 /**
- * Ask the server; whatever is wrong becomes a sentence.
- * @param {string} path @param {RequestInit} [request] @param {number[]} [allowed] answers beside success
+ * Fetch a path from the server. A failure throws a `LogError` with a message for the user.
+ * @param {string} path @param {RequestInit} [request] @param {number[]} [allowed] error statuses to return instead of throwing
  * @returns {Promise<Response>}
  */
 export async function get(path, request, allowed = []) {
@@ -20,14 +19,14 @@ export async function get(path, request, allowed = []) {
     try {
       response = await fetch(path, request);
     } catch {
-      // A browser drops what is under way when the machine's networks change,
-      // as they do while containers start: ask again.
+      // Retry, because browsers abort requests when the machine's network interfaces change, which
+      // happens while containers start.
       if (left === 0) throw new LogError(words.noServer);
       await new Promise((done) => setTimeout(done, TRY_AGAIN_MS));
     }
   }
   if (response.ok || allowed.includes(response.status)) return response;
-  // The log itself is at fault: the server says how.
+  // Status 422 means that the log is invalid, and the response body says why.
   if (response.status === 422) throw new LogError(await response.text());
   throw new LogError(words.notServed(path, response.status));
 }
@@ -37,19 +36,19 @@ export async function getJson(path) {
   return (await get(path)).json();
 }
 
-/** What may be missing. @param {string} path @returns {Promise<Response | null>} */
+/** Fetch an optional file, or return null if it is missing. @param {string} path @returns {Promise<Response | null>} */
 export async function getIfThere(path) {
   const response = await fetch(path);
   return response.ok ? response : null;
 }
 
-/** Where the server has the files of a run or a story. @param {"run" | "story"} kind @param {string} name */
+/** Return the server directory of a run or a story. @param {"run" | "story"} kind @param {string} name */
 export const folderOf = (kind, name) => `${kind === "run" ? "runs" : "stories"}/${encodeURIComponent(name)}`;
 
 /**
- * The files of a run in a folder of the server: the merged log where there is
- * one, else each node's own, and what stands beside it.
- * @param {string} address of the folder @param {string[]} files in it
+ * Fetch the files of a run from a server directory: the merged log or else the per-node logs, and
+ * the accompanying files.
+ * @param {string} address of the folder @param {string[]} files the names of the files in that directory
  * @returns {Promise<Map<string, string>>}
  */
 export async function fetchFiles(address, files) {
@@ -58,18 +57,18 @@ export async function fetchFiles(address, files) {
   return new Map(wanted.map((file, index) => [file, texts[index]]));
 }
 
-/** The texts of dropped or picked files, by name. @param {File[]} files */
+/** Read dropped or selected files into a map from name to text. @param {File[]} files */
 export async function readFiles(files) {
   refuseTooLarge(files.reduce((sum, file) => sum + file.size, 0));
   const texts = await Promise.all(files.map((file) => file.text()));
   return new Map(files.map((file, index) => [file.name, texts[index]]));
 }
 
-/** Files, and what they are called together. @param {File[]} files */
+/** Return the files with a display name for the whole set. @param {File[]} files */
 export const named = (files) => ({ files, name: files.length === 1 ? files[0].name : words.droppedLogs(files.length) });
 
 /**
- * What was dropped, folders opened one level deep.
+ * Return the dropped files. For a dropped folder, return the files directly inside it.
  * @param {DataTransfer} transfer
  * @returns {Promise<{files: File[], name: string}>}
  */

@@ -1,11 +1,10 @@
-// The state at a moment, by the reducer. A short log is folded whole. Of a
-// long one only what concerns the instance that is asked for: its own lines,
-// and those that concern every instance (SHARED in cluster.js). What that
-// leaves out, the messages of other instances, is known from the columns.
+// Computes the state at any position in the log with the reducer. For a short log, all events are
+// applied. For a long log, only the events of the requested instance and those that affect every
+// instance (SHARED in cluster.js) are applied. The messages of other instances are then filled in
+// from the index columns.
 //
-// Before the first line of an instance only the shared lines count, and they
-// are folded once for all instances: however long a run is, an instance that
-// has just begun costs no more than its own few lines.
+// Before an instance's first event only the shared events matter, and their states are computed
+// once for all instances. So the cost of a new instance does not depend on the length of the run.
 
 /** @import {Message, State} from "./types.d.ts" */
 /** @import {Core} from "./core.js" */
@@ -14,16 +13,17 @@ import { BLOCK, OPEN } from "./columns.js";
 import { countWhile } from "./lists.js";
 import { empty, fold } from "./reducer.js";
 
-/** Up to so many lines a log is folded whole. */
+/** The maximum number of events in a short log. */
 export const SHORT = 20_000;
-/** A state is kept for every so many lines that are folded. */
+/** The number of applied events between two cached states. */
 const STRIDE = 128;
-/** For so many instances states are kept. */
+/** The number of instances whose states are cached. */
 const INSTANCES = 12;
 
 /**
- * What has been folded: the places of the lines, the first state, and those
- * after every STRIDE lines. `scanned` tells how far the log was searched.
+ * The cached states for one sequence of events. `places` has the events' positions in the log,
+ * `kept` has the first state and the state after every STRIDE events, and `scanned` is how far the
+ * log has been searched for these events.
  * @typedef {{places: number[], kept: State[], scanned: number, tip: {count: number, state: State}}} Folded
  */
 /** @typedef {{core: Core, length: number, at: number, instance: number, state: State}} Told */
@@ -32,17 +32,17 @@ export class States {
   /** @param {string[]} members */
   constructor(members) {
     this.first = empty(members);
-    /** By instance, the one used last at the end. @type {Map<number, Folded>} */
+    /** The caches by instance, most recently used last. @type {Map<number, Folded>} */
     this.folded = new Map();
     this.whole = folding(this.first, 0);
     this.shared = folding(this.first, 0);
-    /** The last answer: several parts of a frame ask the same. @type {Told | null} */
+    /** The last result, because several views request the same state for each frame. @type {Told | null} */
     this.told = null;
   }
 
   /**
-   * The state after the line at `at`; -1 is before the first.
-   * @param {Core} core @param {number} length @param {number} at @param {number} instance 0: the whole log
+   * Return the state after the event at `at`. Position -1 is before the first event.
+   * @param {Core} core @param {number} length @param {number} at @param {number} instance 0 for the whole log
    * @returns {State}
    */
   at(core, length, at, instance) {
@@ -50,7 +50,8 @@ export class States {
     if (told !== null && told.core === core && told.length === length && told.at === at && told.instance === instance) return told.state;
     const [state, isWhole] = instance === 0 ? this.#reached(core, this.whole, at + 1, (place) => place) : this.#ofInstance(core, length, at, instance);
     const found = instance === 0 ? state : completed(core, state, at);
-    // It will be drawn again when the line has come.
+    // Do not cache a state for which events are still loading. The view is redrawn when they
+    // arrive.
     if (isWhole) this.told = { core, length, at, instance, state: found };
     return found;
   }
@@ -73,16 +74,19 @@ export class States {
     return this.#reached(core, folded, countUpTo(places, at), (place) => places[place]);
   }
 
-  /** What concerns every instance. @param {Core} core @param {number} at @returns {[State, boolean]} */
+  /**
+   * Return the state that results from only the events that affect every instance.
+   * @param {Core} core @param {number} at @returns {[State, boolean]}
+   */
   #ofAll(core, at) {
     const places = core.tables.shared.columns.at;
     return this.#reached(core, this.shared, countUpTo(places, at, core.tables.shared.count), (place) => places[place]);
   }
 
   /**
-   * The state after so many of the lines that are folded.
+   * Return the state after the first `count` events of a sequence.
    * @param {Core} core @param {Folded} folded @param {number} count @param {(place: number) => number} placeOf
-   * @returns {[State, boolean]} the second: all of these lines were at hand
+   * @returns {[State, boolean]} the state, and whether all of those events were loaded
    */
   #reached(core, folded, count, placeOf) {
     const near = Math.min(Math.floor(count / STRIDE), folded.kept.length - 1);
@@ -104,7 +108,10 @@ function folding(first, scanned) {
   return { places: [], kept: [first], scanned, tip: { count: 0, state: first } };
 }
 
-/** Find an instance's lines among those that are new. @param {Core} core @param {Folded} folded @param {number} length @param {number} instance */
+/**
+ * Add the events that are new since the last scan and that affect this instance.
+ * @param {Core} core @param {Folded} folded @param {number} length @param {number} instance
+ */
 function scan(core, folded, length, instance) {
   const of = core.tables.lines.columns.instance;
   const shared = core.tables.shared.columns.at;
@@ -119,17 +126,21 @@ function scan(core, folded, length, instance) {
 }
 
 /**
- * How many of ascending places are at most `at`.
+ * Count the positions in a sorted list that are at most `at`.
  * @param {ArrayLike<number>} places @param {number} at @param {number} [count]
  */
 function countUpTo(places, at, count = places.length) {
   return countWhile(count, (place) => places[place] <= at);
 }
 
-/** What the columns know of the whole log at this moment. @param {Core} core @param {State} state @param {number} at @returns {State} */
+/**
+ * Complete a single-instance state with the messages and counters of the whole log, from the
+ * columns.
+ * @param {Core} core @param {State} state @param {number} at @returns {State}
+ */
 function completed(core, state, at) {
   const { sent, ended } = core.tables.flights.columns;
-  /** Those under way. @type {Message[]} */
+  /** The messages in flight. @type {Message[]} */
   const messages = [];
   core.endings.each(countUpTo(sent, at, core.tables.flights.count), at + 1, (place) => {
     if (ended[place] > at && (core.late.get(place) ?? OPEN) > at) messages.push(messageOf(core, place, at));
@@ -147,8 +158,8 @@ function messageOf(core, place, at) {
 }
 
 /**
- * The greatest end of every block of messages, to pass over what ended long
- * ago. Where a message has not ended its block is looked at anew.
+ * The latest end position in each block of messages, used to skip blocks that ended long ago. A
+ * block with an unfinished message is recomputed whenever the log grows.
  */
 export class Endings {
   /** @param {(place: number) => number} end @param {(place: number) => boolean} unsettled */
@@ -160,7 +171,10 @@ export class Endings {
     /** @type {Set<number>} */ this.open = new Set();
   }
 
-  /** Look at what is new. @param {number} count @param {Iterable<number>} [changed] messages that ended anew */
+  /**
+   * Update the blocks after the log has grown.
+   * @param {number} count @param {Iterable<number>} [changed] the messages whose end has changed
+   */
   extend(count, changed = []) {
     const again = [...this.open];
     for (const place of changed) again.push(Math.floor(place / BLOCK));
@@ -182,7 +196,7 @@ export class Endings {
   }
 
   /**
-   * Call with every message below `count` in blocks that reach `at`.
+   * Call `take` for each of the first `count` messages, skipping blocks that ended before `at`.
    * @param {number} count @param {number} at @param {(place: number) => void} take
    */
   each(count, at, take) {

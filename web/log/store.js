@@ -1,30 +1,30 @@
-// The lines of a long log, fetched in chunks around what is looked at. Their
-// bytes lie elsewhere: at a server, or in a file; the newest chunks are kept.
+// Loads the events of a long log on demand, in chunks, from a server or a file. The most recently
+// used chunks are cached.
 
 /** @import {Line} from "./types.d.ts" */
 
 import { Chunks } from "./chunks.js";
 
-/** Lines per chunk, and how many chunks are kept. */
+/** The events per chunk, and the number of cached chunks. */
 const CHUNK = 512;
 const KEPT = 96;
 
 /**
- * Gives bytes of the log.
+ * A function that reads a byte range of the log as text.
  * @typedef {(from: number, to: number) => Promise<string>} Reader
  */
 
 export class LineStore {
   /**
-   * @param {Uint32Array | Int32Array} sizes of the lines in bytes
+   * @param {Uint32Array | Int32Array} sizes the size of each event in bytes
    * @param {number} count
    * @param {Reader} read
-   * @param {(trouble: string | null) => void} changed called when lines have come, or cannot be had: why, as a sentence
+   * @param {(trouble: string | null) => void} changed called with null when events have loaded, or with an error message
    */
   constructor(sizes, count, read, changed) {
     this.count = count;
     this.read = read;
-    /** Where each chunk begins in the file. */
+    /** The byte offset of each chunk in the file. */
     this.begins = new Float64Array(Math.ceil(count / CHUNK) + 1);
     let place = 0;
     for (let at = 0; at < count; at += 1) {
@@ -32,12 +32,12 @@ export class LineStore {
       place += sizes[at];
     }
     this.begins[this.begins.length - 1] = place;
-    /** The chunks that are here; a row becomes a line when it is looked at. @type {Chunks<(string | Line)[]>} */
+    /** The loaded chunks. Each line is parsed when it is first accessed. @type {Chunks<(string | Line)[]>} */
     this.chunks = new Chunks(KEPT, (number) => this.#fetched(number), changed);
   }
 
   /**
-   * A line, or undefined when it is not here yet: it is asked for then.
+   * Return an event. If it is not loaded, start loading it and return undefined.
    * @param {number} at @returns {Line | undefined}
    */
   line(at) {
@@ -49,15 +49,18 @@ export class LineStore {
   }
 
   /**
-   * Wait for lines; they can be had when it returns, until the caller lets
-   * others run. Fails where one cannot be had.
+   * Wait until these events are loaded. They stay available until the caller yields to the event
+   * loop. Rejects if an event fails to load.
    * @param {Iterable<number>} places
    */
   want(places) {
     return this.chunks.want(new Set([...places].map((at) => Math.floor(at / CHUNK))));
   }
 
-  /** The text of lines: from `from` up to but not including `to`. @param {number} from @param {number} to */
+  /**
+   * Return the JSON text of the events from `from` up to but not including `to`.
+   * @param {number} from @param {number} to
+   */
   async text(from, to) {
     const [first, last] = [Math.floor(from / CHUNK), Math.ceil(to / CHUNK)];
     const rows = rowsOf(await this.read(this.begins[first], this.begins[last]));
@@ -70,7 +73,7 @@ export class LineStore {
   }
 }
 
-/** The lines in a text; blank ones are counted to the line that follows. @param {string} text */
+/** Split a text into non-blank lines. The index counts a blank line as part of the next event. @param {string} text */
 function rowsOf(text) {
   return text.split("\n").filter((row) => row.trim() !== "");
 }

@@ -1,9 +1,9 @@
-// A whole run, indexed once when it is opened: what became of every message,
-// when nodes were up, where walls stood, when a value was chosen and by whom
-// it was learned. indexer.js derives it from the lines, columns.js keeps it.
+// The index of a run, built once when the run is opened. It records what happened to each message,
+// when nodes were up, which links were cut, when a value was chosen and which nodes learned it.
+// indexer.js builds the index, and columns.js stores it.
 //
-// A timeline may grow (`extended`): the newer one has an identity of its own
-// and shares the buffers of the older one, which must not be used after that.
+// `extended` adds events to a timeline. It returns a new object that shares its buffers with the
+// old one, which must not be used afterwards.
 
 /** @import {Catalogue, Level, Line, Proposal, State, Value} from "./types.d.ts" */
 /** @import {Verdict, Violation} from "./verdict.js" */
@@ -23,7 +23,7 @@ import { readWhys } from "./why.js";
 export { causality, neighbours } from "./causes.js";
 
 /**
- * @typedef {object} Flight what became of one message; numbers are indices of lines, -1 for none
+ * @typedef {object} Flight the history of one message; times are event positions, or -1 for none
  * @property {string} id
  * @property {string} kind
  * @property {string} source
@@ -34,9 +34,9 @@ export { causality, neighbours } from "./causes.js";
  * @property {Proposal | null} accepted
  * @property {string | null} promised
  * @property {number} sent
- * @property {number} ended when it arrived or was lost; the end of the log while it is under way
+ * @property {number} ended when it arrived or was lost; the end of the log if it is still in flight
  * @property {"received" | "walled" | "dropped" | "failed" | "died" | "open"} fate
- * @property {{node: string, from: number, to: number}[]} holds when a gate held it; `to` may be OPEN
+ * @property {{node: string, from: number, to: number}[]} holds when a message filter held it; `to` may be OPEN
  */
 
 /** @typedef {{node: string, status: string, how: string | null, from: number, to: number}} NodeSpan `to` may be OPEN */
@@ -56,71 +56,77 @@ export class Timeline {
     this.catalogue = core.catalogue;
     this.length = core.count;
     this.verdict = said.verdict;
-    /** Of how many lines the verdict speaks: what they broke is its to say. */
+    /** The number of events that the verdict covers. For these, only the verdict decides what is a violation. */
     this.judged = said.judged;
-    /** Per line: why it was so. */
+    /** The checker's explanations, by event position. */
     this.why = said.why;
     this.said = said;
     this.growing = growing;
-    /** Where values were pushed for a reason that a rule has found wrong. @type {Set<number>} */
+    /** The positions of the Accept requests that violate a rule. @type {Set<number>} */
     this.groundless = new Set((said.verdict?.violations ?? []).filter(({ request }) => request !== null).map(({ at }) => at));
     this.points = judgedPoints(core.points, said, this.groundless);
     this.members = core.known.members;
-    /** By number, for the whole run: whoever looks must not lose which node is which. */
+    /** One lane per node, sorted by number. The order never changes, so that nodes are easy to follow. */
     this.lanes = [...[...this.members].sort(compareNodes), ...core.known.nodes.filter((node) => node.startsWith("g")).sort(compareNodes)];
-    /** The run's own instances, ascending. */
+    /** The instances of this run, in ascending order. */
     this.instances = core.instances;
     this.instanceNames = core.instanceNames;
     this.nodeSpans = core.known.nodeSpans;
     this.walls = core.known.walls;
     this.chosen = core.chosen;
     this.values = core.colours.styles;
-    /** Where steps of the scenario begin, and what each says. */
+    /** The position at which each scenario step begins, and each step's heading. */
     this.steps = core.known.steps.map((step) => step.at);
     this.stepTexts = core.known.steps.map(({ say }) => say);
     const { columns } = core.tables.lines;
     const cut = (/** @type {any} */ column) => column.subarray(0, this.length);
-    /** Since the first line. @type {Float64Array} */
+    /** Each event's time since the first event. @type {Float64Array} */
     this.ms = cut(columns.ms);
-    /** For a line of a fan-out its first line, else the line itself. @type {Int32Array} */
+    /** For each event, the first event of its broadcast, or else the event itself. @type {Int32Array} */
     this.head = cut(columns.head);
-    /** The message that a line sends, receives or loses, or -1. @type {Int32Array} */
+    /** For each event, the message that it sends, receives or loses, or -1. @type {Int32Array} */
     this.flightAt = cut(columns.flight);
-    /** How much a line matters: 0 story, 1 detail, 2 quiet. @type {Uint8Array} */
+    /** Each event's level of detail: 0 story, 1 detail, 2 quiet. @type {Uint8Array} */
     this.rank = cut(columns.rank);
-    /** Whether a line is about the run's own instances, or about none. */
+    /** For each event, whether it belongs to an instance of this run or to no instance. */
     this.ours = core.ours.subarray(0, this.length);
-    /** The own instance that was spoken of last at each line; 0 before the first. */
+    /** For each event, the most recently mentioned instance of this run, or 0 if there is none yet. */
     this.current = core.current.subarray(0, this.length);
     this.flightCount = core.tables.flights.count;
   }
 
-  /** Whether the lab wrote the nodes' lines, from the wire. Of a long run the verdict is here before them. */
+  /**
+   * Whether the nodes' events were recorded from network traffic. The verdict is preferred as the
+   * source, because in a long run it loads before the events.
+   */
   get witnessed() {
     return this.verdict === null ? this.members.some((node) => this.witnessedAs(node) !== undefined) : this.verdict.unjudged > 0;
   }
 
-  /** What a node is in such a log, by its first line. @param {string} node @returns {string | undefined} */
+  /**
+   * Return a node's role in a log recorded from traffic, as stated in its first event.
+   * @param {string} node @returns {string | undefined}
+   */
   witnessedAs(node) {
     const at = this.at(`${node}/1/1`);
     return at < 0 ? undefined : this.line(at).witnessed;
   }
 
-  /** The place of a line, by its name; -1 for none. @param {string} name */
+  /** Return the position of the event with this ID, or -1. @param {string} name */
   at(name) {
     const at = this.core.known.names.get(name);
     return at < this.length ? at : -1;
   }
 
   /**
-   * A line; while its bytes are on their way what the columns tell, with `pending: true`.
+   * Return an event. While it is loading, return a placeholder with `pending: true`.
    * @param {number} at @returns {Line}
    */
   line(at) {
     return this.core.lineAt(at) ?? this.core.stub(at);
   }
 
-  /** A line as it is told: what a rule found wrong with it is no reason for it. @param {number} at */
+  /** Return an event for narration, without a justification that the checker has rejected. @param {number} at */
   told(at) {
     return asJudged(this.line(at), this.verdict);
   }
@@ -140,7 +146,7 @@ export class Timeline {
     return this.core.eventAt(at);
   }
 
-  /** What a line is about; 0 for none. @param {number} at @returns {number} */
+  /** Return an event's instance, or 0 if it has none. @param {number} at @returns {number} */
   instanceOf(at) {
     return this.core.tables.lines.columns.instance[at];
   }
@@ -156,7 +162,7 @@ export class Timeline {
   }
 
   /**
-   * The text of lines, as JSON: from `from` up to but not including `to`.
+   * Return the JSON text of the events from `from` up to but not including `to`.
    * @param {number} [from] @param {number} [to] @returns {Promise<string>}
    */
   text(from = 0, to = this.length) {
@@ -164,7 +170,7 @@ export class Timeline {
     return source === null ? Promise.resolve("") : source.text(from, Math.min(to, this.length));
   }
 
-  /** The first line of the run's runner, if it is known. */
+  /** The `run_started` event, or null if there is none. */
   get run() {
     return this.core.run;
   }
@@ -192,9 +198,9 @@ export function buildTimeline(catalogue, { lines, meta, verdict, why }) {
 }
 
 /**
- * The same run with more lines: what they cost depends on how many they are,
- * not on how long the run is.
- * @param {Timeline} timeline of lines in memory; not to be used any more @param {Line[]} lines
+ * Return a timeline with more events. The cost depends on the number of new events, not on the
+ * length of the run.
+ * @param {Timeline} timeline an in-memory timeline, which must not be used afterwards @param {Line[]} lines
  * @returns {Timeline}
  */
 export function extended({ core, growing, said }, lines) {
@@ -211,7 +217,7 @@ function grow(core, { indexer, kept }, lines) {
 }
 
 /**
- * A run of columns that were read, its lines elsewhere.
+ * Create a timeline from a stored index. Its events are loaded on demand.
  * @param {Core} core @param {any} verdict @param {any} why
  */
 export function indexedTimeline(core, verdict, why) {
@@ -220,7 +226,7 @@ export function indexedTimeline(core, verdict, why) {
 }
 
 /**
- * The same run with another verdict.
+ * Return the timeline with a different verdict.
  * @param {Timeline} timeline @param {any} verdict verdict.json's content, or null
  */
 export function withVerdict({ core, growing, said }, verdict) {
@@ -228,7 +234,7 @@ export function withVerdict({ core, growing, said }, verdict) {
 }
 
 /**
- * The same run with other answers to why.
+ * Return the timeline with different explanations.
  * @param {Timeline} timeline @param {any} why why.json's content, or null
  */
 export function withWhy({ core, growing, said }, why) {
@@ -244,9 +250,9 @@ function readSaid(core, verdict, why) {
 }
 
 /**
- * The state after the line at `at`; -1 is before the first. Of a long run only
- * one instance is in it, with all that concerns every instance.
- * @param {Timeline} timeline @param {number} at @param {number} [instance] the one that is shown
+ * Return the state after the event at `at`. Position -1 is before the first event. For a long run,
+ * the state has only one instance, plus the cluster-wide state.
+ * @param {Timeline} timeline @param {number} at @param {number} [instance] the instance that is displayed
  * @returns {State}
  */
 export function stateAt(timeline, at, instance = timeline.current[Math.max(at, 0)] || (timeline.instances[0] ?? 0)) {
@@ -254,12 +260,12 @@ export function stateAt(timeline, at, instance = timeline.current[Math.max(at, 0
   return core.states.at(core, length, at, length <= SHORT ? 0 : instance || OPEN);
 }
 
-/** What only closes the log, and tells nothing that happened in the cluster. */
+/** The event types that only close the log, and do not describe activity in the cluster. */
 const CLOSES = new Set(["disk_read", "log_closed"]);
 
 /**
- * The last line that tells what happened. Those behind it only read the disks
- * of nodes that are down, some time later, and say that the log is complete.
+ * Return the position of the last event that describes activity in the cluster. Later events only
+ * record the disks of nodes that are down, and that the log is complete.
  * @param {Timeline} timeline
  */
 export function restOf(timeline) {
@@ -268,12 +274,12 @@ export function restOf(timeline) {
   return at;
 }
 
-/** So many lines of one time are looked past for another time. */
+/** The maximum number of events with equal times that `apartAt` skips. */
 const SAME_TIME = 64;
 
 /**
- * How far the nearest other time is, in milliseconds, among the lines around
- * one: its time must be told from theirs. Infinity where there is no other.
+ * Return the milliseconds between an event and the nearest event with a different time, or Infinity
+ * if there is none. This determines how precisely the event's time must be displayed.
  * @param {Timeline} timeline @param {number} at
  */
 export function apartAt({ ms, length }, at) {
@@ -286,13 +292,13 @@ export function apartAt({ ms, length }, at) {
   return apart;
 }
 
-/** Whether every moment of it is at hand at once. @param {Timeline} timeline */
+/** Return whether the run is short enough for its states to include all instances. @param {Timeline} timeline */
 export function isShort({ length }) {
   return length <= SHORT;
 }
 
 /**
- * The violations that have happened at a line: those that broke their rule there or before.
+ * Return the violations that occurred at or before an event.
  * @param {Timeline} timeline @param {number} at @returns {Violation[]}
  */
 export function violationsUpTo(timeline, at) {
@@ -300,7 +306,7 @@ export function violationsUpTo(timeline, at) {
 }
 
 /**
- * Where the next violation behind a line happens; Infinity where none follows.
+ * Return the position of the next violation after an event, or Infinity if there is none.
  * @param {Timeline} timeline @param {number} at @param {number} instance 0 for all
  */
 export function violationAfter(timeline, at, instance) {
@@ -311,7 +317,7 @@ export function violationAfter(timeline, at, instance) {
 }
 
 /**
- * The next or previous turning point of what is shown.
+ * Return the position of the next or previous turning point of an instance.
  * @param {Timeline} timeline @param {number} at @param {number} instance 0 for all @param {1 | -1} direction
  * @returns {number} -1 for none
  */
@@ -322,14 +328,15 @@ export function pointAfter({ points }, at, instance, direction) {
   return -1;
 }
 
-/** How many points are at or before a line. @param {{at: number}[]} points @param {number} at */
+/** Count the turning points at or before an event. @param {{at: number}[]} points @param {number} at */
 export function pointsUpTo(points, at) {
   return countWhile(points.length, (place) => points[place].at <= at);
 }
 
 /**
- * The fold's turning points. Which lines break a rule the checker says, as far
- * as it has judged; and what broke one there, nobody had to do.
+ * Reconcile the indexer's turning points with the verdict. For the events that the verdict covers,
+ * it decides which are violations. An Accept that violates a rule is not shown as the required
+ * adoption of a reported value.
  * @param {Point[]} points @param {Timeline["said"]} said @param {Set<number>} groundless
  */
 function judgedPoints(points, { verdict, judged }, groundless) {
@@ -344,7 +351,7 @@ function judgedPoints(points, { verdict, judged }, groundless) {
 }
 
 /**
- * Groups of nodes that can still reach each other; larger groups first.
+ * Return the groups of nodes that can still reach each other, largest first.
  * @param {string[]} members @param {string[]} cuts
  */
 export function sidesOf(members, cuts) {

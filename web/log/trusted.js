@@ -1,12 +1,12 @@
-// Workers of this page: their addresses are scripts, so the page's policy wants
-// them made by a named policy that knows what it lets through.
+// Starts web workers. The Content Security Policy requires Trusted Types, so a worker's URL must
+// come from a named policy that validates it.
 
 const NAME = "paxos-lab-worker";
 
 /** @type {{createScriptURL: (address: string) => any} | null} */
 let policy = null;
 
-/** Only the page's own files. @param {string} address */
+/** Return the URL if it is a script from this origin, and throw otherwise. @param {string} address */
 function own(address) {
   const url = new URL(address);
   if (url.origin !== location.origin || !url.pathname.endsWith(".js")) throw new TypeError(`not a worker of this page: ${address}`);

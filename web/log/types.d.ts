@@ -1,6 +1,6 @@
-/** The shapes that the page's modules share. Types only: nothing of this is loaded by a browser. */
+/** The types that the web UI's modules share. The browser never loads this file. */
 
-/** A value as it stands in the log: itself, or length and digest of a long one. */
+/** A logged value: its text or, for a long value, its length and digest. */
 export type Value = string | { bytes: number; sha256: string };
 
 export interface Proposal {
@@ -8,7 +8,7 @@ export interface Proposal {
   value: Value;
 }
 
-/** One line of the log. The header is checked on reading; the rest depends on the event. */
+/** One log event. The header fields are validated on reading; the others depend on the event type. */
 export interface Line {
   v: number;
   node: string;
@@ -36,7 +36,7 @@ export interface EventEntry {
   say: Sentence[];
 }
 
-/** What is told of a kind of turning point, where `when` fits. */
+/** The caption for a kind of turning point, used if `when` matches. */
 export interface TurnEntry {
   when?: Record<string, string | boolean>;
   text: string;
@@ -60,7 +60,7 @@ export interface Memory {
 }
 
 export interface AcceptorView {
-  /** null: lost with its process. */
+  /** The in-memory state, or null after the process has exited. */
   memory: Memory | null;
   disk: Memory;
 }
@@ -79,15 +79,15 @@ export interface Tally {
 
 export interface BallotView {
   proposer: string;
-  /** The value of its Accept requests; null until the first. */
+  /** The value in this ballot's Accept requests, or null before the first is sent. */
   value: Value | null;
-  /** Who dictated the value, and the client's value that had to yield. */
+  /** The acceptor that reported the adopted value, and the client's value that it replaced. */
   reported_by: string | null;
   wanted: Value | null;
-  /** Acceptors whose Promise has been sent; those that the proposer has heard. */
+  /** The acceptors that have sent a Promise, and those whose Promise the proposer has received. */
   promised: string[];
   promises_heard: string[];
-  /** Acceptors that have accepted (on disk, or said so), by value. */
+  /** For each value, the acceptors that have written it to disk or replied Accepted. */
   accepted: Tally[];
   accepts_heard: string[];
   refused_by: string[];
@@ -100,7 +100,7 @@ export interface Learned {
 }
 
 export interface Chosen extends Learned {
-  /** The line at which the quorum was complete. */
+  /** The ID of the event that completed the quorum. */
   line: string;
 }
 
@@ -108,26 +108,26 @@ export interface InstanceView {
   acceptors: Record<string, AcceptorView>;
   proposers: Record<string, ProposerView>;
   ballots: Record<string, BallotView>;
-  /** What each node knows now; gone from here while its process is down. */
+  /** The value that each node has learned. A node is removed while it is down. */
   learned: Record<string, Learned>;
-  /** When each node learned first. */
+  /** When each node first learned a value. */
   learned_at: { node: string; value: Value; line: string }[];
-  /** More than one entry means that agreement is broken. */
+  /** More than one entry means that agreement is violated. */
   chosen: Chosen[];
-  /** Per node: the message that it took last, which its replies answer. */
+  /** For each node, the ID of the last message that it received, which its next replies answer. */
   answering: Record<string, string>;
 }
 
 export interface NodeView {
   status: "unseen" | "up" | "paused" | "down";
   incarnation: number;
-  /** What ended it: kill, stop, power_loss, failpoint or exit. */
+  /** How the process ended: kill, stop, power_loss, failpoint or exit. */
   ended_by: string | null;
   gate: any[];
 }
 
 export interface Message {
-  /** The line that sent it: its name. */
+  /** The message's ID, which is the ID of the event that sent it. */
   line: string;
   kind: string;
   source: string;
@@ -135,9 +135,9 @@ export interface Message {
   instance: number | null;
   ballot: string | null;
   value: Value | null;
-  /** What a Promise reports as accepted. */
+  /** The accepted proposal that a Promise reports. */
   accepted: Proposal | null;
-  /** What a Nack says is promised. */
+  /** The promised ballot that a Nack reports. */
   promised: string | null;
   in_reply_to: string | null;
   held_at: string | null;
@@ -165,11 +165,11 @@ export interface State {
   nodes: Record<string, NodeView>;
   instances: Record<string, InstanceView>;
   messages: Message[];
-  /** Requests whose call has ended: what answers them now is lost. */
+  /** The requests whose call has failed. Any later reply to them is lost. */
   failed_calls: string[];
   lost_count: number;
   faults: Fault[];
-  /** Directed: "n1>n4" means that nothing of n1's reaches n4. */
+  /** The cut links, by direction: "n1>n4" means that no message from n1 reaches n4. */
   cuts: string[];
   turning_points: TurningPoint[];
 }

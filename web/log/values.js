@@ -1,7 +1,7 @@
-// How values are told apart: by a colour of the Okabe-Ito palette, and always
-// by a letter and their text as well. The colour comes from the text, so that a
-// value looks the same in every run; only where two values of one run would
-// share a colour does the later one take the next that is free.
+// Gives each proposed value a colour from the Okabe-Ito palette and a letter, so that colour is
+// never the only way to tell values apart. The colour is a hash of the text, so a value looks the
+// same in every run. If two values of a run hash to the same colour, the later one gets the next
+// free colour.
 
 /** @import {Value} from "./types.d.ts" */
 
@@ -11,22 +11,25 @@ import { words } from "../words.js";
 /** @typedef {{index: number, colour: string, letter: string, text: string}} ValueStyle */
 /** @typedef {Map<string, ValueStyle>} ValueStyles */
 
-/** Okabe and Ito's colours that black text can stand on, in both themes. */
+/** The Okabe-Ito colours on which black text is readable, in both themes. */
 export const VALUE_COLOURS = ["#E69F00", "#56B4E9", "#CC79A7", "#F0E442", "#009E73", "#D55E00"];
-/** When so many letters are taken there is no use in looking for a free one. */
+/** Stop searching for an unused letter once this many labels are taken. */
 const LETTERS = 200;
 
-/** With this start the values of the scenarios (apple, pear, cherry, lemon, plum, kiwi) have a colour each. */
+/** This hash seed gives distinct colours to the scenarios' values: apple, pear, cherry, lemon, plum and kiwi. */
 const HASH_START = 146626;
 
-/** Which colour a value wants: the same in every run. @param {string} text @returns {number} a place in `VALUE_COLOURS` */
+/**
+ * Return a value's preferred colour, which is the same in every run.
+ * @param {string} text @returns {number} an index into `VALUE_COLOURS`
+ */
 function colourOf(text) {
   let hash = HASH_START;
   for (const byte of new TextEncoder().encode(text)) hash = Math.imul(hash ^ byte, 0x01000193) >>> 0;
   return ((hash ^ (hash >>> 15)) >>> 0) % VALUE_COLOURS.length;
 }
 
-/** Gives every value of a run its colour and letter: where several want the same, in the order of appearance. */
+/** Assigns a colour and a letter to each value of a run. In a conflict, the value that appeared first wins. */
 export class ValueColours {
   constructor() {
     /** @type {ValueStyles} */
@@ -37,7 +40,10 @@ export class ValueColours {
     this.count = 0;
   }
 
-  /** Take in the values that are new. @param {Value[]} values all of them, each once */
+  /**
+   * Assign styles to the values that are new since the last call.
+   * @param {Value[]} values all values so far, without duplicates
+   */
   add(values) {
     for (; this.count < values.length; this.count += 1) {
       const text = valueText(values[this.count]);
@@ -52,7 +58,7 @@ export class ValueColours {
     }
   }
 
-  /** The colour that is wanted, or the next that is free; of more values than colours some share one. @param {number} wanted */
+  /** Take the preferred colour or the next free one. If all are taken, share the preferred one. @param {number} wanted */
   #freeFrom(wanted) {
     const all = VALUE_COLOURS.map((_, step) => (wanted + step) % VALUE_COLOURS.length);
     const index = all.find((one) => !this.taken.has(one)) ?? wanted;
@@ -72,7 +78,7 @@ export function valueText(value) {
 }
 
 /**
- * A value that fits beside other things.
+ * Return a value's text, truncated to `most` characters.
  * @param {Value} value @param {number} [most]
  */
 export function shortText(value, most = 16) {

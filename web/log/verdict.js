@@ -1,36 +1,37 @@
-// What the checker said (verdict.json), made safe to show.
+// Converts the checker's result (verdict.json), which is untrusted, into data that is safe to
+// display.
 
 /** @import {Names} from "./names.js" */
 /** @import {Line} from "./types.d.ts" */
 
-/** @typedef {{name: string, at: number}} Quoted a line that proves something; -1 when it is not in this log */
+/** @typedef {{name: string, at: number}} Quoted an event cited as evidence; `at` is -1 if it is not in this log */
 /**
  * @typedef {object} Violation
  * @property {string} rule
  * @property {number | null} instance
  * @property {string} text
- * @property {number} at the line at which the rule was broken: from there on it counts. -1 when it is not in this log
- * @property {Quoted[]} events that prove it, in the checker's order; some may come after the breach, as the write that came too late
- * @property {string | null} request where an Accept broke the rule: which one, in the form of `requestOf`
+ * @property {number} at the position of the event that violated the rule, or -1 if it is not in this log
+ * @property {Quoted[]} events the evidence, in the checker's order; it may include later events, such as a write that came too late
+ * @property {string | null} request if an Accept violated the rule, its key from `requestOf`
  */
 /** @typedef {{text: string, met: boolean, evidence: (string | Quoted)[], mustHappen: boolean}} Expectation */
 
 /**
  * @typedef {object} Verdict
  * @property {"ok" | "violated" | "unknown"} verdict
- * @property {number} events how many events were judged; 0 when it does not say
- * @property {number | null} lines how many lines of a run that goes on it speaks of; null where it speaks of all
- * @property {{rule: string, title: string, verdict: string, reason: string}[]} rules `reason`: why it is not judged
- * @property {number} unjudged how many of them a log from the wire cannot show
+ * @property {number} events the number of events checked, or 0 if not stated
+ * @property {number | null} lines for a live run, the number of events covered so far; null if all are covered
+ * @property {{rule: string, title: string, verdict: string, reason: string}[]} rules `reason` says why a rule was not checked
+ * @property {number} unjudged the number of rules that cannot be checked in a log recorded from traffic
  * @property {Violation[]} violations
  * @property {{rule: string, reason: string}[]} unknown
  * @property {Expectation[]} expectations
  */
 
 /**
- * Read `verdict.json` of whatever shape, taking nothing of it on trust.
+ * Read the contents of `verdict.json`, tolerating missing fields and wrong types.
  * @param {any} raw
- * @param {Names} index from a line's name to its place
+ * @param {Names} index maps event IDs to positions
  * @returns {Verdict}
  */
 export function readVerdict(raw, index) {
@@ -66,7 +67,8 @@ export function readVerdict(raw, index) {
  */
 function violation(entry, index) {
   const events = list(entry?.events).map((event) => quoted(event, index));
-  // The checker names the breach. Where a verdict does not, the last event is the one that completed the proof.
+  // Use the violating event that the verdict names. If it names none, use the last event of the
+  // evidence.
   const named = typeof entry?.at === "string" ? index.get(entry.at) : -1;
   return {
     rule: text(entry?.rule),
@@ -78,13 +80,12 @@ function violation(entry, index) {
   };
 }
 
-/** By which word a verdict is told: with rules that are not judged, safety has held only in part. @param {Verdict} verdict */
+/** Return the verdict to display. It is "partly" if safety held but some rules were not checked. @param {Verdict} verdict */
 export const standingOf = ({ verdict, unjudged }) => (verdict === "ok" && unjudged > 0 ? "partly" : verdict);
 
 /**
- * The two lines that contradict each other: the rule's witness, which the
- * checker names first, and the line that broke the rule. Where there is room
- * for no more, these are quoted.
+ * Return the two events that contradict each other: the event that violated the rule, and the first
+ * other event of the evidence. Views with little space show only these two.
  * @param {Violation} violation
  */
 export function proofOf({ at, events }) {
@@ -93,14 +94,14 @@ export function proofOf({ at, events }) {
   return events.filter((event) => event === breach || event === witness);
 }
 
-/** An Accept request, the same for all whom it asks and each time that it is sent; null for any other line. @param {any} line */
+/** Return a key that is equal for all sends of the same Accept, or null for any other event. @param {any} line */
 function requestOf(line) {
   return line?.event === "accept_sent" ? JSON.stringify([line.node, line.instance, line.ballot, line.value]) : null;
 }
 
 /**
- * A line as it is told. An Accept names the reason that its node had for the
- * value; where a rule says that it had none, that is left out.
+ * Return an event for narration. An Accept event says why the proposer picked its value. If the
+ * Accept violates a rule, that justification is removed.
  * @param {Line} line @param {Verdict | null} verdict @returns {Line}
  */
 export function asJudged(line, verdict) {
@@ -109,19 +110,19 @@ export function asJudged(line, verdict) {
   return { ...line, reported_by: null, reported_ballot: null, wanted: null };
 }
 
-/** @param {any} event a line, or its name @param {Names} index @returns {Quoted} */
+/** @param {any} event an event or an event ID @param {Names} index @returns {Quoted} */
 function quoted(event, index) {
   const name = nameOf(event);
   return { name, at: index.get(name) };
 }
 
-/** @param {any} event a line, or its name @returns {string} */
+/** @param {any} event an event or an event ID @returns {string} */
 function nameOf(event) {
   return typeof event === "string" ? event : `${event?.node}/${event?.incarnation}/${event?.seq}`;
 }
 
 /**
- * A text, with the lines that it names picked out.
+ * Split a text into plain parts and references to events.
  * @param {string} evidence @param {Names} index
  */
 function evidenceOf(evidence, index) {

@@ -1,15 +1,16 @@
-// Between which nodes nothing gets through, from the faults that stand and the
-// rules of the nodes' gates. See reducer.js.
+// Computes which links are cut, from the active faults and the nodes' message filter rules. See
+// reducer.js.
 
 /** @import {Fault, Line, State} from "./types.d.ts" */
 
 import { compareNodes, equal } from "./lines.js";
 
-/** Faults that build a wall. */
+/** The faults that cut links. */
 export const WALLS = new Set(["isolate", "partition", "cut", "cut one way"]);
 
 /**
- * The fault that a `fault_undone` ends: the last one that fits it best.
+ * Return the index of the fault that a `fault_undone` event ends: the last exact match, or else the
+ * last with the same kind and targets.
  * @param {Fault[]} faults @param {Line} line
  */
 export function lastFault(faults, line) {
@@ -19,7 +20,7 @@ export function lastFault(faults, line) {
 }
 
 /**
- * Work out anew between which nodes nothing gets through.
+ * Recompute which links are cut.
  * @param {State} state @returns {State}
  */
 export function withCuts(state) {
@@ -44,7 +45,7 @@ export function withCuts(state) {
 }
 
 /**
- * The pairs between which nothing passes in either direction.
+ * Return the pairs of nodes whose link a fault cuts in both directions.
  * @param {Fault} fault @param {string[]} members @returns {string[][]}
  */
 function bothWays({ fault, targets, detail }, members) {
@@ -55,11 +56,11 @@ function bothWays({ fault, targets, detail }, members) {
 }
 
 /**
- * The pairs (source, addressee) of which the first cannot be heard by the second.
+ * Return the (sender, receiver) pairs that a one-way cut blocks.
  * @param {Fault} fault @param {string[]} members @returns {string[][]}
  */
 function oneWay({ detail }, members) {
-  // A rule about some kinds of message only is no wall.
+  // A fault that blocks only some message kinds does not count as a cut link.
   if (detail.kinds !== undefined) return [];
   if (detail.ways !== undefined) return detail.ways;
   const targets = detail.to ?? members;
@@ -76,7 +77,7 @@ function across(sides) {
 }
 
 /**
- * A rule of a node's gate that loses every message of every kind is a cut, too.
+ * Add the links on which a node's filter rule drops all messages.
  * @param {string[]} members @param {string} node @param {any} rule @param {Set<string>} cuts
  */
 function cutByRule(members, node, rule, cuts) {

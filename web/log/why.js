@@ -1,4 +1,4 @@
-// Answers to "why?" (why.json), taken by place; nothing of it is trusted.
+// Reads the checker's explanations (why.json), which are untrusted, into a map by event position.
 
 /** @import {Names} from "./names.js" */
 
@@ -7,8 +7,8 @@
  * @property {string} kind
  * @property {string | null} rule
  * @property {string} sentence
- * @property {string[]} events the names of the lines that prove it
- * @property {boolean} ok false where a rule is broken
+ * @property {string[]} events the IDs of the events cited as evidence
+ * @property {boolean} ok false if a rule is violated
  */
 
 /**
@@ -27,7 +27,7 @@ export function readWhys(raw, names) {
       events: texts(entry.events),
       ok: entry.ok !== false,
     };
-    // The rest of a broadcast has the same answer.
+    // The other events of a broadcast share the explanation.
     for (const name of [entry.line, ...texts(entry.also)]) {
       const at = names.get(name);
       if (at >= 0) whys.set(at, [...(whys.get(at) ?? []), why]);

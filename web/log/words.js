@@ -1,29 +1,29 @@
-// What opening a log has to say, beside words.js.
+// The texts for opening and describing logs. The general texts are in web/words.js.
 
 export const logWords = {
   contradicts: (/** @type {string} */ name, /** @type {number} */ number) =>
     `${name}, line ${number}: this line contradicts the ones before it, so the log cannot be shown.`,
-  notIndexed: "The index of this log is of another version or damaged. Reload the page; if that does not help, delete columns.bin from the run's folder.",
+  notIndexed: "The index of this log is damaged or was written by another version. Reload the page; if that does not help, delete columns.bin from the run's folder.",
   changed: "The log has changed since it was opened: open it again.",
-  /** @param {string} why a sentence */
+  /** @param {string} why the error message */
   notHere: (why) => `Some events are shown without their details until they can be read. ${why}`,
-  serverGone: "The server does not answer; it is asked again.",
-  notUnpacked: "The browser could not unpack their text.",
+  serverGone: "The server is not responding. Retrying.",
+  notUnpacked: "The browser could not decompress the stored events.",
   /** @param {string} name @param {string} kind */
   packed: (name, kind) => `${name} is a ${kind} archive: unpack it, and drop the folder or the .jsonl files in it.`,
   /** @param {string} name */
-  badlyPacked: (name) => `${name} is packed with gzip, and damaged or cut off: fetch it again, or unpack it and drop what is there.`,
-  /** @param {string} name @param {string} form one of those below */
-  otherForm: (name, form) => `${name} is no log of Paxos Lab: ${form}. Drop a run's folder or one of its .jsonl files.`,
+  badlyPacked: (name) => `${name} is a damaged or truncated gzip file: fetch it again, or extract the readable part with zcat and drop that.`,
+  /** @param {string} name @param {string} form an entry of `forms` */
+  otherForm: (name, form) => `${name} is not a Paxos Lab log: ${form}. Drop a run's folder or one of its .jsonl files.`,
   forms: {
-    array: "it is a JSON array, and a log has a line for each event (“jq -c '.[]'” makes them)",
-    rows: "it is JSON over several lines, and a log has one for each event (“jq -c .” makes them)",
-    page: "it is a page (HTML or XML), and not the log that such a page may show",
-    bytes: "it is no text",
-    text: "it is plain text, and a log has a line of JSON for each event",
+    array: "it is a JSON array, but a log has one event per line (convert it with “jq -c '.[]'”)",
+    rows: "it is multi-line JSON, but a log has one event per line (convert it with “jq -c .”)",
+    page: "it is a page (HTML or XML); save the log itself, not the page that shows it",
+    bytes: "it is not text",
+    text: "it is plain text, but a log has one JSON event per line",
   },
   workerFailed: "The log could not be indexed: the browser did not start the worker.",
-  // Fields of a line as they stand in a sentence
+  // Formatting of event fields in a sentence
   nothing: "nothing",
   nobody: "nobody",
   /** @param {string} some @param {string} last */
@@ -34,7 +34,7 @@ export const logWords = {
   /** A value that was too long for the log. @param {number} bytes @param {string} digest */
   longValue: (bytes, digest) => `a value of ${bytes} bytes (sha256 ${digest}…)`,
 
-  /** What is wrong with a line, in the words of paxos/events/lines.py. */
+  /** Validation errors, worded as in paxos/events/lines.py. */
   format: {
     noObject: "a line must be a JSON object",
     /** @param {string | undefined} event as JSON */

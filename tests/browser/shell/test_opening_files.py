@@ -78,7 +78,7 @@ class TestChoosing:
         [
             ("photo.jsonl", "GIF89a\n", "photo.jsonl is not a Paxos Lab log"),
             ("other.jsonl", '{"level":"info"}\n', "no such event"),
-            ("notes.md", "# Notes\n", "notes.md is no log of Paxos Lab: it is plain text"),
+            ("notes.md", "# Notes\n", "notes.md is not a Paxos Lab log: it is plain text"),
             ("empty.jsonl", "", "empty.jsonl is empty"),
             ("history.jsonl", "{}\n", "history.jsonl holds no log"),
         ],

@@ -82,7 +82,7 @@ def test_exporting_a_deleted_log_shows_an_error(browser: Browser, address: str, 
         page.on("download", lambda download: saved.append(download.suggested_filename))
         export(page, what)
         said = page.locator(".share-said")
-        expect(said).to_have_text("The server does not answer; it is asked again.")
+        expect(said).to_have_text("The server is not responding. Retrying.")
         expect(said).to_have_class("share-said bad")
         assert saved == []
         page.unroute("**/events.jsonl")

@@ -1,6 +1,5 @@
-// When the page counts a rule as broken, for tests/unit/web/test_violation_moment.py. Takes
-// {lines, verdict} as JSON on standard input and answers with the moments, by
-// each of those who tell them.
+// Reports the event at which each part of the web UI first shows a violation, for
+// tests/unit/web/test_violation_moment.py. Reads {lines, verdict} as JSON from standard input.
 import { readFileSync } from "node:fs";
 
 // What the templates ask of a browser when they are loaded; none is drawn here.

@@ -1,6 +1,5 @@
-// Which challenge the page shows beside a run in the sandbox, for the tests.
-// Takes the guide that was left, the mode and the recipes of the sandbox as
-// JSON on standard input.
+// Reports which challenge the web UI shows beside a sandbox run. Reads the guide that the user came
+// from, the mode and the sandbox's recipes as JSON from standard input.
 import { readFileSync } from "node:fs";
 import { challengeField, challengeOf, shownChallenge } from "../../../web/learn/challenges.js";
 import { EXHIBITS } from "../../../web/learn/exhibits.js";

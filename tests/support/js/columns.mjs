@@ -1,5 +1,5 @@
-// What the page's indexer makes of logs, for tests/unit/orchestrator/test_index.py.
-// Takes a request as JSON on standard input and answers it as JSON.
+// Runs the web UI's indexer on logs, for comparison with the Python indexer. Reads a JSON request
+// from standard input and prints a JSON reply.
 import { readFileSync, writeFileSync } from "node:fs";
 import { POINTS, SHAPES, digestOf, samplePlaces } from "../../../web/log/columns.js";
 import { equal, problem } from "../../../web/log/lines.js";

@@ -1,7 +1,6 @@
-// What the page draws of a run, for the tests that look at it in Python: the
-// strokes, fills and texts of the space-time view and of the strip above it,
-// on a canvas that only writes down. Takes a request as JSON on standard input
-// and answers it as JSON.
+// Draws a run's space-time diagram and the strip above it on a fake canvas, and reports the
+// strokes, fills and texts to the Python tests. Reads a JSON request from standard input and prints
+// a JSON reply.
 import { readFileSync } from "node:fs";
 import { commandOf } from "../../../web/keys.js";
 import { buildTimeline, stateAt } from "../../../web/log/timeline.js";

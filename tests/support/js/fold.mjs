@@ -1,5 +1,5 @@
-// What the page makes of logs, for the tests that compare it with Python.
-// Takes a request as JSON on standard input and answers it as JSON.
+// Runs the web UI's log processing, for the tests that compare it with the Python version. Reads a
+// JSON request from standard input and prints a JSON reply.
 import { readFileSync } from "node:fs";
 import { problem } from "../../../web/log/lines.js";
 import { bundled, levelOf, narrate } from "../../../web/log/narration.js";

@@ -1,5 +1,5 @@
-// What the page says a log lacks, for the tests. Takes logs, a text each, as
-// JSON on standard input, and answers with the notice of each.
+// Reports the web UI's notice about missing events for each log. Reads the texts of the logs as
+// JSON from standard input.
 import { readFileSync } from "node:fs";
 import { openTexts } from "../../../web/log/open.js";
 

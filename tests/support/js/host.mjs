@@ -1,6 +1,6 @@
-// Runs one script of this folder after another, each for one request, so that
-// the page's modules are loaded once and not for every question. A request is a
-// row [script, text]; so is its answer: [what the script wrote, its error].
+// Runs the scripts of this directory in one long-lived process, so that the web UI's modules are
+// loaded only once. Each request is a line with [script, input], and each reply is a line with
+// [output, error].
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { createInterface } from "node:readline";

@@ -1,5 +1,5 @@
-// What the tour and the exhibits say, and where in their stories it is, for
-// the tests. Takes a folder of stories as JSON on standard input.
+// Reports the texts of the tour and the exhibits, and the position of each text in its story. Reads
+// the path of a directory of stories as JSON from standard input.
 import { readFileSync } from "node:fs";
 import { EXHIBITS } from "../../../web/learn/exhibits.js";
 import { allPlaces } from "../../../web/learn/guides.js";

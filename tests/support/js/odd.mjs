@@ -1,5 +1,5 @@
-// What the page says of odd files, for tests/unit/web/test_malformed_files.py. Takes a request
-// as JSON on standard input and answers it as JSON.
+// Reports the web UI's messages for malformed files, for tests/unit/web/test_malformed_files.py.
+// Reads a JSON request from standard input and prints a JSON reply.
 import { readFileSync } from "node:fs";
 
 // What the templates ask of a browser when they are loaded; none is drawn here.

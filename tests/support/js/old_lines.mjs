@@ -1,6 +1,6 @@
-// How old lines come back, for tests/unit/web/test_event_cache.py: with workers that
-// do their work, refuse it, or die. Takes a request as JSON on standard input
-// and answers it as JSON.
+// Restores old events from the compressed store, with workers that succeed, fail or die, for
+// tests/unit/web/test_event_cache.py. Reads a JSON request from standard input and prints a JSON
+// reply.
 import { readFileSync } from "node:fs";
 import { packed } from "../../../web/log/packing.js";
 

@@ -1,7 +1,6 @@
-// In what order the page puts lines, for the tests. Takes as JSON on standard
-// input rows of logs ({rows}), and answers with where in the merged log each
-// stands; or what arrived live, moment by moment ({at, lines}, at the end without
-// `at`), and answers with the lines that were shown at each.
+// Reports the order in which the web UI merges events. Reads JSON from standard input. Given log
+// lines ({rows}), it prints the position of each in the merged log. Given the batches of a live run
+// ({at, lines}, without `at` for the last), it prints the events that are shown after each batch.
 import { readFileSync } from "node:fs";
 import { lineOf } from "../../../web/log/lines.js";
 import { merge } from "../../../web/log/order.js";

@@ -1,7 +1,6 @@
-// What the page quotes of a verdict, for tests/unit/web/test_violation_evidence.py: in its tab,
-// beside a broken variant, and as marks. Takes {name, variant, lines, verdict,
-// why} as
-// JSON on standard input.
+// Reports the evidence that the web UI shows for a verdict: in the verdict's tab, beside a broken
+// variant, and as marks. Used by tests/unit/web/test_violation_evidence.py. Reads {name, variant,
+// lines, verdict, why} as JSON from standard input.
 import { readFileSync } from "node:fs";
 
 // What the templates ask of a browser when they are loaded; none is drawn here.

@@ -1,5 +1,5 @@
-// What the page makes of recipes, for the tests that compare it with Python.
-// Takes runs and cuts as JSON on standard input and answers them as JSON.
+// Runs the web UI's recipe code, for the tests that compare it with the Python version. Reads runs
+// and the positions at which to cut them as JSON from standard input, and prints a JSON reply.
 import { readFileSync } from "node:fs";
 import { forked, isByHandAt, rewound } from "../../../web/sandbox/recipe.js";
 

@@ -1,6 +1,5 @@
-// What the page's share, compare and find rooms make of runs, for the tests
-// that check it in Python. Takes a request as JSON on standard input and
-// answers it as JSON.
+// Runs the web UI's share, compare and find features on runs, for the Python tests. Reads a JSON
+// request from standard input and prints a JSON reply.
 import { readFileSync } from "node:fs";
 import { aligned, keysOf, lineAtRow, matched, nextHunk } from "../../../web/compare/align.js";
 import { differing } from "../../../web/compare/differing.js";

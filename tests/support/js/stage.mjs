@@ -1,5 +1,5 @@
-// What the stage tells of stories, and how the picture stands beside it, for
-// the tests. Takes a folder of stories and their names as JSON on standard input.
+// Reports the captions that the web UI's stage shows for stories, and the state of the picture at
+// each caption. Reads a directory of stories and their names as JSON from standard input.
 import { readFileSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import { compareBallots } from "../../../web/log/lines.js";

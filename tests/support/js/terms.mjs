@@ -1,4 +1,4 @@
-// The web UI's glossary, and the terms that it marks in the texts on standard input.
+// Prints the web UI's glossary, and the terms that it marks in the texts from standard input.
 import { readFileSync } from "node:fs";
 import { splitAtTerms } from "../../../web/learn/glossary.js";
 import { glossary } from "../../../web/learn/glossary_words.js";

@@ -1,13 +1,12 @@
-// What of the page's modules is text for people: found by reading them as text,
-// for whoever asks whether all of it stands in the rooms' words.
+// Extracts the strings from the web UI's source files, so that tests can check that all text shown
+// to users is defined in the words files.
 //
-// Reads `{root}`, the page's folder, from its standard input; answers
-// `{modules, words}`. `modules` has, for each file that holds no words, its
-// texts, `{file, text, kind, before}`: `kind` is "shown" for what stands in a
-// template outside of its tags or in an attribute that is read out, else
-// "text"; `before` is the code in front of it. `words` has, for each file of
-// words, `{file, imports, bad, names}`: what it imports, the paths of leaves
-// that give no text, and of each leaf its own name.
+// Reads `{root}`, the web UI's directory, from standard input and prints `{modules, words}`.
+// `modules` lists the strings outside the words files as `{file, text, kind, before}`. `kind` is
+// "shown" for a template's text content or an attribute that screen readers announce, and "text"
+// otherwise. `before` is the code that precedes the string. `words` has `{file, imports, bad,
+// names}` for each words file: its imports, the paths of entries that produce no text, and the name
+// of each entry.
 
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";

@@ -1,6 +1,5 @@
-// The times that the page writes, for tests/unit/web/test_timestamps.py. Takes {lines} as
-// JSON on standard input and answers with the time of each, as the list of
-// events and the report say it.
+// Reports each event's time as the event list and the report display it, for
+// tests/unit/web/test_timestamps.py. Reads {lines} as JSON from standard input.
 import { readFileSync } from "node:fs";
 
 // What the templates ask of a browser when they are loaded; none is drawn here.

@@ -1,5 +1,5 @@
-// What the page makes of a table of verbs, for the tests: steps in words, the
-// verbs that a node offers, and the steps of forms that are filled in at n2.
+// Reports what the web UI derives from a table of step verbs: the descriptions of steps, the
+// actions that a node's menu offers, and the steps that result from filling in the forms for n2.
 import { readFileSync } from "node:fs";
 import { formStep } from "../../../web/command/steps.js";
 import { inRecipe, offers, setVerbs, told, verbOf } from "../../../web/command/verbs.js";
