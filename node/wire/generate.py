@@ -37,7 +37,7 @@ def generate(target: Path) -> None:
         ]
     )
     if status != 0:
-        raise SystemExit(f"protoc ended with exit code {status}")
+        raise SystemExit(f"protoc failed with exit code {status}")
 
 
 def differing() -> list[str]:

@@ -30,7 +30,7 @@ from orchestrator.utils.locks import in_use
 from orchestrator.utils.paths import Places
 from paxos.events import node_key
 
-_OUT = "stays out"
+_OUT = "unavailable"
 _STYLES = {
     _OUT: "red",
     Condition.RUNNING: "green",

@@ -22,7 +22,7 @@ class Absence:
 
     Attributes:
         cause: the health of its disk (``node/state/inspection.py``), or :data:`NO_CONTAINER`.
-        reason: the text that follows "n3 stays out: ".
+        reason: the text that follows "n3 is unavailable: ".
     """
 
     cause: str
@@ -102,7 +102,7 @@ class Membership:
         if node not in self.out:
             return f"{node} never votes: its disk was replaced."
         next_, sentence = self._remedy(node)
-        return f"{node} stays out: {self.out[node].reason}. {sentence.format(f'`{next_}`')}"
+        return f"{node} is unavailable: {self.out[node].reason}. {sentence.format(f'`{next_}`')}"
 
     def margin(self) -> str:
         """Describe how many more failures the cluster tolerates."""
@@ -171,11 +171,14 @@ class Membership:
             return self._start, "Run {} with the version that wrote it."
         if cause == "unreadable":
             # Do not suggest `recover`: the disk may be intact, and a lost vote never comes back.
-            return self._start, "Make it readable, then run {}."
+            return self._start, "Make the disk readable, then run {}."
         if cause == "unwritable":
-            return self._start, "Free some space on it, or make it writable, then run {}."
+            return self._start, "Free some space on the disk, or make it writable, then run {}."
         if len(self._still_to_vote) < self.quorum:
-            return self._clean, "Restore its disk exactly as it last was, or delete all with {}."
+            return (
+                self._clean,
+                "Restore its disk exactly as it last was, or delete all disks with {}.",
+            )
         return f"make recover NODE={node} {self._cluster}", (
             "{} brings it back as a non-voting node. "
             "To keep its vote, restore its disk exactly as it last was."

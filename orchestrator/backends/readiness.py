@@ -81,7 +81,7 @@ def await_serving(cluster: Cluster, clients: Clients, nodes: Iterable[str], limi
                     raise _ended(cluster, node) from silent
                 if time.monotonic() > deadline:
                     raise LabError(
-                        f"{node} did not serve within {limit_s:g} s: {silent}"
+                        f"{node} did not start answering requests within {limit_s:g} s: {silent}"
                     ) from silent
             else:
                 return
@@ -110,7 +110,7 @@ def await_links(cluster: Cluster, clients: Clients, cut: Collection[Pair], limit
             if cluster.condition(node) is Condition.EXITED:
                 raise _ended(cluster, node)
         if time.monotonic() > deadline:
-            raise LabError(f"not ready within {limit_s:g} s: the links {', '.join(lacking)}")
+            raise LabError(f"these links were not ready within {limit_s:g} s: {', '.join(lacking)}")
         time.sleep(_ASK_EVERY_S)
 
 
@@ -135,4 +135,4 @@ def _ended(cluster: Cluster, node: str) -> LabError:
     exit_ = cluster.wait_exit(node, 1.0)
     code = "no exit code" if exit_ is None else f"exit code {exit_.code} ({exit_.reason})"
     complaint = cluster.complaint(node)
-    return LabError(f"{node} ended, {code}" + (f": {complaint}" if complaint else ""))
+    return LabError(f"{node} stopped with {code}" + (f": {complaint}" if complaint else ""))

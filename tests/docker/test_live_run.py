@@ -219,7 +219,7 @@ def test_a_container_that_took_the_name_of_ours_is_left_alone(
         status, told = site.post("live/begin", {})
         assert status == 200, told
         status, told = site.post("live/commands", {"kill": "n3"})
-        assert (status, "n3 stays out" in told["sentence"]) == (409, True)
+        assert (status, "n3 is unavailable" in told["sentence"]) == (409, True)
         site.command(isolate="n3")
         assert site.post("live/end", {})[0] == 200
         assert is_running(lab, foreign)

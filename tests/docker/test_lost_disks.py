@@ -92,7 +92,7 @@ def test_node_with_a_foreign_disk_never_serves_until_its_own_is_restored(lab, tm
     _hurt(lab, "n3", swap)
     lines = lab.api.logs(lab.layout.container_name(3), stderr=False)
     for words in (("scenario", "sizes", *HERE), ("up", *SIZE)):
-        assert "n3 stays out: its disk is of another cluster" in _said(lab, *words)
+        assert "n3 is unavailable: its disk is of another cluster" in _said(lab, *words)
     assert lab.api.logs(lab.layout.container_name(3), stderr=False) == lines
     _hurt(lab, "n3", swap)
     assert "n3 was down and was started" in _said(lab, "scenario", "sizes", *HERE)
@@ -102,7 +102,7 @@ def test_damaged_disk_is_set_aside_and_its_node_returns_as_non_voting(lab, tmp_p
     """Only the cluster's owner may recover it, and the old disk is not read as its state."""
     before = lab.json("status")["nodes"][2]["incarnation"]
     _hurt(lab, "n3", corrupt_directory)
-    assert "n3 stays out: its disk is damaged" in _said(lab, "up", *SIZE)
+    assert "n3 is unavailable: its disk is damaged" in _said(lab, "up", *SIZE)
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv(HOME_VARIABLE, str(tmp_path))
         assert "belongs to the lab in" in lab.run("recover", "n3", *HERE).stderr
@@ -125,7 +125,7 @@ def test_node_with_a_removed_volume_is_recovered_with_a_higher_incarnation(lab):
     lab.api.remove_container(f"{lab.layout.project}_format")
     lab.api.remove_volume(lab.layout.volume_name(3))
     told = _said(lab, "up", *SIZE)
-    assert "n3 stays out: its disk is lost. `make recover NODE=n3 NODES=3`" in told
+    assert "n3 is unavailable: its disk is lost. `make recover NODE=n3 NODES=3`" in told
     assert f"as incarnation {before + 1}." in _said(lab, "recover", "n3", *HERE)
     status = lab.json("status")
     assert (status["out"], status["never_vote"], status["can_choose"]) == ([], ["n3"], True)

@@ -216,7 +216,7 @@ class TestOnTheEngine:
         """As with Docker Desktop's virtual machine, the bridge's address is not the host's."""
         elsewhere = trial_resources.Network("elsewhere", IPv4Network("10.219.255.224/27"))
         monkeypatch.setattr(trial_resources.TrialResources, "towards", lambda *_: elsewhere)
-        with pytest.raises(Trouble, match="cannot reach the lab's relays"):
+        with pytest.raises(Trouble, match="cannot reach Paxos Lab's proxies"):
             played(PARTS[-1].name, AS_USER, "python", "whole.py")
 
     @pytest.mark.usefixtures("lab")

@@ -116,12 +116,13 @@ def doing(what: str) -> Iterator[None]:
         yield
     except NotFound as error:
         raise LabError(
-            f"{what}: {reason(error)}. `make status` shows what there is, `make up` makes it whole"
+            f"{what}: {reason(error)}. Run `make status` to inspect the cluster, or `make up` to "
+            "recreate its missing parts"
         ) from error
     except APIError as error:
         raise LabError(f"{what}: Docker refused: {reason(error)}") from error
     except (DockerException, requests.RequestException) as error:
-        raise LabError(f"{what}: the Docker engine does not answer any more: {error}") from error
+        raise LabError(f"{what}: the Docker engine has stopped responding: {error}") from error
 
 
 def reason(error: APIError) -> str:
@@ -171,7 +172,7 @@ def containers_of(api: docker.APIClient, layout: Layout) -> dict[str, dict[str, 
 
 def inspect(api: docker.APIClient, container: str, called: str = "") -> dict[str, Any]:
     """Inspect a container. Errors name it as ``called``, if that is given."""
-    with doing(f"looking at {called or container}"):
+    with doing(f"inspecting {called or container}"):
         return dict(api.inspect_container(container))
 
 

@@ -96,7 +96,7 @@ class _NodeStream:
         Raises:
             LabError: the engine refused.
         """
-        with doing(f"following the lines of {self._container}"):
+        with doing(f"following the log of {self._container}"):
             self._stream = self._api.logs(
                 self._container,
                 stdout=True,
@@ -176,7 +176,7 @@ class _NodeStream:
         # If no event is known yet, fetch at least as many as the caller asked for.
         least = self._last_count if known is None else 0
         for count in (max(least, _LOOK_BACK_COUNTS[0]), *_LOOK_BACK_COUNTS[1:]):
-            with doing(f"reading the lines of {self._container}"):
+            with doing(f"reading the log of {self._container}"):
                 data = self._api.logs(
                     self._container, stdout=True, stderr=False, tail=count or "all"
                 )

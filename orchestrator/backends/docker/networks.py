@@ -63,7 +63,7 @@ class DockerCables:
 
     def _as_made(self, cable: Cable) -> Cable:
         name = self._layout.network_name(cable)
-        with doing(f"looking at the network {name}"):
+        with doing(f"inspecting the network {name}"):
             found = self._api.inspect_network(name)
         return Cable(cable.low, cable.high, IPv4Network(found["IPAM"]["Config"][0]["Subnet"]))
 
@@ -87,7 +87,7 @@ class DockerCables:
         container = self._layout.container_name(node_key(end))
         network = self._layout.network_name(cable)
         try:
-            with doing(f"unplugging the cable {cable.name} at {end}"):
+            with doing(f"disconnecting {end} from the link {cable.name}"):
                 self._api.disconnect_container_from_network(container, network)
         except LabError:
             # Disconnecting twice fails, with a message that depends on the engine.
@@ -98,7 +98,7 @@ class DockerCables:
         pair, end = loose
         cable = self._cables[pair]
         container = self._layout.container_name(node_key(end))
-        with doing(f"plugging in the cable {cable.name} at {end}"):
+        with doing(f"connecting {end} to the link {cable.name}"):
             # By default Docker would assign another address and no alias.
             self._api.connect_container_to_network(
                 container,

@@ -205,7 +205,7 @@ def _on_engine(places: Places, node_counts: Sequence[int], *, images: bool) -> B
 
 def _others_live(api: docker.APIClient, ours: Sequence[str]) -> bool:
     """Return whether other Paxos Lab containers on this engine need the same images."""
-    with engine.doing("listing the lab's containers"):
+    with engine.doing("listing the containers of Paxos Lab"):
         found = api.containers(all=True, filters={"label": f"{engine.LABEL}=1"})
     return any(entry["Names"][0].removeprefix("/") not in ours for entry in found)
 

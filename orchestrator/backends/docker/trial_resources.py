@@ -84,7 +84,7 @@ class TrialResources:
 
     def towards(self, peer: str) -> Network:
         """Return the network on which the other nodes reach their proxies for ``peer``."""
-        with self._lock, engine.doing(f"creating the network that leads to {peer}"):
+        with self._lock, engine.doing(f"creating the network for the link to {peer}"):
             self.control()
             name = f"to-{peer}"
             return self._networks.get(name) or self._make(name, node_key(peer), internal=True)

@@ -292,7 +292,7 @@ class LocalCluster:
         wanted = base.Condition.PAUSED if paused else base.Condition.RUNNING
         while self.condition(node) is not wanted:
             if time.monotonic() > deadline:
-                raise LabError(f"{node} is {self.condition(node)} and not {wanted}")
+                raise LabError(f"{node} should be {wanted}, but it is {self.condition(node)}")
             time.sleep(0.002)
 
 

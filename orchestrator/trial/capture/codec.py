@@ -49,7 +49,9 @@ def reply_of(
     if isinstance(reply, wire.LearnReply):
         return protocol.Learned(instance)
     if reply.WhichOneof("reply") is None:
-        raise WireError("empty reply", "the reply says neither yes nor no")
+        raise WireError(
+            "empty reply", "the reply is empty: it neither grants nor rejects the request"
+        )
     if reply.HasField("nack"):
         return protocol.Nack(instance, ballot, _ballot(reply.nack.promised))
     if isinstance(reply, wire.AcceptReply):
@@ -103,5 +105,5 @@ def _ballot(ballot: wire.Ballot) -> protocol.Ballot:
 
 def _node(number: int, least: int) -> protocol.NodeId:
     if not least <= number < 100 and number not in protocol.GUESTS:
-        raise WireError("unknown node", f"{number} is no node's id: that of n1 is 1")
+        raise WireError("unknown node", f"{number} is not a valid node ID (the ID of n1 is 1)")
     return number

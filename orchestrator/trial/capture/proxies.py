@@ -176,7 +176,10 @@ class Relays:
         reply = None
         if method not in {*_RECORDED, _PROPOSE, _STATUS}:
             # Unrecorded communication between nodes could make a correct step look wrong.
-            call.error = grpc.StatusCode.UNIMPLEMENTED, "only paxos.v1.Paxos passes between nodes"
+            call.error = (
+                grpc.StatusCode.UNIMPLEMENTED,
+                "nodes may only call each other through the paxos.v1.Paxos service",
+            )
         elif len(self._tasks) < _CALL_LIMIT_COUNT:
             task = self.spawn(self._carry(call) if method in _RECORDED else self._pass(call))
             task.add_done_callback(lambda _: _answer(call, None))

@@ -225,8 +225,8 @@ class _Run:
             reason = asked[left[0]].reason or reason or ""
             time.sleep(_READ_PAUSE_S)
         raise TimeIsUp(
-            f"After {play.name!r} all nodes ran and all links carried, but the time was up before "
-            f"{node} told a client a chosen value."
+            f"After the schedule {play.name!r}, all nodes were running and all links were working, "
+            f"but the time limit expired before {node} replied to a client with a chosen value."
             + (f" Its last answer: {reason[:200]!r}." if reason else "")
         )
 

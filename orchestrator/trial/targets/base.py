@@ -86,7 +86,7 @@ class ProgramNode(Protocol):
             if why := self.ended():
                 raise Trouble(f"{self.name} {why} before it answered a call.", self.output())
             if time.monotonic() > deadline:
-                late = f"The time was up before {self.name} answered a call at PAXOS_LISTEN."
+                late = f"The time limit expired before {self.name} answered a call at PAXOS_LISTEN."
                 raise TimeIsUp(late, self.output())
             time.sleep(_POLL_S)
 

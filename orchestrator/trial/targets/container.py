@@ -97,7 +97,7 @@ class Container(ProgramNode):
 
     def unplug(self, peer: str) -> None:
         """Disconnect the network on which the node calls a peer."""
-        with self._doing("unplugging a cable of"):
+        with self._doing("disconnecting a link of"):
             if peer in (self._made_for or ()) and peer not in self._unplugged:
                 network = self._resources.towards(peer).name
                 self._api.disconnect_container_from_network(self.container_name, network)
@@ -105,7 +105,7 @@ class Container(ProgramNode):
 
     def plug(self, peer: str) -> None:
         """Reconnect the network to a peer, with the same address as before."""
-        with self._doing("plugging in a cable of"):
+        with self._doing("reconnecting a link of"):
             if peer in (self._made_for or ()) and peer in self._unplugged:
                 self._connect(peer)
                 # Reset the connections, or TCP's backoff would roughly double the outage.
@@ -113,7 +113,7 @@ class Container(ProgramNode):
             self._unplugged.discard(peer)
 
     def ended(self) -> str | None:
-        with self._doing("looking at"):
+        with self._doing("inspecting"):
             if self._ended is None and not (state := self._state())["Running"]:
                 self._ended = (
                     f"was ended for taking more memory than {LIMITS['mem_limit']}"
@@ -204,9 +204,9 @@ class Container(ProgramNode):
             self._forwarders[peer] = Forwarder(str(subnet[1]), str(subnet[self._slot]), relay, port)
         except OSError as error:
             raise Trouble(
-                f"Containers cannot reach the lab's relays ({subnet[1]} cannot be listened on): "
-                "this engine keeps its networks to itself, as Docker Desktop and rootless Docker "
-                f"do. {WITHOUT_RELAYS}"
+                "Containers cannot reach Paxos Lab's proxies, because Paxos Lab cannot listen on "
+                f"{subnet[1]}. This happens when the engine's networks are not accessible from the "
+                f"host, as with Docker Desktop and rootless Docker. {WITHOUT_RELAYS}"
             ) from error
         return self._forwarders[peer].address
 

@@ -130,7 +130,9 @@ class Processes(ProgramNode):
                 requests.flush()
                 self._group, ended = json.loads(answers.readline())
             except (OSError, ValueError) as error:
-                raise Trouble(f"The process that keeps {self.name} is gone.") from error
+                raise Trouble(
+                    f"The supervisor process of {self.name} exited unexpectedly."
+                ) from error
         return ended
 
 

@@ -364,7 +364,7 @@ def test_node_that_fails_to_start_is_reported_with_its_error(tmp_path: Path) -> 
     again = LocalCluster(Places(tmp_path), 3)
     with contextlib.closing(again):
         again.open()
-        assert f"n2 stays out: its disk is damaged ({segment.name}" in again.roster.told("n2")
+        assert f"n2 is unavailable: its disk is damaged ({segment.name}" in again.roster.told("n2")
 
 
 def test_lost_disk_is_rejected_and_never_reformatted(tmp_path: Path) -> None:

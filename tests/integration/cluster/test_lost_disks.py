@@ -80,7 +80,7 @@ def test_majority_runs_while_a_node_is_out_until_it_is_recovered(lab, disks, tmp
     assert (out["node"], out["cause"]) == ("n3", cause)
     assert out["next"] == "make recover NODE=n3 WORLD=local NODES=3"
     for said in (lab("status"), lab("scenario", "sizes", "-q")):
-        assert f"n3 stays out: {out['reason']}. `{out['next']}`" in said
+        assert f"n3 is unavailable: {out['reason']}. `{out['next']}`" in said
     assert (disks / "n3.log").read_bytes() == b""
     assert "learned by 2 of 3" in lab("state")
     assert ("another cluster" in lab("state")) == (cause == "foreign")
@@ -103,7 +103,7 @@ def test_interrupted_format_is_completed(lab, disks):
     (disks / "n3" / segment_name(1)).rename(disks / "n3" / PREPARED)
     assert "finishes formatting it" in lab("status")
     assert "was never used" in lab("recover", "n3", code=2)
-    assert "stays out" not in lab("scenario", "sizes", "-q")
+    assert "is unavailable" not in lab("scenario", "sizes", "-q")
 
 
 def test_fewer_voters_than_a_quorum_is_reported_at_once(lab, disks):
@@ -198,7 +198,7 @@ def test_a_live_run_goes_on_without_a_node_and_does_not_start_it(disks, tmp_path
         live = LiveRun(Places(tmp_path), cluster, Clients(cluster), Bells(), hurts_disks=False)
         with contextlib.closing(live.live.feed):
             assert live.state()["down"] == ["n3"]
-            with pytest.raises(Refusal, match=r"n3 stays out.*make recover"):
+            with pytest.raises(Refusal, match=r"n3 is unavailable.*make recover"):
                 live.command({"start": "n3"})
             live.command({"restart": "all"})
             live.command({"propose": {"at": "n1", "value": "apple"}})
@@ -235,7 +235,7 @@ def test_node_with_an_unwritable_disk_stays_out_and_keeps_its_vote(
         monkeypatch.setattr(shutil, "disk_usage", lambda at: (1, 1, 0 if at in hindered else 2**30))
     else:
         monkeypatch.setattr(os, "access", lambda at, _mode: at not in hindered)
-    assert f"n3 stays out: its disk is {hindrance}." in lab("scenario", "sizes", "-q")
+    assert f"n3 is unavailable: its disk is {hindrance}." in lab("scenario", "sizes", "-q")
     assert "has lost nothing" in lab("recover", "n3", code=2)
     hindered.add(disks / "n2")
     assert "clean" not in lab("scenario", "sizes", "-q", code=2)

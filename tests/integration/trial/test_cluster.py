@@ -112,7 +112,7 @@ def test_cluster_that_decides_nothing_times_out(example, monkeypatch):
 
     result = checks.judge(given, "plays", 3, once_they_serve())
     assert result.outcome is Outcome.OUT_OF_TIME
-    assert "before n1 told a client a chosen value" in result.sentence
+    assert "before n1 replied to a client with a chosen value" in result.sentence
 
 
 def test_deadline_during_an_extra_round_still_passes(example):
@@ -131,7 +131,7 @@ def test_deadline_during_an_extra_round_still_passes(example):
 
 @pytest.mark.parametrize(
     ("mistake", "words"),
-    [("ends at a Learn", "exit code 7"), ("replies nothing", "neither yes nor no")],
+    [("ends at a Learn", "exit code 7"), ("replies nothing", "the reply is empty")],
 )
 def test_node_that_crashes_or_replies_invalidly_is_an_error(example, monkeypatch, mistake, words):
     """It neither passes nor fails."""
