@@ -87,7 +87,7 @@ def source_texts():
     ):
         for node in ast.walk(ast.parse(file.read_text(encoding="utf-8"))):
             is_text = isinstance(node, ast.Constant) and isinstance(node.value, str)
-            if is_text and node.value.count(" ") >= 3 and node.value not in LOGGED:
+            if is_text and node.value.count(" ") >= 3 and node.value.strip() not in LOGGED:
                 yield f"{file}:{node.lineno}", node.value.strip().partition("\n")[0]
 
 

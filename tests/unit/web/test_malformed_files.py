@@ -51,7 +51,7 @@ def test_a_garbled_table_of_the_run_is_blamed_itself(members: list[Any]) -> None
     assert ask("files", files=files) is None
     assert ask("files", files={**files, "run.json": '{"members": ["n1", "n2"]}'}) is None
     said = ask("files", files={**files, "run.json": json.dumps({"members": members})})
-    assert said.startswith("run.json does not fit a log")
+    assert said.startswith("run.json is invalid")
     assert "line" not in said
 
 
@@ -105,7 +105,7 @@ class TestForms:
         loose = b"".join([*rows[:700], b"\n \r\n", *rows[700:], b"\n"])
         assert dropped("given.jsonl", loose) == {"text": log.decode(), "count": len(rows)}
         broken = loose.replace(rows[900], b'{"v":\n')
-        assert "broken at line 903" in dropped("given.jsonl", broken)["said"]
+        assert "invalid at line 903" in dropped("given.jsonl", broken)["said"]
 
 
 @pytest.fixture(scope="module")
