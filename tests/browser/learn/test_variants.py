@@ -228,7 +228,9 @@ def test_incomplete_search_is_reported_as_incomplete(stand_in: Page) -> None:
 
 
 @pytest.mark.parametrize("meanwhile", ["nothing", "types on", "a link", "the list"])
-def test_result_is_discarded_if_the_source_or_variant_changed(stand_in: Page, meanwhile: str) -> None:
+def test_result_is_discarded_if_the_source_or_variant_changed(
+    stand_in: Page, meanwhile: str
+) -> None:
     """A check takes seconds, and the user may move on meanwhile."""
     page = stand_in
     answer = asked(page)
