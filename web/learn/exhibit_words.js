@@ -141,7 +141,7 @@ export const exhibits = {
     title: "Never reuse a ballot",
     insight: "Each ballot is used once and carries only one value.",
     beats: [
-      "n1 crashed in phase 2 of ballot 1.n1. Only its own acceptor had accepted apple. n1 has restarted, and a client asks it to propose pear.",
+      "n1 crashed in phase 2 of ballot 1.n1. Only its own acceptor had accepted apple. n1 has restarted, and a client is about to ask it to propose pear.",
       "With a bug, n1 forgets its ballots when it restarts. It sends Prepare(1.n1) a second time, now for pear. Acceptors reject only lower ballots, so n2 and n3 will promise again.",
       "Ballot 1.n1 has chosen two values. n2 and n3 accepted (1.n1, apple) and then (1.n1, pear). They broke no rule, because keeping ballots unique is the proposer's job.",
     ],

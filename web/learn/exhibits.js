@@ -32,6 +32,7 @@ export const EXHIBITS = [
       {
         story: "basic",
         at: { event: "propose_received", node: "n1" },
+        focus: FIVE,
         question: { answers: 3, right: 1, then: { at: { point: "chosen" } } },
       },
       { story: "basic", at: { event: "value_learned", node: "n1" } },
@@ -50,6 +51,7 @@ export const EXHIBITS = [
         story: "competing",
         instance: "two",
         at: { event: "accept_sent", instance: "two", node: "n5" },
+        focus: FIVE,
         window: [{ event: "propose_received", instance: "two", node: "n1" }, { point: "chosen", instance: "two" }],
         question: {
           answers: 3,
@@ -141,6 +143,7 @@ export const EXHIBITS = [
       {
         story: "partition",
         at: { event: "propose_received", node: "n5" },
+        focus: FIVE,
         question: {
           answers: 3,
           right: 1,
@@ -170,6 +173,7 @@ export const EXHIBITS = [
         story: "crash-after-promise",
         instance: "synced",
         at: { event: "node_exited", of: "n3" },
+        focus: ["n1", "n3"],
         window: [{ event: "propose_received", instance: "synced", node: "n5" }, { event: "nack_sent", instance: "synced", node: "n3" }],
         question: {
           answers: 3,
@@ -209,7 +213,9 @@ export const EXHIBITS = [
     beats: [
       {
         story: "crash-proposer",
-        at: { event: "propose_received", node: "n1", value: "pear" },
+        // The ring would give away the new ballot as soon as the request arrives.
+        at: [{ event: "fault_applied", fault: "kill" }, { event: "state_recovered", node: "n1" }],
+        focus: FIVE,
         window: [{ event: "propose_received", node: "n1" }, { event: "accept_sent", node: "n1", wanted: "pear" }],
         question: {
           answers: 3,
@@ -240,6 +246,7 @@ export const EXHIBITS = [
         story: "ranges",
         instance: "starved",
         at: { event: "fault_applied", fault: "kill" },
+        focus: FIVE,
         window: [{ event: "propose_received", instance: "starved" }, { event: "propose_answered", instance: "starved", node: "n4" }],
         question: {
           answers: 3,
@@ -308,6 +315,7 @@ export const EXHIBITS = [
       {
         story: "crash-minority",
         at: { event: "propose_received" },
+        focus: FIVE,
         question: { answers: 3, right: 1, then: { at: { point: "chosen" } } },
       },
       { story: "crash-majority", at: { event: "timeout_fired", node: "n1", timer: "patience" } },

@@ -9,7 +9,7 @@ import { getJson } from "../log/source.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { EXHIBITS } from "./exhibits.js";
 import { learned, left } from "./state.js";
-import { filtered } from "./variants.js";
+import { filtered, storyOf } from "./variants.js";
 import { words } from "./words.js";
 
 /** Open the list of lessons. Its link is `#lessons`. @param {Acts} acts */
@@ -29,9 +29,10 @@ function openList(acts, room) {
   scrollTo({ top: 0 });
 }
 
-/** Return whether one of the two lists is open. A list fills the page and hides the run. @param {App} app */
+/** Return whether the open page has no run to show, and so fills the window: a list, or a variant without a story. @param {App} app */
 export function isList(app) {
-  return app.learn.room === "lessons" || app.learn.room === "variants";
+  const { room, variants } = app.learn;
+  return room === "lessons" || room === "variants" || (room === "variant" && variants !== null && storyOf(app) === null);
 }
 
 /** Load variants.json, unless it is already loaded. @param {Acts} acts */

@@ -84,7 +84,7 @@ export function repair(app, acts, variant) {
 
 /** Return whether edited code can run. Only Pyodide runs it, never the server. @param {App} app */
 function canRunCode({ sandbox }) {
-  return sandbox.engine !== "missing";
+  return sandbox.engine !== "missing" && sandbox.runsOn !== "server";
 }
 
 /** Aborts the running check. @type {AbortController | null} */

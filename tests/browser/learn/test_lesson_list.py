@@ -31,3 +31,10 @@ def test_list_is_accessible_and_fits_a_phone(visit: Visit, link: str) -> None:
     assert page.evaluate("document.documentElement.scrollWidth") <= 360
     for _ in in_both_themes(page):
         assert_accessible(page)
+
+
+def test_lesson_on_majorities_draws_both_and_their_shared_acceptor(visit: Visit) -> None:
+    """The cut links alone do not show that the two majorities overlap."""
+    ring = visit("#exhibit=majorities", details=False, **VISIT).locator("#ring")
+    for label in ("majority n1, n2, n3", "majority n3, n4, n5", "in both"):
+        expect(ring).to_contain_text(label)

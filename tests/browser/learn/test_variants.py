@@ -108,6 +108,31 @@ def test_number_reused_shows_its_diff_and_the_reused_ballot(visit: Callable[...,
     expect(page).to_have_url(re.compile("#exhibit=numbers$"))
 
 
+def test_variant_without_a_story_shows_no_unrelated_run(wide: Page) -> None:
+    """The previous run would seem to demonstrate this bug."""
+    page = go(wide, "#variant=number-reused")
+    expect(page.locator("#ring")).to_be_visible()
+    page.evaluate("location.hash = '#variant=stale-nack'")
+    expect(stage(page)).to_contain_text("This bug has no recorded run.")
+    expect(page.locator("#ring")).to_have_count(0)
+
+
+def test_repair_on_the_server_engine_says_how_to_get_pyodide(visit: Callable[..., Page]) -> None:
+    """Edited code cannot be submitted, but the server still computes the variant's sandbox."""
+    offer = {"available": True, "engine": "server", "why": "", "pyodide": None}
+
+    def prepare(page: Page) -> None:
+        page.route("**/sandbox.json", lambda route: route.fulfill(json=offer))
+
+    page = visit("#variant=number-reused", prepare=prepare, **VISIT)
+    stage(page).get_by_role("button", name="Fix the bug").click()
+    expect(stage(page).locator(".needs-pyodide code")).to_have_text("make pyodide")
+    expect(stage(page).get_by_role("button", name="Run", exact=True)).to_be_disabled()
+    stage(page).get_by_role("button", name="Open in the sandbox").click()
+    expect(page).to_have_url(re.compile("#sandbox="))
+    expect(page.locator(".run-bar")).to_contain_text("number-reused")
+
+
 def test_every_variant_can_be_opened(wide: Page) -> None:
     """Also those whose change is a setting, and that no story shows."""
     page = go(wide, "#variants")
