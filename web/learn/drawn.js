@@ -1,5 +1,5 @@
-// Brings a scene to the screen once the page has been drawn: opens its story,
-// and goes to its moment. The only part of the room that acts by itself.
+// Side effects of the guides. After each render, this opens the scene's story if
+// necessary and moves the cursor to its moment.
 
 /** @import {App} from "../state.js" */
 /** @import {Acts} from "../shell/acts.js" */
@@ -9,22 +9,22 @@ import { learned, sceneOf } from "./state.js";
 import { storyOf, variantOf, violationAt } from "./variants.js";
 import { words } from "./words.js";
 
-/** The cursor's way to a moment takes no longer. */
+/** The longest animation of the cursor to a moment. */
 const GLIDE_MS = 1400;
-/** And spends no longer on a line. */
-const LINE_MS = 45;
+/** The longest time that the animation spends on one event. */
+const EVENT_MS = 45;
 
-const calm = matchMedia("(prefers-reduced-motion: reduce)");
+const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
-/** What this module is doing: the story it has asked for, and the cursor's way. */
+/** The story that is being loaded; empty if none. */
 let opening = "";
 /** @type {number | undefined} */
 let gliding;
-/** How wide the view was when its scene was fitted into it. */
+/** The view's width when the scene was last fitted to it. */
 let fitted = 0;
 
 /**
- * To be called after each drawing of the page.
+ * Bring the wanted scene to the screen. Call this after each render.
  * @param {App} app @param {Acts} acts
  */
 export function learnDrawn(app, acts) {
@@ -40,7 +40,7 @@ export function learnDrawn(app, acts) {
   if (wanted === null || opening !== "") return;
   const { key, scene } = wanted;
   if (key === arrived) {
-    // The caption's own column, or a window that is made wider, changes the room.
+    // The view's width changes when the caption's column appears or the window is resized.
     if (app.width === fitted || !isShown(app, scene.story)) return;
     fitted = app.width;
     acts.update((now) => refitted(now, scene));
@@ -53,17 +53,17 @@ export function learnDrawn(app, acts) {
     return;
   }
   fitted = app.width;
-  const from = !calm.matches && arrived !== "" && app.cursor < cursor && shown.instance === app.instance ? app.cursor : cursor;
+  const from = !reducedMotion.matches && arrived !== "" && app.cursor < cursor && shown.instance === app.instance ? app.cursor : cursor;
   acts.update((now) => learned({ ...staged(now, scene).app, cursor: from }, { arrived: key, trouble: null }));
   if (from !== cursor) glide(acts, key, from, cursor);
   if (key.endsWith("!")) requestAnimationFrame(reveal);
-  // On a phone an answer has scrolled the ring out of sight.
+  // On a phone, the previous answer may have scrolled the ring out of view.
   else if (!app.details) window.scrollTo(0, 0);
 }
 
 /** Scroll to the answer. */
 function reveal() {
-  document.querySelector(".guide [role=status]")?.scrollIntoView({ block: "nearest", behavior: calm.matches ? "auto" : "smooth" });
+  document.querySelector(".guide [role=status]")?.scrollIntoView({ block: "nearest", behavior: reducedMotion.matches ? "auto" : "smooth" });
 }
 
 /** @param {Acts} acts @param {string} story @param {string} key */
@@ -75,25 +75,25 @@ function open(acts, story, key) {
     .catch((/** @type {unknown} */ error) => (error instanceof Error ? error.message : words.noStory(story)))
     .then((trouble) => {
       opening = "";
-      // A story that does not come is not asked for again and again.
+      // Mark a failed story as arrived, so that it is not requested in a loop.
       acts.update((now) => (trouble === null || now.learn.room === null ? learned(now, {}) : learned(now, { arrived: key, trouble })));
     });
 }
 
 /**
- * Let the cursor go to a moment line by line, so that one sees what led there.
- * It stops when anything else moves it.
+ * Animate the cursor to a moment, so that the reader sees what led to it.
+ * The animation stops if anything else moves the cursor.
  * @param {Acts} acts @param {string} key @param {number} from @param {number} to
  */
 function glide(acts, key, from, to) {
   cancelAnimationFrame(gliding ?? 0);
-  const whole = Math.min(GLIDE_MS, (to - from) * LINE_MS) / acts.get().speed;
+  const durationMs = Math.min(GLIDE_MS, (to - from) * EVENT_MS) / acts.get().speed;
   const begun = performance.now();
   let last = from;
   const step = (/** @type {number} */ now) => {
     const app = acts.get();
     if (app.learn.arrived !== key || app.cursor !== last) return;
-    const part = Math.min((now - begun) / whole, 1);
+    const part = Math.min((now - begun) / durationMs, 1);
     last = Math.round(from + (to - from) * Math.max(part, 0));
     const at = last;
     acts.update((current) => ({ ...current, cursor: at, selected: -1 }));
@@ -102,7 +102,7 @@ function glide(acts, key, from, to) {
   gliding = requestAnimationFrame(step);
 }
 
-/** A variant that has been opened is shown at its violation. @param {App} app @param {Acts} acts */
+/** Show a newly opened variant at its first violation. @param {App} app @param {Acts} acts */
 function showVariant(app, acts) {
   const { arrived, variant } = app.learn;
   const story = storyOf(app);

@@ -1,9 +1,9 @@
-// What is left of a record after a kill and after a power loss, as a table.
+// The table in the lesson on persistence.
 
 import { html } from "../vendor/lit-html/lit-html.js";
 import { words } from "./words.js";
 
-/** Where a record may be, and what a kill and a power loss leave of it. */
+/** Render which writes survive a kill and a power loss. */
 export function durable() {
   const { table } = words;
   return html`

@@ -1,5 +1,5 @@
-// A step of the tour or a beat of an exhibit: its caption, its question and
-// the way on. The page around it shows the scene.
+// The guide beside the ring: the caption of a tour step or a lesson, its question,
+// and the Back and Next buttons. The rest of the page shows the scene.
 
 /** @import {App} from "../state.js" */
 /** @import {Acts} from "../shell/acts.js" */
@@ -23,8 +23,8 @@ export function guide(app, acts) {
   const { room, exhibit } = app.learn;
   const answered = here.beat.question === undefined ? undefined : app.learn.answers[here.key];
   const text = wordsOf(room, here);
-  // Once it has been answered, what was asked about is no longer so.
-  const [headline, caption] = saidOf(answered === undefined ? text.beats[here.beatNumber - 1] : (text.question?.then ?? ""));
+  // The answer moves the scene on, so it has its own caption.
+  const [headline, caption] = splitHeadline(answered === undefined ? text.beats[here.beatNumber - 1] : (text.question?.then ?? ""));
   // A term that occurs in both is marked in the body, where an underline is less intrusive.
   const marked = new Set();
   const body = withDefinitions(caption, marked);
@@ -45,15 +45,15 @@ export function guide(app, acts) {
         </div>
         ${here.beat.open === undefined ? nothing : opening(acts, here, text, exhibit)}
       </div>
-      ${ways(app, acts, here)}
+      ${buttons(app, acts, here)}
     </section>
   `;
 }
 
 const HEADLINE = /^(.+?[.?])\s+(.*)$/s;
 
-/** The first sentence of a caption, and the rest. @param {string} text @returns {[string, string]} */
-function saidOf(text) {
+/** Split a caption into its headline, the first sentence, and the rest. @param {string} text @returns {[string, string]} */
+function splitHeadline(text) {
   const [, headline = text, rest = ""] = HEADLINE.exec(text) ?? [];
   return [headline, rest];
 }
@@ -122,20 +122,20 @@ function revealed(here, text, answer) {
   const { question: asked } = text;
   if (asked === undefined) return nothing;
   const right = here.beat.question?.right;
-  const judged = html`<strong class=${right === answer ? "good" : "bad"}>${right === answer ? `✓ ${words.right}` : `✗ ${words.wrong}`}</strong>`;
-  // Whoever would not guess is not judged. The reason stands below each answer; here it is for whoever listens.
+  const verdict = html`<strong class=${right === answer ? "good" : "bad"}>${right === answer ? `✓ ${words.right}` : `✗ ${words.wrong}`}</strong>`;
+  // A skipped question gets no verdict. The reason is visible below the answer, and repeated here for screen readers.
   return html`<p class="reveal">
-    ${answer < 0 ? nothing : html`${judged} <span class="visually-hidden">${asked.why[answer]}</span>`}
+    ${answer < 0 ? nothing : html`${verdict} <span class="visually-hidden">${asked.why[answer]}</span>`}
   </p>`;
 }
 
-/** What is wrong with the scene, if anything. @param {App} app */
+/** Show why the scene could not be opened, if so. @param {App} app */
 function trouble(app) {
   const { trouble: sentence } = app.learn;
   return sentence === null ? nothing : html`<p class="reveal warn">${sentence}</p>`;
 }
 
-/** Which rules are broken at this moment. @param {App} app */
+/** List the rules that are violated up to the cursor. @param {App} app */
 function brokenSoFar(app) {
   if (app.timeline === null || app.learn.arrived === "") return nothing;
   const titles = new Map(app.timeline.verdict?.rules.map(({ rule, title }) => [rule, title]));
@@ -144,7 +144,7 @@ function brokenSoFar(app) {
   return html`<p class="broken">${words.brokenSoFar} ${broken.map((rule) => html`<span class="chip violation">✗ ${rule}</span> `)}</p>`;
 }
 
-/** Why, and the way into the sandbox. @param {Acts} acts @param {Place} here @param {import("./tour_words.js").StepWords} text @param {string} challenge whose it is */
+/** Show the paper's section and the challenge for the sandbox. @param {Acts} acts @param {Place} here @param {import("./tour_words.js").StepWords} text @param {string} challenge the guide's name */
 function opening(acts, here, text, challenge) {
   const { recipe, story } = /** @type {import("./scenes.js").Opening} */ (here.beat.open);
   return html`
@@ -154,22 +154,22 @@ function opening(acts, here, text, challenge) {
       <p class="guide-ways">
         <button class="primary" data-learn="sandbox" @click=${() => intoSandbox(acts, recipe, challenge)}>${words.openSandbox}</button>
         ${recipe.variant === null
-          ? html`<button @click=${() => whole(acts, story)}>${words.openWhole}</button>`
+          ? html`<button @click=${() => openWholeRun(acts, story)}>${words.openWhole}</button>`
           : html`<button @click=${() => openVariant(acts, recipe.variant)}>${words.seeChange}</button>`}
       </p>
     </div>
   `;
 }
 
-/** Leave the guide for the run that it speaks of: from its start, where no caption fits. @param {Acts} acts @param {string} story */
-function whole(acts, story) {
+/** Close the guide and open its story at the start. @param {Acts} acts @param {string} story */
+function openWholeRun(acts, story) {
   acts.update(left);
   void acts.openStory(story, 0);
 }
 
 /**
- * Leave the guide for the sandbox; if there is none, stay and say so.
- * @param {Acts} acts @param {any} recipe @param {string} [challenge] of which guide it is
+ * Close the guide and open the sandbox. If that fails, restore the guide with the error.
+ * @param {Acts} acts @param {any} recipe @param {string} [challenge] the name of the guide that sets it
  */
 export async function intoSandbox(acts, recipe, challenge = "") {
   const before = acts.get().learn;
@@ -183,7 +183,7 @@ export async function intoSandbox(acts, recipe, challenge = "") {
 }
 
 /** @param {App} app @param {Acts} acts @param {Place} here */
-function ways(app, acts, here) {
+function buttons(app, acts, here) {
   const { room, exhibit } = app.learn;
   const places = placesOf(room ?? "", exhibit);
   const at = places.indexOf(here);
@@ -195,7 +195,7 @@ function ways(app, acts, here) {
       ${!goesOn
         ? html`<button @click=${() => acts.update((now) => predicted(now, -1))}>${words.show}</button>`
         : next === undefined
-          ? last(acts, room, exhibit)
+          ? endButton(acts, room, exhibit)
           : html`<button class="primary next" @click=${() => acts.update((now) => turned(now, 1))}>
               ${room === "tour" && next.stepNumber !== here.stepNumber ? words.nextStep(words.tour[next.id].title) : words.next} →
             </button>`}
@@ -203,8 +203,8 @@ function ways(app, acts, here) {
   `;
 }
 
-/** The way on from the end of a guide. @param {Acts} acts @param {string | null} room @param {string} exhibit */
-function last(acts, room, exhibit) {
+/** Show the button at the end of a guide. @param {Acts} acts @param {string | null} room @param {string} exhibit */
+function endButton(acts, room, exhibit) {
   const after = exhibitAfter(room, exhibit);
   if (after === undefined) return html`<button class="primary" @click=${() => acts.update(wentOn)}>${words.done}</button>`;
   return html`<button class="next" @click=${() => acts.update(wentOn)}>

@@ -1,4 +1,4 @@
-// The learning room: tour, exhibits, broken variants. What the page mounts.
+// Entry points of the tours, lessons and known bugs.
 
 /** @import {App} from "../state.js" */
 /** @import {Acts} from "../shell/acts.js" */
@@ -14,7 +14,7 @@ import { followed, guided, learned, left, predicted, mayGoOn, turned } from "./s
 import { variantStage } from "./variant.js";
 import { storyOf } from "./variants.js";
 
-/** What stands across the page: a caption, the list of variants, one of them, or a challenge. @param {App} app @param {Acts} acts */
+/** Render the open guide, list, known bug or challenge. @param {App} app @param {Acts} acts */
 export function learnStage(app, acts) {
   switch (app.learn.room) {
     case "tour":
@@ -31,7 +31,7 @@ export function learnStage(app, acts) {
   }
 }
 
-/** Begin the tour, or go on where it was left. @param {App} app @returns {App} */
+/** Start the main tour, or resume it where it was closed. @param {App} app @returns {App} */
 export function startTour(app) {
   const { room, place, exhibit } = app.learn;
   const goesOn = room === null && exhibit === MAIN_TOUR && place > 0 && place < placesOf("tour", MAIN_TOUR).length - 1;
@@ -39,10 +39,10 @@ export function startTour(app) {
 }
 
 /**
- * Follow a link that is meant for this room; one that leads elsewhere leads out of it.
+ * Follow a link to a guide, list or known bug. Any other link closes the one that is open.
  * @param {URLSearchParams} fields of the hash
  * @param {Acts} acts
- * @returns {Promise<boolean>} whether it was; of the variants once they have been read
+ * @returns {Promise<boolean>} whether the link was one of these; for known bugs, it resolves once they are loaded
  */
 export async function follow(fields, acts) {
   if (followed(acts.get(), fields) === null) {
@@ -55,14 +55,14 @@ export async function follow(fields, acts) {
   return true;
 }
 
-/** Whether the room that is open brings no run of its own: something else has to stand behind it. @param {App} app */
+/** Whether the open page has no run of its own, so that another must be loaded behind it. @param {App} app */
 export function bare(app) {
   const { room } = app.learn;
   return isList(app) || (room === "variant" && storyOf(app) === null);
 }
 
 /**
- * The keys of the room. To be asked before the page's own.
+ * Handle the guides' keys. Call this before the page's own key handler.
  * @param {App} app @param {Acts} acts @param {KeyboardEvent} event
  * @returns {boolean} whether the key was taken
  */
@@ -72,7 +72,7 @@ export function learnKey(app, acts, event) {
   const target = /** @type {HTMLElement} */ (event.target);
   if (belongsTo(target, event)) return false;
   if (event.key === " " && target.closest("button, a, summary") !== null) return false;
-  // What lies over the room is closed before the room is left.
+  // Escape closes an open menu before it closes the guide.
   if (event.key === "Escape" && document.querySelector("#at, .line .menu") !== null) return false;
   const step = keyOf(event.key, room === "tour" || room === "exhibit", isStaged(app));
   if (step === null) return false;
@@ -81,7 +81,7 @@ export function learnKey(app, acts, event) {
   return true;
 }
 
-/** What moves the stage moves its guide. */
+/** The keys that step through a run step through the guide instead. */
 const ON = new Set(["n", "PageDown"]);
 const BACK = new Set(["b", "PageUp"]);
 const ON_STAGE = new Set(["ArrowRight", " "]);

@@ -1,4 +1,4 @@
-// The side tab: what there is to learn, as a table of contents.
+// The Learn tab: a table of contents for the tour, the lessons and the known bugs.
 
 /** @import {App} from "../state.js" */
 /** @import {Acts} from "../shell/acts.js" */

@@ -1,5 +1,5 @@
-// A scene: what the page shows while a caption stands beside it. How a scene
-// becomes the page's state is pure; drawn.js brings it to the screen.
+// A scene is the moment of a story that is shown beside a caption. The functions
+// here are pure; drawn.js applies them.
 
 /** @import {App} from "../state.js" */
 /** @import {Moment} from "./moments.js" */
@@ -19,7 +19,7 @@ import { find, numberOf } from "./moments.js";
  */
 
 /**
- * @typedef {object} Question its words are beside the caption's
+ * @typedef {object} Question its texts are in the step's words
  * @property {number} answers how many
  * @property {number} right which is right, from 0
  * @property {Partial<Scene>} [then] what is shown once it has been answered
@@ -31,11 +31,11 @@ import { find, numberOf } from "./moments.js";
  */
 
 /**
- * Where a beat leads on: a recipe for the sandbox, and a story for where there is none.
+ * The end of a guide: a recipe for the sandbox, and the story with the same run.
  * @typedef {{recipe: any, story: string}} Opening
  */
 
-/** Room left and right of what is shown, in slots. */
+/** The margin on each side of a scene's window, in slots. */
 const MARGIN = 1.2;
 const SCALE_COMFORT = 40;
 
@@ -45,7 +45,7 @@ export function isShown(app, story) {
 }
 
 /**
- * The page with a scene on it, but for the cursor.
+ * Return the state that shows a scene, and separately its cursor, which may be animated.
  * @param {App} app its story is shown
  * @param {Scene} scene
  * @returns {{app: App, cursor: number}} cursor -1: the story has no such moment
@@ -60,7 +60,7 @@ export function staged(app, scene) {
   return { app: framed(picked, windowOf(app, scene, cursor)), cursor };
 }
 
-/** The page with a scene's window fitted anew, and nothing else changed. @param {App} app its story is shown @param {Scene} scene @returns {App} */
+/** Fit a scene's window to the view again, and change nothing else. @param {App} app its story is shown @param {Scene} scene @returns {App} */
 export function refitted(app, scene) {
   if (app.timeline === null) return app;
   const cursor = find(app.timeline, scene.at);
@@ -76,8 +76,8 @@ function windowOf(app, scene, cursor) {
 }
 
 /**
- * Show these lines and nothing else.
- * @param {App} app @param {[number, number]} window places of lines
+ * Zoom the space-time view to a range of events.
+ * @param {App} app @param {[number, number]} window positions of events
  * @returns {App}
  */
 export function framed(app, [from, to]) {

@@ -1,4 +1,4 @@
-// What the learning room keeps in the page's state, and how that changes.
+// The state of the tours, lessons and known bugs, and its transitions.
 
 /** @import {App} from "../state.js" */
 /** @import {Scene} from "./scenes.js" */
@@ -20,12 +20,12 @@ import { TOURS, exhibitAfter, exhibitOf, placeIndex, placesOf } from "./guides.j
 
 /**
  * @typedef {object} Learn
- * @property {Room | null} room which room is open
+ * @property {Room | null} room the kind of page that is open
  * @property {string} exhibit the guide that is or was last open: a lesson's ID or a tour's key
- * @property {number} place of a guide: in the tour or in the exhibit that is open
- * @property {Record<string, number>} answers what was predicted: by question, the number of the answer
+ * @property {number} place the index of the open guide's caption
+ * @property {Record<string, number>} answers the index of the reader's answer, by the place's key
  * @property {string} arrived the scene that was last brought to the screen
- * @property {string} challenge the guide whose challenge was taken to the sandbox: "tour", or an exhibit's; empty for none
+ * @property {string} challenge the guide whose challenge was taken to the sandbox: a tour's key or a lesson's ID; empty for none
  * @property {string | null} trouble
  * @property {Variant[] | null} variants null until they have been read
  * @property {{text: string, rule: string, insight: string}} filter of the list of variants
@@ -59,24 +59,24 @@ export function learned(app, part) {
 export function guided(app, room, exhibit, place) {
   const was = app.learn;
   const to = Math.min(Math.max(place, 0), placesOf(room, exhibit).length - 1);
-  // Who asks for the place where they are wants to see its scene again.
+  // Selecting the current place again restores its scene.
   const here = was.room === room && was.exhibit === exhibit && was.place === to;
   return learned({ ...app, playing: false }, { room, exhibit, place: to, arrived: here ? "" : was.arrived, trouble: null });
 }
 
-/** Leave the room. What was predicted and typed is kept. @param {App} app @returns {App} */
+/** Close the guide or list. Answers and edited code are kept. @param {App} app @returns {App} */
 export function left(app) {
   return learned(app, { room: null, arrived: "", trouble: null });
 }
 
-/** From the end of a guide to the next exhibit; from the last one out. @param {App} app @returns {App} */
+/** Open the next lesson, or close the last one. @param {App} app @returns {App} */
 export function wentOn(app) {
   const { room, exhibit } = app.learn;
   const after = exhibitAfter(room, exhibit);
   return after === undefined ? left(app) : guided(app, "exhibit", after.id, 0);
 }
 
-/** Go to the guide's next or previous place; from its last one on, as its button does. @param {App} app @param {1 | -1} direction @returns {App} */
+/** Go to the next or previous caption. After the last one, open the next lesson. @param {App} app @param {1 | -1} direction @returns {App} */
 export function turned(app, direction) {
   const { room, exhibit, place } = app.learn;
   if (room !== "tour" && room !== "exhibit") return app;
@@ -91,7 +91,7 @@ export function mayGoOn(app) {
   return here === null || here.beat.question === undefined || app.learn.answers[here.key] !== undefined;
 }
 
-/** Predict; -1 would rather be shown. Only the first answer counts. @param {App} app @param {number} answer @returns {App} */
+/** Record the first answer to a question; -1 skips it. @param {App} app @param {number} answer @returns {App} */
 export function predicted(app, answer) {
   const here = placeOf(app);
   const { answers } = app.learn;
@@ -100,7 +100,7 @@ export function predicted(app, answer) {
   return learned(app, { answers: { ...answers, [here.key]: answer } });
 }
 
-/** Where the guide that is open stands. @param {App} app */
+/** Return the current place of the open guide, or null. @param {App} app */
 export function placeOf(app) {
   const { room, exhibit, place } = app.learn;
   if (room !== "tour" && room !== "exhibit") return null;
@@ -108,7 +108,7 @@ export function placeOf(app) {
 }
 
 /**
- * The scene that should be on the screen, and a name that changes with it.
+ * Return the scene to show, with a key that changes whenever the scene does.
  * @param {App} app
  * @returns {{key: string, scene: Scene} | null}
  */
@@ -121,12 +121,12 @@ export function sceneOf(app) {
   return { key: here.key, scene: here.beat };
 }
 
-/** Whether what is to come must stay hidden. @param {App} app */
+/** Whether events after the cursor must be hidden. @param {App} app */
 export function hidesFuture(app) {
   return placeOf(app) !== null;
 }
 
-/** What a link to the open room says; empty when none is open. @param {App} app */
+/** Return the URL hash of the open guide or list; empty if none is open. @param {App} app */
 export function learnHash(app) {
   const { room, exhibit, variant } = app.learn;
   if (room === "lessons" || room === "variants") return room;
@@ -138,9 +138,9 @@ export function learnHash(app) {
 }
 
 /**
- * What a link asks for.
+ * Return the state that a link asks for.
  * @param {App} app @param {URLSearchParams} fields
- * @returns {App | null} null when the link is not for this room
+ * @returns {App | null} null for any other kind of link
  */
 export function followed(app, fields) {
   const tour = [...TOURS.keys()].find((key) => fields.has(key));
@@ -154,7 +154,7 @@ export function followed(app, fields) {
   if (fields.has("variants")) return learned(app, { room: "variants", trouble: null });
   const variant = fields.get("variant");
   if (variant === null) return null;
-  // What was found out about one variant is said of no other.
+  // The result of one variant's repair must not be shown for another.
   const repair = { ...app.learn.repair, answer: null, error: null };
   return learned(app, { room: "variant", variant, story: "", arrived: "", trouble: null, repair });
 }

@@ -1,5 +1,5 @@
-// What a newcomer meets: no link led here, so the page says what it is, plays
-// the simplest run there is once, and says where to begin.
+// The welcome screen, which is shown when the URL has no link. It says what Paxos is,
+// plays one simple instance, and offers the tour.
 
 /** @import {App} from "../state.js" */
 
@@ -10,12 +10,12 @@ import { withTerms } from "../learn/terms.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
 
-/** One proposer, and nobody in its way: it gives none of the tour's riddles away. */
+/** An instance with one proposer and no faults, which gives away none of the tour's answers. */
 const INSTANCE = "first";
-/** So much more than what is played is in sight, as a part of it: at the edge the view would follow the cursor. */
+/** Extra room after the played events, as a fraction of them. Without it, the view would scroll near the end. */
 const MARGIN = 0.25;
 
-/** The first and the last line of what is played; null where the run has no such. @param {App} app @returns {[number, number] | null} */
+/** Return the positions of the first and last event to play, or null if the run lacks them. @param {App} app @returns {[number, number] | null} */
 function played({ timeline }) {
   if (timeline === null) return null;
   const from = find(timeline, { event: "propose_received", instance: INSTANCE });
@@ -23,7 +23,7 @@ function played({ timeline }) {
   return from < 0 || to < from ? null : [from, to];
 }
 
-/** The first run, at the moment where it begins; what is to come stays hidden. @param {App} app @returns {App} */
+/** Move to the start of the instance, and hide later events. @param {App} app @returns {App} */
 function begun(app) {
   const window = played(app);
   if (window === null) return app;
@@ -32,13 +32,13 @@ function begun(app) {
 }
 
 /**
- * Welcome whoever came without a link to the run that is shown now.
+ * Show the welcome card and play the instance.
  * @param {import("./store.js").Store} store @param {(to: number) => void} playOn
  */
 export async function welcome({ get, update }, playOn) {
   update(begun);
   if (get().welcome !== "fresh") return;
-  // How wide the view is shows when it has been drawn.
+  // The view's width is known only after a render.
   await drawn();
   const window = played(get());
   if (get().welcome !== "fresh" || window === null) return;
@@ -49,7 +49,7 @@ export async function welcome({ get, update }, playOn) {
 /** @param {App} app @param {import("../main.js").PageActs} act */
 export function welcomeCard(app, act) {
   if (app.welcome !== "fresh" && app.welcome !== "touched") return nothing;
-  // A guide that is open says what to look at; and a sheet covers what this speaks of.
+  // An open guide replaces the card, and an open sheet covers the run that it describes.
   if (app.mode !== "story" || app.learn.room !== null || app.sheet !== null) return nothing;
   return html`
     <section class="welcome" aria-labelledby="welcome-title">
@@ -66,12 +66,12 @@ export function welcomeCard(app, act) {
   `;
 }
 
-/** The tour begins, and shows what is to come in its own way. @param {App} app @returns {App} */
+/** Close the card for good, and stop hiding later events. @param {App} app @returns {App} */
 export function welcomed(app) {
   return app.welcome === null ? app : { ...app, welcome: null, future: true };
 }
 
-/** A person goes through the run by themselves. @param {App} app @returns {App} */
+/** Record that the user has taken over playback. @param {App} app @returns {App} */
 export function touched(app) {
   return app.welcome === "fresh" ? { ...app, welcome: "touched" } : app;
 }
