@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
-title: Majorities alone do not make consensus safe
+title: A simpler protocol than Paxos
 variant: skips-phase-1
 breaks: R4
 manual: true

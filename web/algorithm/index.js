@@ -7,8 +7,9 @@
 /** @import {Algorithm, Bug, Rule} from "./state.js" */
 
 import { keep, kept } from "../kept.js";
-import { placeOf } from "../learn/state.js";
+import { sceneOf } from "../learn/state.js";
 import { getJson } from "../log/source.js";
+import { showsWelcome } from "../shell/welcome.js";
 import { styledValue } from "../stage/parts.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { codeDialog } from "./code.js";
@@ -23,7 +24,9 @@ const MAX_VALUE_CHARS = 12;
 function isOffered(app) {
   // The details view needs the space, and the list of known bugs has no run of its own.
   if (app.timeline === null || app.details || app.learn.room === "variants") return false;
-  return placeOf(app)?.beat.algorithm !== false;
+  // A newcomer reads the welcome card first.
+  if (showsWelcome(app)) return false;
+  return sceneOf(app)?.scene.algorithm !== false;
 }
 
 /** @param {App} app */

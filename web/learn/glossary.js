@@ -19,8 +19,8 @@ function patternOf({ term }) {
   return term.endsWith("y") ? `(${first}${term.slice(1, -1)}(?:y|ies))` : `(${first}${term.slice(1)}s?)`;
 }
 
-/** One group for each entry. A term inside a hyphenated name, such as small-quorum, does not match. */
-const TERMS = new RegExp(`(?<![\\w-])(?:${ENTRIES.map(patternOf).join("|")})(?![\\w-])`, "g");
+/** One group for each entry. A part of a longer name, as in "small-quorum" or "proposal number", does not match. */
+const TERMS = new RegExp(`(?<![\\w-])(?:${ENTRIES.map(patternOf).join("|")})(?![\\w-]| number)`, "g");
 
 /**
  * Split a text into plain pieces and the first occurrence of each term.

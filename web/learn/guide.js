@@ -29,7 +29,7 @@ export function guide(app, acts) {
   const marked = new Set();
   const body = withDefinitions(caption, marked);
   return html`
-    <section class="stage guide" aria-labelledby="guide-title" data-place=${here.key} ?data-arrived=${app.learn.arrived === sceneOf(app)?.key}>
+    <section class="stage guide" aria-labelledby="guide-title" data-place=${here.key} ?data-simplified=${here.beat.simplified} ?data-arrived=${app.learn.arrived === sceneOf(app)?.key}>
       <div class="guide-head">
         ${room === "tour" ? steps(acts, exhibit, here) : html`<span class="muted">${words.exhibit}</span>`}
         <span class="guide-name">${text.title}</span>

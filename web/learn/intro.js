@@ -43,6 +43,11 @@ function asks(right, then) {
   return { question: { answers: 3, right, then } };
 }
 
+/** Like `asks`, but hide the algorithm panel until the reader has answered. @param {number} right @param {Partial<Scene>} then */
+function asksForRule(right, then) {
+  return { ...asks(right, { ...then, algorithm: true }), algorithm: false };
+}
+
 const request = (/** @type {string} */ node) => ({ event: "propose_received", node });
 const reply = (/** @type {string} */ node) => ({ event: "propose_answered", node });
 const CHOSEN = { point: "chosen" };
@@ -98,7 +103,7 @@ export const INTRO = [
     id: "late-proposer",
     beats: [
       late({ event: "prepare_sent", node: "n5" }, LAST_THREE),
-      late(N5_QUORUM, LAST_THREE, asks(1, { at: N5_ACCEPT, focus: ALL, majorities: BOTH })),
+      late(N5_QUORUM, LAST_THREE, asksForRule(1, { at: N5_ACCEPT, focus: ALL, majorities: BOTH })),
       late(reply("n5"), LAST_THREE),
     ],
   },
@@ -106,7 +111,7 @@ export const INTRO = [
     id: "two-reports",
     beats: [
       reports({ event: "accepted_received", node: "n3" }, ["n1", "n3", "n5"]),
-      reports(N5_QUORUM, ["n1", "n3", "n5"], asks(1, { at: N5_ACCEPT, focus: ALL })),
+      reports(N5_QUORUM, ["n1", "n3", "n5"], asksForRule(1, { at: N5_ACCEPT, focus: ALL })),
     ],
   },
   {

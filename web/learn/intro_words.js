@@ -53,7 +53,7 @@ export const intro = {
     },
   },
   phases: {
-    title: "Paxos: two phases",
+    title: "Two phases",
     beats: [
       "Start again, this time with Paxos. In phase 1, n1 sends *Prepare* with its ballot, 1.n1, and no value yet. Its messages to n4 and n5 will be delayed.",
       "n1, n2 and n3 each reply with a *Promise*. An acceptor promises to reject lower ballots from now on. It also reports what it last accepted: here, nothing.",

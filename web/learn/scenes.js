@@ -12,7 +12,7 @@ import { find, numberOf } from "./moments.js";
  * @property {string} story
  * @property {string} [instance] by name; all of them when not given
  * @property {Moment} at the cursor
- * @property {false} [algorithm] hides the algorithm panel, for the steps before ballots are introduced
+ * @property {boolean} [algorithm] false hides the algorithm panel: before Paxos is introduced, or while it would give away an answer
  * @property {[Moment, Moment]} [window] what the space-time view shows; all when not given
  * @property {string[]} [focus] the nodes that the caption mentions; the ring dims the others. By default, the nodes of the current event
  * @property {[string[], string[]]} [majorities] two majorities, which the ring outlines together with their overlap
@@ -26,7 +26,7 @@ import { find, numberOf } from "./moments.js";
  */
 
 /**
- * One caption of a guide. `simplified` marks a run of an incomplete protocol, whose violations the guide does not list.
+ * One caption of a guide. `simplified` marks a run of an incomplete protocol, for which the checker's results are hidden.
  * @typedef {Scene & {question?: Question, figure?: "durable", simplified?: boolean, open?: Opening}} Beat
  */
 

@@ -46,11 +46,16 @@ export async function welcome({ get, update }, playOn) {
   playOn(window[1]);
 }
 
+/** Whether the welcome card is on the screen. @param {App} app */
+export function showsWelcome(app) {
+  if (app.welcome !== "fresh" && app.welcome !== "touched") return false;
+  // An open guide replaces the card, and an open sheet covers the run that it describes.
+  return app.mode === "story" && app.learn.room === null && app.sheet === null;
+}
+
 /** @param {App} app @param {import("../main.js").PageActs} act */
 export function welcomeCard(app, act) {
-  if (app.welcome !== "fresh" && app.welcome !== "touched") return nothing;
-  // An open guide replaces the card, and an open sheet covers the run that it describes.
-  if (app.mode !== "story" || app.learn.room !== null || app.sheet !== null) return nothing;
+  if (!showsWelcome(app)) return nothing;
   return html`
     <section class="welcome" aria-labelledby="welcome-title">
       <div>

@@ -91,9 +91,11 @@ def test_the_main_tour_has_its_own_links_and_ends_at_the_sandbox(
     page = visit("#intro=3")
     at_event(page, places_of(room, "intro/majority")[0]["scene"]["at"])
     expect(stage(page).locator(".broken")).to_have_count(0)
+    expect(page.locator(".verdict-sign")).to_be_hidden()
     stage(page).get_by_role("button", name="1. The problem").press("Enter")
     walk(page, places_of(room, "intro"))
     expect(page).to_have_url(re.compile(r"#intro=11\.2$"))
+    expect(page.locator(".verdict-sign")).to_be_visible()
     expect(stage(page).locator(".broken")).to_contain_text("R4")
     expect(stage(page).locator("[data-learn=sandbox]")).to_be_visible()
 
@@ -455,3 +457,14 @@ def test_the_side_tab_lists_tour_exhibits_and_variants(wide: Page) -> None:
     page.keyboard.press("Escape")
     contents.get_by_role("button", name="See the known bugs").click()
     expect(stage(page)).to_contain_text(f"{len(VARIANTS)} variants")
+
+
+def test_the_algorithm_is_hidden_while_it_would_give_the_answer_away(
+    visit: Callable[..., Page],
+) -> None:
+    """Rule 2a is the answer to the question about two reports."""
+    page = visit("#intro=7.2", details=False, **VISIT)
+    expect(page.locator(".guide[data-arrived]")).to_be_visible()
+    expect(page.locator(".algorithm")).to_have_count(0)
+    page.keyboard.press("B")
+    expect(page.locator(".algorithm")).to_contain_text("highest ballot")

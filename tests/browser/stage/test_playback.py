@@ -114,8 +114,9 @@ def test_back_goes_back_before_the_next_run_has_come(visit: Visit) -> None:
     """It must not take the stage when it comes after all."""
     held = []
     page = visit("#story=basic", **CALM)
-    page.route("**/stories/broken--intro-without-phase-1/events.jsonl", lambda route: held.append(route))  # noqa: PLW0108
-    with page.expect_request("**/stories/broken--intro-without-phase-1/events.jsonl"):
+    story = "**/stories/broken--intro-without-phase-1/events.jsonl"
+    page.route(story, lambda route: held.append(route))  # noqa: PLW0108
+    with page.expect_request(story):
         page.get_by_role("navigation").get_by_role("button", name="Tour").click()
     page.go_back()
     expect(page.locator(".busy")).to_have_count(0)

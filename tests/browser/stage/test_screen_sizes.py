@@ -127,7 +127,8 @@ def test_a_phone_shows_what_the_tour_counts(visit: Visit) -> None:
     expect(page.locator('#ring .progress[data-of="n5"] .heard')).to_have_count(2)
 
 
-GUIDES = [("tour=1", zoom) for zoom in ([0.5, 1, 2] if THOROUGH else [2])]
+ZOOMS = [0.5, 1, 2] if THOROUGH else [2]
+GUIDES = [(link, zoom) for link in ("intro=1", "tour=1") for zoom in ZOOMS]
 if THOROUGH:
     GUIDES += [(f"exhibit={name}", 3) for name in EXHIBITS]
 

@@ -33,6 +33,7 @@ def test_every_entry_is_a_row_of_the_docs() -> None:
         ("A ballot beats lower ballots.", {"ballot": "ballot"}),
         ("n3's Promise survives a power loss.", {"Promise": "Promise", "power loss": "power loss"}),
         ("The node runs small-quorum.", {}),
+        ("The paper says proposal number.", {}),
         ("", {}),
     ],
 )
