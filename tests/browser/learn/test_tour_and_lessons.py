@@ -1,4 +1,4 @@
-"""Tour and exhibits, in a real browser."""
+"""The tours and the lessons in a browser: navigation, questions, links and accessibility."""
 
 import re
 from collections.abc import Callable, Iterator
@@ -133,15 +133,15 @@ def test_a_prediction_is_judged_once_and_then_explained(wide: Page, room: dict[s
     stage(page).locator(".guess.right").click(force=True)
     settled(page)
     expect(stage(page).locator(".reveal").first).to_contain_text("Not so.")
-    expect(stage(page).locator(".next")).to_contain_text("A wall, a crash, and a disk")
+    expect(stage(page).locator(".next")).to_contain_text("A split network and a crash")
     # What was predicted is kept when one comes back to it.
     page.keyboard.press("n")
     page.keyboard.press("b")
     expect(stage(page).locator(".guess", has_text="you said this")).to_be_visible()
 
 
-def test_whoever_will_not_guess_is_shown_the_answer_and_not_judged(wide: Page) -> None:
-    """The way on is never barred."""
+def test_skipping_a_question_shows_the_answer_without_a_verdict(wide: Page) -> None:
+    """A question never blocks the tour."""
     page = go(wide, "#tour=5")
     stage(page).get_by_role("button", name="Show me the answer").click()
     expect(stage(page).locator(".guess.right")).to_be_visible()
@@ -180,7 +180,7 @@ UNCOVERED = """ring => {
 
 
 @pytest.mark.parametrize("hash_", ["#tour=1", "#tour=4", "#exhibit=minority"])
-def test_on_a_phone_the_text_does_not_cover_what_it_speaks_of(phone: Page, hash_: str) -> None:
+def test_on_a_phone_the_caption_does_not_cover_the_ring(phone: Page, hash_: str) -> None:
     """The ring stands between the screen's upper edge and the caption's."""
     page = go(phone, hash_)
     expect(page.locator("#ring .node").first).to_be_visible()
@@ -213,7 +213,7 @@ def test_each_caption_of_the_tour_is_the_one_of_its_moment(
     """The numbers that a caption names stand on the page beside it."""
     page = go(wide, "#tour=2.4")
     at_event(page, places_of(room, "tour/duel")[3]["scene"]["at"])
-    expect(stage(page).locator(".caption")).to_contain_text("requests reached n1, n2 and n3")
+    expect(stage(page).locator(".caption")).to_contain_text("Accepts reached n1, n2 and n3")
     meter = page.locator(".meters li").first
     expect(meter).to_contain_text("apple")
     # Chosen, though its proposer has heard of none: both numbers are told.
@@ -221,20 +221,20 @@ def test_each_caption_of_the_tour_is_the_one_of_its_moment(
     expect(meter.locator(".dots.accepted .count.full")).to_have_text("3")
     expect(page.locator(".meters h3")).to_contain_text("Quorum: 3 of 5")
     page.evaluate("location.hash = '#tour=4.3'")
-    expect(stage(page).locator("#guide-title")).to_contain_text("Two of five are no majority")
+    expect(stage(page).locator("#guide-title")).to_contain_text("Two of five are not a majority")
     expect(page.locator(".meters li").first.locator(".dots.accepted .count")).to_have_text(
         ["2", "2"]
     )
 
 
-def test_a_word_that_no_disk_keeps_is_told_as_such(wide: Page) -> None:
+def test_an_accepted_that_is_not_on_disk_is_marked(wide: Page) -> None:
     """Chosen by what was said is not chosen by what is on disk, and the exhibit says which."""
     page = go(wide, "#exhibit=persistence.3")
     row = page.locator(".acceptors tbody tr", has_text="n2")
     expect(row).to_contain_text("power lost")
     expect(row.locator(".ahead")).to_contain_text("apple")
     expect(page.locator(".acceptors .ahead")).to_have_count(1)
-    expect(page.locator(".choice .by-word")).to_contain_text("n2 had said so before its disk")
+    expect(page.locator(".choice .by-word")).to_contain_text("replied Accepted before syncing")
     kept = stage(page).locator("table.durable tbody tr")
     expect(kept).to_contain_text(["in memory only", "written, not synced", "synced to disk"])
     expect(kept.nth(1).locator("td")).to_have_text(["✓ kept", "✗ lost", "✗ not yet"])
@@ -244,7 +244,7 @@ def test_a_word_that_no_disk_keeps_is_told_as_such(wide: Page) -> None:
     expect(page.locator(".by-word, .acceptors .ahead")).to_have_count(0)
 
 
-def test_what_is_to_come_stays_hidden_in_the_tour(wide: Page) -> None:
+def test_later_events_stay_hidden_in_the_tour(wide: Page) -> None:
     """No arrow is drawn right of the cursor; out of the tour there are some."""
     ink = """() => {
         const canvas = document.getElementById("spacetime");
@@ -335,12 +335,12 @@ def test_each_caption_is_announced(wide: Page) -> None:
     expect(caption).to_contain_text("A client asks n2")
     page.evaluate("window.kept = [...document.querySelectorAll('.guide [aria-live]')]")
     page.keyboard.press("n")
-    expect(headline).to_contain_text("n2 has heard three")
+    expect(headline).to_contain_text("n2 has a Promise from a majority")
     expect(caption).to_contain_text("In phase 1")
     assert page.evaluate("window.kept.map(one => one.isConnected)") == [True, True]
 
 
-def test_a_story_that_is_not_there_gets_a_sentence(visit: Callable[..., Page]) -> None:
+def test_a_missing_story_shows_an_error(visit: Callable[..., Page]) -> None:
     """The caption stays, and nothing is asked for again and again."""
     page = visit("#tour=1")
     at_event(page, 13)
@@ -436,11 +436,11 @@ def test_the_tour_is_taken_with_the_keyboard_alone(visit: Callable[..., Page]) -
         page.keyboard.press("Tab")
     expect(button).to_be_focused()
     page.keyboard.press("Enter")
-    expect(stage(page)).to_contain_text("In phase 1")
+    expect(stage(page)).to_contain_text("Another client asks n5")
     # The focus stays where it is: Enter goes on.
     expect(stage(page).get_by_role("button", name="Next")).to_be_focused()
     page.keyboard.press("Enter")
-    expect(stage(page)).to_contain_text("In phase 2")
+    expect(stage(page)).to_contain_text("First idea")
 
 
 def test_the_side_tab_lists_tour_exhibits_and_variants(wide: Page) -> None:
@@ -450,7 +450,7 @@ def test_the_side_tab_lists_tour_exhibits_and_variants(wide: Page) -> None:
     expect(stage(page)).to_have_count(0)
     page.get_by_role("tab", name="Learn").click()
     contents = page.locator(".contents")
-    expect(contents.get_by_role("list").nth(0).get_by_role("listitem")).to_have_count(6)
+    expect(contents.get_by_role("list").nth(0).get_by_role("listitem")).to_have_count(11)
     expect(contents.get_by_role("list").nth(1).get_by_role("listitem")).to_have_count(10)
     contents.get_by_role("button", name="How numbers are made").click()
     expect(stage(page)).to_contain_text("How numbers are made")

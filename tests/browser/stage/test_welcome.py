@@ -1,4 +1,4 @@
-"""The first screen, without a link: what this is, that it moves, and where to begin."""
+"""The welcome screen, which explains Paxos, plays one instance and offers the tour."""
 
 import re
 
@@ -38,7 +38,7 @@ class TestWelcome:
         # Whoever loads it again has seen nothing else, and is met again.
         assert page.evaluate("location.hash") == ""
 
-    def test_where_motion_is_unwelcome_it_rests_there_at_once(self, visit: Visit) -> None:
+    def test_with_reduced_motion_it_shows_the_end_at_once(self, visit: Visit) -> None:
         """Nothing plays by itself."""
         page = visit(
             details=False,
@@ -78,7 +78,7 @@ class TestWelcome:
         page.keyboard.press("ArrowRight")
         expect(shown).to_have_attribute("aria-pressed", "true")
 
-    def test_whoever_follows_a_link_is_not_met(self, visit: Visit) -> None:
+    def test_a_link_skips_the_welcome_screen(self, visit: Visit) -> None:
         """They came for that very run, and nothing moves by itself."""
         page = visit("#story=tour")
         expect(page.locator(".sentence")).to_be_visible()
@@ -102,7 +102,7 @@ class TestWelcome:
             assert_accessible(page)
         assert page.evaluate("document.documentElement.scrollWidth") <= width
 
-    def test_whoever_goes_elsewhere_before_it_has_come_stays_there(self, visit: Visit) -> None:
+    def test_leaving_before_the_story_loads_is_not_undone(self, visit: Visit) -> None:
         """And finds it on coming back."""
         held: list[Route] = []
         let_go: list[bool] = []
