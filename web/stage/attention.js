@@ -44,6 +44,8 @@ export function attentionOf(app, view, moving) {
   const isGeneral = subjects.length === 0 || ((!byEvent || turn.at === at) && GENERAL_TURNS.has(turn.kind));
   // While the user runs the cluster or steps through events, every node matters.
   const showsAll = moving || isGeneral || (beat === undefined && (app.details || app.mode === "live" || app.mode === "sandbox"));
+  // A client request has no messages yet, and is about to involve every acceptor.
+  const dims = !showsAll && line.event !== "propose_received";
   return {
     mentions({ flight, held, obsolete, place }) {
       if (place === timeline.flightAt[at] || (ballot !== undefined && flight.ballot === ballot && !obsolete)) return true;
@@ -51,7 +53,7 @@ export function attentionOf(app, view, moving) {
       return showsAll || (!obsolete && (subjects.includes(flight.source) || subjects.includes(flight.to)));
     },
     nodes: (shown) =>
-      showsAll ? null : [...subjects, ...participants(view, ballot), ...(beat?.majorities?.flat() ?? []), ...shown.flatMap(({ flight }) => [flight.source, flight.to])],
+      dims ? [...subjects, ...participants(view, ballot), ...(beat?.majorities?.flat() ?? []), ...shown.flatMap(({ flight }) => [flight.source, flight.to])] : null,
   };
 }
 

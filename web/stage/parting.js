@@ -1,5 +1,5 @@
-// A line that is drawn across the ring parts the network: who stands where,
-// while it is drawn and once it is let go.
+// Dragging a line across the ring creates a partition. This module tracks the drag and previews
+// the two sides.
 
 /** @import {App} from "../state.js" */
 /** @import {Geometry} from "./geometry.js" */
@@ -9,17 +9,17 @@ import { svg } from "../vendor/lit-html/lit-html.js";
 /** @typedef {import("../command/state.js").Line} Line */
 /**
  * @typedef {object} SplitActs
- * @property {(line: Line | null) => void} line the line has moved, or is gone
- * @property {(side: string[]) => void} done it has been drawn: who stands on one side
+ * @property {(line: Line | null) => void} line the line has moved; null when the drag ends
+ * @property {(side: string[]) => void} done the line is complete; `side` lists the nodes on one side of it
  */
 
-/** A line shorter than this was no line. */
-const LINE_LEAST = 40;
+/** A shorter drag is ignored. */
+const MIN_LINE_PX = 40;
 
-/** Who stands on one side of a line. @param {Pick<Line, "from" | "to">} line @param {Geometry} geo @param {string[]} members */
+/** The nodes on one side of a line. @param {Pick<Line, "from" | "to">} line @param {Geometry} geo @param {string[]} members */
 function sideOf({ from, to }, { spots }, members) {
   const [dx, dy] = [to[0] - from[0], to[1] - from[1]];
-  if (Math.hypot(dx, dy) < LINE_LEAST) return [];
+  if (Math.hypot(dx, dy) < MIN_LINE_PX) return [];
   return members.filter((node) => {
     const { x, y } = spots.get(node) ?? { x: 0, y: 0 };
     return dx * (y - from[1]) - dy * (x - from[0]) > 0;
@@ -27,7 +27,7 @@ function sideOf({ from, to }, { spots }, members) {
 }
 
 /**
- * A pointer goes down on the ring.
+ * Start a drag on the ring.
  * @param {PointerEvent} event @param {Geometry} geo @param {string[]} members @param {SplitActs} act
  */
 export function drawLine(event, geo, members, act) {
@@ -54,7 +54,7 @@ function placeOn(ring, event) {
   return [(event.clientX - left) / zoom, (event.clientY - top) / zoom];
 }
 
-/** The line that is being drawn, and the side that it would make; or the nodes that are marked. @param {App} app @param {Geometry} geo */
+/** Draw the line that is being dragged and circle the nodes on one side of it, or else the marked nodes. @param {App} app @param {Geometry} geo */
 export function sides({ command, picked }, geo) {
   const { line } = command;
   const marked = line?.side ?? picked;

@@ -16,7 +16,8 @@ import { ring as said } from "./ring_words.js";
 export function breachAt({ timeline, cursor, proof }) {
   if (timeline === null) return null;
   const all = timeline.verdict?.violations ?? [];
-  return all.find((one) => one.at === cursor) ?? all.find((one) => one.at === proof && provedBy(timeline, one).some(({ at }) => at === cursor)) ?? null;
+  // An event in a proof may be a violation of its own; the proof that the user is reading stays.
+  return all.find((one) => one.at === proof && provedBy(timeline, one).some(({ at }) => at === cursor)) ?? all.find((one) => one.at === cursor) ?? null;
 }
 
 /** @type {WeakMap<Violation, Evidence[]>} */

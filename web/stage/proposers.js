@@ -1,5 +1,5 @@
-// What proposers remember, as far as it is what this page knows: the format
-// leaves it to the program that wrote the log.
+// The proposers whose logged state has the shape that the web UI expects. The log format leaves
+// that shape to the implementation.
 
 /** @import {InstanceView} from "../log/types.d.ts" */
 

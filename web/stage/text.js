@@ -1,6 +1,7 @@
 // Measures text in the page's typeface.
 
 const context = /** @type {CanvasRenderingContext2D} */ (document.createElement("canvas").getContext("2d"));
+context.textRendering = "geometricPrecision";
 const WEIGHT = 650;
 let family = "";
 

@@ -1,22 +1,21 @@
-// Answers to clients, and proposers that wait in vain: what turns a run besides
-// the fold's turning points. Told by the columns, for the lines themselves may
-// lie far away; and a run that grows is gone through once.
+// Replies to clients and phase timeouts: the turning points that the reducer does not record. They
+// are read from the index columns, because the events may not be loaded. A growing run is scanned once.
 
 /** @import {Core} from "../log/core.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 
 import { SHAPES } from "../log/columns.js";
 
-/** @typedef {{at: number, kind: "answered" | "stuck", yours: boolean}} Wait `yours`: the client gets what it has asked for */
+/** @typedef {{at: number, kind: "answered" | "stuck", yours: boolean}} Wait `yours`: the chosen value is the client's own */
 
 const WISH = SHAPES.indexOf("wish");
 const ANSWER = SHAPES.indexOf("answer");
 const STUCK = SHAPES.indexOf("stuck");
 
-/** `wishes` that wait for an answer. @type {WeakMap<Core, {count: number, wishes: Set<string>, waits: Wait[]}>} */
+/** `wishes`: the client requests that have no reply yet. @type {WeakMap<Core, {count: number, wishes: Set<string>, waits: Wait[]}>} */
 const known = new WeakMap();
 
-/** All of them, in order; those of other runs too. @param {Timeline} timeline @returns {Wait[]} */
+/** All such points in order, including those of other runs in the same log. @param {Timeline} timeline @returns {Wait[]} */
 export function waitsOf({ core, length }) {
   const seen = known.get(core) ?? { count: 0, wishes: new Set(), waits: [] };
   known.set(core, seen);
@@ -27,7 +26,7 @@ export function waitsOf({ core, length }) {
     if (shape[at] !== WISH && shape[at] !== ANSWER) continue;
     const wish = `${instance[at]} ${node[at]} ${value[at]}`;
     if (shape[at] === WISH) seen.wishes.add(wish);
-    // Who asked for something else is another client of the same node.
+    // A reply with another value does not match, because another client of this node proposed that value.
     else seen.waits.push({ at, kind: "answered", yours: seen.wishes.delete(wish) });
   }
   return seen.waits;

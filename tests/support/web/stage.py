@@ -157,7 +157,15 @@ def open_at(visit: Visit, story: str, event: str, size: str = "laptop", **fields
     wanted = {"event": event, **fields}.items()
     *_, line = (line for line in map(json.loads, log.splitlines()) if wanted <= line.items())
     at = f"{line['node']}/{line['incarnation']}/{line['seq']}"
-    page = visit(f"#story={story}&at={at}", viewport=SIZES[size], **CALM)
+    ready(page)
+    page.evaluate(
+        """hash => new Promise(done => {
+            if (new URLSearchParams(location.hash).get("at") === new URLSearchParams(hash).get("at")) done();
+            addEventListener("hashchange", () => setTimeout(done), { once: true });
+            location.hash = hash;
+        })""",
+        f"#story={story}&at={at}",
+    )
     ready(page)
     return page
 
