@@ -56,11 +56,14 @@ const CRASH = { event: "fault_applied", fault: "kill" };
 const N5_ACCEPT = { event: "accept_sent", node: "n5" };
 const N5_QUORUM = { event: "promise_received", node: "n5", nth: 3 };
 
-const simplified = beatsOf(SIMPLIFIED, "fruit", request("n1"), reply("n5"), { simplified: true, algorithm: false });
+const NO_MESSAGES = { messages: [] };
+const N5_ACCEPTS = { messages: [{ kind: "accept", source: "n5" }] };
+
+const simplified = beatsOf(SIMPLIFIED, "fruit", request("n1"), reply("n5"), { simplified: true, algorithm: false, ...NO_MESSAGES });
 const phases = beatsOf(CORRECT, "late", request("n1"), reply("n1"));
 const late = beatsOf(CORRECT, "late", request("n5"), reply("n5"));
-const reports = beatsOf(CORRECT, "reports", request("n3"), N5_ACCEPT);
-const crash = beatsOf(CORRECT, "crash", { event: "accept_sent" }, { event: "state_recovered" });
+const reports = beatsOf(CORRECT, "reports", request("n3"), N5_ACCEPT, NO_MESSAGES);
+const crash = beatsOf(CORRECT, "crash", { event: "accept_sent" }, { event: "state_recovered" }, NO_MESSAGES);
 const partition = beatsOf(CORRECT, "partition", request("n1"), reply("n1"));
 const duel = beatsOf(CORRECT, "duel", { event: "accept_sent" }, CHOSEN);
 const broken = beatsOf(BROKEN, "late", request("n5"), reply("n5"));
@@ -71,8 +74,11 @@ export const INTRO = [
   {
     id: "one-acceptor",
     beats: [
-      simplified({ event: "accept_received", node: "n3" }, ["n1", "n3"]),
-      simplified({ event: "accepted_sent", node: "n3" }, ["n1", "n3"], asks(2, { at: CRASH, focus: ["n1", "n3", "n5"] })),
+      simplified(N5_ACCEPT, ["n1", "n3"], { messages: [{ source: "n1", to: "n3" }] }),
+      simplified({ event: "accepted_sent", node: "n3" }, ["n1", "n3"], {
+        messages: [{ source: "n3" }],
+        ...asks(2, { at: CRASH, focus: ALL, ...NO_MESSAGES }),
+      }),
     ],
   },
   {
@@ -103,15 +109,15 @@ export const INTRO = [
     id: "late-proposer",
     beats: [
       late({ event: "prepare_sent", node: "n5" }, LAST_THREE),
-      late(N5_QUORUM, LAST_THREE, asksForRule(1, { at: N5_ACCEPT, focus: ALL, majorities: BOTH })),
-      late(reply("n5"), LAST_THREE),
+      late(N5_QUORUM, LAST_THREE, asksForRule(1, { at: N5_ACCEPT, focus: ALL, majorities: BOTH, ...N5_ACCEPTS })),
+      late(reply("n5"), LAST_THREE, NO_MESSAGES),
     ],
   },
   {
     id: "two-reports",
     beats: [
       reports({ event: "accepted_received", node: "n3" }, ["n1", "n3", "n5"]),
-      reports(N5_QUORUM, ["n1", "n3", "n5"], asksForRule(1, { at: N5_ACCEPT, focus: ALL })),
+      reports(N5_QUORUM, ["n1", "n3", "n5"], asksForRule(1, { at: N5_ACCEPT, focus: ALL, ...N5_ACCEPTS })),
     ],
   },
   {
@@ -128,7 +134,7 @@ export const INTRO = [
       duel(N5_ACCEPT, ALL),
       duel({ event: "nack_received", node: "n1", hopeless: true }, ALL),
       duel({ ...N5_ACCEPT, ballot: "3.n5" }, ALL, asks(1, { at: { event: "timer_set", node: "n1", timer: "retry", nth: 2 } })),
-      duel(CHOSEN, ALL),
+      duel(CHOSEN, ALL, NO_MESSAGES),
     ],
   },
   {

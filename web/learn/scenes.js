@@ -15,6 +15,7 @@ import { find, numberOf } from "./moments.js";
  * @property {boolean} [algorithm] false hides the algorithm panel: before Paxos is introduced, or while it would give away an answer
  * @property {[Moment, Moment]} [window] what the space-time view shows; all when not given
  * @property {string[]} [focus] the nodes that the caption mentions; the ring dims the others. By default, the nodes of the current event
+ * @property {{kind?: string, source?: string, to?: string}[]} [messages] with `focus`, the only messages to draw while the ring is at rest
  * @property {[string[], string[]]} [majorities] two majorities, which the ring outlines together with their overlap
  */
 

@@ -25,7 +25,12 @@ const NODE_FAULTS = new Set(["kill", "stop", "power_loss", "pause"]);
 export function attentionOf(app, view, moving) {
   const timeline = /** @type {Timeline} */ (app.timeline);
   const beat = sceneOf(app)?.scene;
-  const { focus } = beat ?? {};
+  const { focus, messages } = beat ?? {};
+  if (focus !== undefined && messages !== undefined && !moving) {
+    const mentions = (/** @type {Message} */ { flight }) =>
+      messages.some(({ kind = flight.kind, source = flight.source, to = flight.to }) => kind === flight.kind && source === flight.source && to === flight.to);
+    return { nodes: () => focus, mentions };
+  }
   if (focus !== undefined) {
     const count = (/** @type {Message} */ { flight }) => Number(focus.includes(flight.source)) + Number(focus.includes(flight.to));
     return { nodes: () => focus, mentions: (message) => (message.held ? count(message) >= Math.min(focus.length, 2) && count(message) > 0 : moving || count(message) > 0) };

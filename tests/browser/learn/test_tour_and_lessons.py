@@ -468,3 +468,10 @@ def test_the_algorithm_is_hidden_while_it_would_give_the_answer_away(
     expect(page.locator(".algorithm")).to_have_count(0)
     page.keyboard.press("B")
     expect(page.locator(".algorithm")).to_contain_text("highest ballot")
+
+
+def test_the_ring_draws_only_the_messages_that_a_step_names(visit: Callable[..., Page]) -> None:
+    """Both proposers have sent Accepts to all nodes, but the caption is about one of them."""
+    page = visit("#intro=2", details=False, **VISIT)
+    expect(page.locator("#ring")).to_contain_text("Accept(1.n1, apple)")
+    expect(page.locator("#ring")).not_to_contain_text("Accept(1.n5, pear)")
