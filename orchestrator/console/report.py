@@ -308,7 +308,7 @@ def _figure(name: str, found: float | None) -> str:
 def show_places(console: Console, results: Sequence[Result], state_places: Sequence[str]) -> None:
     """Print where the logs and the disks are."""
     folder = results[-1].folder
-    whole(console, f"Logs: {Places.shown(folder.parent if len(results) > 1 else folder)}")
+    whole(console, f"Logs: saved in {Places.shown(folder.parent if len(results) > 1 else folder)}/")
     for place in dict.fromkeys(state_places):
         whole(console, typed(f"Disks: {place}."))
 

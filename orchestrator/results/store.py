@@ -29,7 +29,8 @@ class KeptRun:
 
     Attributes:
         verdict: a label from :data:`SAFETY`; ``unmet`` if safety held but an expectation
-            was not met; ``wire held`` if some rules were not checked; or ``unfinished`` if
+            was not met; ``wire held`` if only network messages could be observed and the rules
+            that apply to them held; or ``unfinished`` if
             the run is still being written or its orchestrator was killed.
         begun_s: the start time, in seconds since 1970.
     """

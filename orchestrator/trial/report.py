@@ -41,8 +41,8 @@ _ENDS: Final = {
 }
 """The exit code and last line for each outcome of a trial.
 
-The entries are in order of precedence. The outcome of the whole trial is the first entry that is
-the outcome of at least one part.
+The entries are in order of precedence. If the parts have different outcomes, the trial gets the
+one that is listed first here.
 """
 
 

@@ -24,7 +24,7 @@ from paxos.simulator.world import World
 
 _TICK_NS: Final = 1_000
 _EVENTS_A_LINE: Final = 20
-"""The number of simulator steps that a run may take for each event that its log may hold.
+"""A run's limit on simulator steps is this number times its limit on log events.
 
 The resulting step limit stops a run that keeps taking steps without logging anything.
 """
@@ -101,8 +101,9 @@ class SandboxWorld(World):
 
         The scenario is interrupted only by a call that may move the clock forward. When
         ``until_ns`` is the current time, the scenario may still log events with the current
-        timestamp. The merged log may sort those events before the interruption point, so
-        interrupting now could remove events that the user has already seen.
+        timestamp. The scenario is being replayed up to a point that the user picked in its merged
+        log. Those events may come before that point, so interrupting now could omit events that
+        the user saw in the original run.
 
         Raises:
             ScenarioCut: the waiting scenario is interrupted.
@@ -125,9 +126,10 @@ class SandboxWorld(World):
     def is_cut_between(self) -> bool:
         """Whether to interrupt a step that acts on several nodes before it reaches the next node.
 
-        The step is not interrupted if any node has logged an event at the current time. The merged
-        log sorts such an event after the orchestrator's events for the step's remaining nodes, so
-        the step must also be applied to those nodes.
+        The step is not interrupted if any node has logged an event at the current time. At equal
+        timestamps, the merged log puts the orchestrator's events first. A user who has seen that
+        node's event has therefore seen the scenario step applied to all of its nodes, so the
+        scenario step must finish.
         """
         if not self.is_cut:
             return False
@@ -138,9 +140,9 @@ class SandboxWorld(World):
         """Advance the clock by one microsecond, as is done before every scenario step.
 
         Raises:
-            ScenarioCut: the scenario was interrupted during this microsecond. The next call of
-                :meth:`tick` then advances only to the end of the same microsecond, so the user's
-                command runs at the time at which the scenario's step would have run.
+            ScenarioCut: the scenario was interrupted during this microsecond. The user's command
+                then replaces the scenario's step, at the same simulated time: the next
+                :meth:`tick` finishes this microsecond instead of adding another.
         """
         until_ns = self._owed_ns = self.now_ns + _TICK_NS
         waited = self.wait_count
@@ -245,8 +247,8 @@ class CutWorld(VirtualWorld):
     def settle(self, node: str, limit_s: float) -> None:
         """Wait, without interruption, until a node has finished handling a delivered message.
 
-        The wait may last at least ``_SETTLE_S`` simulated seconds even if ``limit_s`` is smaller,
-        so that a delivery step with a time limit of zero still takes effect.
+        The timeout is the larger of ``limit_s`` and ``_SETTLE_S`` simulated seconds, so that a
+        delivery step with a time limit of zero still takes effect.
         """
         self._sandbox.uncut(super().settle, node, max(limit_s, _SETTLE_S))
 

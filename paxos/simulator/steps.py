@@ -170,7 +170,8 @@ class StepCache:
             self._firsts.clear()
             self.cleared_count += 1
         # Hashing a state is slow. setdefault hashes it once, whereas a lookup followed by an
-        # insertion would hash it twice. That saves more than an unused State object costs.
+        # insertion would hash it twice. On a cache hit the new State object is discarded, but
+        # creating it is cheaper than hashing twice.
         return self._states.setdefault(instance, State(instance))
 
     def first(

@@ -295,7 +295,8 @@ class DockerCluster:
         Stored scenarios may match these texts, so their wording must not change.
         """
         if self._state(node)["OOMKilled"]:
-            # The kernel's out-of-memory killer ended the process.
+            # The kernel's out-of-memory killer ended the process. The text below is logged
+            # and must not change. Users see a plainer sentence from the event catalogue.
             return "SIGKILL of the kernel: it used up its memory limit"
         with contextlib.suppress(ValueError):
             return signal.Signals(code - 128).name

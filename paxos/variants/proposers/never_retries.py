@@ -23,8 +23,9 @@ VARIANT = Variant(
     insight=Insight.RETRIES,
     seen_in="multi-paxos-example #4",
     story=(
-        "The proposer waited for a quorum of Promises or a quorum of Nacks. With some acceptors "
-        "down, three replies out of five may form neither."
+        "The proposer waited for a quorum of Promises or a quorum of Nacks. With two of five "
+        "acceptors down, the replies can be mixed, such as two Promises and one Nack, so it "
+        "reaches neither quorum."
     ),
     seeds=50,
     roles=Roles(proposer=NeverRetries),

@@ -120,6 +120,7 @@ class TestSpeed:
     @pytest.mark.parametrize("link", ["#story=basic", "#intro=1"])
     def test_a_faster_step_takes_fewer_frames(self, visit: Visit, link: str) -> None:
         """Frames are simulated, so the machine's load does not matter."""
+
         def changing_frames(keys: str) -> int:
             page = visit(link, details=False, prepare=lambda page: page.add_init_script(FRAMES))
             ready(page)

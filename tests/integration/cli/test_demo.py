@@ -242,7 +242,7 @@ def test_broken_keeps_its_logs_but_not_its_disks(
     caught, logs, step = told.splitlines()[-3:]
     assert caught == "2 of 2 caught."
     assert logs.startswith("Logs: ")
-    assert logs.endswith("logs")
+    assert logs.endswith("logs/")
     assert step.startswith("Next: ")
     assert len([path for path in (tmp_path / "logs").iterdir() if not path.is_symlink()]) == 2
     assert list((tmp_path / "state" / "local").iterdir()) == []
