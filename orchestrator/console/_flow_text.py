@@ -15,7 +15,7 @@ from paxos.scenario import Scenario
 from paxos.scenario.pattern import Lines
 
 _INDENT: Final = "  "
-_ENDS_WIDTH: Final = 20
+_ENDS_WIDTH: Final = 18
 """Room for ``n1 ← n1 n2 n3 n4`` and a gap."""
 _TEXT_WIDTH: Final = 33
 _STYLES: Final = {Kind.STEP: "bold", Kind.FAULT: "yellow", Kind.CHOSEN: "green"}
@@ -153,6 +153,7 @@ def _message_text(row: Row, members: list[str], width: int, *, ascii_only: bool)
     arrow = (("->", "<-") if ascii_only else ("→", "←"))[row.is_reply]
     ends = f"{row.hub} {arrow} {'all' if row.peers == set(members) else names(row.peers)}"
     remarks = "; ".join(_remark(row, remark, peers) for remark, peers in row.remarks.items())
+    remarks = f"[{remarks}]" if remarks else ""
     start = f"{_INDENT}{ends:<{_ENDS_WIDTH - 2}}  "
     later = " " * min(len(_INDENT) + _ENDS_WIDTH, width // 3)
     *first, last = wrapped(row.text, width, start, later)

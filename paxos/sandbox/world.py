@@ -1,7 +1,11 @@
 """The simulated cluster behind the sandbox, in which a user can take over a running scenario.
 
-The scenario runs until its log has a given number of events and is then interrupted, so that the
-user's commands can continue from there. Those commands can also act on messages in flight.
+The user picks an event in the log of an earlier run. The sandbox runs the scenario again until
+the log has that many events, interrupts it, and continues with the user's commands. Those commands
+can also act on messages in flight.
+
+Two kinds of step occur here. A *scenario step* is an entry of the scenario, such as ``kill``.
+A *simulator step* delivers one message or fires one timer.
 """
 
 import heapq
@@ -24,17 +28,17 @@ from paxos.simulator.world import World
 
 _TICK_NS: Final = 1_000
 _EVENTS_A_LINE: Final = 20
-"""A run's limit on simulator steps is this number times its limit on log events.
+"""The number of simulator steps that a run may take per log event.
 
-The resulting step limit stops a run that keeps taking steps without logging anything.
+This stops a run that keeps taking steps without logging anything.
 """
 
 _SETTLE_S: Final = 15.0
 
 BY_HAND: Final = "by hand"
-"""The value of the ``rule`` field when the user drops, delays or duplicates a single message.
+"""The ``rule`` field of the event that is logged when the user acts on a single message.
 
-In other events of these kinds, the field names the message filter rule that matched the message.
+When a filter rule drops, delays or duplicates a message, the field has that rule's name instead.
 """
 
 
@@ -50,7 +54,7 @@ class Full(Exception):
 
 
 class SandboxWorld(World):
-    """A world with a size limit, in which a waiting scenario can be interrupted at an event.
+    """A simulated cluster that limits the size of its log and can interrupt its scenario.
 
     Attributes:
         first: the number of events that the nodes logged while starting, before the run began.
@@ -99,14 +103,12 @@ class SandboxWorld(World):
     def advance(self, until_ns: int) -> bool:
         """Take the next simulator step; return ``False`` if none is due by ``until_ns``.
 
-        The scenario is interrupted only by a call that may move the clock forward. When
-        ``until_ns`` is the current time, the scenario may still log events with the current
-        timestamp. The scenario is being replayed up to a point that the user picked in its merged
-        log. Those events may come before that point, so interrupting now could omit events that
-        the user saw in the original run.
+        The scenario is interrupted only when the clock is about to move forward. Events with equal
+        timestamps can appear in the log in a different order from the one in which they happened.
+        Interrupting between them could therefore omit an event that the user has already seen.
 
         Raises:
-            ScenarioCut: the waiting scenario is interrupted.
+            ScenarioCut: the scenario is interrupted.
             Full: the log has reached its size limit.
         """
         if self.is_cut and self.now_ns < until_ns:
@@ -124,12 +126,11 @@ class SandboxWorld(World):
 
     @property
     def is_cut_between(self) -> bool:
-        """Whether to interrupt a step that acts on several nodes before it reaches the next node.
+        """Whether to interrupt the current scenario step between two of the nodes that it acts on.
 
-        The step is not interrupted if any node has logged an event at the current time. At equal
-        timestamps, the merged log puts the orchestrator's events first. A user who has seen that
-        node's event has therefore seen the scenario step applied to all of its nodes, so the
-        scenario step must finish.
+        The answer is no if any node has logged an event at the current time. Among events with equal
+        timestamps, the log lists the orchestrator's first. So if the user picked a node's event, the
+        log had already shown the complete scenario step, and the step must be completed again.
         """
         if not self.is_cut:
             return False
@@ -141,8 +142,8 @@ class SandboxWorld(World):
 
         Raises:
             ScenarioCut: the scenario was interrupted during this microsecond. The user's command
-                then replaces the scenario's step, at the same simulated time: the next
-                :meth:`tick` finishes this microsecond instead of adding another.
+                then runs at the time when the scenario step would have run. The next :meth:`tick`
+                advances the clock to that time and no further.
         """
         until_ns = self._owed_ns = self.now_ns + _TICK_NS
         waited = self.wait_count
@@ -241,7 +242,7 @@ class CutWorld(VirtualWorld):
             self.done_to += (name,)
 
     def end(self, verb: str, nodes: Sequence[str]) -> list[Exit]:
-        """End nodes, and wait for them to exit without interruption."""
+        """Kill or stop nodes, and wait for them to exit. The wait cannot be interrupted."""
         return list(self._sandbox.uncut(super().end, verb, nodes))
 
     def settle(self, node: str, limit_s: float) -> None:

@@ -117,7 +117,7 @@ def try_command(
                 1 a part failed
                 2 usage error, or the program did not start or crashed
                 3 no verdict, for example after a timeout
-    """  # noqa: D301 - \b is click's
+    """  # noqa: D301 - \b tells click not to rewrap a paragraph
     if skeleton:
         if any((words, time_s, only, require, junit, image, as_json)):
             raise click.UsageError("--skeleton only writes files; remove the other arguments.")

@@ -52,9 +52,9 @@ def test_one_proposal_shows_both_phases_with_equal_messages_grouped():
         "Instance 1",
         "client → n1 propose 'apple'",
         "n1 → all Prepare(1.n1)",
-        "n1 ← n1 n2 n3 Promise(1.n1), nothing accepted 3 of 5: a majority",
+        "n1 ← n1 n2 n3 Promise(1.n1), nothing accepted [3 of 5: a majority]",
         "n1 → all Accept(1.n1, 'apple')",
-        "n1 ← n1 n4 n5 Accepted(1.n1) 3 of 5: 'apple' is chosen",
+        "n1 ← n1 n4 n5 Accepted(1.n1) [3 of 5: 'apple' is chosen]",
         "n1 → client 'apple' is chosen",
         "n1 → n2 n3 n4 n5 Learn(1.n1, 'apple')",
         "On disk at the end",
@@ -104,7 +104,7 @@ def test_competing_shows_the_first_proposer_and_both_instances():
     assert_in_order(
         rows_of(*run_of("competing"), NO_ROOM),
         "^Instance 1$",
-        r"n1 → all Accept\(1.n1, 'apple'\) held",
+        r"n1 → all Accept\(1.n1, 'apple'\) \[held",
         r"n1 ← .* Nack\(1.n1\), has promised 1.n5",
         "3 of 5: 'pear' is chosen",
         "^Instance 2$",
@@ -139,7 +139,7 @@ def test_a_choice_that_no_node_knows_is_shown_before_the_crash():
 def test_a_value_is_not_chosen_before_its_held_accepts_are_released():
     """Rows follow the step that released a message, not the one that sent it."""
     rows = rows_of(*run_of("duel"))
-    last_release = max(at for at, row in enumerate(rows) if row.endswith("released"))
+    last_release = max(at for at, row in enumerate(rows) if row.endswith("[released]"))
     assert not any("is chosen" in row for row in rows[:last_release])
     assert any("is chosen" in row for row in rows[last_release:])
 
@@ -163,7 +163,7 @@ def test_a_shortened_run_names_the_ballots_that_it_leaves_out():
 def test_a_broken_quorum_is_not_called_a_majority():
     """The flow reports what is true, not what a broken node believes."""
     rows = rows_of(*run_of("half-quorum-shortest"))
-    assert_in_order(rows, r"Promise.* 2 of 4: not a majority")
+    assert_in_order(rows, r"Promise.* \[2 of 4: not a majority")
 
 
 def test_a_second_chosen_value_in_one_instance_is_marked():
