@@ -28,10 +28,11 @@ class KeptRun:
     """A run that has a directory.
 
     Attributes:
-        verdict: a label from :data:`SAFETY`; ``unmet`` if safety held but an expectation
-            was not met; ``wire held`` if only network messages could be observed and the rules
-            that apply to them held; or ``unfinished`` if
-            the run is still being written or its orchestrator was killed.
+        verdict: a label from :data:`SAFETY`, or one of these:
+
+            - ``unmet``: safety held, but an expectation was not met;
+            - ``wire held``: only network messages could be observed, and they violated no rule;
+            - ``unfinished``: the run is still being written, or its orchestrator was killed.
         begun_s: the start time, in seconds since 1970.
     """
 

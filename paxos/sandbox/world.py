@@ -126,11 +126,11 @@ class SandboxWorld(World):
 
     @property
     def is_cut_between(self) -> bool:
-        """Whether to interrupt the current scenario step between two of the nodes that it acts on.
+        """Whether to interrupt a step such as ``kill n1 n2`` before it moves on to its next node.
 
-        The answer is no if any node has logged an event at the current time. Among events with equal
-        timestamps, the log lists the orchestrator's first. So if the user picked a node's event, the
-        log had already shown the complete scenario step, and the step must be completed again.
+        The step is not interrupted if a node has logged an event with the current timestamp. The
+        original log lists such an event after all of the step's own events. So the user saw the
+        step finish before that event, and this run must finish the step too.
         """
         if not self.is_cut:
             return False
@@ -195,7 +195,7 @@ class SandboxWorld(World):
                 self._note("message_duplicated", node, given, name, copies=1)
                 self.push(first[0] + self.latency_ns(), first[2], first[3])
             case _:
-                # Schedule the arrival for now. The message then arrives right after this command
+                # Schedule the message for the current time. It arrives right after this command
                 # and is logged like any other message.
                 self.push(self.now_ns, first[2], first[3])
 
