@@ -298,7 +298,7 @@ class TestSheet:
         )
         page.get_by_role("button", name="Make the link").click()
         page.get_by_role("button", name="Copy", exact=True).click()
-        expect(page.locator(".share-said")).to_contain_text("it is selected")
+        expect(page.locator(".share-said")).to_contain_text("The link is selected")
         selected = """() => {
             const { value, selectionStart, selectionEnd } = document.activeElement;
             return value.slice(selectionStart, selectionEnd);
