@@ -103,8 +103,10 @@ def _respond(request: bytes, stories: Mapping[str, Any]) -> tuple[int, bytes]:
 def _resident_bytes() -> int:
     if sys.platform == "linux":
         # On Linux, ru_maxrss starts at the parent's value.
-        return int(Path("/proc/self/statm").read_bytes().split()[1]) * resource.getpagesize()
-    return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
+        size = int(Path("/proc/self/statm").read_bytes().split()[1]) * resource.getpagesize()
+    else:
+        size = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
+    return size
 
 
 def _watch_memory(limit_bytes: int, busy: threading.Event) -> None:

@@ -58,7 +58,7 @@ export function liveStage({ live, timeline }, act) {
     <section class="card start" aria-labelledby="live-title">
       <h2 id="live-title">${said.startTitle}</h2>
       <p>${said.startHow}</p>
-      ${info === null ? nothing : html`<p><strong>${prose(info.why)}</strong></p>`}
+      ${info === null ? nothing : html`<p class=${info.available ? "muted" : "notice"}>${prose(info.why)}</p>`}
       ${waits !== null ? html`<p class="muted" role="status">${waits}</p>` : info?.available ? begin : nothing}
     </section>
   `;
