@@ -66,7 +66,7 @@ class _Strange(http.server.BaseHTTPRequestHandler):
 
 
 @pytest.mark.parametrize("host", ["127.0.0.1", "localhost"])
-def test_a_strangers_page_in_the_same_browser_can_do_nothing(
+def test_another_site_in_the_same_browser_can_do_nothing(
     site: Page, commands: list[Any], browser: Browser, host: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Fetch, form, beacon, stream, picture and frame, from another port and another name."""

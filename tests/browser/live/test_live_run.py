@@ -1,4 +1,4 @@
-"""Live mode in a real browser: a run that goes on, watched and commanded.
+"""The Live cluster section in a browser: watching and controlling an active run.
 
 Most of it on local processes, which a page of ``paxos-lab web`` starts and
 ends; the exact resume on simulated lines, of which every one is counted; and
@@ -98,18 +98,18 @@ def events(page: Tab) -> int:
 
 
 class TestCommands:
-    def test_a_proposal_is_chosen_before_the_eyes(self, tab: Tab) -> None:
+    def test_proposed_value_is_shown_as_chosen(self, tab: Tab) -> None:
         """The answer says that the node was asked; the table then fills by itself."""
         select(tab, "n2")
         do(tab, "Propose…")
         tab.get_by_label("Instance").last.select_option("new")
         tab.get_by_label("Value").fill("a pear")
         do(tab, "Apply")
-        done(tab, "asked n2 for 'a pear'")
+        done(tab, "asked n2 to propose 'a pear'")
         expect(tab.locator(".acceptors tbody")).to_contain_text("a pear")
         expect(tab.locator(".choice")).to_contain_text("accepted by")
 
-    def test_kill_and_start_end_and_begin_a_process(self, tab: Tab, going: Page) -> None:
+    def test_kill_and_start_affect_the_process(self, tab: Tab, going: Page) -> None:
         """The ring shows it once it has been confirmed; memory is lost, and the disk stays."""
         select(tab, "n3")
         do(tab, "Kill")
@@ -122,7 +122,7 @@ class TestCommands:
         done(tab, "start n3")
         expect(node(tab, "n3")).not_to_have_class(re.compile(r"\bdown\b"))
 
-    def test_the_keyboard_kills_proposes_and_parts(self, tab: Tab, going: Page) -> None:
+    def test_the_keyboard_kills_proposes_and_partitions(self, tab: Tab, going: Page) -> None:
         """Keys for the same: k, p, and x for the nodes that were marked."""
         tab.keyboard.press("4")
         tab.keyboard.press("k")
@@ -146,7 +146,7 @@ class TestCommands:
         do(tab, "Heal all")
         expect(tab.locator(".ring path.wall")).to_have_count(0)
 
-    def test_a_line_across_the_ring_parts_the_network(self, tab: Tab, going: Page) -> None:
+    def test_a_line_across_the_ring_partitions_the_network(self, tab: Tab, going: Page) -> None:
         """While it is drawn the two sides are shown; a line too short parts nothing."""
         end = line_begun(tab)
         expect(tab.locator("#say")).to_contain_text("must have nodes on both sides")
@@ -214,7 +214,7 @@ class TestCommands:
         do(tab, "Settings…")
         expect(tab.get_by_label("Phase timeout")).to_have_value("")
 
-    def test_a_refused_command_is_a_sentence(self, tab: Tab) -> None:
+    def test_refused_command_shows_the_reason(self, tab: Tab) -> None:
         """A disk can be damaged while its node is down only."""
         select(tab, "n1")
         do(tab, "Disk…")
@@ -223,7 +223,7 @@ class TestCommands:
         expect(tab.get_by_role("alert")).to_have_count(0)
 
     @pytest.mark.parametrize("step", ["deliver", "fire"])
-    def test_what_only_a_hand_can_do_is_refused_in_a_sentence(self, tab: Tab, step: str) -> None:
+    def test_manual_delivery_commands_are_refused(self, tab: Tab, step: str) -> None:
         """There is no button for it here; what the server says to it stands where answers stand."""
         tab.route(
             "**/live/commands",
@@ -271,7 +271,7 @@ class TestTime:
         expect(tab.locator(".run-bar .now")).to_be_visible()
         assert events(tab) >= before
 
-    def test_the_verdict_goes_along(self, tab: Tab, going: Page) -> None:
+    def test_verdict_is_updated_during_the_run(self, tab: Tab, going: Page) -> None:
         """The checker judges what there is so far."""
         going.command(propose={"at": "n3", "value": "plum", "instance": "new"})
         tab.get_by_role("tab", name="Verdict").click()
@@ -289,7 +289,7 @@ class TestToken:
         select(tab, "n1")
         expect(tab.locator(".commands").get_by_role("button", name="Kill")).to_be_visible()
 
-    def test_without_it_one_may_watch(self, visit: Visit, going: Page) -> None:
+    def test_tab_without_a_token_is_read_only(self, visit: Visit, going: Page) -> None:
         """And is told what to do."""
         page = visit("#live")
         expect(page.locator(".run-bar .now")).to_be_visible()
@@ -366,7 +366,7 @@ STREAM_AT_HAND = """
 """
 
 
-def test_no_line_is_lost_or_doubled_over_a_cut(browser: Browser, lines: Path) -> None:
+def test_reconnect_loses_and_duplicates_no_event(browser: Browser, lines: Path) -> None:
     """A hidden page closes its stream; it and one whose network went go on exactly where they were."""
     count = 3_000
     complaints: list[str] = []

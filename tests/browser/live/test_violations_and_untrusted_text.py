@@ -1,4 +1,4 @@
-"""A live run as it is told: one that goes wrong, and one that is full of strangers' texts."""
+"""A live run that violates a rule, and a live run whose events contain untrusted text."""
 
 import json
 from collections.abc import Iterator, Mapping
@@ -75,7 +75,7 @@ def judge(run: Told, lines: list[Line]) -> list[dict[str, Any]]:
     return violations
 
 
-def test_a_run_that_goes_wrong_is_told_at_once(browser: Browser, tmp_path: Path) -> None:
+def test_violation_is_reported_at_once(browser: Browser, tmp_path: Path) -> None:
     """The rule, the two events, the way to them; before it all was well, and play stops at it."""
     lines = scripted("R4-ignores-reported-values")
     by_name = {line_id(line): place for place, line in enumerate(lines)}
@@ -137,7 +137,7 @@ STRANGE: dict[str, Any] = {
 """All that a live run may say of itself, from a stranger."""
 
 
-def test_what_strangers_wrote_is_text(browser: Browser, tmp_path: Path) -> None:
+def test_untrusted_text_is_not_markup(browser: Browser, tmp_path: Path) -> None:
     """Values, reasons, names of faults, answers and refusals: shown as they are, and no markup."""
     lines = json.loads(
         json.dumps(scripted("R4-ignores-reported-values")).replace('"apple"', json.dumps(MARKUP))
