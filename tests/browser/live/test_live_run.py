@@ -411,7 +411,7 @@ def test_a_page_that_is_cut_off_says_so_beside_its_buttons(browser: Browser, goi
         expect(page.locator("#panel .hit")).to_contain_text("Commands act on real processes")
         cut_off(page)
         expect(page.locator(".run-bar")).to_contain_text("connection lost, trying again")
-        expect(page.locator("#panel .hit")).to_contain_text("no command arrives")
+        expect(page.locator("#panel .hit")).to_contain_text("commands cannot be sent")
         select(page, "n2")
         do(page, "Pause")
         refused(page, "The server is not responding")
