@@ -103,7 +103,7 @@ class TestInTheBrowser:
         """Its caption, and the story that it is about."""
         opened.follow("#exhibit=binding")
         page = opened.page
-        expect(page.locator(".stage")).to_contain_text("A chosen value binds")
+        expect(page.locator(".stage")).to_contain_text("A chosen value cannot change")
         # It asks first: an answer, then on.
         page.keyboard.press("A")
         page.keyboard.press("n")
