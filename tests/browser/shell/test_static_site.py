@@ -129,11 +129,11 @@ class TestInTheBrowser:
         page.evaluate(_ENGINE_AT_HAND)
         page.get_by_role("button", name="Break it yourself").click()
         # Python starts in a tab of a busy machine.
-        # A cluster that rests has the form for a proposal open.
-        expect(page.locator("#at .form")).to_be_visible(timeout=180_000)
-        page.get_by_label("Value").fill("published")
-        page.locator(".form").get_by_role("button", name="Apply").click()
-        expect(page.locator("#ring .middle-chosen")).to_contain_text("published")
+        expect(page.locator(".run-title")).to_contain_text("sandbox", timeout=180_000)
+        page.locator("#tool-propose").click()
+        value = re.split("[“”]", page.locator("#tool-prompt").inner_text())[1]
+        page.locator(".tool-nodes").get_by_role("button", name="n1").click()
+        expect(page.locator("#ring .middle-chosen")).to_contain_text(value)
         expect(page.locator(".verdict-sign")).to_have_text("Safe so far")
 
     def test_its_engine_gives_the_bytes_of_cpython(self, opened: Published) -> None:
