@@ -61,7 +61,7 @@ class SandboxWorld(World):
         cut_at: the scenario is interrupted once the run has logged this many events.
         remembering: the same object as ``network``, declared with its more specific type.
         wait_count: the number of simulator steps taken while the scenario was waiting for
-            something, such as a reply. Steps that only carry out a command are not counted.
+            something, such as a reply. Steps taken to inject a fault are not counted.
         end_count: the number of process exits.
     """
 
@@ -128,9 +128,9 @@ class SandboxWorld(World):
     def is_cut_between(self) -> bool:
         """Whether to interrupt a step such as ``kill n1 n2`` before it moves on to its next node.
 
-        The step is not interrupted if a node has logged an event with the current timestamp. The
-        original log lists such an event after all of the step's own events. So the user saw the
-        step finish before that event, and this run must finish the step too.
+        The step is not interrupted if a node has logged an event with the current timestamp. In
+        the earlier run's log, the orchestrator's events for this step come before that node's
+        event. The user therefore saw the step finish, so it must finish in this run too.
         """
         if not self.is_cut:
             return False
@@ -217,7 +217,10 @@ def _carries(entry: Entry, name: str) -> bool:
 
 
 class CutWorld(VirtualWorld):
-    """A ``VirtualWorld`` whose waits can be interrupted, while its commands always finish.
+    """A ``VirtualWorld`` whose scenario can be interrupted.
+
+    That can happen while the scenario waits, or between two nodes of one step. An operation on a
+    single node, such as killing it, always finishes.
 
     Attributes:
         done_to: the nodes that the last command was applied to.
