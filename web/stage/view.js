@@ -80,7 +80,7 @@ function sentence(app, act, hint) {
       <button ?disabled=${last} @click=${act.next}>${said.next}</button>
       ${told.why.length === 0 || asks ? nothing : html`<button class="quiet" aria-expanded=${app.why} @click=${act.why}>${said.why}</button>`}
     </div>
-    <div class="more">
+    <div class="more" tabindex=${breach === null && (asks || app.why) ? 0 : nothing}>
       ${breach !== null
         ? proofs(timeline, breach, act)
         : asks
