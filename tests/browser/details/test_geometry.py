@@ -209,7 +209,7 @@ def test_the_list_says_for_how_many_events_it_stands(shared: Page) -> None:
 def test_later_events_are_hidden_during_a_prediction(shared: Page) -> None:
     """The verdict on the whole run and what is to come wait until one goes on, or asks for it."""
     page = reopened(shared, "#story=tour")
-    expect(page.locator(".predict")).to_contain_text("How many values will be chosen?")
+    expect(page.locator(".predict")).to_contain_text("How many values will be chosen")
     expect(page.locator(".predict")).to_contain_text("Later events are hidden")
     expect(page.locator(".run-bar .verdict-ok")).to_have_count(0)
     shown = page.get_by_role("button", name="Show later events")

@@ -67,6 +67,6 @@ def test_labels_use_standard_terms(visit: Visit) -> None:
     for key in ("Shift+ArrowRight", "?"):
         page.keyboard.press(key)
     expect(page.locator("#sheet-title")).to_have_text("Shortcuts and legend")
-    expect(page.locator(".strip").get_by_role("button", name="Partitioned")).to_be_visible()
-    for label in ("Unjustified Accept", "Wrong Promise"):
+    expect(page.locator("#now-title")).to_contain_text("Partitioned")
+    for label in ("unjustified Accept", "wrong Promise"):
         assert f"'label': '{label}'" in str(CATALOGUE["turns"])

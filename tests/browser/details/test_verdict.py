@@ -51,7 +51,7 @@ class TestVerdict:
         expect(page.locator(".verdict-sign")).to_contain_text("Safe so far")
         expect(page.locator(".rules .rule-violated")).to_have_count(0)
         expect(page.locator("#tab-verdict")).to_contain_text("✓")
-        page.get_by_role("button", name="Go to the next of 2 violations").click()
+        page.get_by_role("button", name="Go to the next of 2 later violations").click()
         expect(page.locator(".happening h2")).to_have_text(violated, use_inner_text=True)
         expect(page.locator(".rules .rule-violated")).to_contain_text("R4")
 

@@ -120,7 +120,7 @@ def stops_there(page: Tab, place: int) -> None:
     page.keyboard.press("Home")
     expect(page.locator("#now-title")).to_contain_text("event 1 of")
     expect(page.locator(".rules .rule-violated")).to_have_count(0)
-    expect(page.get_by_role("button", name="Go to the next of 2 violations")).to_be_visible()
+    expect(page.get_by_role("button", name="Go to the next of 2 later violations")).to_be_visible()
     page.keyboard.press(" ")
     expect(page.locator("#now-title")).to_contain_text(f"event {place + 1} of")
     expect(page.get_by_role("button", name="▶ Play")).to_be_visible()
