@@ -8,7 +8,7 @@ const words = {
   lost: "Paxos Lab did not load: the connection was lost, or the server has stopped. Check both, then load the page again.",
   /** @param {string} what */
   broken: (what) => `Paxos Lab did not start (${what}). Its files may be from different versions: load the page again.`,
-  again: "Reload",
+  again: "Reload the page",
 };
 
 /** @param {number} ms */
