@@ -253,7 +253,7 @@ def list_scenarios(*, as_json: bool) -> None:
 @_detail
 @JSON
 def broken(detail: int, *, as_json: bool) -> None:
-    """Run the scenarios that break Paxos; the checker must catch each.
+    """Run scenarios with buggy nodes; the checker must catch each bug.
 
     Exits with 0 if, in every scenario, the first violated rule is the expected one.
     """

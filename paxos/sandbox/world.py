@@ -103,9 +103,9 @@ class SandboxWorld(World):
     def advance(self, until_ns: int) -> bool:
         """Take the next simulator step; return ``False`` if none is due by ``until_ns``.
 
-        The scenario is interrupted only when the clock is about to move forward. Events with equal
-        timestamps can appear in the log in a different order from the one in which they happened.
-        Interrupting between them could therefore omit an event that the user has already seen.
+        The scenario is interrupted only when the clock is about to move forward. This
+        guarantees that the new run includes every event up to the one that the user picked, even
+        if the log lists events with equal timestamps out of order.
 
         Raises:
             ScenarioCut: the scenario is interrupted.
@@ -126,11 +126,11 @@ class SandboxWorld(World):
 
     @property
     def is_cut_between(self) -> bool:
-        """Whether to interrupt a step such as ``kill n1 n2`` before it moves on to its next node.
+        """Whether to interrupt a scenario step part-way, such as ``kill n1 n2`` after n1.
 
-        The step is not interrupted if a node has logged an event with the current timestamp. In
-        the earlier run's log, the orchestrator's events for this step come before that node's
-        event. The user therefore saw the step finish, so it must finish in this run too.
+        Suppose that some node has logged an event with the current timestamp. The log sorts
+        that event after all orchestrator events with the same timestamp, including "n2 killed".
+        The new run must repeat the log up to that event, so in that case the step has to finish.
         """
         if not self.is_cut:
             return False
@@ -141,9 +141,9 @@ class SandboxWorld(World):
         """Advance the clock by one microsecond, as is done before every scenario step.
 
         Raises:
-            ScenarioCut: the scenario was interrupted during this microsecond. The user's command
-                then runs at the time when the scenario step would have run. The next :meth:`tick`
-                advances the clock to that time and no further.
+            ScenarioCut: the scenario was interrupted before the microsecond had passed. The
+                next :meth:`tick` waits only for the remainder, so the user's command runs at the
+                time when the scenario step would have run.
         """
         until_ns = self._owed_ns = self.now_ns + _TICK_NS
         waited = self.wait_count
@@ -219,8 +219,8 @@ def _carries(entry: Entry, name: str) -> bool:
 class CutWorld(VirtualWorld):
     """A ``VirtualWorld`` whose scenario can be interrupted.
 
-    That can happen while the scenario waits, or between two nodes of one step. An operation on a
-    single node, such as killing it, always finishes.
+    That can happen while the scenario waits, or part-way through a scenario step (in
+    ``kill n1 n2``, after n1 and before n2). An operation on a single node always finishes.
 
     Attributes:
         done_to: the nodes that the last command was applied to.

@@ -448,7 +448,7 @@ _TABLE: Final = (
     Verb(
         "measure",
         Role.WAITS,
-        "Measure many proposals, each in its own instance.",
+        "Propose many values and report their success rate and latency.",
         record(
             Field("row", TEXT, "A name for this row of the results table."),
             _AT,

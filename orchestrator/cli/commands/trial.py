@@ -70,8 +70,8 @@ class _DashAwareCommand(click.Command):
     "--require",
     multiple=True,
     metavar="PART",
-    help="Require this part or group of parts to be checked. If a required part cannot be "
-    "checked, the result is 'no verdict' instead of 'passed'.",
+    help="Do not allow this part, or group of parts, to be skipped. If it cannot be run on your "
+    "program, the result is 'no verdict' instead of 'passed'.",
 )
 @click.option(
     "--junit",

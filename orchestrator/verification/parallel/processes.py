@@ -31,8 +31,8 @@ class Cores:
     def wait(self, future: Future[T], deadline: float) -> bool:
         """Wait until a task has finished, and return true.
 
-        The deadline is not applied. Starting the worker processes can take longer than a short
-        time limit, and the caller would then get no result at all.
+        ``deadline`` is ignored. If it were enforced, a short deadline could expire while the
+        workers are still starting, and the caller would get no result at all.
         """
         del deadline
         wait([future])
