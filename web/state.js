@@ -239,7 +239,7 @@ export function nodeMarked(app, node) {
 export function moved(app, cursor) {
   if (app.timeline === null) return app;
   const last = app.timeline.length - 1;
-  return followed({ ...app, cursor: Math.min(Math.max(cursor, 0), last) });
+  return followed({ ...app, proof: -1, cursor: Math.min(Math.max(cursor, 0), last) });
 }
 
 /**

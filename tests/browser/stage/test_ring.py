@@ -156,6 +156,8 @@ def test_two_chosen_values_are_proved_by_majorities_and_the_wrong_accept(
         )
         assert flaws(page) == []
         page.locator(".proofs button").nth(step).click()
+    page.keyboard.press("Home")
+    expect(page.locator("#ring .majority")).to_have_count(0)
 
 
 def test_a_reused_ballot_is_visible(visit: Visit) -> None:
