@@ -231,7 +231,7 @@ def test_later_events_are_hidden_during_a_prediction(shared: Page) -> None:
 def test_a_scene_fits_the_final_width_of_the_view(shared: Page) -> None:
     """Its caption takes a column of its own, once it is there; and the window may change."""
     page = reopened(shared, "#tour=2.4")
-    expect(page.locator(".caption")).to_contain_text("before n5 could outbid it")
+    expect(page.locator(".caption")).to_contain_text("before a higher Prepare did")
     for width in (1360, 1700):
         page.set_viewport_size({"width": width, "height": 900})
         awaited(page, f"innerWidth === {width}")
