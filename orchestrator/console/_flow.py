@@ -18,6 +18,7 @@ from paxos.events.narration import show
 _REQUESTS: Final = frozenset({"prepare", "accept", "learn"})
 _REPLIES: Final = frozenset({"promise", "accepted", "nack"})
 _FATES: Final = {"message_held": "held", "message_dropped": "lost", "message_released": "released"}
+_LOSSES: Final = frozenset({"lost", "never reached"})
 _CRASHES: Final = {"kill": "killed with SIGKILL", "stop": "stopped", "power_loss": "lost power"}
 _EFFECTS: Final = frozenset(
     {"state_persisted", "value_learned", "propose_answered", "timer_set", "timer_cancelled"}
@@ -333,8 +334,11 @@ class Flow:
             row = Row(Kind.FAULT, narrate(event))
         if event["event"] == "fault_undone" and self._step_just_started:
             # A repair is logged once it is verified, which can be after its first effects.
+            # It goes right after the last message that the fault still affected.
             self._last_fault = len(self._sections) - 1
-            self._sections[-1].insert(1, row)
+            section = self._sections[-1]
+            losses = [at for at, one in enumerate(section) if one.remarks.keys() & _LOSSES]
+            section.insert(max(losses, default=0) + 1, row)
             return row
         self._last_fault = len(self._sections)
         return self._start_section(row)

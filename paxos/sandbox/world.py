@@ -103,9 +103,9 @@ class SandboxWorld(World):
     def advance(self, until_ns: int) -> bool:
         """Take the next simulator step; return ``False`` if none is due by ``until_ns``.
 
-        The scenario is interrupted only when the clock is about to move forward. This
-        guarantees that the new run includes every event up to the one that the user picked, even
-        if the log lists events with equal timestamps out of order.
+        The scenario is interrupted only when the clock is about to move forward. All events
+        with the current timestamp therefore happen first. Otherwise the new run could lack an
+        event that the earlier run's log lists before the one that the user picked.
 
         Raises:
             ScenarioCut: the scenario is interrupted.
@@ -128,9 +128,10 @@ class SandboxWorld(World):
     def is_cut_between(self) -> bool:
         """Whether to interrupt a scenario step part-way, such as ``kill n1 n2`` after n1.
 
-        Suppose that some node has logged an event with the current timestamp. The log sorts
-        that event after all orchestrator events with the same timestamp, including "n2 killed".
-        The new run must repeat the log up to that event, so in that case the step has to finish.
+        The step is interrupted only if no node has logged an event with the current timestamp.
+        If a node has, the step must finish. The reason is that orchestrator events sort first, so
+        the earlier run's log lists "n2 killed" before that node's event, and the new run must
+        reproduce that log.
         """
         if not self.is_cut:
             return False
@@ -142,8 +143,8 @@ class SandboxWorld(World):
 
         Raises:
             ScenarioCut: the scenario was interrupted before the microsecond had passed. The
-                next :meth:`tick` waits only for the remainder, so the user's command runs at the
-                time when the scenario step would have run.
+                user's first command then calls :meth:`tick`, which advances the clock only by the
+                rest of that microsecond.
         """
         until_ns = self._owed_ns = self.now_ns + _TICK_NS
         waited = self.wait_count

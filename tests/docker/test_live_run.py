@@ -102,7 +102,7 @@ def test_partition_disconnects_links_and_the_end_of_the_run_reconnects_them(
         site.command(propose={"at": "n2", "value": "pear"})
         listener.until("propose_completed")
     before = lab.addresses()
-    assert "all 4 probes" in site.command(isolate="n3")["sentence"]
+    assert "verified with 4 probes" in site.command(isolate="n3")["sentence"]
     assert len(lab.addresses()["n3"]) < len(before["n3"])
     site.command(pause="n2")
     assert lab.inspect(2)["State"]["Paused"]
@@ -191,7 +191,7 @@ def test_a_container_that_is_not_ours_is_refused_and_left_alone(
         for name in ("n9", f"{lab.layout.project}_n9", foreign):
             status, told = site.post("live/commands", {"kill": name})
             assert status == 400
-            assert "is none of n1, n2, n3" in told["sentence"]
+            assert "is not one of n1, n2, n3" in told["sentence"]
         site.command(kill="all")
         site.command(start="all")
         assert is_running(lab, foreign)

@@ -4,7 +4,7 @@
 /** @import {Scene} from "./scenes.js" */
 /** @import {Variant} from "./variants.js" */
 
-import { TOURS, exhibitAfter, exhibitOf, placeIndex, placesOf } from "./guides.js";
+import { exhibitAfter, exhibitOf, placeIndex, placesOf } from "./guides.js";
 
 /** @typedef {"tour" | "exhibit" | "lessons" | "variants" | "variant"} Room */
 
@@ -143,7 +143,7 @@ export function learnHash(app) {
  * @returns {App | null} null for any other kind of link
  */
 export function followed(app, fields) {
-  const tour = [...TOURS.keys()].find((key) => fields.has(key));
+  const tour = fields.has("intro") ? "intro" : fields.has("tour") ? "tour" : undefined;
   if (tour !== undefined) {
     const [step, beat] = (fields.get(tour) ?? "").split(".").map(Number);
     return guided(app, "tour", tour, placeIndex(tour, step, beat || 1));

@@ -189,7 +189,7 @@ class DockerCluster:
         """Wait for the container to exit; return ``None`` on timeout."""
         with engine.doing(f"waiting for {node} to exit"):
             try:
-                # The SDK types the timeout as an int, but requests accepts fractions.
+                # The SDK declares the timeout as an int, but its HTTP library accepts a float.
                 answer = self._api.wait(self._container(node), timeout=max(0.05, limit_s))  # type: ignore[arg-type]
             except (requests.ReadTimeout, requests.ConnectionError) as error:
                 # requests reports a read timeout as either of these exceptions.

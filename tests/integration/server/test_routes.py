@@ -524,7 +524,7 @@ class TestFiles:
         )
         fine, last, deep, deeper = done.stdout.splitlines()
         assert (fine, last) == ("ok", "ok")
-        assert "is no recipe of a run" in deep
+        assert "it contains no valid recipe" in deep
         assert deeper == deep
 
     def test_the_vendored_library_is_the_one_that_the_lock_names(self) -> None:
