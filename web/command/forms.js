@@ -6,7 +6,7 @@
 
 import { typed } from "../field.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { cutStep, formStep, freeName, keyOf, optionsOf, order, partitionStep, proposeStep } from "./steps.js";
+import { cutStep, formStep, freeName, keyOf, optionsOf, order, partitionStep, proposeStep, whileOpen } from "./steps.js";
 import { nextValue } from "./values.js";
 import { offers } from "./verbs.js";
 import { command as said } from "./words.js";
@@ -23,9 +23,10 @@ export function formOf({ name, button }) {
   return name in OWN || button.inputs.length > 0 ? name : null;
 }
 
-/** Render the open form, if it belongs to one of these verbs. @param {Offer[]} verbs @param {App} app @param {World} world @param {string | null} node @param {CommandActs} act @returns {unknown} */
-export function forms(verbs, app, world, node, act) {
+/** Render the open form, if it belongs to one of these verbs. @param {Offer[]} verbs @param {App} app @param {World} world @param {string | null} node @param {CommandActs} acts @returns {unknown} */
+export function forms(verbs, app, world, node, acts) {
   const name = app.command.form ?? "";
+  const act = whileOpen(acts, name);
   const verb = verbs.find((one) => formOf(one) === name);
   if (verb === undefined) return nothing;
   const ofNode = verb.button.group === "node";

@@ -37,6 +37,15 @@ export function order(step, world, act) {
   else act.give(step);
 }
 
+/**
+ * Return actions that give a step only while a form is open. A command closes its form, but the
+ * form stays on the screen until the next frame, so a double click could otherwise give two commands.
+ * @param {CommandActs} act @param {string} form @returns {CommandActs}
+ */
+export function whileOpen(act, form) {
+  return { ...act, give: (step) => void (act.now().command.form === form && act.give(step)) };
+}
+
 /** List the nodes that a step names. @param {Step} step @returns {string[]} */
 export function targetsOf(step) {
   const body = step[verbOf(step)?.name ?? ""];

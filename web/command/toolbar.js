@@ -8,7 +8,7 @@
 
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { asking } from "./panel.js";
-import { order, partitionStep, proposeStep } from "./steps.js";
+import { order, partitionStep, proposeStep, whileOpen } from "./steps.js";
 import { nextValue } from "./values.js";
 import { command as said } from "./words.js";
 
@@ -83,7 +83,7 @@ export function toolbar(app, state, world, act, status) {
 function finish(tool, step, world, act) {
   if (step === null) return;
   document.getElementById(formOf(tool))?.focus();
-  order(step, world, act);
+  order(step, world, whileOpen(act, formOf(tool)));
 }
 
 /** @param {App} app @param {World} world @param {CommandActs} act @param {string} tool @param {(node: string) => boolean} isDown */

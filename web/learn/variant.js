@@ -138,7 +138,7 @@ function recipeOf(app, variant, shown) {
 }
 
 /** Return a numbered rule with its name, such as "R1 (promise kept)". @param {Timeline} timeline @param {string} rule */
-function ruleLabel({ verdict }, rule) {
+export function ruleLabel({ verdict }, rule) {
   const title = verdict?.rules.find((one) => one.rule === rule)?.title;
   return title !== undefined && /^R\d/.test(rule) ? `${rule} (${title})` : rule;
 }

@@ -16,6 +16,7 @@ import { inRecipe, told } from "../command/verbs.js";
 import { command as said } from "../command/words.js";
 import { live as liveSaid } from "../live/words.js";
 import { drawn } from "../field.js";
+import { ruleLabel } from "../learn/variant.js";
 import { narrate } from "../log/narration.js";
 import { stateAt } from "../log/timeline.js";
 import { isByHandAt } from "../sandbox/recipe.js";
@@ -256,9 +257,11 @@ function banner(app, world, acts) {
 
 /** Explain why playback stopped at a violation, and link to the evidence. @param {App} app @param {Acts} acts */
 function brokenHere(app, acts) {
-  const here = app.timeline === null ? [] : marksAt(app).violations.filter((violation) => violation.at === app.cursor);
+  const { timeline } = app;
+  if (timeline === null) return nothing;
+  const here = marksAt(app).violations.filter((violation) => violation.at === app.cursor);
   if (here.length === 0) return nothing;
-  const rules = [...new Set(here.map((violation) => violation.rule))];
+  const rules = [...new Set(here.map((violation) => ruleLabel(timeline, violation.rule)))];
   return html`<p class="small hit wrong" role="status">${said.brokenHere(rules)} <button @click=${() => acts.panel("verdict")}>${said.toVerdict}</button></p>`;
 }
 

@@ -40,7 +40,7 @@ class TestStopped:
         page.get_by_label("Value", exact=True).fill("apple")
         do(page, "Apply")
         stopped = page.locator("#panel .wrong")
-        expect(stopped).to_contain_text("Here R4 is violated")
+        expect(stopped).to_contain_text(re.compile(r"Here R4 \(\w.*\) is violated"))
         expect(page.get_by_role("tab", name="Commands")).to_have_attribute("aria-selected", "true")
         expect(page.locator("#panel")).to_contain_text("a command here starts a branch")
         page.get_by_role("button", name="Go to the end").click()
@@ -118,8 +118,8 @@ class TestWhereOneStands:
         page.keyboard.press("3")
         page.keyboard.press("k")
         done(page, "kill n3")
-        # What is said of its end is said of an end that lies ahead.
-        expect(answer(page)).to_contain_text(re.compile(r"as far as event \d+\. Nothing is left"))
+        # The outcome describes the end of the run, which is after the cursor.
+        expect(answer(page)).to_contain_text(re.compile(r"continued to event \d+\. Nothing is left"))
         expect(page.locator(".ring .node.down")).to_have_count(2)
         expect(branches(page)).to_have_count(2)
         expect(branches(page).nth(1).locator(".fork")).to_have_count(1)
@@ -272,7 +272,7 @@ class TestMeanwhile:
         page.locator(".commands").get_by_role("button", name="Apply", exact=True).dblclick()
         done(page, "fig")
         page.keyboard.press("End")
-        expect(page.locator(".ring .node", has_text="✕")).to_have_count(0)
+        expect(page.locator(".ring .node.down")).to_have_count(0)
 
 
 class TestFaults:
