@@ -119,7 +119,9 @@ class TestWhereOneStands:
         page.keyboard.press("k")
         done(page, "kill n3")
         # The outcome describes the end of the run, which is after the cursor.
-        expect(answer(page)).to_contain_text(re.compile(r"continued to event \d+\. Nothing is left"))
+        expect(answer(page)).to_contain_text(
+            re.compile(r"continued to event \d+\. Nothing is left")
+        )
         expect(page.locator(".ring .node.down")).to_have_count(2)
         expect(branches(page)).to_have_count(2)
         expect(branches(page).nth(1).locator(".fork")).to_have_count(1)

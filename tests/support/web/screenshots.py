@@ -1,7 +1,6 @@
-"""Take the pictures of the page that stand in ``docs/pictures``; run by hand.
+"""Take the pictures of the web UI in ``docs/pictures``, in light and dark.
 
-``python -m tests.support.web.take_pictures`` opens each mode in Chromium, light and dark.
-The live one is of local processes, so it differs from one day to the next.
+Run ``python -m tests.support.web.screenshots [NAME ...]`` after the UI has changed.
 """
 
 import os
@@ -40,12 +39,11 @@ def details(page: Page) -> None:
 
 
 def tour(page: Page) -> None:
-    """The third step, with its question."""
+    """The step with two different reports, before its question is answered."""
     expect(page.locator(".question")).to_be_visible()
-    expect(page.locator("#ring .middle-chosen")).to_be_visible()
 
 
-def breach(page: Page) -> None:
+def violation(page: Page) -> None:
     """Two values, and what proves it."""
     page.keyboard.press("End")
     expect(page.locator("#ring .middle-broken")).to_be_visible()
@@ -71,37 +69,21 @@ def sandbox(page: Page) -> None:
     expect(page.locator("#at")).to_be_visible()
 
 
-def compare(page: Page) -> None:
-    """The correct run and the broken one, at their first difference."""
-    expect(page.locator(".compare canvas").first).to_be_visible()
-
-
-def live(page: Page) -> None:
-    """What real processes say to each other, slow enough to be seen."""
-    node(page, "n2").click()
-    page.get_by_role("button", name="Propose…").click()
-    page.get_by_label("Value").fill("cherry")
-    page.keyboard.press("Enter")
-    expect(page.locator("#ring .message-label.accepted").first).to_be_visible(timeout=60_000)
-
-
 _RIVALS: Final = recipe(nodes=5, commands=[propose("apple"), propose("pear", "n4", 30)])
 _SCENES: Final[dict[str, tuple[str, Callable[[Page], None]]]] = {
     "stage": ("#story=late-proposer", stage),
-    "phone": ("#story=late-proposer", stage),
     "details": ("#story=late-proposer", details),
-    "tour": ("#tour=3", tour),
-    "breach": ("#story=tour--ignore-accepted", breach),
+    "tour": ("#intro=7.2", tour),
+    "violation": ("#story=tour--ignore-accepted", violation),
     "variant": ("#variant=ignore-accepted", variant),
     "sandbox": (f"#sandbox={packed(_RIVALS)}", sandbox),
-    "compare": ("#compare=story:tour,story:tour--ignore-accepted", compare),
 }
 
 
 def main() -> None:
-    """Take all of them anew, or those that are named."""
+    """Take all pictures, or those named on the command line."""
     PICTURES.mkdir(exist_ok=True)
-    wanted = sys.argv[1:] or [*_SCENES, "live"]
+    wanted = sys.argv[1:] or [*_SCENES]
     with sync_playwright() as playwright, tempfile.TemporaryDirectory() as home:
         browser = playwright.chromium.launch(
             executable_path=quiet_browser.__file__,
@@ -111,14 +93,8 @@ def main() -> None:
         with lab_web(Path(home), "--world", "local") as (site, _):
             for theme in ("light", "dark"):
                 for name in wanted:
-                    if name == "live":
-                        site.post("live/begin", {})
-                        hash_ = f"#live&token={site.token}"
-                        take(browser, site.url, hash_, name, theme, live)
-                        site.post("live/end", {})
-                    else:
-                        hash_, act = _SCENES[name]
-                        take(browser, site.url, hash_, name, theme, act)
+                    hash_, act = _SCENES[name]
+                    take(browser, site.url, hash_, name, theme, act)
 
 
 def take(
@@ -129,9 +105,9 @@ def take(
         page = visit(
             hash_,
             details=False,
-            viewport=SIZES["phone" if name == "phone" else "laptop"],
+            viewport=SIZES["laptop"],
             color_scheme=theme,
-            reduced_motion="no-preference" if name == "live" else "reduce",
+            reduced_motion="reduce",
         )
         act(page)
         page.mouse.move(680, 60)
