@@ -89,7 +89,7 @@ export const compareWords = {
   figures: "Figures",
   figure: "figure",
   verdict: "Verdict",
-  broken: "Violated",
+  broken: "Violations",
   chosen: "Chosen",
   nothing: "nothing",
   /** @param {string} value @param {string} ballot */

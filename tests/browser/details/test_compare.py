@@ -185,7 +185,7 @@ class TestPage:
         expect(verdict).to_contain_text("violated")
         expect(verdict).to_contain_text("unknown")
         expect(verdict.get_by_role("img", name="differs")).to_be_visible()
-        expect(table.get_by_role("row", name="Violated")).to_contain_text("R4")
+        expect(table.get_by_role("row", name="Violations")).to_contain_text("R4")
 
     def test_two_runs_are_chosen_from_the_lists(self, opened: Page) -> None:
         """What is shown, a run, a story; then swapped."""

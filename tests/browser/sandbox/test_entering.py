@@ -76,7 +76,7 @@ def without_engine(page: Page) -> None:
         ("number-reused", "Shortest counterexample", "broken--number-reused-shortest"),
         ("number-reused", "Step by step", "broken--number-reused-by-hand"),
         ("promise-omits-accepted", "Full scenario", "broken--promise-omits-accepted"),
-        ("accepts-once", "bridge", "bridge--accepts-once"),
+        ("accepts-once", "Scenario “bridge”", "bridge--accepts-once"),
     ],
 )
 def test_a_variants_run_is_played_again_in_the_sandbox(

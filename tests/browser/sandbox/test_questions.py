@@ -79,7 +79,7 @@ class TestQuestions:
         page.get_by_label("Further ballots").select_option("1")
         page.get_by_role("button", name="Explore from event").click()
         told = page.locator(".explore .answer")
-        expect(told.locator("dd").first).to_have_text("any client's")
+        expect(told.locator("dd").first).to_have_text("any client's value")
         expect(told).to_contain_text("any client's value can still be chosen, but never two")
 
     @pytest.mark.parametrize("width", [1360, 390])
