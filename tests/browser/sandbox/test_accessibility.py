@@ -18,7 +18,7 @@ class TestAccess:
             page.keyboard.press("2")
             page.keyboard.press("k")
             expect(branches(page)).to_have_count(2)
-            page.locator(".event-rows .what", has_text=re.compile("^n1 asks")).first.click()
+            page.locator(".event-rows .what", has_text=re.compile("^n1 .*Prepare")).first.click()
             page.keyboard.press("m")
             do(page, "Messages…")
             try:
