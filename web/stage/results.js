@@ -32,10 +32,10 @@ export function drawResults(timeline, cursor, instance, view, geo) {
     ${line("instance", said.instance(instance), 0.8, font * 1.2)}
     ${
       first === undefined
-        ? svg`<g class="middle-empty">${line("minor", said.nothingChosen, 2.2, font)}</g>`
+        ? svg`<g class="result-empty">${line("minor", said.nothingChosen, 2.2, font)}</g>`
         : second === undefined
-          ? svg`<g class="middle-chosen">${chosen(first)}${line("minor", said.chosenBy(first.acceptors.toSorted(compareNodes), first.ballot), 3.5, minor)}</g>`
-          : svg`<g class="middle-broken">${chosen(first, said.and, second)}${line("violated", said.twoChosen, 3.5, minor)}</g>`
+          ? svg`<g class="result-chosen">${chosen(first)}${line("minor", said.chosenBy(first.acceptors.toSorted(compareNodes), first.ballot), 3.5, minor)}</g>`
+          : svg`<g class="result-broken">${chosen(first, said.and, second)}${line("violated", said.twoChosen, 3.5, minor)}</g>`
     }
     <g class="other-instances">
       ${shown.map((choice, row) => svg`<g>${phrase(timeline, geo, [said.instanceChose(choice.instance), choice], end, font * (TOP + 0.8 + row * 1.4), minor, "end")}</g>`)}

@@ -108,7 +108,7 @@ class TestInTheBrowser:
         page.keyboard.press("A")
         page.keyboard.press("n")
         expect(page).to_have_url(re.compile(r"#exhibit=binding\.2$"))
-        expect(page.locator("#ring .middle-chosen")).to_be_visible()
+        expect(page.locator("#ring .result-chosen")).to_be_visible()
 
     def test_it_explains_how_to_get_a_live_cluster(self, opened: Published) -> None:
         """There is none here: the sentence is that of ``live.json``, and nothing can be begun."""
@@ -133,7 +133,7 @@ class TestInTheBrowser:
         page.locator("#tool-propose").click()
         value = re.split("[“”]", page.locator("#tool-prompt").inner_text())[1]
         page.locator(".tool-nodes").get_by_role("button", name="n1").click()
-        expect(page.locator("#ring .middle-chosen")).to_contain_text(value)
+        expect(page.locator("#ring .result-chosen")).to_contain_text(value)
         expect(page.locator(".verdict-sign")).to_have_text("Safe so far")
 
     def test_its_engine_gives_the_bytes_of_cpython(self, opened: Published) -> None:
@@ -154,7 +154,7 @@ class TestInTheBrowser:
         """The worker, Pyodide and the core archive were all loaded by relative URLs."""
         made = recipe({"propose": {"at": "n1", "value": "linked"}}, seed=41)
         opened.follow(f"#sandbox={packed(made)}")
-        expect(opened.page.locator("#ring .middle-chosen")).to_contain_text("linked")
+        expect(opened.page.locator("#ring .result-chosen")).to_contain_text("linked")
         for name in ("sandbox/worker.js", "pyodide/pyodide.asm.wasm", "core.zip"):
             assert (f"{opened.url}{name}", 200) in opened.asked
 

@@ -99,7 +99,7 @@ def test_each_command_to_nodes_and_network(cluster: Page, by: str) -> None:
     expect(page.get_by_label("Value")).to_be_focused()
     page.keyboard.type("plum")
     use(page.get_by_role("button", name="Apply"), by)
-    expect(page.locator("#ring .middle-chosen .strong")).to_have_text("plum")
+    expect(page.locator("#ring .result-chosen .strong")).to_have_text("plum")
     expect(n2).to_be_focused()
 
 
@@ -111,7 +111,7 @@ def test_keyboard_shortcuts_give_commands(sandbox: Page) -> None:
     sandbox.keyboard.type("3p")
     expect(sandbox.get_by_label("Value")).to_be_focused()
     sandbox.keyboard.type("plum\n")
-    expect(sandbox.locator("#ring .middle-chosen .strong")).to_have_text("plum")
+    expect(sandbox.locator("#ring .result-chosen .strong")).to_have_text("plum")
     sandbox.keyboard.press("x")
     assert "Mark the nodes of one side first" in recorded_texts(sandbox)[-1]
 
@@ -126,7 +126,7 @@ def test_an_empty_value_shows_an_error(sandbox: Page, value: str) -> None:
     expect(sandbox.locator("#at").get_by_role("alert")).to_contain_text("at least one letter")
     sandbox.get_by_label("Value").fill("fig")
     sandbox.keyboard.press("Enter")
-    expect(sandbox.locator("#ring .middle-chosen")).to_contain_text("fig")
+    expect(sandbox.locator("#ring .result-chosen")).to_contain_text("fig")
 
 
 def test_a_click_beside_a_menu_closes_it(sandbox: Page) -> None:
@@ -211,5 +211,5 @@ def test_a_live_cluster_is_seen_as_it_happens(browser: Browser, site: Site) -> N
         command(node(page, "n2"), "Propose…", "pointer")
         page.get_by_label("Value").fill("cherry")
         page.keyboard.press("Enter")
-        expect(page.locator("#ring .middle-chosen")).to_contain_text("cherry")
+        expect(page.locator("#ring .result-chosen")).to_contain_text("cherry")
         assert "Accept(1.n2, cherry)" in recorded_texts(page)

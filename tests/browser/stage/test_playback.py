@@ -92,8 +92,8 @@ def test_two_chosen_values_split_the_middle(visit: Visit) -> None:
     """Which must never happen, and is seen at a glance."""
     page = visit("#story=tour--ignore-accepted", **CALM)
     page.keyboard.press("End")
-    expect(page.locator("#ring .middle-broken")).to_contain_text("apple")
-    expect(page.locator("#ring .middle-broken")).to_contain_text("pear")
+    expect(page.locator("#ring .result-broken")).to_contain_text("apple")
+    expect(page.locator("#ring .result-broken")).to_contain_text("pear")
 
 
 def test_back_goes_back(visit: Visit) -> None:

@@ -46,10 +46,10 @@ def tour(page: Page) -> None:
 def violation(page: Page) -> None:
     """Two values, and what proves it."""
     page.keyboard.press("End")
-    expect(page.locator("#ring .middle-broken")).to_be_visible()
+    expect(page.locator("#ring .result-broken")).to_be_visible()
     page.keyboard.press("Home")
-    expect(page.locator("#ring .middle-broken")).to_have_count(0)
-    while page.locator("#ring .middle-broken").count() == 0:
+    expect(page.locator("#ring .result-broken")).to_have_count(0)
+    while page.locator("#ring .result-broken").count() == 0:
         page.keyboard.press("ArrowRight")
         settled(page)
 
