@@ -27,7 +27,7 @@ function beatsOf(story, instance, from, to, common = {}) {
   // A fault belongs to no instance.
   const within = (/** @type {Moment} */ moment) => ("fault" in moment ? moment : { ...moment, instance });
   return (at, focus, { question, ...more } = {}) => ({
-    ...{ story, instance, at: within(at), window: [within(from), within(to)], focus },
+    ...{ story, instance, at: within(at), window: [within(from), within(to)], focus, timeouts: false },
     ...common,
     ...more,
     ...(question && { question: { ...question, then: { ...question.then, at: within(question.then?.at ?? at) } } }),
@@ -58,6 +58,7 @@ const N5_QUORUM = { event: "promise_received", node: "n5", nth: 3 };
 
 const NO_MESSAGES = { messages: [] };
 const N5_ACCEPTS = { messages: [{ kind: "accept", source: "n5" }] };
+const N5_ACCEPT_TO_N3 = { messages: [{ kind: "accept", source: "n5", to: "n3" }] };
 
 const simplified = beatsOf(SIMPLIFIED, "fruit", request("n1"), reply("n5"), { simplified: true, algorithm: false, ...NO_MESSAGES });
 const phases = beatsOf(CORRECT, "late", request("n1"), reply("n1"));
@@ -93,7 +94,10 @@ export const INTRO = [
     id: "ballots",
     beats: [
       simplified({ event: "accepted_sent", node: "n4" }, ALL),
-      simplified({ event: "accepted_received", node: "n5", nth: 2 }, LAST_THREE, asks(1, { at: CHOSEN_AGAIN, focus: ALL, majorities: BOTH })),
+      simplified({ event: "accepted_received", node: "n5", nth: 2 }, LAST_THREE, {
+        ...N5_ACCEPT_TO_N3,
+        ...asks(1, { at: CHOSEN_AGAIN, focus: ALL, majorities: BOTH }),
+      }),
     ],
   },
   {
@@ -109,7 +113,7 @@ export const INTRO = [
     id: "late-proposer",
     beats: [
       late({ event: "prepare_sent", node: "n5" }, LAST_THREE),
-      late(N5_QUORUM, LAST_THREE, asksForRule(1, { at: N5_ACCEPT, focus: ALL, majorities: BOTH, ...N5_ACCEPTS })),
+      late(N5_QUORUM, LAST_THREE, asksForRule(1, { at: N5_ACCEPT, focus: ALL, majorities: BOTH, ...N5_ACCEPT_TO_N3 })),
       late(reply("n5"), LAST_THREE, NO_MESSAGES),
     ],
   },

@@ -6,8 +6,8 @@ export const intro = {
   problem: {
     title: "The problem",
     beats: [
-      "Five nodes must agree on one value. This problem is called *consensus*, and Paxos solves it even though nodes crash and messages are lost or delayed. Here, a client asks n1 for the value apple.",
-      "Another client asks n5 for pear. Either value may win, but once a value is *chosen*, it must never change. One such decision is called an *instance*.",
+      "Five nodes must agree on one value. This problem is called *consensus*, and Paxos solves it even though nodes crash and messages are lost or delayed. Here, a client asks n1 to propose the value apple.",
+      "Another client asks n5 to propose pear. Either value may win, but once a value is *chosen*, it must never change. One such decision is called an *instance*.",
     ],
   },
   "one-acceptor": {
@@ -30,16 +30,16 @@ export const intro = {
   majority: {
     title: "Three of five decide",
     beats: [
-      "Second idea: all five vote, and a *majority* decides. n3 is back, and n1, n2 and n3 have accepted apple, so apple is chosen. Any three acceptors would do, so two may be down.",
-      "n1 learns that apple is chosen. It is also a *learner*: it counts Accepted replies, and now has three. Enough acceptors to decide are called a *quorum*, and in Paxos that is any majority.",
+      "Second idea: all five vote, and a *majority* decides. n3 is back, and n1, n2 and n3 have accepted apple, so apple is chosen. Any three acceptors would do, so this works even if two crash.",
+      "n1 learns that apple is chosen. n1 is also a *learner*: it counts Accepted replies, and now has three, including its own. A group that is large enough to decide is a *quorum*: here, any majority.",
       "Any two majorities share an acceptor. To get pear chosen, n5 needs three acceptors too. Whichever three it reaches, at least one has accepted apple: here, n3.",
     ],
   },
   ballots: {
     title: "Competing values",
     beats: [
-      "Acceptors must be able to vote again. Otherwise three values could split the votes 2–2–1, and none would ever be chosen. So each attempt has a unique number, its *ballot* (the paper's proposal number), and a higher ballot replaces a lower one.",
-      "n5's ballot, 1.n5, is higher than 1.n1. Ballots are compared by round (here, 1) and then by node. n4 and n5 have already accepted pear.",
+      "Acceptors must be able to vote again. If votes were final, a 2–2–1 split in another run would block the decision forever. So each attempt has a unique number, its *ballot* (the paper's proposal number), and a higher ballot replaces a lower one.",
+      "n5's ballot, 1.n5, is higher than 1.n1. A ballot is a counter (the round) and the proposer's name, compared in that order. n4 and n5 have already accepted pear.",
     ],
     question: {
       ask: "What happens when n5's Accept reaches n3?",
@@ -49,22 +49,22 @@ export const intro = {
         "The higher ballot replaces n3's vote, and pear has a majority.",
         "A decision cannot be cancelled: n1 has already told its client.",
       ],
-      then: "Two values are chosen, so this is not enough. n3 could have reported apple, but n5 never asked. A proposer needs a first phase, in which it asks a majority.",
+      then: "Two values are chosen, so ballots are not enough. n5's Accept was unjustified, because n5 never checked for earlier votes. A proposer must first ask a majority what they have accepted.",
     },
   },
   phases: {
     title: "Two phases",
     beats: [
       "Start again, this time with Paxos. In phase 1, n1 sends *Prepare* with its ballot, 1.n1, and no value yet. Its messages to n4 and n5 will be delayed.",
-      "n1, n2 and n3 each reply with a *Promise*. An acceptor promises to reject lower ballots from now on. It also reports what it last accepted: here, nothing.",
-      "With a quorum of Promises, n1 starts phase 2. No Promise reported a value, so n1 is free to propose its client's. It sends Accept(1.n1, apple).",
+      "n2, n3 and n1 itself reply with a *Promise*. An acceptor promises to reject lower ballots from now on. It also reports what it last accepted: here, nothing.",
+      "With a quorum of Promises, n1 starts phase 2. No Promise reported a value, so n1 is free to propose its client's value. It sends Accept(1.n1, apple).",
       "apple is chosen, and nobody knows it yet. n1, n2 and n3 have accepted it in the same ballot. n1 will learn that when it has all three Accepted replies.",
     ],
   },
   "late-proposer": {
     title: "A late proposer",
     beats: [
-      "n5 has not heard of apple, and is asked for pear. This time it must run phase 1 first, so it sends Prepare(1.n5). Its messages to n1 and n2 will be delayed.",
+      "n5 has not heard of apple, and its client wants pear. This time n5 must run phase 1 first, so it sends Prepare(1.n5). Its messages to n1 and n2 will be delayed.",
       "n3, n4 and n5 have promised ballot 1.n5. n3 reports that it accepted apple in ballot 1.n1. The other two report nothing.",
       "n5 tells its client that apple is chosen. n3, n4 and n5 have now accepted apple in ballot 1.n5. A higher ballot can repeat a decision, but never change it.",
     ],
@@ -82,25 +82,25 @@ export const intro = {
   "two-reports": {
     title: "Two different reports",
     beats: [
-      "In a new instance, two proposers got only halfway. n1 and n5 accepted lemon in ballot 1.n1, and n3 accepted cherry in ballot 1.n3. Neither value has a majority, so nothing is chosen.",
-      "n5 is asked for kiwi, and its Promises disagree. n1 and n5 report lemon from ballot 1.n1. n3 reports cherry from ballot 1.n3.",
+      "In a new instance, two proposers got only halfway. n1 got two votes for lemon in ballot 1.n1, and n3 got one for cherry in ballot 1.n3. Neither value has a majority, so nothing is chosen.",
+      "n5's client wants kiwi, but the Promises report two other values. n1 and n5 report lemon from ballot 1.n1. n3 reports cherry from ballot 1.n3.",
     ],
     question: {
       ask: "Which value must n5 propose?",
       answers: ["lemon, which is reported most often", "cherry, which has the highest ballot", "kiwi, because nothing is chosen"],
       why: [
-        "Had ballot 1.n1 chosen lemon, n3 would have had to propose lemon too.",
+        "If lemon were chosen, n3 would have found it in phase 1 and proposed it.",
         "It is the only value that may already be chosen.",
-        "n5 cannot know that, because it has not heard from n2 and n4.",
+        "We can see that nothing is chosen, but n5 cannot.",
       ],
-      then: "n5 proposes the value with the highest reported ballot. That is cherry: for all n5 knows, n2, n3 and n4 have already chosen it.",
+      then: "n5 proposes the value with the highest reported ballot. That is cherry. n5 has not heard from n2 and n4, so it cannot rule out that they accepted cherry too.",
     },
   },
   disk: {
     title: "A crash and the disk",
     beats: [
-      "In instance 3, n1, n2 and n3 have chosen plum. An acceptor writes to its disk before it sends a Promise or an Accepted, because other nodes rely on those replies.",
-      "n3 crashes and loses its memory. A later proposer might reach only n3, n4 and n5. Of those three, only n3 has accepted plum.",
+      "n1, n2 and n3 have chosen plum in instance 3. An acceptor writes to its disk before it sends a Promise or an Accepted, because other nodes rely on those replies.",
+      "n3 crashes, and only its disk survives. A later proposer might reach only n3, n4 and n5. Of those three, only n3 has accepted plum.",
     ],
     question: {
       ask: "What must n3 know when it restarts?",
@@ -110,17 +110,17 @@ export const intro = {
         "Without its promise, n3 could accept a ballot that it promised to reject.",
         "These two facts are all that an acceptor has to store.",
       ],
-      then: "n3 restarts and reads both from its disk. It has promised ballot 1.n1 and accepted plum. To the other nodes, it was merely slow.",
+      then: "n3 restarts and reads its state from disk. It has promised ballot 1.n1 and accepted plum. To the other nodes, it was merely slow.",
     },
   },
   partition: {
     title: "The network splits",
     beats: [
-      "A *partition* cuts n1 and n2 off from the rest. No message gets across. In instance 4, n1 is asked for fig, and it has two Promises.",
-      "The partition heals, and n1 learns that mango is chosen. Its client had to wait, but gets the same answer as n4's client.",
+      "A *partition* cuts n1 and n2 off from the rest. No message gets across. In instance 4, n1 wants to propose fig, and has two Promises.",
+      "The partition heals, and n1 learns that mango is chosen. n4 tells it the result, so n1 does not need to vote. n1's client had to wait, but gets the same answer as n4's.",
     ],
     question: {
-      ask: "A client now asks n4 for mango. Which side can choose a value?",
+      ask: "A client asks n4 to propose mango. Which side can choose a value?",
       answers: ["Only n3, n4 and n5", "Both sides, each its own value", "Neither side, until the partition heals"],
       why: ["Three of five are a quorum.", "A quorum is a majority of all five nodes, not of those that reply.", "Paxos never needs a reply from every node."],
       then: "Only the side with a majority can choose. n3, n4 and n5 choose mango, while n1 waits for a third Promise. There can never be two such sides.",
@@ -129,10 +129,10 @@ export const intro = {
   duelling: {
     title: "Duelling proposers",
     beats: [
-      "In instance 5, n5 overtakes n1. n1 finished phase 1 for lime, but its Accepts are delayed. Meanwhile, a majority has promised n5's higher ballot, 1.n5.",
+      "n1 and n5 compete in instance 5. n1 finished phase 1, but its Accepts for lime are delayed. They are now stale, because a majority has promised n5's higher ballot, 1.n5.",
       "The acceptors reject n1's Accepts. They have promised 1.n5, and say so in a *Nack*. n1 will start again with a higher ballot.",
-      "n1 overtook n5 with 2.n1, and n5 overtook n1 with 3.n5. After four ballots, no acceptor has accepted anything.",
-      "n5 finishes while n1 waits, and peach is chosen. Paxos always guarantees *safety*: at most one value is chosen. *Liveness*, that a value is chosen at all, needs a majority and one undisturbed proposer.",
+      "n1 retried with ballot 2.n1, and then n5 retried with 3.n5. Each new ballot blocked the one before it, so no acceptor has accepted anything.",
+      "n5 finishes while n1 waits, and peach is chosen. Paxos always guarantees *safety*: at most one value is chosen. *Liveness* (a value is eventually chosen) needs a majority and one uninterrupted proposer.",
     ],
     question: {
       ask: "What can go wrong if this continues?",
@@ -148,7 +148,7 @@ export const intro = {
   "break-a-rule": {
     title: "Break one rule",
     beats: [
-      "Now let the proposer ignore the reports. This is step 6 again, where n3's Promise reported apple. This time, n5 sends Accept(1.n5, pear).",
+      "Now let the proposer ignore the reports. This is step 6 again, where n3's Promise reported apple. This time n5 sends Accept(1.n5, pear), which breaks rule R4: the Promises must justify the value.",
       "Two values are chosen. n1, n2 and n3 chose apple in ballot 1.n1, and n3, n4 and n5 chose pear in ballot 1.n5. Every acceptor followed the rules: the bug is n5's Accept.",
     ],
     challenge: "Open this run in the sandbox and add your own faults. Then switch to correct Paxos, and try to get two values chosen.",

@@ -13,6 +13,7 @@ import { find, numberOf } from "./moments.js";
  * @property {string} [instance] by name; all of them when not given
  * @property {Moment} at the cursor
  * @property {boolean} [algorithm] false hides the algorithm panel: before Paxos is introduced, or while it would give away an answer
+ * @property {boolean} [timeouts] false hides the proposers' phase timeouts, for a guide that does not explain them
  * @property {[Moment, Moment]} [window] what the space-time view shows; all when not given
  * @property {string[]} [focus] the nodes that the caption mentions; the ring dims the others. By default, the nodes of the current event
  * @property {{kind?: string, source?: string, to?: string}[]} [messages] with `focus`, the only messages to draw while the ring is at rest
@@ -27,7 +28,7 @@ import { find, numberOf } from "./moments.js";
  */
 
 /**
- * One caption of a guide. `simplified` marks a run of an incomplete protocol, for which the checker's results are hidden.
+ * One caption of a guide. `simplified` marks a run of an incomplete protocol, for which promises and the checker's results are hidden.
  * @typedef {Scene & {question?: Question, figure?: "durable", simplified?: boolean, open?: Opening}} Beat
  */
 

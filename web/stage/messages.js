@@ -6,7 +6,7 @@
 
 import { compareBallots } from "../log/lines.js";
 import { instanceOf } from "../log/reducer.js";
-import { flightsNow, lostAt } from "../view/fates.js";
+import { arrivingLate, flightsNow, lostAt } from "../view/fates.js";
 import { along, route } from "./geometry.js";
 import { FLIGHT_MS } from "./pace.js";
 import { proposersOf } from "./proposers.js";
@@ -38,12 +38,14 @@ const HELD_AT = { out: 0.3, in: 0.72 };
 /**
  * @param {Timeline} timeline @param {number} cursor @param {State} state @param {number} instance @param {Clock} clock
  * @param {(place: number) => boolean} isManual
+ * @param {boolean} [withLate] include the messages that outlast a crash of their receiver
  * @returns {Message[]}
  */
-export function messagesOf(timeline, cursor, state, instance, { ms, now }, isManual) {
+export function messagesOf(timeline, cursor, state, instance, { ms, now }, isManual, withLate = false) {
   const view = instanceOf(state, instance);
   const known = { ...view, proposers: proposersOf(view) };
-  return flightsNow(timeline, state, cursor).flying.flatMap(({ place, flight, held }) => {
+  const flying = [...flightsNow(timeline, state, cursor).flying, ...(withLate ? arrivingLate(timeline, cursor) : [])];
+  return flying.flatMap(({ place, flight, held }) => {
     if (!timeline.lanes.includes(flight.source) || !timeline.lanes.includes(flight.to)) return [];
     if (flight.instance !== null && flight.instance !== 0 && flight.instance !== instance) return [];
     const manual = isManual(place);

@@ -86,9 +86,9 @@ const wordSize = (r) => Math.min(Math.max(r * 0.195, 11), r * 0.235);
 /** @param {NodeShape} node */
 function promised({ spot: { x, y, r }, memory, disk }) {
   const top = y - r * 0.14;
-  if (memory.promised === NO_BALLOT) return svg`<text class="minor" x=${x} y=${top} font-size=${wordSize(r)}>${said.nothingPromised}</text>`;
+  if (memory.promised === NO_BALLOT) return svg`<text class="promised minor" x=${x} y=${top} font-size=${wordSize(r)}>${said.nothingPromised}</text>`;
   const size = fitting(`${said.promised} ${memory.promised}`, wordSize(r), r * 1.8);
-  return svg`<text class="state ${memory.promised === disk.promised ? "" : "volatile"}" x=${x} y=${top} font-size=${size}>${said.promised} <tspan class="ballot">${memory.promised}</tspan></text>`;
+  return svg`<text class="promised state ${memory.promised === disk.promised ? "" : "volatile"}" x=${x} y=${top} font-size=${size}>${said.promised} <tspan class="ballot">${memory.promised}</tspan></text>`;
 }
 
 /** The lower half: filled with the value's colour once it is on disk, and dashed before that. @param {Timeline} timeline @param {NodeShape} node */

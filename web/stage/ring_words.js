@@ -49,7 +49,7 @@ export const ring = {
   /** @param {string} value */
   proposer: (value) => `proposer: ${value}`,
   /** @param {string} kind of the replies @param {string} ballot */
-  replies: (kind, ballot) => `${kind === "promise" ? "Promises" : "Accepted"} for ${ballot}`,
+  replies: (kind, ballot) => (kind === "promise" ? `Promises for ${ballot}` : `Accepted replies, ${ballot}`),
   /** @param {number} have @param {number} need */
   replyCount: (have, need) => `${have} received, ${need} needed`,
   /** @param {string} timer @param {number} ms the time that is left */

@@ -8,6 +8,7 @@
 /** @import {Label, Placed} from "./labels.js" */
 /** @import {Clock, Message} from "./messages.js" */
 
+import { sceneOf } from "../learn/state.js";
 import { instanceOf } from "../log/reducer.js";
 import { stateAt } from "../log/timeline.js";
 import { currentInstance } from "../state.js";
@@ -46,14 +47,17 @@ export function sceneFor(app, geo, clock, { isManual, expanded }) {
   const proving = exhibits.length > 0 || majorities.some(({ pin }) => pin > 0);
   const attention = attentionOf(app, view, moving);
   const inProof = exhibits.flatMap(({ flights }) => flights);
-  const all = messagesOf(timeline, app.cursor, state, instance, clock, isManual);
+  const beat = sceneOf(app)?.scene;
+  // A beat that lists its messages may ask about one that was sent before its receiver crashed.
+  const all = messagesOf(timeline, app.cursor, state, instance, clock, isManual, (beat?.messages?.length ?? 0) > 0);
   const isMentioned = (/** @type {Message} */ message) =>
     message.manual || message.place === app.selected || (proving ? inProof.includes(message.place) : attention.mentions(message));
   const [mentioned, others] = [all.filter(isMentioned), all.filter((message) => !isMentioned(message))];
   const routed = withRoutes(expanded ? all : mentioned, geo);
   const bright = proving || expanded ? null : attention.nodes(mentioned);
 
-  const badges = badgesOf(timeline, app.cursor, state, instance, geo);
+  const hidesTimeouts = beat?.timeouts === false;
+  const badges = badgesOf(timeline, app.cursor, state, instance, geo).map((badge) => (hidesTimeouts && badge.timer?.timer === "patience" ? { ...badge, timer: null } : badge));
   const shared = majorities.length === 2 ? majorities[0].nodes.filter((node) => majorities[1].nodes.includes(node)) : [];
   const nodes = nodesOf(state, instance, geo, badges, shared);
   const wall = wallOf(state, geo);

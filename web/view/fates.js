@@ -49,6 +49,19 @@ export function flightsNow(timeline, state, cursor) {
 }
 
 /**
+ * Return the messages that `flightsNow` omits because their receiver crashed, but that arrive after
+ * the cursor, once it has restarted.
+ * @param {Timeline} timeline @param {number} cursor
+ * @returns {Flying[]}
+ */
+export function arrivingLate(timeline, cursor) {
+  return [...timeline.core.late].flatMap(([place, at]) => {
+    const flight = timeline.flight(place);
+    return at <= cursor && cursor < flight.ended ? [{ place, flight, held: null }] : [];
+  });
+}
+
+/**
  * Count the messages that were considered lost up to the cursor but do arrive, for example at a node
  * that has just restarted.
  * @param {Timeline} timeline @param {number} cursor

@@ -64,7 +64,7 @@ def walk(page: Page, places: list[dict[str, Any]]) -> None:
         if place["question"] is not None:
             page.keyboard.press("n")  # not before one has predicted
             page.keyboard.press("ABCD"[place["question"]["right"]])
-            expect(stage(page).locator(".reveal").first).to_contain_text("Right.")
+            expect(stage(page).locator(".reveal").first).to_contain_text("is correct.")
             at_event(page, place["then"]["at"])
 
 
@@ -92,12 +92,24 @@ def test_the_main_tour_has_its_own_links_and_ends_at_the_sandbox(
     at_event(page, places_of(room, "intro/majority")[0]["scene"]["at"])
     expect(stage(page).locator(".broken")).to_have_count(0)
     expect(page.locator(".verdict-sign")).to_be_hidden()
+    # Promises, timeouts and the messages that are not drawn have not been explained yet.
+    expect(page.locator("#ring .promised")).to_have_count(5)
+    unexplained = page.locator("#ring :is(.promised, .timer, .collapsed)")
+    expect(unexplained.filter(visible=True)).to_have_count(0)
     stage(page).get_by_role("button", name="1. The problem").press("Enter")
     walk(page, places_of(room, "intro"))
     expect(page).to_have_url(re.compile(r"#intro=11\.2$"))
     expect(page.locator(".verdict-sign")).to_be_visible()
     expect(stage(page).locator(".broken")).to_contain_text("R4")
     expect(stage(page).locator("[data-learn=sandbox]")).to_be_visible()
+
+
+def test_the_tour_draws_the_accept_that_it_asks_about(visit: Callable[..., Page]) -> None:
+    """It was sent before n3 crashed, and arrives after the restart."""
+    page = visit("#intro=4.2", details=False, reduced_motion="reduce")
+    expect(page.locator(".guide[data-arrived]")).to_be_visible()
+    expect(page.locator("#ring .message-label")).to_have_text(["Accept(1.n5, pear)"])
+    expect(page.locator("#ring .flight")).to_have_count(1)
 
 
 @pytest.mark.parametrize("exhibit", EXHIBITS if THOROUGH else EXHIBITS[::2])
@@ -121,7 +133,7 @@ def test_a_prediction_is_judged_once_and_then_explained(wide: Page, room: dict[s
     expect(stage(page).locator(".next")).to_have_count(0)
     expect(stage(page).locator(".reveal")).to_have_count(0)
     stage(page).locator(".guess").nth(0).click()
-    expect(stage(page).locator(".reveal").first).to_contain_text("Not so.")
+    expect(stage(page).locator(".reveal").first).to_contain_text("is incorrect.")
     expect(stage(page).locator(".guess.right")).to_contain_text("apple")
     expect(stage(page).locator(".guess")).to_have_count(3)
     expect(stage(page).locator(".guess.wrong")).to_have_count(2)
@@ -132,7 +144,7 @@ def test_a_prediction_is_judged_once_and_then_explained(wide: Page, room: dict[s
     expect(page.locator(".sentence")).to_contain_text("must propose 'apple'")
     stage(page).locator(".guess.right").click(force=True)
     settled(page)
-    expect(stage(page).locator(".reveal").first).to_contain_text("Not so.")
+    expect(stage(page).locator(".reveal").first).to_contain_text("is incorrect.")
     expect(stage(page).locator(".next")).to_contain_text("A split network and a crash")
     # What was predicted is kept when one comes back to it.
     page.keyboard.press("n")
@@ -145,7 +157,7 @@ def test_skipping_a_question_shows_the_answer_without_a_verdict(wide: Page) -> N
     page = go(wide, "#tour=5")
     stage(page).get_by_role("button", name="Show me the answer").click()
     expect(stage(page).locator(".guess.right")).to_be_visible()
-    expect(stage(page).locator(".reveal")).not_to_contain_text(["Right."])
+    expect(stage(page).locator(".reveal")).not_to_contain_text(["is correct."])
     expect(stage(page).locator(".next")).to_be_visible()
 
 

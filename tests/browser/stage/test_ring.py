@@ -155,6 +155,8 @@ def test_two_chosen_values_are_proved_by_majorities_and_the_wrong_accept(
             ["apple is chosen", "n5 sends Accept(3.n5, ", "pear is chosen"]
         )
         assert flaws(page) == []
+        if size == "phone":
+            assert page.locator(".more").evaluate("one => one.scrollHeight - one.clientHeight") <= 1
         page.locator(".proofs button").nth(step).click()
     page.keyboard.press("Home")
     expect(page.locator("#ring .majority")).to_have_count(0)
