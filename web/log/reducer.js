@@ -340,7 +340,7 @@ function learned(state, instance, node, known, id) {
   return learned_at.length === state.members.length ? turned(noted, id, "all_learned", instance) : noted;
 }
 
-/* --- nodes, crashes, walls ------------------------------------------------------- */
+/* --- nodes, crashes, partitions---------------------------------------------------- */
 
 /**
  * Mark a node as up when its first event appears.

@@ -1,5 +1,5 @@
 // Starts Python, imports the sandbox's core, and writes down the memory that this
-// comes to: a tab that is given it need not start Python anew (`make pyodide`).
+// comes to: a tab that is given it need not start Python again (`make pyodide`).
 // node started.mjs CORE OUT, where CORE is core.zip
 import { readFile, writeFile } from "node:fs/promises";
 import { gzipSync } from "node:zlib";

@@ -184,7 +184,7 @@ def _count(scenario: Scenario) -> int:
 def _varied(scenario: Scenario, variant: Variant) -> Scenario:
     return replace(
         scenario,
-        title=f"{scenario.title}, with {variant.name}",
+        title=f"{scenario.title} (broken by {variant.name})",
         notice=f"{variant.change} {variant.story}",
         variant=variant.name,
         breaks=variant.breaks,
