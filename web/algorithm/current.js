@@ -7,6 +7,7 @@
 /** @import {Part, Turn} from "../stage/turns.js" */
 /** @import {Rule} from "./state.js" */
 
+import { SHAPES } from "../log/columns.js";
 import { compareBallots } from "../log/lines.js";
 import { turnAt, turnsOf } from "../stage/turns.js";
 import { algorithmWords as words } from "./words.js";
@@ -19,6 +20,9 @@ const MAX_EVENT_SEARCH = 200;
 /** How many events to search backwards for the Promises of a ballot. */
 const MAX_PROMISE_SEARCH = 2000;
 
+/** The index gives this shape to a disk write that changes the accepted proposal. */
+const STORES_PROPOSAL = SHAPES.indexOf("accept-disk");
+
 const { now } = words;
 
 /** The rule and the text for each event. null means that this occurrence belongs to no rule. @type {Record<string, (line: Line, timeline: Timeline, at: number) => Match | null>} */
@@ -30,8 +34,10 @@ const MATCHERS = {
   prepare_received: () => ["1b", now.gotPrepare],
   promise_sent: () => ["1b", now.promise],
   nack_sent: ({ request }) => (request === undefined ? null : [/^accept/i.test(request) ? "2b" : "1b", now.nack]),
-  state_persisted({ record, promised, accepted }) {
+  state_persisted({ record, promised, accepted }, timeline, at) {
     if (record !== "acceptor") return null;
+    // A broken acceptor may accept a ballot below its promise, so the ballots alone do not tell.
+    if (timeline.core.tables.lines.columns.shape[at] === STORES_PROPOSAL) return ["2b", now.storedProposal];
     return accepted && (!promised || compareBallots(accepted.ballot, promised) >= 0) ? ["2b", now.storedProposal] : ["1b", now.storedPromise];
   },
   promise_received(line, timeline, at) {

@@ -118,6 +118,22 @@ def test_each_message_highlights_the_rule_that_sends_it(stories: dict[str, Any])
     assert seen == set(rules)
 
 
+def test_storing_a_proposal_below_the_promise_belongs_to_2b(stories: dict[str, Any]) -> None:
+    """The write that makes apple the second chosen value follows an Accept, not a Prepare."""
+    turns = stories["broken--accept-below-promise"]["turns"]
+    shown = {(turn["rule"], turn["text"]) for turn in turns}
+    assert ("2b", "(1.n1, [apple]) is written to disk") in shown
+    writes = {
+        (one["rule"], one["text"])
+        for one in stories["late-proposer"]["events"]
+        if one["line"]["event"] == "state_persisted"
+        and one["line"].get("promised") == "1.n5"
+        and one["line"]["accepted"]["ballot"] == "1.n1"
+        and not one["stop"]
+    }
+    assert writes == {("1b", "b = 1.n5 is written to disk")}
+
+
 def test_there_is_one_report_per_counted_promise(stories: dict[str, Any]) -> None:
     """Duplicates and Promises for an older ballot are not listed."""
     counted = [
