@@ -21,6 +21,8 @@ import { runningTimer } from "./timers.js";
 
 const ROW_HEIGHT = 1.35;
 const DOT_STEP = 0.85;
+/** How many events to search backwards for a proposer's restart. */
+const MAX_RESTART_SEARCH = 2000;
 
 /** @param {Timeline} timeline @param {number} cursor @param {State} state @param {number} instance @param {Geometry} geo @returns {Badge[]} */
 export function badgesOf(timeline, cursor, state, instance, geo) {
@@ -31,10 +33,29 @@ export function badgesOf(timeline, cursor, state, instance, geo) {
     const { promises_heard = [], accepts_heard = [], value = null } = view.ballots[ballot] ?? {};
     // The phase changes one event before the first Accept is sent.
     const sentAccept = phase === "accepting" && value !== null;
-    const replies = { text: said.replies(sentAccept ? "accepted" : "promise", ballot), have: (sentAccept ? accepts_heard : promises_heard).length, need: quorum(state) };
+    const kind = sentAccept ? "accepted" : "promise";
+    const heard = (sentAccept ? accepts_heard : promises_heard).length;
+    // The state counts replies by ballot, but a broken proposer may reuse a ballot after a restart.
+    const forgotten = heard > 0 && noReplySinceRestart(timeline, cursor, instance, node, kind);
+    const replies = { text: said.replies(kind, ballot), have: forgotten ? 0 : heard, need: quorum(state) };
     const isWaiting = phase === "preparing" || phase === "accepting";
     return [{ node, spot, text: said.proposer(valueIn(sentAccept ? value : wanted, geo)), replies: isWaiting ? replies : null, timer: runningTimer(timeline, cursor, instance, node) }];
   });
+}
+
+/**
+ * Whether a node has counted no reply of this kind since it last started.
+ * @param {Timeline} timeline @param {number} cursor @param {number} instance @param {string} node @param {string} kind
+ */
+function noReplySinceRestart(timeline, cursor, instance, node, kind) {
+  const reply = `${kind}_received`;
+  for (let at = cursor; at >= Math.max(cursor - MAX_RESTART_SEARCH, 0); at -= 1) {
+    if (timeline.nodeOf(at) !== node) continue;
+    const event = timeline.eventOf(at);
+    if (event === "node_started") return true;
+    if (event === reply && timeline.instanceOf(at) === instance && timeline.line(at).ignored === undefined) return false;
+  }
+  return false;
 }
 
 /** The badge in words, for a screen reader. @param {Badge} badge */

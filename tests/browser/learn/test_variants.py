@@ -108,6 +108,15 @@ def test_number_reused_shows_its_diff_and_the_reused_ballot(visit: Callable[...,
     expect(page).to_have_url(re.compile("#exhibit=numbers$"))
 
 
+def test_a_reused_ballot_counts_only_promises_since_the_restart(visit: Callable[..., Page]) -> None:
+    """The Promises that n1 received for 1.n1 before its crash are lost with its memory."""
+    page = visit("#variant=number-reused", details=False, **VISIT)
+    proposer = page.locator("#ring .node[aria-label^=n1]")
+    expect(proposer).to_have_attribute("aria-label", re.compile(r"Promises for 1\.n1: 0 received"))
+    page.evaluate("location.hash = '#story=broken--number-reused-by-hand&at=n1/2/13'")
+    expect(proposer).to_have_attribute("aria-label", re.compile(r"Promises for 1\.n1: 1 received"))
+
+
 def test_variant_without_a_story_shows_no_unrelated_run(wide: Page) -> None:
     """The previous run would seem to demonstrate this bug."""
     page = go(wide, "#variant=number-reused")
