@@ -44,7 +44,7 @@ export const words = {
   latestRun: "Your latest run:",
   /** @param {number} count */
   allRuns: (count) => `All ${counted(count, "run")}`,
-  modeNames: { replay: "Replay", live: "Live", sandbox: "Sandbox" },
+  modeNames: { replay: "Replay", live: "Live cluster", sandbox: "Sandbox" },
   dark: "Dark theme",
   light: "Light theme",
   close: "Close",

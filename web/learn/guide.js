@@ -50,6 +50,13 @@ export function guide(app, acts) {
   `;
 }
 
+/** Return the name of the open tour or lesson, or null if none is open. @param {App} app */
+export function guideTitle(app) {
+  const here = placeOf(app);
+  if (here === null) return null;
+  return app.learn.room === "tour" ? words.tourTitle : words.nextExhibit(words.exhibits[here.id].title);
+}
+
 const HEADLINE = /^(.+?[.?])\s+(.*)$/s;
 
 /** Split a caption into its headline, the first sentence, and the rest. @param {string} text @returns {[string, string]} */

@@ -3,6 +3,7 @@
 
 /** @import {App, Sheet} from "../state.js" */
 
+import { guideTitle } from "../learn/guide.js";
 import { tabOf } from "../state.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { marksAt } from "../view/judgement.js";
@@ -28,7 +29,8 @@ const said = words.header;
 
 /** @param {App} app @param {HeaderActs} act */
 export function header(app, act) {
-  const title = titleOf(app);
+  // A run's title states its outcome, which would answer a guide's question.
+  const title = guideTitle(app) ?? titleOf(app);
   const theme = app.theme === "dark" ? words.light : words.dark;
   const latest = latestRun(app);
   const sheet = (/** @type {Sheet} */ name, /** @type {unknown} */ label) =>

@@ -69,6 +69,29 @@ def test_a_link_marks_its_section(visit: Visit) -> None:
         expect(current(page)).to_have_text(name)
 
 
+@pytest.mark.parametrize(
+    ("link", "name"),
+    [("#exhibit=degradation", "Lesson: How many crashes are too many"), ("#intro=1", "The tour")],
+)
+def test_a_guide_hides_the_title_of_its_run(visit: Visit, link: str, name: str) -> None:
+    """The title states the outcome, which the guide asks the reader to predict."""
+    page = visit(link, **CALM)
+    expect(page.locator(".guide[data-arrived]")).to_be_visible()
+    title = page.locator(".title")
+    expect(title).to_have_text(name)
+    expect(title).to_have_attribute("title", name)
+    expect(title).to_have_attribute("data-run", re.compile(".+"))
+    page.keyboard.press("Escape")
+    expect(title).not_to_have_text(name)
+
+
+def test_the_live_cluster_has_its_full_name_before_it_has_a_run(visit: Visit) -> None:
+    """The title matches the entry in the navigation."""
+    page = visit(**CALM)
+    choose(page, "Live cluster")
+    expect(page.locator(".run-title")).to_have_text("Live cluster")
+
+
 @pytest.mark.parametrize("size", ["small", "phone"])
 def test_tools_are_in_the_header_or_in_its_menu(visit: Visit, size: str) -> None:
     """Only a narrow window has the More menu."""
