@@ -6,7 +6,7 @@ export const algorithmWords = {
   show: "Show the algorithm",
   showPython: "Show the Python",
   rules: {
-    "1a": { phase: "1a", role: "Proposer", text: "Pick a new, higher ballot b. Send Prepare(b) to all. If b fails, back off and start again." },
+    "1a": { phase: "1a", role: "Proposer", text: "Pick a new, higher ballot (proposal number) b. Send Prepare(b) to all. If b fails, back off and retry." },
     "1b": { phase: "1b", role: "Acceptor", text: "Unless it promised a higher ballot: write b to disk, reply Promise(b,\u00a0last accepted proposal)." },
     "2a": { phase: "2a", role: "Proposer", text: "With Promises from a majority: send Accept(b,\u00a0v). v is the value of the highest ballot reported, or the client’s if none was." },
     "2b": { phase: "2b", role: "Acceptor", text: "Unless it promised a higher ballot: write (b,\u00a0v) to disk, reply Accepted(b,\u00a0v)." },
@@ -40,7 +40,7 @@ export const algorithmWords = {
   },
 
   // A broken variant
-  changed: "Changed",
+  changed: "The bug changes this too.",
   /** @param {string} variant */
   changedBy: (variant) => `Changed by ${variant}:`,
 

@@ -10,9 +10,9 @@ export const exhibits = {
     insight: "Phase 1 (Prepare, Promise) must complete before phase 2 (Accept, Accepted).",
     beats: [
       "A client asks n1 to propose apple. No other proposer is active, and no node has crashed.",
-      "n1 learns that apple is chosen. It has Accepted from a majority: n1, n4 and n5. That took four message delays: Prepare, Promise, Accept, Accepted.",
+      "n1 learns that apple is chosen. It has received Accepted replies from a majority: n1, n4 and n5. That took four message delays: Prepare, Promise, Accept, Accepted.",
       "With a bug, n1 skips phase 1. It sends Accept(1.n1, apple) without a single Promise, so it cannot know whether another value is already chosen.",
-      "n3 skips phase 1 too, and a second value is chosen. A majority of Promises would have reported apple to n3. Phase 1 finds out what lower ballots may have chosen, and stops them from choosing anything else.",
+      "n3 skips phase 1 too, and a second value is chosen. In phase 1, n1 or n2 would have reported apple to n3. Phase 1 finds out what lower ballots may have chosen, and stops them from choosing anything else.",
     ],
     question: {
       ask: "How many round trips to a majority does n1 need before it learns that apple is chosen?",
@@ -22,19 +22,19 @@ export const exhibits = {
         "One collects Promises, and one collects Accepted replies.",
         "Paxos has no commit phase. Later messages only announce the result.",
       ],
-      then: "apple is chosen, and no node knows it yet. A majority promised ballot 1.n1. Now a majority (n1, n4 and n5) has accepted apple.",
+      then: "apple is chosen, and no node knows it yet. n1, n4 and n5 have accepted it, but n1 still waits for two of their replies. The ballot 1.n1 means round 1 of proposer n1.",
     },
     section: "§2.2, Choosing a value",
-    challenge: "These proposers skip phase 1, and Learn messages are held. Propose apple at n1, then pear at n5, and see two values chosen.",
+    challenge: "In a new cluster of five, proposers skip phase 1, and Learn messages are held. Propose apple at n1, then pear at n5, and see two values chosen.",
   },
   "one-value": {
     title: "Only one value",
     insight: "Even with competing proposers, an instance chooses at most one value.",
     beats: [
-      "Two proposers have both completed phase 1. The acceptors promised ballot 1.n1 first, and then the higher ballot 1.n5. n1's Accept(1.n1, apple) was delayed and is about to arrive.",
+      "Two proposers have both completed phase 1. The acceptors promised ballot 1.n1, then the higher 1.n5 (the node breaks a tie). n1's delayed Accept(1.n1, apple) is about to arrive.",
       "pear is chosen, and n1 tells its client so. The client had requested apple. Every client of an instance gets the same answer.",
       "With a bug, acceptors ignore their promises. pear was chosen in ballot 1.n5. Then n1, n2 and n3 accepted the delayed Accept(1.n1, apple), so apple is chosen too.",
-      "One correct acceptor in both majorities would have prevented this. If it accepts apple first, its Promise reports apple to n5. If it promises 1.n5 first, it rejects apple.",
+      "n3 is in both majorities, and could have prevented this. A correct acceptor that promises 1.n5 first rejects apple. If it accepts apple first, its Promise reports apple to n5.",
     ],
     question: {
       ask: "What do the acceptors do with n1's Accept?",
@@ -44,41 +44,41 @@ export const exhibits = {
         "Then both values could be chosen.",
         "Each replies with a Nack that names ballot 1.n5.",
       ],
-      then: "n1 abandons ballot 1.n1. Three of the five acceptors have sent a Nack, so that ballot can no longer reach a majority.",
+      then: "n1 abandons ballot 1.n1. Three of the five acceptors have rejected its Accept with a Nack, so that ballot can no longer reach a majority.",
     },
     section: "§2.2: P1a and phase 2 (b)",
-    challenge: "These acceptors ignore their promises, and n1's Accepts are held. Propose pear at n5, then release the held Accepts.",
+    challenge: "In a new run, acceptors ignore their promises, and n1's Accepts are held. Propose pear at n5, then release the held Accepts.",
   },
   binding: {
     title: "A chosen value cannot change",
     insight: "Once a value is chosen, every higher ballot proposes that value.",
     beats: [
-      "n5 receives two different reports. n1 has accepted apple in ballot 1.n1, and n2 has accepted pear in the higher ballot 1.n2. Nothing is chosen, and n5's client requested cherry.",
+      "n5 receives two different reports. n1's Promise says it accepted (1.n1, apple), and n2's says (1.n2, pear), a higher ballot. Nothing is chosen, and n5's client requested cherry.",
       "The same rule protects a chosen value. In this run apple is already chosen, and n5's client requested pear. The Promises report apple, so n5 sends Accept(1.n5, apple).",
       "With a bug, Promises omit the accepted proposal. apple is chosen, but no Promise reports it. n5 applies its rule correctly to wrong reports, and sends Accept(1.n5, pear).",
-      "Now pear is chosen as well as apple. A proposer cannot see whether a value is chosen, so it relies on the reports. If a lower ballot chose a value, the highest report from any majority carries that value.",
+      "Now pear is chosen as well as apple. A proposer cannot see whether a value is chosen, so it relies on the reports. Without the bug, the highest ballot reported by any majority would carry apple.",
     ],
     question: {
       ask: "Which value does n5 propose?",
       answers: ["apple, because it was accepted first", "pear, because it has the highest ballot", "cherry, because nothing is chosen"],
       why: [
-        "pear may be chosen in its higher ballot, and apple would contradict it.",
+        "For all n5 knows, the higher ballot 1.n2 has already chosen pear.",
         "It is safe whatever n3 and n4 have accepted.",
         "n5 cannot know that. If n3 and n4 had accepted pear, it would be chosen.",
       ],
       then: "n5 must propose pear. It sends Accept(1.n5, pear), because 1.n2 is the highest ballot that a Promise reported.",
     },
     section: "§2.2: P2c",
-    challenge: "These proposers ignore the reports in Promises, and Learn messages are held. Get two values chosen with two proposals.",
+    challenge: "With a different bug, proposers ignore the reports in Promises. Learn messages are held. Get two values chosen with two proposals.",
   },
   majorities: {
     title: "Majorities overlap",
     insight: "Any two majorities share an acceptor, so 2F+1 nodes tolerate F crashes.",
     beats: [
       "Two majorities overlap in n3. n1 and n2 cannot reach n4 and n5, but n3 reaches every node. n1, n2 and n3 have chosen apple, and now a client asks n5 to propose pear.",
-      "Three of five acceptors are enough. n4 and n5 have crashed, and apple is still chosen. To tolerate F crashes, a cluster needs 2F+1 nodes.",
+      "Three of five acceptors are enough. In this run n4 and n5 crashed first, and the other three chose apple without them. To tolerate F crashes, a cluster needs 2F+1 nodes.",
       "With a bug, two of four acceptors count as a quorum. n1 sends Accept with Promises from n1 and n2 only. n3 and n4 could form a second quorum that shares no acceptor with the first.",
-      "The two halves learn different values. n1 learned apple from n1 and n2, and n4 learns pear from n3 and n4. No acceptor is in both quorums, so no Promise reported apple to n4.",
+      "The two halves learn different values. n1 learned apple and n4 learns pear, although no majority has chosen either. No acceptor is in both quorums, so no Promise reported apple to n4.",
     ],
     question: {
       ask: "Can pear be chosen too?",
@@ -106,14 +106,14 @@ export const exhibits = {
       ask: "What happens to pear during the partition?",
       answers: ["It is chosen on the minority side", "n5 times out and retries, again and again", "n5 reports a failure to its client at once"],
       why: [
-        "Two Promises are not a majority, so n5 may not even send Accept.",
+        "Two Promises are not a majority, so n5 never gets to send Accept.",
         "Each retry uses a higher ballot and gets the same two Promises.",
         "n5 cannot tell a partition from slow replies, so it keeps trying.",
       ],
       then: "n5 times out with two Promises, and it needs three. Meanwhile the majority side has chosen apple, which n1 proposed.",
     },
-    section: "§2.4, Progress",
-    challenge: "These learners treat two Accepted replies as a quorum, and only n1 and n2 have accepted apple. Partition n1 and n2 from the rest, then propose pear at n5.",
+    section: "§2.3, Learning a chosen value",
+    challenge: "In a new run, learners treat two Accepted replies as a quorum, and only n1 and n2 have accepted apple. Partition n1 and n2 from the rest, then propose pear at n5.",
   },
   persistence: {
     title: "Write to disk, then reply",
@@ -132,10 +132,10 @@ export const exhibits = {
         "After a crash, n3 cannot know whether the Promise was sent.",
         "A restart clears the memory, but not the disk.",
       ],
-      then: "n3 restarts and replies with a Nack. It read the promised ballot 1.n5 from its disk, and 1.n1 is lower.",
+      then: "n3 restarts and replies with a Nack. It read the promised ballot 1.n5 from its disk, and 1.n1 is lower. While it was down, the others chose pear.",
     },
     section: "§2.5: stable storage",
-    challenge: "These acceptors forget their promise when they restart. All have promised n5's ballot, and the Accepts of n4 (apple) and n5 (pear) are held. Kill and restart n1, n2 and n3, then release n4's Accepts, then n5's.",
+    challenge: "With a different bug, acceptors forget their promise when they restart. All five have promised n5's ballot, and the Accepts of n4 (apple) and n5 (pear) are held. Kill and restart n1, n2 and n3, then release n4's Accepts, then n5's.",
   },
   numbers: {
     title: "Never reuse a ballot",
@@ -143,10 +143,10 @@ export const exhibits = {
     beats: [
       "n1 crashed in phase 2 of ballot 1.n1. Only its own acceptor had accepted apple. n1 has restarted, and a client is about to ask it to propose pear.",
       "With a bug, n1 forgets its ballots when it restarts. It sends Prepare(1.n1) a second time, now for pear. Acceptors reject only lower ballots, so n2 and n3 will promise again.",
-      "Ballot 1.n1 has chosen two values. n2 and n3 accepted (1.n1, apple) and then (1.n1, pear). They broke no rule, because keeping ballots unique is the proposer's job.",
+      "Ballot 1.n1 has chosen two values. n2 and n3 accepted the delayed Accept(1.n1, apple) from before the crash, and then Accept(1.n1, pear). They broke no rule, because keeping ballots unique is the proposer's job.",
     ],
     question: {
-      ask: "Which ballot and which value does n1 use?",
+      ask: "n1, n2 and n3 will promise. What does n1 propose?",
       answers: ["1.n1 again, and pear", "2.n1 and pear", "2.n1 and apple"],
       why: [
         "A proposer stores each round on disk before it uses it, so it never repeats one.",
@@ -156,14 +156,14 @@ export const exhibits = {
       then: "n1 sends Accept(2.n1, apple). Its disk showed that round 1 was used, and the Promise of its own acceptor reported apple.",
     },
     section: "§2.5, The implementation",
-    challenge: "This proposer forgets its ballots when it restarts, and only n2 has accepted apple. Kill n1, restart it and propose pear there. Compare the ballots of the two Accepts.",
+    challenge: "In a new run, n1 forgets its ballots when it restarts, and only n2 has accepted apple. Kill n1, restart it and propose pear there. Compare the ballots of the two Accepts.",
   },
   schemes: {
     title: "Ballots must not run out",
     insight: "For liveness, every proposer must always be able to pick a higher ballot.",
     beats: [
       "Here each proposer owns a fixed range of ballots. n1 has 0 to 999, n2 has 1000 to 1999, and so on. The acceptors have promised 4000.n5, and n5 has just crashed.",
-      "With the usual ballots, a higher one always exists. A Nack told n4 about ballot 3.n5, so it sends Prepare(4.n4). Ballots are ordered by round, then by node, and every proposer may use every round.",
+      "With the usual ballots, a higher one always exists. In this run n4's first ballot lost to 3.n5, so it retries with Prepare(4.n4). Ballots are ordered by round, then by node, and every proposer may use every round.",
       "With fixed ranges, a value is chosen only after n5 restarts. Unique ballots are enough for safety. Liveness also needs an unbounded supply of them for every proposer.",
     ],
     question: {
@@ -183,17 +183,17 @@ export const exhibits = {
     title: "Duelling proposers",
     insight: "Progress needs retries, and a random back-off so that proposers stop preempting each other.",
     beats: [
-      "n1 and n5 keep preempting each other. Before one proposer's Accepts arrive, the acceptors promise the other's higher ballot. The rejected proposer retries at once.",
+      "n1 and n5 keep preempting each other. Before one proposer's Accepts arrive, the acceptors promise the other's higher ballot. Back-off is off, so each retries at once.",
       "A random back-off ends the duel. n1 waited about two seconds and retried with ballot 12.n1, and apple is chosen while n5 is still waiting. Back-off makes progress likely, but cannot guarantee it.",
-      "With a bug, a proposer never retries. Three of five nodes are down, so n1 timed out with two Promises and stopped. Its client gets no answer, and the outcome is recorded as unknown.",
+      "With a bug, a proposer never retries. Three of five nodes are down, so n1 timed out with two Promises and stopped. Even if they restart, n1 will not try again, and its client gets no answer.",
     ],
     question: {
       ask: "When will a value be chosen?",
       answers: ["When one proposer runs out of ballots", "Soon, because the acceptors come to prefer one proposer", "Possibly never"],
       why: [
-        "Ballots never run out.",
+        "The usual ballots never run out.",
         "Acceptors compare ballots and have no preference.",
-        "Nothing in the algorithm ends the duel.",
+        "With this timing, the duel can go on forever.",
       ],
       then: "Ten ballots have been abandoned, and nothing is chosen. No safety rule is violated. Paxos guarantees safety, but not liveness.",
     },
@@ -206,10 +206,10 @@ export const exhibits = {
     beats: [
       "Two of five nodes have crashed. A client asks n1 to propose apple.",
       "With three nodes down, n1 times out. It has two Promises and needs three. It will retry, but no ballot can succeed until a node restarts.",
-      "n3 restarts, and apple is chosen in ballot 3.n1. The scenario “degrade” measures this: 20 of 20 proposals succeed with up to two nodes down, and none with three or four.",
+      "n3 restarts, and apple is chosen in ballot 3.n1. A majority is up again, so n1's retry succeeds. In a longer experiment, 20 of 20 proposals succeed with up to two nodes down, and none with three or four.",
     ],
     question: {
-      ask: "Nodes crash one by one. How does the success rate change?",
+      ask: "As more nodes crash, what share of proposals succeeds?",
       answers: ["It falls a little with each crash", "It stays at 100% while a majority is up, then drops to 0", "It drops to 0 with the first crash"],
       why: [
         "A proposal needs any majority, and the other nodes do not matter.",
