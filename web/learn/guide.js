@@ -146,7 +146,7 @@ function trouble(app) {
 function brokenSoFar(app) {
   if (app.timeline === null || app.learn.arrived === "") return nothing;
   const titles = new Map(app.timeline.verdict?.rules.map(({ rule, title }) => [rule, title]));
-  const broken = [...new Set(violationsUpTo(app.timeline, app.cursor).map(({ rule }) => `${rule}: ${titles.get(rule) ?? ""}`))];
+  const broken = [...new Set(violationsUpTo(app.timeline, app.cursor).map(({ rule }) => `${rule} (${titles.get(rule) ?? ""})`))];
   if (broken.length === 0) return nothing;
   return html`<p class="broken">${words.brokenSoFar} ${broken.map((rule) => html`<span class="chip violation">✗ ${rule}</span> `)}</p>`;
 }

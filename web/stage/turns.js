@@ -219,7 +219,7 @@ function factsOf(timeline, { kind, at, rest, more = [] }) {
   switch (kind) {
     case "propose": {
       const ballot = proposersOf(view)[line.node]?.ballot;
-      return { ...common, value: line.value, ballot: ballot === NO_BALLOT ? null : ballot };
+      return { ...common, value: line.value, ballot: ballot === NO_BALLOT || skipsPrepare(timeline, at) ? null : ballot };
     }
     case "quorum":
       return { ...common, ...promised(timeline, at, view.ballots[line.ballot]), ballot: line.ballot };
@@ -240,11 +240,21 @@ function factsOf(timeline, { kind, at, rest, more = [] }) {
       return { ...common, ended_by: state.nodes[nodes[0]]?.ended_by };
     case "violation": {
       const broken = timeline.verdict?.violations.find((one) => one.at === at);
-      return { ...common, rule: broken?.rule ?? (view.chosen.length > 1 ? "agreement" : null) };
+      return { ...common, rule: broken?.rule ?? (view.chosen.length > 1 ? "agreement" : null), two_chosen: view.chosen.length > 1 };
     }
     default:
       return { ...common, value: line.value, wanted: line.wanted, outcome: line.outcome, yours: line.yours };
   }
+}
+
+/** Return whether a node answers a client request with Accept at once, as a broken proposer does. @param {Timeline} timeline @param {number} at */
+function skipsPrepare(timeline, at) {
+  for (let line = at + 1; line < Math.min(timeline.length, at + NEAR); line += 1) {
+    if (timeline.nodeOf(line) !== timeline.nodeOf(at) || timeline.instanceOf(line) !== timeline.instanceOf(at)) continue;
+    const event = timeline.eventOf(line);
+    if (event === "prepare_sent" || event === "accept_sent") return event === "accept_sent";
+  }
+  return false;
 }
 
 /** Return the nodes that an event is about. A fault is logged by the orchestrator, not by its target. @param {import("../log/types.d.ts").Line} line */

@@ -9,7 +9,7 @@ import { FIRST, closed } from "../../../web/state.js";
 import { flightsNow } from "../../../web/view/fates.js";
 import { geometry, layout, wayOf, xOf } from "../../../web/view/layout.js";
 import { paintOverview } from "../../../web/view/overview.js";
-import { POINT_SIGNS } from "../../../web/view/points.js";
+import { POINT_SIGNS, TURN_SIGNS } from "../../../web/view/points.js";
 import { paint } from "../../../web/view/spacetime.js";
 import { words } from "../../../web/words.js";
 
@@ -153,6 +153,7 @@ const answers = {
     });
   },
   signs: () => POINT_SIGNS,
+  turnSigns: () => TURN_SIGNS,
   kinds: () => Object.keys(words.points),
   /** Of each run: how its values are told apart. */
   values: () => ({

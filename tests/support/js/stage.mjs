@@ -17,7 +17,7 @@ function filesOf(name) {
   return { lines, meta: JSON.parse(file("run.json")), verdict: JSON.parse(file("verdict.json")) };
 }
 
-/** A value stands between brackets: it comes from a stranger. */
+/** Values are put in brackets, because they are untrusted text. */
 const text = (parts) => parts.map((part) => (typeof part === "string" ? part : `[${part.value}]`)).join("");
 
 function turn(app, one) {

@@ -148,7 +148,7 @@ class TestStrip:
 
     def test_no_two_kinds_share_a_shape(self) -> None:
         """Whoever sees no colour tells them apart, too; and every kind has its words and its sign."""
-        signs = ask_node(SCRIPT, {"ask": "signs"})
+        signs = ask_node(SCRIPT, {"ask": "turnSigns"})
         assert set(signs) == set(ask_node(SCRIPT, {"ask": "kinds"}))
         for one, other in combinations(signs, 2):
             assert signs[one]["parts"] != signs[other]["parts"], (one, other)

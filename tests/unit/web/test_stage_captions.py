@@ -127,3 +127,24 @@ def test_an_unjustified_accept_is_not_explained_as_correct(stories: list[dict[st
     before = turns[[turn["kind"] for turn in turns].index("violation") - 1]
     assert before["kind"] == "quorum"
     assert "must carry the value of the highest ballot" in before["why"]
+
+
+def labels_of(stories: list[dict[str, Any]], name: str) -> list[str]:
+    """Return the labels of one story's key moments."""
+    return [turn["label"] for story, turn in all_turns(stories) if story == name]
+
+
+def test_proposer_that_skips_phase_1_is_not_said_to_send_prepare(stories) -> None:
+    """It sends Accept at once."""
+    assert "Prepare 1.n1" in labels_of(stories, "basic")
+    labels = labels_of(stories, "broken--skips-phase-1-by-hand")
+    assert "request [apple]" in labels
+    assert not any(label.startswith("Prepare") for label in labels)
+
+
+def test_wrongly_learned_value_is_not_called_chosen(stories) -> None:
+    """With a quorum of two out of five, apple is learned, but only pear has a majority."""
+    assert "two values chosen" in labels_of(stories, "tour--ignore-accepted")
+    labels = labels_of(stories, "broken--small-quorum")
+    assert "values conflict" in labels
+    assert "two values chosen" not in labels
