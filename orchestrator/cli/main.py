@@ -73,8 +73,8 @@ Use `paxos-lab COMMAND --help` for the arguments and options of a command.
 
 _EPILOG: Final = """\b
 Exit codes: 0 safety held and every expectation was met
-            1 a rule was violated, an expectation was not met, or a node's
-              log does not match the protocol
+            1 a rule was violated, an expectation was not met, or a node
+              behaved differently from the protocol code
             2 usage or environment error
             3 inconclusive: the log cannot show whether safety held
 
@@ -375,7 +375,7 @@ def completion(shell: str) -> None:
 _LAZY_COMMANDS: Final = {
     "cli.commands.cluster": {
         "up": "Start a live cluster, on containers or local processes.",
-        "down": "Stop the cluster and check the live run. Disks are kept.",
+        "down": "Stop the cluster and check its logs. Disks are kept.",
         "clean": "Delete containers, networks, volumes, images and local disks.",
         "recover": "Bring back a node that lost its disk, as a non-voting node.",
         "status": "Show nodes, links and active faults.",

@@ -1,8 +1,8 @@
 """The simulated cluster behind the sandbox, in which a user can take over a running scenario.
 
-The user picks an event in the log of an earlier run. The sandbox runs the scenario again until
-the log has that many events, interrupts it, and continues with the user's commands. Those commands
-can also act on messages in flight.
+The user picks an event, say the 50th, in the log of an earlier run. The sandbox runs the scenario
+again until the new log has 50 events, interrupts it, and continues with the user's commands.
+Those commands can also act on messages in flight.
 
 Two kinds of step occur here. A *scenario step* is an entry of the scenario, such as ``kill``.
 A *simulator step* delivers one message or fires one timer.
@@ -103,9 +103,10 @@ class SandboxWorld(World):
     def advance(self, until_ns: int) -> bool:
         """Take the next simulator step; return ``False`` if none is due by ``until_ns``.
 
-        The scenario is interrupted only when the clock is about to move forward. All events
-        with the current timestamp therefore happen first. Otherwise the new run could lack an
-        event that the earlier run's log lists before the one that the user picked.
+        The scenario is interrupted only when the clock is about to move forward. The log may
+        list events that share a timestamp in a different order from the one in which they
+        happened. Stopping part-way through a timestamp could therefore omit an event that the
+        user has already seen.
 
         Raises:
             ScenarioCut: the scenario is interrupted.
@@ -126,15 +127,15 @@ class SandboxWorld(World):
 
     @property
     def is_cut_between(self) -> bool:
-        """Whether to interrupt a scenario step part-way, such as ``kill n1 n2`` after n1.
+        """Whether to interrupt a scenario step that has acted on only some of its nodes.
 
-        The step is interrupted only if no node has logged an event with the current timestamp.
-        If a node has, the step must finish. The reason is that orchestrator events sort first, so
-        the earlier run's log lists "n2 killed" before that node's event, and the new run must
-        reproduce that log.
+        For example, ``kill n1 n2`` may have killed n1 but not yet n2.
         """
         if not self.is_cut:
             return False
+        # Within one timestamp, the log lists the orchestrator's events before the nodes' events.
+        # A user who has seen a node's event at this timestamp has therefore also seen the
+        # orchestrator's "n2 killed". In that case the step must finish.
         now = takewhile(lambda line: line["at_ns"] == self.now_ns, reversed(self.lines))
         return all(line["node"] == "orchestrator" for line in now)
 

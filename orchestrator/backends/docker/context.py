@@ -20,7 +20,10 @@ _WITHOUT_HOST: Final = {"unix", "http+unix", "npipe", "fd"}
 
 
 def context_name() -> str:
-    """Return the current context: ``default`` if ``DOCKER_HOST`` is set or none is selected."""
+    """Return the name of the current context.
+
+    It is ``default`` if ``DOCKER_HOST`` is set, or if no context is selected.
+    """
     if os.environ.get("DOCKER_HOST"):
         return DEFAULT
     named = os.environ.get("DOCKER_CONTEXT")

@@ -224,7 +224,7 @@ def recover(node: str, world: str | None, nodes: str | None) -> None:
 @_TAKE_OVER
 @click.option("--world", type=_WORLDS, help="Containers or local processes. Default: both.")
 def down(nodes: str | None, *, take_over: bool, world: str | None = None) -> None:
-    """Stop the cluster and check the live run. Disks are kept."""
+    """Stop the cluster and check its logs. Disks are kept."""
     from orchestrator.backends.selection import engine_answers
 
     places = Places.from_environment()
