@@ -133,9 +133,9 @@ class SandboxWorld(World):
         """
         if not self.is_cut:
             return False
-        # Within one timestamp, the log lists the orchestrator's events before the nodes' events.
-        # A user who has seen a node's event at this timestamp has therefore also seen the
-        # orchestrator's "n2 killed". In that case the step must finish.
+        # If a node has logged an event at this timestamp, the earlier run's log has "n2 killed"
+        # before the point that the user picked, because orchestrator events are listed first.
+        # The scenario step must then finish, so that the new log contains "n2 killed" too.
         now = takewhile(lambda line: line["at_ns"] == self.now_ns, reversed(self.lines))
         return all(line["node"] == "orchestrator" for line in now)
 
@@ -254,7 +254,7 @@ class CutWorld(VirtualWorld):
         """Wait, without interruption, until a node has finished handling a delivered message.
 
         The timeout is the larger of ``limit_s`` and ``_SETTLE_S`` simulated seconds, so that a
-        delivery step with a time limit of zero still takes effect.
+        ``deliver`` scenario step with a time limit of zero still takes effect.
         """
         self._sandbox.uncut(super().settle, node, max(limit_s, _SETTLE_S))
 
