@@ -105,8 +105,8 @@ class SandboxWorld(World):
 
         The scenario is interrupted only when the clock is about to move forward. The log may
         list events that share a timestamp in a different order from the one in which they
-        happened. Stopping part-way through a timestamp could therefore omit an event that the
-        user has already seen.
+        happened. If the scenario stopped between two such events, the new log could lack an
+        event that the user saw in the earlier run's log.
 
         Raises:
             ScenarioCut: the scenario is interrupted.
@@ -133,9 +133,9 @@ class SandboxWorld(World):
         """
         if not self.is_cut:
             return False
-        # If a node has logged an event at this timestamp, the earlier run's log has "n2 killed"
-        # before the point that the user picked, because orchestrator events are listed first.
-        # The scenario step must then finish, so that the new log contains "n2 killed" too.
+        # Among events with the same timestamp, the log lists orchestrator events before node
+        # events. So if the user picked a node event with this timestamp, they have already seen
+        # "n2 killed". The scenario step must then finish, so that the new log contains it too.
         now = takewhile(lambda line: line["at_ns"] == self.now_ns, reversed(self.lines))
         return all(line["node"] == "orchestrator" for line in now)
 

@@ -31,7 +31,10 @@ def context_name() -> str:
 
 
 def engine_address() -> str | None:
-    """Return the engine's ``unix://`` or ``tcp://`` address, or ``None`` for a missing context."""
+    """Return the engine's ``unix://`` or ``tcp://`` address.
+
+    Return ``None`` if the selected context does not exist.
+    """
     name = context_name()
     if name == DEFAULT:
         return os.environ.get("DOCKER_HOST") or _SOCKET
