@@ -133,9 +133,9 @@ class SandboxWorld(World):
         """
         if not self.is_cut:
             return False
-        # Among events with the same timestamp, the log lists orchestrator events before node
-        # events. So if the user picked a node event with this timestamp, they have already seen
-        # "n2 killed". The scenario step must then finish, so that the new log contains it too.
+        # "n2 killed" is an orchestrator event, and the log lists those before any node event
+        # with the same timestamp. So if a node has logged an event at the current simulated time,
+        # the user has already seen "n2 killed", and the new run must kill n2 too.
         now = takewhile(lambda line: line["at_ns"] == self.now_ns, reversed(self.lines))
         return all(line["node"] == "orchestrator" for line in now)
 
@@ -225,7 +225,7 @@ class CutWorld(VirtualWorld):
     ``kill n1 n2``, after n1 and before n2). An operation on a single node always finishes.
 
     Attributes:
-        done_to: the nodes that the last command was applied to.
+        done_to: the nodes that the latest scenario step has acted on so far.
     """
 
     def __init__(self, world: SandboxWorld, instances: Mapping[str, int]) -> None:

@@ -105,7 +105,7 @@ def try_command(
     """Test your own acceptor or node, in any language.
 
     \b
-    paxos-lab try -- node my-acceptor.js
+    paxos-lab try -- python my_acceptor.py
     paxos-lab try my_classes.py   (subclasses of Acceptor, Proposer or Learner)
 
     Your program runs with your permissions, without a sandbox.
@@ -128,7 +128,7 @@ def try_command(
         # a command on the host that was meant to run in a container.
         raise click.UsageError("--image is empty: give the name of a Docker image.")
     if not words and not image:
-        raise click.UsageError("Give a command, for example: paxos-lab try -- node acceptor.js")
+        raise click.UsageError("Give a command, for example: paxos-lab try -- python acceptor.py")
     if not image and Path(words[0]).is_dir() and not shutil.which(words[0]):
         raise click.UsageError(
             f"{words[0]} is a directory: give the command that runs your program."
