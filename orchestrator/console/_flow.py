@@ -7,6 +7,7 @@ acts only on the replies that reach it. :mod:`._flow_text` shortens and prints t
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, field
 from enum import Enum, auto
+from itertools import groupby
 from operator import attrgetter
 from typing import Final
 
@@ -55,6 +56,7 @@ class Row:
         remarks: what to print beside the row, each with the peers that it concerns.
         events: the IDs of the log events that the row shows.
         messages: the IDs of the ``*_sent`` events among them.
+        is_restart: whether the row is a node's restart, which no other row may be moved across.
     """
 
     kind: Kind
@@ -68,6 +70,7 @@ class Row:
     remarks: dict[str, set[str]] = field(default_factory=dict)
     events: set[str] = field(default_factory=set)
     messages: set[str] = field(default_factory=set)
+    is_restart: bool = False
 
 
 def names(nodes: Collection[str]) -> str:
@@ -133,7 +136,8 @@ class Flow:
             places, instance = {}, 0
             for row in section:
                 places[row] = instance = row.instance or instance
-            yield from sorted(section, key=places.__getitem__)
+            for _, part in groupby(section, attrgetter("is_restart")):
+                yield from sorted(part, key=places.__getitem__)
 
     def disks(self, instance: int) -> dict[str, list[str]]:
         """Return each final acceptor state of an instance, with the nodes that have it on disk."""
@@ -352,11 +356,12 @@ class Flow:
                 return None
             self._recovered.add(node)
             text = f"restarted from disk: {_disk_text(event)}"
-            return self._group(Row(Kind.NOTE, text, event["instance"], peers={node}))
+            row = Row(Kind.NOTE, text, event["instance"], peers={node}, is_restart=True)
+            return self._group(row)
         if node in self._recovered:
             self._recovered.remove(node)
             return None
-        return self._group(Row(Kind.NOTE, "restarted", peers={node}))
+        return self._group(Row(Kind.NOTE, "restarted", peers={node}, is_restart=True))
 
     def _chosen(self, instance: int | None) -> list[Line]:
         return list(self._state["instances"].get(str(instance), {}).get("chosen", []))

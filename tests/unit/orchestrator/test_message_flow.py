@@ -194,3 +194,17 @@ def test_values_stay_text_and_arrows_have_an_ascii_form():
     rows = rows_of(scenario, events_of(scenario), ascii_only=True)
     assert "client -> n1 propose '[red]\N{REPLACEMENT CHARACTER}[2J'" in rows
     assert_in_order(rows, "^n1 <- ")
+
+
+def test_a_restart_is_shown_before_the_node_replies_in_an_earlier_instance():
+    """Listing the instances one by one must not make a killed node appear to reply."""
+    steps = [
+        {"propose": {"at": "n1", "value": "apple", "instance": "first"}},
+        {"propose": {"at": "n1", "value": "pear", "instance": "second"}},
+        {"kill": "n1"},
+        {"start": "n1"},
+        {"propose": {"at": "n1", "value": "kiwi", "instance": "first"}},
+    ]
+    scenario = parse("own", {"title": "Own", "instances": ["first", "second"], "steps": steps})
+    rows = rows_of(scenario, events_of(scenario))
+    assert_in_order(rows, "^n1 killed", "^n1 restarted", "propose 'kiwi'", "'kiwi' is not")
