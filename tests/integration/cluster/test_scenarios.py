@@ -1,7 +1,7 @@
 """The scenarios on local nodes, run one after another on the same disks.
 
-CI runs all of them, and ``test_sim_scenarios`` always runs them in the simulator. Outside CI,
-fewer proposals are measured, on one cluster size, and a broken variant runs only if real
+CI runs all of them, and ``test_simulated_scenarios`` always runs them in the simulator. Outside
+CI, fewer proposals are measured, on one cluster size, and a broken variant runs only if real
 processes matter to its bug.
 """
 
