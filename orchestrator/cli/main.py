@@ -92,8 +92,8 @@ _GROUPS: Final = {
     "Live cluster: network faults": (
         "partition isolate cut cut-one-way heal drop delay duplicate reorder hold release"
     ),
-    "Live cluster: disk faults (needs up --disk-faults)": "disk-fault refuses",
-    "Live cluster: manual delivery (needs up --manual)": "deliver fire",
+    "Live cluster: disk faults (start with `up --disk-faults`)": "disk-fault refuses",
+    "Live cluster: manual delivery (start with `up --manual`)": "deliver fire",
     "Benchmarks": "bench bench-explorer",
     "Set up and publish": "completion compose base-image pyodide site",
 }

@@ -101,6 +101,12 @@ class Flow:
         events = [one for one in events if one.get("instance", 0) in {0, *instances}]
         self._sent = {line_id(one): one for one in events if _kind_of(one, "_sent")}
         self._received = {one.get("cause") for one in events if _kind_of(one, "_received")}
+        causes = {one.get("cause") for one in events}
+        self._unreceived = {
+            one["operation"]: one["to"]
+            for one in events
+            if one["event"] == "propose_invoked" and line_id(one) not in causes
+        }
         self._fated = {one["message"] for one in events if one["event"] in _FATES}
         self._is_manual = self._may_lose = is_manual
         self._state = empty()
@@ -204,6 +210,9 @@ class Flow:
                 return self._append(
                     Row(Kind.MESSAGE, text, instance, "client", peers={event["to"]})
                 )
+            case "propose_completed" if event["operation"] in self._unreceived:
+                text = f"The request did not reach {self._unreceived[event['operation']]}."
+                return self._append(Row(Kind.NOTE, text, instance))
             case "propose_answered":
                 row = Row(Kind.MESSAGE, _answer_text(event), instance, node, peers={"client"})
                 return self._append(row)

@@ -103,8 +103,8 @@ class SandboxWorld(World):
     def advance(self, until_ns: int) -> bool:
         """Take the next simulator step; return ``False`` if none is due by ``until_ns``.
 
-        The scenario is interrupted only when the clock is about to move forward. The log may
-        list events that share a timestamp in a different order from the one in which they
+        The scenario is interrupted only when the clock is about to move forward. When events have
+        the same timestamp, their order in the log may differ from the order in which they
         happened. If the scenario stopped between two such events, the new log could lack an
         event that the user saw in the earlier run's log.
 
@@ -133,9 +133,9 @@ class SandboxWorld(World):
         """
         if not self.is_cut:
             return False
-        # "n2 killed" is an orchestrator event, and the log lists those before any node event
-        # with the same timestamp. So if a node has logged an event at the current simulated time,
-        # the user has already seen "n2 killed", and the new run must kill n2 too.
+        # Suppose that a node has logged an event at the current simulated time. In the earlier
+        # run's log, "n2 killed" came before that event, because orchestrator events are listed
+        # first. The user saw it there, so the new run must kill n2 too.
         now = takewhile(lambda line: line["at_ns"] == self.now_ns, reversed(self.lines))
         return all(line["node"] == "orchestrator" for line in now)
 

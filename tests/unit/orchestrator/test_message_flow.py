@@ -11,7 +11,7 @@ from orchestrator.harness.simulation import play_sim
 from orchestrator.scenarios.catalog import broken_names, scenario_names
 from orchestrator.scenarios.files import find_scenario, read_scenario
 from paxos.checker import check_lines, merge
-from paxos.events import line_id
+from paxos.events import line_id, narrate
 from paxos.scenario import parse
 
 NO_ROOM = 1
@@ -208,3 +208,19 @@ def test_a_restart_is_shown_before_the_node_replies_in_an_earlier_instance():
     scenario = parse("own", {"title": "Own", "instances": ["first", "second"], "steps": steps})
     rows = rows_of(scenario, events_of(scenario))
     assert_in_order(rows, "^n1 killed", "^n1 restarted", "propose 'kiwi'", "'kiwi' is not")
+
+
+def test_request_to_a_node_that_is_down_has_an_outcome():
+    """No node logs a reply, so the client's own event must be shown."""
+    steps = [{"kill": "n2"}, {"propose": {"name": "p", "at": "n2", "value": "pear"}}]
+    scenario = parse("own", {"title": "Own", "steps": steps})
+    assert_in_order(rows_of(scenario, events_of(scenario)), "client → n2", "did not reach n2")
+
+
+def test_frozen_evidence_of_faults_is_shown_in_plain_words():
+    """The log keeps its released wording, and only the display differs."""
+    scenario, events = run_of("pause")
+    paused = next(one for one in events if one.get("evidence") == "it stands still")
+    assert "n1 paused: it handles no messages." in rows_of(scenario, events)
+    on_docker = paused | {"evidence": "docker pause, Docker shows it paused"}
+    assert narrate(on_docker) == "n1 paused: Docker confirms that the container is paused."
