@@ -28,7 +28,7 @@ _EXIT_CODES: Final = """\
 | Command | 0 | 1 | 3 |
 |---|---|---|---|
 | `demo`, `scenario`, `scenarios`, `check` | Safety held and every expectation was met | \
-A rule was violated, an expectation was not met, or replaying a node's logged inputs did not reproduce its logged actions | \
+A rule was violated, an expectation was not met, or the checker found a logged step that the protocol code would not have taken | \
 The log cannot show whether safety held |
 | `broken` | Each scenario violated the expected rule first | At least one did not | |
 | `explore` | Every property holds, and everything that must be reachable was reached | \

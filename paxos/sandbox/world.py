@@ -133,9 +133,10 @@ class SandboxWorld(World):
         """
         if not self.is_cut:
             return False
-        # Suppose that a node has logged an event at the current simulated time. In the earlier
-        # run's log, "n2 killed" came before that event, because orchestrator events are listed
-        # first. The user saw it there, so the new run must kill n2 too.
+        # Do not interrupt if a node has already logged an event at the current simulated time.
+        # Among events with the same timestamp, the log lists orchestrator events first. So a user
+        # who saw the node's event in the earlier log also saw "n2 killed", and the new run must
+        # kill n2 too.
         now = takewhile(lambda line: line["at_ns"] == self.now_ns, reversed(self.lines))
         return all(line["node"] == "orchestrator" for line in now)
 

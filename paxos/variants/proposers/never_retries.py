@@ -23,9 +23,9 @@ VARIANT = Variant(
     insight=Insight.RETRIES,
     seen_in="multi-paxos-example #4",
     story=(
-        "In multi-paxos-example, the proposer retried only after a quorum of Nacks. With two of "
-        "five acceptors down, it could get two Promises and one Nack, and then it neither "
-        "continued nor retried."
+        "In multi-paxos-example, a third-party implementation, the proposer retried only after a "
+        "quorum of Nacks. With two of five acceptors down, it could get two Promises and one "
+        "Nack, and then it neither continued nor retried."
     ),
     seeds=50,
     roles=Roles(proposer=NeverRetries),
