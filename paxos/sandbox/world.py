@@ -103,7 +103,7 @@ class SandboxWorld(World):
     def advance(self, until_ns: int) -> bool:
         """Take the next simulator step; return ``False`` if none is due by ``until_ns``.
 
-        The scenario is interrupted only when the clock is about to move forward. When events have
+        This method interrupts only when the clock is about to move forward. When events have
         the same timestamp, their order in the log may differ from the order in which they
         happened. If the scenario stopped between two such events, the new log could lack an
         event that the user saw in the earlier run's log.
@@ -134,9 +134,8 @@ class SandboxWorld(World):
         if not self.is_cut:
             return False
         # Do not interrupt if a node has already logged an event at the current simulated time.
-        # Among events with the same timestamp, the log lists orchestrator events first. So a user
-        # who saw the node's event in the earlier log also saw "n2 killed", and the new run must
-        # kill n2 too.
+        # The log lists "n1 killed" and "n2 killed" before any node's event with that timestamp.
+        # A user who picked such an event has seen both kills, so the new run must perform both.
         now = takewhile(lambda line: line["at_ns"] == self.now_ns, reversed(self.lines))
         return all(line["node"] == "orchestrator" for line in now)
 
