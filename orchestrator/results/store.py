@@ -93,8 +93,7 @@ def remove_run(logs: Path, run: str) -> bool:
     """Remove a run directory unless it is being written; return whether it was removed.
 
     The directory is first renamed to a staging name. Readers therefore never see it half deleted.
-    If the removal
-    is interrupted, the remaining files are deleted when the next scenario starts.
+    If the removal is interrupted, the remaining files are deleted when the next scenario starts.
     """
     folder = logs / run
     with contextlib.ExitStack() as holding:

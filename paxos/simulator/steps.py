@@ -2,8 +2,8 @@
 
 The protocol core is a pure function of a state and an input, so its results can be reused. A
 simulation visits the same few states many times, and so do simulations with other seeds. For each
-pair of state and input seen so far, the cache stores the next state, the
-effects, and the log event of each effect. The first time that a state receives an input, the real protocol core computes the result.
+pair of state and input seen so far, the cache stores the next state, the effects, and the log
+event of each effect. For a new pair, the real protocol core computes the result.
 
 States and inputs are interned: equal ones are represented by a single object. A transition can
 therefore be looked up by object identity, without hashing the whole state again.

@@ -113,7 +113,7 @@ def try_command(
     See docs/how-to/test-your-implementation.md.
 
     \b
-    Exit codes: 0 all tests passed, except any that could not be run
+    Exit codes: 0 all parts passed, except any that could not be run
                 1 a part failed
                 2 usage error, or the program did not start or crashed
                 3 no verdict, for example after a timeout
