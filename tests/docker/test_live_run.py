@@ -229,8 +229,9 @@ def test_a_container_that_took_the_name_of_ours_is_left_alone(
     bring_up(Places(lab.home), NODE_COUNT, print)
 
 
-def test_a_cluster_that_is_gone_is_not_offered(lab: Lab, site: Page) -> None:
-    """The web UI says what to do."""
+def test_local_nodes_are_offered_once_the_containers_are_gone(lab: Lab, site: Page) -> None:
+    """The web UI also says how to get containers again."""
     lab.done("down", "--nodes", str(NODE_COUNT))
-    live = next(found for _ in range(1_000) if not (found := site.live())["available"])
+    live = next(found for _ in range(1_000) if "local processes" in (found := site.live())["why"])
+    assert live["available"]
     assert "`make up" in live["why"]

@@ -139,14 +139,12 @@ class TestFocus:
         expect(page).to_have_url(re.compile(f"{re.escape(before)}$"))
 
     def test_a_list_handles_the_keys_that_select_its_options(self, shared: Page) -> None:
-        """Typing “t” chooses “the story” and leaves the axis; a key that no option has goes to the page."""
+        """The shortcut “m” selects “main events” here. A key that no option has goes to the page."""
         page = reopened(shared, f"#run={RUN}")
         shown = page.get_by_label("Show", exact=True)
         shown.focus()
-        page.keyboard.press("t")
+        page.keyboard.press("m")
         expect(shown).to_have_value("story")
-        by_order = page.get_by_role("button", name="by order")
-        expect(by_order).to_have_attribute("aria-pressed", "true")
         page.keyboard.press("c")
         expect(page.get_by_role("button", name="Highlight causal history")).to_have_attribute(
             "aria-pressed", "true"

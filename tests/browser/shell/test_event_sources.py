@@ -309,7 +309,7 @@ def test_it_is_shared_as_scenario_and_link_where_it_has_them(shown: Shown, tmp_p
         button = page.get_by_role("button", name="Scenario", exact=True)
         if shown.source == "live":
             expect(button).to_be_disabled()
-            expect(page.locator("#share-scenario")).to_contain_text("in its folder")
+            expect(page.locator("#share-scenario")).to_contain_text("in its directory")
         else:
             button.click()
             expect(page.locator(".share-said")).to_contain_text("only a log")

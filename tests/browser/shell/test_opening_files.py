@@ -80,7 +80,7 @@ class TestChoosing:
             ("other.jsonl", '{"level":"info"}\n', "no such event"),
             ("notes.md", "# Notes\n", "notes.md is not a Paxos Lab log: it is plain text"),
             ("empty.jsonl", "", "empty.jsonl is empty"),
-            ("history.jsonl", "{}\n", "history.jsonl holds no log"),
+            ("history.jsonl", "{}\n", "history.jsonl contains no log"),
         ],
     )
     def test_a_file_that_is_not_a_log_shows_an_error(
