@@ -57,7 +57,7 @@ class SandboxWorld(World):
     """A simulated cluster that limits the size of its log and can interrupt its scenario.
 
     Attributes:
-        first: the number of events that the nodes logged while starting, before the run began.
+        first: the number of start-up events, which do not count as events of the run.
         cut_at: the scenario is interrupted once the run has logged this many events.
         remembering: the same object as ``network``, declared with its more specific type.
         wait_count: the number of simulator steps taken while the scenario was waiting for
@@ -103,10 +103,9 @@ class SandboxWorld(World):
     def advance(self, until_ns: int) -> bool:
         """Take the next simulator step; return ``False`` if none is due by ``until_ns``.
 
-        This method interrupts only when the clock is about to move forward. When events have
-        the same timestamp, their order in the log may differ from the order in which they
-        happened. If the scenario stopped between two such events, the new log could lack an
-        event that the user saw in the earlier run's log.
+        Events with the same timestamp are not always logged in the order in which they happened.
+        So all events of one timestamp are allowed to happen before the scenario is interrupted.
+        This ensures that the new run contains every event up to the one that the user picked.
 
         Raises:
             ScenarioCut: the scenario is interrupted.
@@ -127,15 +126,15 @@ class SandboxWorld(World):
 
     @property
     def is_cut_between(self) -> bool:
-        """Whether to interrupt a scenario step that has acted on only some of its nodes.
+        """Whether to interrupt the scenario in the middle of a step that names several nodes.
 
-        For example, ``kill n1 n2`` may have killed n1 but not yet n2.
+        For example, the user can take over ``kill n1 n2`` after n1 is killed and before n2 is.
         """
         if not self.is_cut:
             return False
-        # Do not interrupt if a node has already logged an event at the current simulated time.
-        # The log lists "n1 killed" and "n2 killed" before any node's event with that timestamp.
-        # A user who picked such an event has seen both kills, so the new run must perform both.
+        # Within one timestamp, the log lists the orchestrator's events first (here, both kills)
+        # and the nodes' events after them. If the user picked a node's event, both kills came
+        # before it in the log. The step must then finish, so the result is False.
         now = takewhile(lambda line: line["at_ns"] == self.now_ns, reversed(self.lines))
         return all(line["node"] == "orchestrator" for line in now)
 
@@ -143,9 +142,8 @@ class SandboxWorld(World):
         """Advance the clock by one microsecond, as is done before every scenario step.
 
         Raises:
-            ScenarioCut: the scenario was interrupted before the microsecond had passed. The
-                user's first command then calls :meth:`tick`, which advances the clock only by the
-                rest of that microsecond.
+            ScenarioCut: the scenario was interrupted during the microsecond. The next call of
+                :meth:`tick` completes that microsecond instead of starting another.
         """
         until_ns = self._owed_ns = self.now_ns + _TICK_NS
         waited = self.wait_count
