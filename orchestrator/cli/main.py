@@ -74,8 +74,7 @@ Use `paxos-lab COMMAND --help` for the arguments and options of a command.
 _EPILOG: Final = """\b
 Exit codes: 0 safety held and every expectation was met
             1 a safety rule was violated, an expectation was not met, or
-              the checker found a logged step that the protocol code would
-              not have taken
+              a node did not follow the protocol
             2 usage or environment error
             3 inconclusive: the log cannot show whether safety held
 

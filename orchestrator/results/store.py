@@ -31,7 +31,8 @@ class KeptRun:
         verdict: a label from :data:`SAFETY`, or one of these:
 
             - ``unmet``: safety held, but an expectation was not met;
-            - ``wire held``: only network messages could be observed, and they violated no rule;
+            - ``wire held``: a user's program was tested, and its network messages violated no
+              rule. Rules about a node's internal state were not checked;
             - ``unfinished``: the run is still being written, or its orchestrator was killed.
         begun_s: the start time, in seconds since 1970.
     """
@@ -113,7 +114,7 @@ def remove_run(logs: Path, run: str) -> bool:
 
 
 def repair_latest(logs: Path) -> None:
-    """Point ``latest`` at the newest remaining run if its target was removed."""
+    """Repair a dangling ``latest`` symlink by pointing it at the newest finished run."""
     latest = logs / "latest"
     if not latest.is_symlink() or latest.exists():
         return

@@ -27,8 +27,8 @@ from paxos.simulator.virtual import VirtualWorld
 from paxos.simulator.world import World
 
 _TICK_NS: Final = 1_000
-_EVENTS_A_LINE: Final = 20
-"""The number of simulator steps that a run may take per log event.
+_STEPS_PER_EVENT: Final = 20
+"""A run's limit on simulator steps is this number times its limit on log events.
 
 This stops a run that keeps taking steps without logging anything.
 """
@@ -84,7 +84,7 @@ class SandboxWorld(World):
         self.end_count = 0
         self._uncut = 0
         self._owed_ns: int | None = None
-        self._left = recipe.most_lines * _EVENTS_A_LINE
+        self._left = recipe.most_lines * _STEPS_PER_EVENT
         self._most_lines = recipe.most_lines
         # As in every world, the run starts once all nodes and links are ready.
         self.run()
@@ -103,9 +103,9 @@ class SandboxWorld(World):
     def advance(self, until_ns: int) -> bool:
         """Take the next simulator step; return ``False`` if none is due by ``until_ns``.
 
-        Events with the same timestamp are not always logged in the order in which they happened.
-        So all events of one timestamp are allowed to happen before the scenario is interrupted.
-        This ensures that the new run contains every event up to the one that the user picked.
+        The interruption waits until every event with the current timestamp has happened. Such
+        events are not always logged in the order in which they happened, so an earlier
+        interruption could leave out the event that the user picked.
 
         Raises:
             ScenarioCut: the scenario is interrupted.
@@ -132,9 +132,9 @@ class SandboxWorld(World):
         """
         if not self.is_cut:
             return False
-        # Within one timestamp, the log lists the orchestrator's events first (here, both kills)
-        # and the nodes' events after them. If the user picked a node's event, both kills came
-        # before it in the log. The step must then finish, so the result is False.
+        # The step can be split only if no node has logged anything at the current time. The log
+        # sorts the orchestrator's events before the nodes' events of the same timestamp, so an
+        # event that a node logged always appears after the complete step.
         now = takewhile(lambda line: line["at_ns"] == self.now_ns, reversed(self.lines))
         return all(line["node"] == "orchestrator" for line in now)
 
@@ -142,8 +142,8 @@ class SandboxWorld(World):
         """Advance the clock by one microsecond, as is done before every scenario step.
 
         Raises:
-            ScenarioCut: the scenario was interrupted during the microsecond. The next call of
-                :meth:`tick` completes that microsecond instead of starting another.
+            ScenarioCut: the scenario was interrupted before the clock reached the new time.
+                That time is remembered, and the user's first command advances the clock to it.
         """
         until_ns = self._owed_ns = self.now_ns + _TICK_NS
         waited = self.wait_count
@@ -251,8 +251,8 @@ class CutWorld(VirtualWorld):
     def settle(self, node: str, limit_s: float) -> None:
         """Wait, without interruption, until a node has finished handling a delivered message.
 
-        The timeout is the larger of ``limit_s`` and ``_SETTLE_S`` simulated seconds, so that a
-        ``deliver`` scenario step with a time limit of zero still takes effect.
+        The timeout is raised to at least ``_SETTLE_S``. With a timeout of zero, the wait would
+        end before the node had handled the message.
         """
         self._sandbox.uncut(super().settle, node, max(limit_s, _SETTLE_S))
 

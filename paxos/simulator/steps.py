@@ -66,7 +66,7 @@ class SendAct:
 
 @dataclass(slots=True, eq=False)
 class PersistAct:
-    """A record to write to disk.
+    """A record to write to disk, and the log event that reports the write.
 
     If ``sync`` is true, the event is logged after the record has been synced. Otherwise the event
     is logged before the record is written.
@@ -164,7 +164,7 @@ class StepCache:
     def state(self, instance: protocol.Instance) -> State:
         """Return the interned object for a state."""
         if len(self._states) >= STATE_LIMIT:
-            # States that are still referenced keep their transitions, which remain valid.
+            # Clearing the cache is safe, because each State object stores its own transitions.
             self._states.clear()
             self._givens.clear()
             self._firsts.clear()

@@ -176,7 +176,7 @@ class DockerCluster:
         """Pause a container, and confirm it with the engine."""
         with engine.doing(f"pausing {node}"):
             self._api.pause(self._container(node))
-        # This text is logged and must not change. Users see a plainer sentence instead.
+        # Stored scenarios may match this logged text, so it must not change.
         return self._confirm(node, Condition.PAUSED, "docker pause, Docker shows it paused")
 
     def resume(self, node: str) -> str:
