@@ -410,7 +410,7 @@ def _message_row(event: Line, source: str, to: str) -> Row:
         report = "nothing accepted" if event["accepted"] is None else "reports "
         text = f"Promise({ballot}), {report}{_pair_text(event['accepted'])}"
     elif kind == "nack":
-        text = f"Nack({ballot}), has promised {event['promised']}"
+        text = f"Nack({ballot}), already promised {event['promised']}"
     elif kind in {"accept", "learn"}:
         text = kind.title() + _pair_text(event)
     else:

@@ -4,6 +4,10 @@ The user picks an event, say the 50th, in the log of an earlier run. The sandbox
 again until the new log has 50 events, interrupts it, and continues with the user's commands.
 Those commands can also act on messages in flight.
 
+The log is sorted by timestamp, and within one timestamp the orchestrator's events come first. So
+the 50th event in the log is not always the 50th to happen. To be sure that the picked event has
+happened, the sandbox normally finishes all events of the current timestamp before it interrupts.
+
 Two kinds of step occur here. A *scenario step* is an entry of the scenario, such as ``kill``.
 A *simulator step* delivers one message or fires one timer.
 """
@@ -38,15 +42,12 @@ _SETTLE_S: Final = 15.0
 BY_HAND: Final = "by hand"
 """The ``rule`` field of the event that is logged when the user acts on a single message.
 
-When a filter rule drops, delays or duplicates a message, the field has that rule's name instead.
+If an injected fault acts on the message, the field has the fault's name instead.
 """
 
 
 class ScenarioCut(Exception):
-    """Raised to interrupt the scenario at the point where the user takes over.
-
-    The ``after`` field of the user's first command gives that point as a number of log events.
-    """
+    """Raised to interrupt the scenario at the point where the user takes over."""
 
 
 class Full(Exception):
@@ -103,10 +104,6 @@ class SandboxWorld(World):
     def advance(self, until_ns: int) -> bool:
         """Take the next simulator step; return ``False`` if none is due by ``until_ns``.
 
-        The interruption waits until every event with the current timestamp has happened. Such
-        events are not always logged in the order in which they happened, so an earlier
-        interruption could leave out the event that the user picked.
-
         Raises:
             ScenarioCut: the scenario is interrupted.
             Full: the log has reached its size limit.
@@ -132,9 +129,8 @@ class SandboxWorld(World):
         """
         if not self.is_cut:
             return False
-        # The step can be split only if no node has logged anything at the current time. The log
-        # sorts the orchestrator's events before the nodes' events of the same timestamp, so an
-        # event that a node logged always appears after the complete step.
+        # Suppose that a node has logged an event at the current timestamp. The user may have
+        # picked that event, and the log shows it after both kills. So both kills must run.
         now = takewhile(lambda line: line["at_ns"] == self.now_ns, reversed(self.lines))
         return all(line["node"] == "orchestrator" for line in now)
 
@@ -142,8 +138,8 @@ class SandboxWorld(World):
         """Advance the clock by one microsecond, as is done before every scenario step.
 
         Raises:
-            ScenarioCut: the scenario was interrupted before the clock reached the new time.
-                That time is remembered, and the user's first command advances the clock to it.
+            ScenarioCut: the scenario was interrupted. The target time is saved, and the user's
+                first command advances the clock to that target.
         """
         until_ns = self._owed_ns = self.now_ns + _TICK_NS
         waited = self.wait_count

@@ -164,7 +164,8 @@ class StepCache:
     def state(self, instance: protocol.Instance) -> State:
         """Return the interned object for a state."""
         if len(self._states) >= STATE_LIMIT:
-            # Clearing the cache is safe, because each State object stores its own transitions.
+            # A running simulation may still hold State objects after the cache is cleared.
+            # They keep working, because each of them stores its own transitions.
             self._states.clear()
             self._givens.clear()
             self._firsts.clear()

@@ -176,7 +176,7 @@ class DockerCluster:
         """Pause a container, and confirm it with the engine."""
         with engine.doing(f"pausing {node}"):
             self._api.pause(self._container(node))
-        # Stored scenarios may match this logged text, so it must not change.
+        # This text is logged. Users' scenario files may expect it, so it must not change.
         return self._confirm(node, Condition.PAUSED, "docker pause, Docker shows it paused")
 
     def resume(self, node: str) -> str:
@@ -293,7 +293,7 @@ class DockerCluster:
     def _reason(self, node: str, code: int) -> str:
         """Return why a container exited, for the ``reason`` of its ``node_exited`` event.
 
-        Stored scenarios may match these texts, so their wording must not change.
+        Users' scenario files may expect these exact texts, so they must not change.
         """
         if self._state(node)["OOMKilled"]:
             # The kernel's out-of-memory killer ended the process. The text below is logged

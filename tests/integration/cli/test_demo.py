@@ -120,7 +120,7 @@ def test_demo_shows_both_phases_competition_recovery_and_a_partition(
     for row in (
         "n1 → all Prepare(1.n1)",
         "n1 → all Accept(1.n1, 'apple')",
-        "n1 ← all Nack(1.n1), has promised 1.n5",
+        "n1 ← all Nack(1.n1), already promised 1.n5",
         "n1 → client 'pear' is chosen; 'apple' is not",
         "n1 n2 n3 n4 n5 killed with SIGKILL",
         "restarted from disk: promised 1.n1, accepted (1.n1, 'apple')",

@@ -105,7 +105,7 @@ def test_competing_shows_the_first_proposer_and_both_instances():
         rows_of(*run_of("competing"), NO_ROOM),
         "^Instance 1$",
         r"n1 → all Accept\(1.n1, 'apple'\) \[held",
-        r"n1 ← .* Nack\(1.n1\), has promised 1.n5",
+        r"n1 ← .* Nack\(1.n1\), already promised 1.n5",
         "3 of 5: 'pear' is chosen",
         "^Instance 2$",
         "3 of 5: 'mango' is chosen",
