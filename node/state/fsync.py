@@ -1,7 +1,7 @@
 """Portable fsync, used for every sync by the nodes and the orchestrator.
 
 On Linux and BSD, fsync guarantees durability. On macOS it leaves data in the drive's
-cache and Python has no fdatasync, so ``F_FULLFSYNC`` is used instead.
+cache, so ``F_FULLFSYNC`` is used instead.
 """
 
 import errno
@@ -18,6 +18,7 @@ _NO_SUCH_SERVICE: Final = frozenset({errno.ENOTSUP, errno.EOPNOTSUPP, errno.ENOT
 def sync_content(descriptor: int) -> None:
     """Make a file's content and length durable."""
     if not _flushed(descriptor):
+        # Python has no fdatasync on macOS.
         getattr(os, "fdatasync", os.fsync)(descriptor)
 
 

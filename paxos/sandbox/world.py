@@ -32,9 +32,9 @@ from paxos.simulator.world import World
 
 _TICK_NS: Final = 1_000
 _STEPS_PER_EVENT: Final = 20
-"""A run's limit on simulator steps is this number times its limit on log events.
+"""Simulator steps allowed per log event, on average.
 
-This stops a run that keeps taking steps without logging anything.
+The limit stops a run that keeps taking steps without logging anything.
 """
 
 _SETTLE_S: Final = 15.0
@@ -129,8 +129,9 @@ class SandboxWorld(World):
         """
         if not self.is_cut:
             return False
-        # Suppose that a node has logged an event at the current timestamp. The user may have
-        # picked that event, and the log shows it after both kills. So both kills must run.
+        # Kills are logged by the orchestrator, so the log lists them before any event that a node
+        # logged with the same timestamp. If there is such an event, the user may have picked it.
+        # That user has seen both kills, so both must run.
         now = takewhile(lambda line: line["at_ns"] == self.now_ns, reversed(self.lines))
         return all(line["node"] == "orchestrator" for line in now)
 
@@ -138,9 +139,9 @@ class SandboxWorld(World):
         """Advance the clock by one microsecond, as is done before every scenario step.
 
         Raises:
-            ScenarioCut: the scenario was interrupted. The target time is saved, and the user's
-                first command advances the clock to that target.
+            ScenarioCut: the scenario was interrupted.
         """
+        # If the loop below is interrupted, tick() continues to this same time.
         until_ns = self._owed_ns = self.now_ns + _TICK_NS
         waited = self.wait_count
         while self.advance(until_ns):
