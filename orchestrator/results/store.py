@@ -51,7 +51,7 @@ def kept_runs(logs: Path) -> list[KeptRun]:
         # Another process may remove it meanwhile.
         with contextlib.suppress(FileNotFoundError):
             found.append((folder.stat().st_mtime_ns, _read(folder)))
-    # Several runs may start in the same second.
+    # Several runs may start in the same second, so break ties by modification time.
     found.sort(key=lambda one: (one[1].begun_s, one[0]), reverse=True)
     return [run for _, run in found]
 

@@ -131,7 +131,7 @@ class SandboxWorld(World):
             return False
         # Kills are logged by the orchestrator, so the log lists them before any event that a node
         # logged with the same timestamp. If there is such an event, the user may have picked it.
-        # That user has seen both kills, so both must run.
+        # Both kills precede that event in the log, so both must run before the interruption.
         now = takewhile(lambda line: line["at_ns"] == self.now_ns, reversed(self.lines))
         return all(line["node"] == "orchestrator" for line in now)
 
@@ -141,7 +141,7 @@ class SandboxWorld(World):
         Raises:
             ScenarioCut: the scenario was interrupted.
         """
-        # If the loop below is interrupted, tick() continues to this same time.
+        # Save the target time. If the loop is interrupted, the next tick() advances to it.
         until_ns = self._owed_ns = self.now_ns + _TICK_NS
         waited = self.wait_count
         while self.advance(until_ns):

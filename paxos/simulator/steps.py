@@ -125,7 +125,7 @@ class CachedStep:
     """The protocol core's result for one input.
 
     Attributes:
-        line: the input's log event, without its ``cause``.
+        line: the log event for the input. The field that names its cause is added later.
         after: the next state.
         acts: the effects, in order.
     """

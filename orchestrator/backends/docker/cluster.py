@@ -76,7 +76,8 @@ class DockerCluster:
     """The containers of one cluster that `make up` created. Implements ``Cluster``.
 
     Args:
-        places: the lab directory. It holds the lock that keeps two runs from using one cluster.
+        places: the lab directory. It contains the lock file that keeps two runs from using one
+            cluster.
         only_look: do not take that lock. Use this if you only inspect the cluster.
         layout: the names and addresses; by default those of `make up`.
 
