@@ -162,7 +162,8 @@ class Report:
         """Return JUnit XML with one test case per part.
 
         Every case that did not pass contains a ``failure``, ``error`` or ``skipped`` element.
-        A part that was not checked is ``skipped`` if the trial passed, and an ``error`` otherwise.
+        A part that was not checked gets a ``skipped`` element if the trial passed, and an
+        ``error`` element otherwise.
         """
         suite = ET.Element("testsuite", name="paxos-lab try", tests=str(len(self.results)))
         about = ET.SubElement(suite, "properties")

@@ -129,9 +129,9 @@ class SandboxWorld(World):
         """
         if not self.is_cut:
             return False
-        # Kills are logged by the orchestrator, so the log lists them before any event that a node
-        # logged with the same timestamp. If there is such an event, the user may have picked it.
-        # Both kills precede that event in the log, so both must run before the interruption.
+        # Do not interrupt if a node has logged an event at this timestamp, because the user may
+        # have picked that event. The log lists the orchestrator's events first, so the user saw
+        # both kills before it and expects both nodes to be down.
         now = takewhile(lambda line: line["at_ns"] == self.now_ns, reversed(self.lines))
         return all(line["node"] == "orchestrator" for line in now)
 
@@ -248,8 +248,8 @@ class CutWorld(VirtualWorld):
     def settle(self, node: str, limit_s: float) -> None:
         """Wait, without interruption, until a node has finished handling a delivered message.
 
-        The timeout is raised to at least ``_SETTLE_S``. With a timeout of zero, the wait would
-        end before the node had handled the message.
+        The timeout is ``limit_s`` or ``_SETTLE_S``, whichever is longer. With a timeout of zero,
+        the wait would end before the node had handled the message.
         """
         self._sandbox.uncut(super().settle, node, max(limit_s, _SETTLE_S))
 

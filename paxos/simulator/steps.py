@@ -34,8 +34,9 @@ class Given:
     Attributes:
         kind: the kind of input, such as ``prepare``. Failpoints select inputs by this name.
         source: the sender, or 0 if the input is not a message.
-        is_reply: whether the input is a reply to a request. Message filter rules, such as drop
-            and delay, are applied to a reply at its receiver, and to a request at its sender.
+        is_reply: whether the input is a reply to a request. This decides which node injects faults
+            such as drop and delay: the node that sends a request does so for both the request
+            and its reply.
         timer: the timer that fired, if the input is a timeout.
     """
 
@@ -125,7 +126,7 @@ class CachedStep:
     """The protocol core's result for one input.
 
     Attributes:
-        line: the log event for the input. The field that names its cause is added later.
+        line: the log event that reports the input.
         after: the next state.
         acts: the effects, in order.
     """
