@@ -4,6 +4,7 @@ They are armed only through the Control service. A failpoint set in the environm
 would fire again after every restart.
 """
 
+import asyncio
 import os
 import signal
 from collections.abc import Callable
@@ -37,24 +38,35 @@ class Failpoints:
         self._write_last = write_last
         self._files = files
         self._armed: list[Armed] = []
+        self._fired: list[Armed] = []
 
     @property
     def armed(self) -> tuple[Armed, ...]:
-        """The armed failpoints, in the order in which they were armed."""
-        return tuple(self._armed)
+        """The armed failpoints, in the order of arming, after any that wait to kill the node."""
+        return (*self._fired, *self._armed)
 
     def arm(self, armed: Armed) -> None:
-        """Arm a failpoint. It fires once, because it ends the process."""
+        """Arm a failpoint. It fires at most once."""
         self._armed.append(armed)
         self._write(armed.armed_line())
 
     def disarm(self) -> None:
-        """Disarm all failpoints."""
+        """Disarm all failpoints that have not fired."""
         self._armed.clear()
 
     def due(self, failpoint: Failpoint, instance: int, kind: str) -> Armed | None:
         """Return the armed failpoint that must fire at this point, if any."""
         return due(self._armed, failpoint, instance, kind)
+
+    def strike_after(self, armed: Armed, instance: int, ends: list[asyncio.Future[None]]) -> None:
+        """Fire a failpoint now, but kill the process only when these calls have ended.
+
+        The node keeps running meanwhile, because a message may be addressed to itself. The
+        failpoint must not interrupt another step during that time.
+        """
+        self._armed.remove(armed)
+        self._fired.append(armed)
+        asyncio.gather(*ends).add_done_callback(lambda _: self.strike(armed, instance))
 
     def strike(self, armed: Armed, instance: int) -> NoReturn:
         """Log ``failpoint_hit`` and kill the process with SIGKILL, without any clean-up."""

@@ -61,9 +61,9 @@ class FailingEffects(Effects):
     async def _to_disk(self, written: list[Write]) -> None:
         synced = [one.step.arrival for one in written if one.persist.sync]
         await self._fire_if_due(Failpoint.BEFORE_WRITE, synced)
-        if self._due(Failpoint.BEFORE_SYNC, synced) is not None:
+        if (due := self._due(Failpoint.BEFORE_SYNC, synced)) is not None:
             await self.disk.append([one.persist.record for one in written])
-            await self._fire_if_due(Failpoint.BEFORE_SYNC, synced)
+            await self._fire(*due)
         await super()._to_disk(written)
         await self._fire_if_due(Failpoint.AFTER_SYNC, synced)
 
@@ -99,9 +99,12 @@ class FailingEffects(Effects):
     async def _fire_if_due(self, failpoint: Failpoint, arrivals: list[Arrival]) -> None:
         due = self._due(failpoint, arrivals)
         if due is not None:
-            self.log.flush()
-            await self.transport.settled()
-            self.failpoints.strike(*due)
+            await self._fire(*due)
+
+    async def _fire(self, armed: Armed, instance: int) -> None:
+        self.log.flush()
+        await self.transport.settled()
+        self.failpoints.strike(armed, instance)
 
     def _sends_before_dying(self, step: OpenStep) -> tuple[str, Armed] | None:
         """Return the message kind and the ``BETWEEN_SENDS`` failpoint due in this step, if any."""
@@ -119,10 +122,8 @@ class FailingEffects(Effects):
         return None
 
     def _die_after(self, armed: Armed, step: OpenStep, ends: list[asyncio.Future[None]]) -> None:
-        # Do not block the event loop while waiting: a message may be addressed to this node.
         self.dying = True
-        number = step.arrival.instance
-        asyncio.gather(*ends).add_done_callback(lambda _: self.failpoints.strike(armed, number))
+        self.failpoints.strike_after(armed, step.arrival.instance, ends)
 
 
 def _record_follows(step: OpenStep) -> bool:

@@ -1,5 +1,6 @@
 """Nodes as real processes: decisions, crashes, start-up, shutdown, faults and limits."""
 
+import contextlib
 import itertools
 import json
 import os
@@ -272,6 +273,19 @@ class TestFailpoints:
         assert n1.ended() == -signal.SIGKILL
         three["n2"].wait_for("learn_received", source="n1")
         assert not three["n3"].events("learn_received", source="n1")
+
+    def test_failpoint_does_not_fire_again_while_the_node_is_dying(self, three: Cluster) -> None:
+        """The first Prepare is held, so n1 stays alive and starts a ballot in another instance."""
+        n1 = three["n1"]
+        n1.gate(control_pb2.GateRule(name="hold", action="HOLD", kinds=["prepare"]))
+        n1.arm(ARM.BETWEEN_SENDS, "prepare")
+        for instance in (1, 2):
+            n1.propose(instance, "apple", timeout_ms=1)
+        assert [line["instance"] for line in n1.events("prepare_sent")] == [1, 2, 2, 2]
+        with contextlib.suppress(grpc.RpcError):  # n1 may die before it replies.
+            n1.release(n1.held(1, 1)[0].number)
+        assert n1.ended() == -signal.SIGKILL
+        assert [line["instance"] for line in n1.events("failpoint_hit")] == [1]
 
 
 class TestStart:
