@@ -9,6 +9,7 @@ from typing import Final
 
 import grpc
 
+from node.rpc._batches import BATCH_LIMIT_COUNT
 from node.wire.peers_pb2 import Batch, Parcel
 
 BATCH_LIMIT_BYTES: Final = 512 * 1024
@@ -18,6 +19,8 @@ The last message may exceed it, but the batch still fits the lowest gRPC message
 """
 OUTBOX_LIMIT_BYTES: Final = 32 * 1024 * 1024
 """Maximum bytes queued for a slow reader."""
+_OUTBOX_LIMIT_COUNT: Final = 8 * BATCH_LIMIT_COUNT
+"""Maximum messages queued. A small message takes far more memory than its encoded size."""
 COMPANY_S: Final = 0.005
 """How long a non-urgent message waits to share a batch with an urgent one."""
 BUSY_S: Final = 0.025
@@ -43,7 +46,7 @@ class Outbox:
     @property
     def full(self) -> bool:
         """Whether the queue is full, so that no further request should be sent or read."""
-        return self._size_bytes >= OUTBOX_LIMIT_BYTES
+        return self._size_bytes >= OUTBOX_LIMIT_BYTES or len(self._parcels) >= _OUTBOX_LIMIT_COUNT
 
     async def room(self) -> None:
         """Wait until the queue is not full."""
@@ -91,8 +94,11 @@ class Outbox:
         return is_busy
 
     def _take_batch(self) -> Batch:
-        parcels, batch_bytes = [], 0
-        while self._parcels and batch_bytes < BATCH_LIMIT_BYTES:
+        parcels: list[Parcel] = []
+        batch_bytes = 0
+        while (
+            self._parcels and batch_bytes < BATCH_LIMIT_BYTES and len(parcels) < BATCH_LIMIT_COUNT
+        ):
             parcel, size_bytes = self._parcels.popleft()
             parcels.append(parcel)
             batch_bytes += size_bytes

@@ -16,6 +16,7 @@ import grpc
 from node.codec import Codec, WireError
 from node.config import Config
 from node.rpc import paxos_service
+from node.rpc._batches import parse_batch
 from node.rpc.outbox import STREAM_ENDED, Outbox
 from node.rpc.rejections import Refusals, Refused
 from node.rpc.stream import REPLY_FIELDS
@@ -202,7 +203,7 @@ async def _read(context: paxos_service.Context) -> Batch | None:
         data = await context.read()
     except STREAM_ENDED:
         return None
-    return paxos_service.parsed(Batch, data) if isinstance(data, bytes) else None
+    return parse_batch(data) if isinstance(data, bytes) else None
 
 
 def _request(source: NodeId, kind: str, parcel: Parcel) -> Any:

@@ -17,14 +17,15 @@ from google.protobuf.message import Message as Protobuf
 
 from node.codec import IDENTITY_KEY, WireError
 from node.config import Config
+from node.rpc._batches import parse_batch
 from node.rpc.outbox import STREAM_ENDED, Outbox
 from node.runtime.shutdown import Tasks
-from node.wire import peers_pb2_grpc
 from node.wire.peers_pb2 import Batch, Parcel, Receipt
 
 REPLY_FIELDS: Final = {"prepare": "prepare_reply", "accept": "accept_reply", "learn": "learn_reply"}
 """The request kinds that a stream carries, each with the ``Parcel`` field of its reply."""
 
+_EXCHANGE: Final = "/paxos.v1.Peers/Exchange"
 _STATUS_NAMES: Final = {status.value[0]: status.name for status in grpc.StatusCode}
 _FINAL: Final = (grpc.StatusCode.UNIMPLEMENTED, grpc.StatusCode.FAILED_PRECONDITION)
 
@@ -95,15 +96,17 @@ class Stream:
 
     async def _exchange(self, tasks: Tasks) -> grpc.StatusCode:
         """Run one stream to its end and return its gRPC status."""
-        stub: Any = peers_pb2_grpc.PeersStub(self._channel)
-        call = stub.Exchange(metadata=((IDENTITY_KEY, self._identity),))
+        # The generated stub would decode a batch before its messages could be counted.
+        exchange: Any = self._channel.stream_stream(_EXCHANGE, Batch.SerializeToString)
+        call = exchange(metadata=((IDENTITY_KEY, self._identity),))
         outbox = Outbox()
         tasks.spawn(outbox.write_all(call.write))
         try:
-            with contextlib.suppress(*STREAM_ENDED):
+            with contextlib.suppress(WireError, *STREAM_ENDED):
                 await call.write(Batch(source=self._config.node))
-                # read() returns no Batch at the end of the stream or for unparsable bytes.
-                while isinstance(batch := await call.read(), Batch):
+                # read() returns no bytes at the end of the stream.
+                while isinstance(data := await call.read(), bytes):
+                    batch = parse_batch(data)
                     self._outbox = outbox
                     for parcel in batch.parcels:
                         self._take(parcel, outbox)
@@ -118,7 +121,7 @@ class Stream:
         return status
 
     def _take(self, parcel: Parcel, outbox: Outbox) -> None:
-        if parcel.wants_receipt:
+        if parcel.wants_receipt and not outbox.full:
             outbox.put(Parcel(number=parcel.number, receipt=Receipt()))
         request = self._requests.pop(parcel.number, None)
         if request is None:

@@ -11,6 +11,7 @@ import pytest
 
 from node.codec import IDENTITY_KEY, VALUE_LIMIT_BYTES
 from node.rpc import outbox
+from node.rpc._batches import BATCH_LIMIT_COUNT
 from node.rpc.stream import Stream
 from node.wire import control_pb2, paxos_pb2_grpc, peers_pb2_grpc
 from node.wire import paxos_pb2 as wire
@@ -119,6 +120,18 @@ def test_unparsable_bytes_end_the_stream(n1):
         assert "can't be parsed" in call.details()
 
 
+def test_batch_with_too_many_requests_ends_the_stream(n1):
+    """A batch at the limit is answered completely, and one above it not at all."""
+    with stream_to(n1) as (send, call):
+        next(call)
+        send(*[Parcel(number=1)] * BATCH_LIMIT_COUNT)
+        assert len(next(call).parcels) == BATCH_LIMIT_COUNT
+        send(*[Parcel()] * (BATCH_LIMIT_COUNT + 1))
+        with pytest.raises(grpc.RpcError, match="more than 4096 messages"):
+            next(call)
+        assert call.code() is INVALID
+
+
 def test_stream_ends_when_replaced_or_at_shutdown(tmp_path):
     """Dead streams do not accumulate or delay a shutdown."""
     with (
@@ -168,7 +181,7 @@ class Other(paxos_pb2_grpc.PaxosServicer):
         assert next(batches).parcels[0].HasField("receipt")
         self.streams.put((batches, replies))
         for parcel in iter(replies.get, None):
-            yield Batch(parcels=[parcel])
+            yield parcel if isinstance(parcel, Batch) else Batch(parcels=[parcel])
 
 
 @contextmanager
@@ -219,6 +232,18 @@ def test_stream_request_fails_like_a_unary_call(tmp_path):
             assert failed["status"] == status
             if reply is None:
                 batches, replies = streams.get(timeout=PATIENCE_S)
+
+
+def test_batch_with_too_many_replies_ends_the_stream(tmp_path):
+    """The open request fails, although the batch holds its reply, and a new stream opens."""
+    with beside_other(tmp_path) as (node, streams):
+        batches, replies = streams.get(timeout=PATIENCE_S)
+        node.propose(1, "a", timeout_ms=1)
+        (asked,) = next(batches).parcels
+        reply = Parcel(number=asked.number, refusal={"status": 8})
+        replies.put(Batch(parcels=[reply] * (BATCH_LIMIT_COUNT + 1)))
+        assert node.wait_for("call_failed", to="n2", kind="prepare")["status"] == "UNAVAILABLE"
+        assert streams.get(timeout=PATIENCE_S)
 
 
 def test_each_request_has_its_own_deadline(tmp_path):
