@@ -24,6 +24,7 @@ from node.config import (
     parse_node,
     read_config,
 )
+from node.runtime._signals import stop_signals_deferred
 from node.runtime.shutdown import EXIT_BUG, EXIT_CONFIGURATION, EXIT_STATE_REFUSED
 from node.state.formatting import format_all, format_one, make_ready, read_directory
 from node.state.inspection import survey
@@ -71,7 +72,8 @@ def main(arguments: list[str]) -> int:
 def _command(arguments: list[str]) -> int:
     match arguments:
         case ["serve", *rest]:
-            return _serve(rest)
+            with stop_signals_deferred():
+                return _serve(rest)
         case ["format", *rest]:
             return _format(rest)
         case ["format-all", *rest]:

@@ -196,7 +196,7 @@ class Config:
         default="",
     )
     health_interval_ms: int = _number(
-        "Interval between touches of the health file.", 500, 10, 60_000
+        "Interval between updates of the health service and the health file.", 500, 10, 60_000
     )
     seed: int | None = _setting(
         _count(0, 2**64 - 1),

@@ -8,11 +8,10 @@ replies. The core's own requests leave through ``message_filter``, ``peer_client
 
 import asyncio
 import os
-import signal
 from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
-from typing import NoReturn
+from typing import Final, NoReturn
 
 import grpc
 from grpc_health.v1 import health, health_pb2
@@ -30,6 +29,7 @@ from node.rpc.paxos_service import PAXOS, PaxosService, handlers
 from node.rpc.peer_client import Carrier, Links, Peer
 from node.rpc.peers_service import PeersService
 from node.rpc.rejections import Refusals
+from node.runtime._signals import STOP_SIGNALS, allow_stop_signals
 from node.runtime.driver import Driver
 from node.runtime.failpoints import Failpoints
 from node.runtime.memory_limit import Room
@@ -53,6 +53,9 @@ from paxos.storage import (
     open_storage,
 )
 
+_PICK_UP_LIMIT_S: Final = 600
+"""How long a call may wait inside gRPC for the event loop."""
+
 
 def server_options(config: Config) -> list[tuple[str, int]]:
     """Return the gRPC options of the node's servers."""
@@ -62,6 +65,11 @@ def server_options(config: Config) -> list[tuple[str, int]]:
         ("grpc.http2.max_ping_strikes", 0),
         ("grpc.keepalive_permit_without_calls", 1),
         ("grpc.max_receive_message_length", config.message_limit_bytes),
+        # By default, gRPC cancels calls that a busy node has not yet picked up: some once
+        # 1,000 are waiting, and all after 30 s. Apply the node's own limits instead.
+        ("grpc.server.max_pending_requests", config.call_limit_count),
+        ("grpc.server.max_pending_requests_hard_limit", 2 * config.call_limit_count),
+        ("grpc.server_max_unrequested_time_in_server", _PICK_UP_LIMIT_S),
         # Make a port in use an error. Otherwise two nodes would share its calls.
         ("grpc.so_reuseport", 0),
     ]
@@ -189,6 +197,7 @@ class Node:
             self._log,
             identity=recovered.identity,
             votes=recovered.votes,
+            is_stalled=self._disk.is_stalled,
         )
         self._streams = PeersService(
             config,
@@ -228,10 +237,11 @@ class Node:
         # The driver owns these now. Drop the references so that their values can be freed.
         self._recovered.instances.clear()
 
-        for name in (signal.SIGTERM, signal.SIGINT):
+        for name in STOP_SIGNALS:
             asyncio.get_running_loop().add_signal_handler(
                 name, self._ask_to_stop, f"received {name.name}"
             )
+        allow_stop_signals()
         self._driving = self._tasks.begin(self._driver.run())
         self._add_services(public, with_control=False)
         self._add_services(control, with_control=True)
@@ -242,8 +252,7 @@ class Node:
         for peer in self._peers.values():
             self._tasks.spawn(self._links.watch(peer))
             self._tasks.spawn(peer.stream.keep(self._tasks))
-        if config.health_file:
-            self._tasks.spawn(self._touch(Path(config.health_file)))
+        self._tasks.spawn(self._report_health())
 
     async def stop(self, reason: str, servers: Iterable[grpc.aio.Server]) -> None:
         """Finish the current batch, answer waiting callers and log ``node_stopped``."""
@@ -316,10 +325,20 @@ class Node:
         add_HealthServicer_to_server(self._health, server)
         reflection.enable_server_reflection(names, server)
 
-    async def _touch(self, file: Path) -> None:
+    async def _report_health(self) -> None:
+        """Keep the health service and the health file up to date. A stalled disk is unhealthy."""
+        statuses = health_pb2.HealthCheckResponse
+        was_stalled = False
         # Deliberately on the event loop, so that the file goes stale if the loop hangs.
         while True:
-            file.touch()  # noqa: ASYNC240 - on tmpfs
+            is_stalled = self._disk.is_stalled()
+            if is_stalled != was_stalled:
+                was_stalled = is_stalled
+                status = statuses.NOT_SERVING if is_stalled else statuses.SERVING
+                for service in ("", PAXOS.full_name):
+                    await self._health.set(service, status)
+            if self._config.health_file and not is_stalled:
+                Path(self._config.health_file).touch()  # noqa: ASYNC240 - on tmpfs
             await asyncio.sleep(self._config.health_interval_ms / 1000)
 
 

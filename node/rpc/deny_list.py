@@ -16,11 +16,18 @@ def closed_to(networks: Sequence[IPv4Network | IPv6Network], behaviour: Behaviou
     """Wrap a handler so that it rejects calls from these networks."""
 
     async def guarded(request: Any, context: Context) -> Protobuf:
-        if is_within(context.peer(), networks):
+        caller = context.peer()
+        if not caller:
+            raise Refused(
+                grpc.StatusCode.PERMISSION_DENIED,
+                "no address",
+                "the caller's address is unknown, probably because the call has already ended",
+            )
+        if is_within(caller, networks):
             raise Refused(
                 grpc.StatusCode.PERMISSION_DENIED,
                 "not the lab",
-                f"control answers the lab, and {unquote(context.peer())} is a peer's address",
+                f"control answers the lab, and {unquote(caller)} is a peer's address",
             )
         return await behaviour(request, context)
 

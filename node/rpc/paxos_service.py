@@ -18,6 +18,7 @@ from google.protobuf.message_factory import GetMessageClass
 from node.codec import IDENTITY_KEY, Asked, Codec, Question, WireError, may_be_one_cluster
 from node.config import Config
 from node.log import LineName, Log
+from node.rpc._stall_timeout import stall_timeout
 from node.rpc.rejections import Refusals, Refused
 from node.runtime.driver import Driver
 from node.runtime.inputs import Reply, mark_done
@@ -125,6 +126,7 @@ class PaxosService:
         log: receives ``status_received`` when a peer asks for all instances.
         identity: the cluster identity stored on the node's disk.
         votes: false for a non-voting node.
+        is_stalled: returns whether the disk hangs.
     """
 
     def __init__(
@@ -136,7 +138,9 @@ class PaxosService:
         *,
         identity: str = "",
         votes: bool = True,
+        is_stalled: Callable[[], bool] = lambda: False,
     ) -> None:
+        self._is_stalled = is_stalled
         self._identity = identity
         self._votes = votes
         self._config = config
@@ -181,7 +185,14 @@ class PaxosService:
                 "too many clients",
                 f"{self._config.propose_limit_count} clients wait already: try again later",
             )
-        answer = await self._driver.propose(call.instance, call.value, call.timeout_ms, call.cause)
+        try:
+            async with stall_timeout(call.timeout_ms / 1000, self._is_stalled):
+                answer = await self._driver.propose(
+                    call.instance, call.value, call.timeout_ms, call.cause
+                )
+        except TimeoutError:
+            reason = f"the disk of {self._name} is not responding; try another node"
+            return wire.ProposeReply(outcome=wire.ProposeReply.UNKNOWN, reason=reason)
         if answer is None:
             raise self._stops("whether the value will be chosen is unknown")
         if isinstance(answer, Reply):

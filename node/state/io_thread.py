@@ -1,10 +1,10 @@
-"""Disk writes of a running node: on a worker thread, or on the event loop if that is faster."""
+"""Disk writes of a running node, on a worker thread so that a hanging disk cannot freeze it."""
 
 import asyncio
+import contextlib
 import time
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from functools import partial
 from typing import Final
 
 from paxos.protocol import Record
@@ -15,22 +15,32 @@ SEGMENT_ROOM_BYTES: Final = 250 * 1024
 QUICK_S: Final = 0.003
 QUICK_COUNT: Final = 16
 """A disk counts as fast after this many consecutive syncs that each took under ``QUICK_S``."""
+_BLOCK_LIMIT_S: Final = 0.05
+"""The longest time for which the event loop blocks on a write to a fast disk."""
+_STALL_S: Final = 1.0
+"""The disk counts as stalled while one write has been running for this long."""
 
 
 class DiskThread:
     """Writer that syncs on its own thread, so that the event loop keeps running.
 
-    On a fast disk, handing a write to the thread and back takes as long as the sync itself.
-    So while the node is lightly loaded (``is_calm``), a fast disk is written directly on the
-    event loop, which would be idle anyway. Only the driver calls this class, one call at a time.
+    On a fast disk, waking the event loop after a write takes as long as the sync itself. So
+    while the node is lightly loaded (``is_calm``), the loop, which would be idle anyway, blocks
+    briefly until the write is done. Only the driver writes, one call at a time.
     """
 
     def __init__(self, storage: Storage, is_calm: Callable[[], bool] = lambda: False) -> None:
         self._is_calm = is_calm
         self._quick_count = 0
+        self._began_s: float | None = None
         self._storage = storage
         storage.segment_room_bytes = SEGMENT_ROOM_BYTES
         self._writer = ThreadPoolExecutor(max_workers=1, thread_name_prefix="disk")
+
+    def is_stalled(self) -> bool:
+        """Return whether the current write or sync has been running for too long."""
+        began_s = self._began_s
+        return began_s is not None and time.monotonic() - began_s >= _STALL_S
 
     async def append(self, records: Sequence[Record]) -> list[int]:
         """Write records without a sync, and return their numbers.
@@ -49,18 +59,22 @@ class DiskThread:
         return await self._run(records, sync=True)
 
     async def _run(self, records: Sequence[Record], *, sync: bool) -> list[int]:
-        if self._quick_count >= QUICK_COUNT and self._is_calm():
+        may_block = self._quick_count >= QUICK_COUNT and self._is_calm()
+        if may_block:
             # Let the previous batch's messages leave first, so that peers work in parallel.
             await asyncio.sleep(0)
-            return self._write(records, sync=sync)
-        loop = asyncio.get_running_loop()
-        return await loop.run_in_executor(self._writer, partial(self._write, records, sync=sync))
+        writing = self._writer.submit(self._write, records, sync=sync)
+        if may_block:
+            with contextlib.suppress(TimeoutError):
+                return writing.result(_BLOCK_LIMIT_S)
+        return await asyncio.wrap_future(writing)
 
     def _write(self, records: Sequence[Record], *, sync: bool) -> list[int]:
-        began_s = time.monotonic()
+        self._began_s = began_s = time.monotonic()
         numbers = self._storage.append(records)
         if sync:
             self._storage.sync()
+        self._began_s = None
         is_quick = time.monotonic() - began_s < QUICK_S
         self._quick_count = self._quick_count + sync if is_quick else 0
         return numbers

@@ -22,7 +22,11 @@ CHANNEL_OPTIONS: Final = (
 
 _POLL_S: Final = 0.02
 _ASK_LIMIT_S: Final = 2.0
-_SILENCE: Final = (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.DEADLINE_EXCEEDED)
+_SILENCE: Final = (
+    grpc.StatusCode.UNAVAILABLE,
+    grpc.StatusCode.DEADLINE_EXCEEDED,
+    grpc.StatusCode.CANCELLED,
+)
 """The status codes of a call that the program has not answered."""
 
 
