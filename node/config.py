@@ -228,7 +228,12 @@ class Config:
     propose_timeout_most_ms: int = _number(
         "Maximum timeout that a Propose call may set.", 600_000, 1, 3_600_000
     )
-    call_timeout_ms: int = _number("Timeout of a call to a peer.", 1_000, 10, 600_000)
+    call_timeout_ms: int = _number(
+        "Minimum timeout of a call to a peer. Prepare and Accept get at least the phase timeout.",
+        1_000,
+        10,
+        600_000,
+    )
     stop_grace_ms: int = _number(
         "How long shutdown waits for replies that are still being sent.", 500, 0, 60_000
     )
@@ -243,7 +248,11 @@ class Config:
         "Idle time after which a peer connection is pinged.", 1_000, 500, 600_000
     )
     keepalive_timeout_ms: int = _number(
-        "How long a peer has to answer a keepalive ping.", 1_000, 10, 600_000
+        "How long a peer's machine has to acknowledge a ping or other data (Linux only). "
+        "A paused or slow process keeps its connection for at least 60 s.",
+        1_000,
+        10,
+        600_000,
     )
     refusal_interval_ms: int = _number(
         "Minimum interval between `request_refused` events of the same kind.", 5_000, 10, 600_000

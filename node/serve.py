@@ -61,7 +61,7 @@ def server_options(config: Config) -> list[tuple[str, int]]:
     """Return the gRPC options of the node's servers."""
     return [
         # Allow the keepalive pings with which peers detect a dead link.
-        ("grpc.http2.min_recv_ping_interval_without_data_ms", 500),
+        ("grpc.http2.min_ping_interval_without_data_ms", 500),
         ("grpc.http2.max_ping_strikes", 0),
         ("grpc.keepalive_permit_without_calls", 1),
         ("grpc.max_receive_message_length", config.message_limit_bytes),

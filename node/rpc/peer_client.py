@@ -8,7 +8,9 @@ This layer never resends a message; the core does the retrying.
 """
 
 import asyncio
+import time
 from collections.abc import Callable, Iterable, Mapping
+from dataclasses import replace
 from functools import partial
 from typing import Any, Final
 
@@ -20,6 +22,7 @@ from node.config import Address, Config
 from node.log import LineName, Log
 from node.rpc.message_filter import Gate
 from node.rpc.stream import CallFailed, End, Stream
+from node.runtime._timeouts import doubled_ms
 from node.runtime.driver import Driver
 from node.runtime.inputs import Arrival, Reply, mark_done
 from node.runtime.shutdown import Tasks
@@ -27,13 +30,15 @@ from node.wire import paxos_pb2 as wire
 from node.wire import paxos_pb2_grpc
 from paxos.events import Line
 from paxos.faults.gate import Passage
-from paxos.protocol import Message, NodeId, Pass, Received, Status, node_name
+from paxos.protocol import Accept, Message, NodeId, Pass, Prepare, Received, Status, node_name
 from paxos.protocol.kinds import message_kind
 
 UNREACHABLE: Final = "UNAVAILABLE"
 READY: Final = grpc.ChannelConnectivity.READY
 NEVER_MS: Final = 2**31 - 1
 """The value that gRPC treats as "no limit"."""
+_PING_TIMEOUT_MS: Final = 60_000
+"""How long a peer's process has to answer a ping. It is long, because it may only be slow."""
 
 
 def channel_options(config: Config) -> list[tuple[str, int]]:
@@ -49,7 +54,9 @@ def channel_options(config: Config) -> list[tuple[str, int]]:
         ("grpc.client_idle_timeout_ms", NEVER_MS),
         ("grpc.max_reconnect_backoff_ms", config.reconnect_most_ms),
         ("grpc.keepalive_time_ms", config.keepalive_time_ms),
+        # gRPC uses this as TCP_USER_TIMEOUT: the time for the peer's kernel to acknowledge data.
         ("grpc.keepalive_timeout_ms", config.keepalive_timeout_ms),
+        ("grpc.http2.ping_timeout_ms", max(_PING_TIMEOUT_MS, config.keepalive_timeout_ms)),
         ("grpc.keepalive_permit_without_calls", 1),
         ("grpc.http2.max_pings_without_data", 0),
         ("grpc.max_receive_message_length", config.message_limit_bytes),
@@ -85,6 +92,7 @@ class Peer:
         self.incarnation = 0
         self._identity = identity
         self._config = config
+        self._timeout_ms = config.call_timeout_ms
         self._channel = grpc.aio.insecure_channel(str(address), options=channel_options(config))
         self._stub = paxos_pb2_grpc.PaxosStub(self._channel)
         self.stream = Stream(self._channel, config, identity)
@@ -102,11 +110,12 @@ class Peer:
         """Perform the handshake: ask for the peer's identity until it replies or disconnects."""
         # Ask as a client about an unused instance, so that neither node logs the request.
         question = wire.StatusRequest(instance=NUMBER_LIMIT)
-        timeout_s = max(self._config.connect_timeout_ms, self._config.call_timeout_ms) / 1000
+        timeout_ms = max(self._config.connect_timeout_ms, self._config.call_timeout_ms)
         while self.state is READY:
             try:
-                reply = await self._stub.Status(question, timeout=timeout_s)
+                reply = await self._stub.Status(question, timeout=timeout_ms / 1000)
             except grpc.aio.AioRpcError as error:
+                timeout_ms = doubled_ms(timeout_ms)
                 if error.code() is not grpc.StatusCode.UNIMPLEMENTED:
                     await asyncio.sleep(self._config.reconnect_least_ms / 1000)
                     continue
@@ -156,6 +165,22 @@ class Peer:
                     raise AssertionError(f"no request of the protocol: {type(request)}")
         except grpc.aio.AioRpcError as error:
             raise CallFailed(error.code().name) from error
+        return reply
+
+    async def call_adaptively(self, request: Protobuf, wait_ms: int = 0) -> Protobuf:
+        """Make a unary call with a timeout of at least ``wait_ms`` that adapts to a slow peer.
+
+        gRPC discards a late reply, so each timeout doubles the time that the next call gets.
+        A reply sets it to twice the round trip, but not below ``call_timeout_ms``.
+        """
+        adapted_ms, began_s = self._timeout_ms, time.monotonic()
+        try:
+            reply = await self.call(request, max(adapted_ms, wait_ms))
+        except CallFailed as error:
+            if str(error) == "DEADLINE_EXCEEDED":
+                self._timeout_ms = max(self._timeout_ms, doubled_ms(adapted_ms))
+            raise
+        self._timeout_ms = max(self._config.call_timeout_ms, doubled_ms(_elapsed_ms(began_s)))
         return reply
 
     async def close(self) -> None:
@@ -294,7 +319,8 @@ class Carrier:
 
     def pass_on(self, wish: Pass, line: LineName) -> None:
         """Forward a client's proposal to a voting node, with no guarantee of delivery."""
-        self._tasks.spawn(self._forward_proposal(wish, line))
+        turn_ms = self._served.next_turn_ms(wish)
+        self._tasks.spawn(self._forward_proposal(replace(wish, timeout_ms=turn_ms), line))
 
     async def _forward_proposal(self, wish: Pass, line: LineName) -> None:
         passage = Passage(self._node_id, wish.to, "propose", wish.instance, str(line))
@@ -326,7 +352,7 @@ class Carrier:
             return None
         request = self._codec.status_request(line, after=after, skip=skip)
         try:
-            reply = await self._peers[to].call(request)
+            reply = await self._peers[to].call_adaptively(request)
             assert isinstance(reply, wire.StatusReply), "Status is answered by its reply"
             answers = self._codec.learned_answers(to, reply)
         except (CallFailed, WireError) as error:
@@ -348,33 +374,50 @@ class Carrier:
     def _transmit(
         self, to: NodeId, message: Message, line: LineName, ended: asyncio.Future[None]
     ) -> None:
+        # Round trips are timed here, so that they exclude the delays of the message filter.
+        sent_s = time.monotonic()
         if to == self._node_id:
             reply: asyncio.Future[Reply] = ended.get_loop().create_future()
-            reply.add_done_callback(partial(self._on_own_reply, message, ended))
+            reply.add_done_callback(partial(self._on_own_reply, message, sent_s, ended))
             self._put(Arrival(Received(to, message), line, reply))
             return
         peer, kind = self._peers[to], message_kind(message)
         request = self._codec.request(message, line)
-        on_end = partial(self._on_end, to, message, line, ended)
+        on_end = partial(self._on_end, to, message, line, sent_s, ended)
+        # A call must not time out while the proposer still waits for its reply.
+        is_phase = isinstance(message, Prepare | Accept)
+        wait_ms = self._served.phase_timeout_ms(message.instance) if is_phase else 0
         if peer.stream.carries(kind):
-            peer.stream.ask(kind, request, on_end)
+            peer.stream.ask(kind, request, on_end, wait_ms)
         else:
-            self._tasks.spawn(_call(peer, request, on_end))
+            self._tasks.spawn(_call(peer, request, on_end, wait_ms))
 
     def _on_own_reply(
-        self, message: Message, ended: asyncio.Future[None], replied: asyncio.Future[Reply]
+        self,
+        message: Message,
+        sent_s: float,
+        ended: asyncio.Future[None],
+        replied: asyncio.Future[Reply],
     ) -> None:
         mark_done(ended)
         reply = replied.result()
         if reply.message is not None:
+            self._note_round_trip(message, sent_s)
             answered = Answered(reply.message, reply.line)
             self._receive(self._node_id, answered, answers_status=isinstance(message, Status))
 
     def _on_end(
-        self, to: NodeId, message: Message, line: LineName, ended: asyncio.Future[None], end: End
+        self,
+        to: NodeId,
+        message: Message,
+        line: LineName,
+        sent_s: float,
+        ended: asyncio.Future[None],
+        end: End,
     ) -> None:
         mark_done(ended)
         if isinstance(end, Protobuf):
+            self._note_round_trip(message, sent_s)
             try:
                 for answered in self._codec.answers(message, to, end):
                     self._receive(to, answered, answers_status=isinstance(message, Status))
@@ -382,6 +425,10 @@ class Carrier:
                 end = error
         if isinstance(end, Exception):
             self._failed(_passage(self._node_id, to, message, line), end)
+
+    def _note_round_trip(self, request: Message, sent_s: float) -> None:
+        if isinstance(request, Prepare | Accept):
+            self._served.on_reply(request.instance, _elapsed_ms(sent_s))
 
     def _failed(self, passage: Passage, error: Exception) -> None:
         status = str(error)
@@ -411,8 +458,16 @@ class Carrier:
             self._put(Arrival(given, cause))
 
     def _put(self, arrival: Arrival) -> None:
+        self._served.put(arrival)
+
+    @property
+    def _served(self) -> Driver:
         assert self._driver is not None, "the driver is there before any message"
-        self._driver.put(arrival)
+        return self._driver
+
+
+def _elapsed_ms(since_s: float) -> int:
+    return round((time.monotonic() - since_s) * 1000)
 
 
 def _passage(source: NodeId, to: NodeId, message: Message, line: LineName | None) -> Passage:
@@ -420,8 +475,8 @@ def _passage(source: NodeId, to: NodeId, message: Message, line: LineName | None
     return Passage(source, to, message_kind(message), message.instance, name)
 
 
-async def _call(peer: Peer, request: Protobuf, on_end: Callable[[End], None]) -> None:
+async def _call(peer: Peer, request: Protobuf, on_end: Callable[[End], None], wait_ms: int) -> None:
     try:
-        on_end(await peer.call(request))
+        on_end(await peer.call_adaptively(request, wait_ms))
     except CallFailed as error:
         on_end(error)

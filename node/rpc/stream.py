@@ -1,15 +1,16 @@
 """Client side of the stream that carries this node's requests to one peer.
 
-Like a unary call, a request ends exactly once: with a reply, a rejection, its deadline
-or the end of the stream. Nothing is resent. While no stream is open the node makes
-unary calls, so a peer that does not support streams needs no special case.
+Like a unary call, a request ends with a reply, a rejection, its deadline or the end of
+the stream. Unlike a unary call, it still delivers a reply that arrives after the deadline.
+Nothing is resent. While no stream is open the node makes unary calls, so a peer that
+does not support streams needs no special case.
 The server side is ``node/rpc/peers_service.py``.
 """
 
 import asyncio
 import contextlib
+from collections import OrderedDict
 from collections.abc import Callable
-from itertools import takewhile
 from typing import Any, Final, NamedTuple
 
 import grpc
@@ -26,6 +27,10 @@ REPLY_FIELDS: Final = {"prepare": "prepare_reply", "accept": "accept_reply", "le
 """The request kinds that a stream carries, each with the ``Parcel`` field of its reply."""
 
 _EXCHANGE: Final = "/paxos.v1.Peers/Exchange"
+_OVERDUE_LIMIT_COUNT: Final = 4096
+"""How many timed-out requests can still get their reply. The oldest is forgotten first."""
+_SWEEP_COUNT: Final = 10
+"""How often the deadlines are checked within one ``call_timeout_ms``."""
 _STATUS_NAMES: Final = {status.value[0]: status.name for status in grpc.StatusCode}
 _FINAL: Final = (grpc.StatusCode.UNIMPLEMENTED, grpc.StatusCode.FAILED_PRECONDITION)
 
@@ -56,20 +61,26 @@ class Stream:
         self._outbox: Outbox | None = None
         self._request_count = 0
         self._requests: dict[int, _Request] = {}
+        self._overdue: OrderedDict[int, _Request] = OrderedDict()
         self._sweep_is_planned = False
 
     def carries(self, kind: str) -> bool:
         """Return whether the stream is open and supports this kind of request."""
         return self._outbox is not None and kind in REPLY_FIELDS
 
-    def ask(self, kind: str, request: Any, on_end: Callable[[End], None]) -> None:
-        """Send a request. :meth:`carries` must be true for its kind."""
+    def ask(self, kind: str, request: Any, on_end: Callable[[End], None], wait_ms: int = 0) -> None:
+        """Send a request. :meth:`carries` must be true for its kind.
+
+        Args:
+            on_end: receives the result. After a timeout, it also receives a late reply.
+            wait_ms: the timeout, if that is longer than ``call_timeout_ms``.
+        """
         assert self._outbox is not None, "the stream is open"
         if self._outbox.full:
             self._loop.call_soon(on_end, CallFailed("RESOURCE_EXHAUSTED"))
             return
         self._request_count += 1
-        deadline_s = self._loop.time() + self._config.call_timeout_ms / 1000
+        deadline_s = self._loop.time() + max(self._config.call_timeout_ms, wait_ms) / 1000
         self._requests[self._request_count] = _Request(kind, deadline_s, on_end)
         parcel = Parcel(number=self._request_count, **{kind: request})
         self._outbox.put(parcel, may_wait=kind == "learn")
@@ -113,6 +124,7 @@ class Stream:
         finally:
             self._outbox = None
             unanswered, self._requests = self._requests, {}
+            self._overdue.clear()
             outbox.close()
             call.cancel()
         for request in unanswered.values():
@@ -123,28 +135,34 @@ class Stream:
     def _take(self, parcel: Parcel, outbox: Outbox) -> None:
         if parcel.wants_receipt and not outbox.full:
             outbox.put(Parcel(number=parcel.number, receipt=Receipt()))
-        request = self._requests.pop(parcel.number, None)
+        overdue = self._overdue.pop(parcel.number, None)
+        request = overdue or self._requests.pop(parcel.number, None)
         if request is None:
-            return  # Its deadline has passed.
+            return
         what, wanted = parcel.WhichOneof("what"), REPLY_FIELDS[request.kind]
         if what == wanted:
             request.on_end(getattr(parcel, wanted))
+        elif overdue is not None:
+            return  # Its failure is reported already.
         elif what == "refusal":
             request.on_end(CallFailed(_STATUS_NAMES.get(parcel.refusal.status, "UNKNOWN")))
         else:
             request.on_end(WireError("no reply", f"it holds {what or 'nothing'}, not {wanted}"))
 
     def _plan_sweep(self) -> None:
-        """Set a timer for the oldest request. One is enough, because all timeouts are equal."""
         if self._requests and not self._sweep_is_planned:
             self._sweep_is_planned = True
-            self._loop.call_at(next(iter(self._requests.values())).deadline_s, self._sweep)
+            self._loop.call_later(self._config.call_timeout_ms / 1000 / _SWEEP_COUNT, self._sweep)
 
     def _sweep(self) -> None:
+        """Report the requests whose deadline has passed, and keep them for a late reply."""
         now_s = self._loop.time()
-        late = dict(takewhile(lambda one: one[1].deadline_s <= now_s, self._requests.items()))
+        late = {number: one for number, one in self._requests.items() if one.deadline_s <= now_s}
         if late and self._outbox is not None:
             self._outbox.withdraw(late)
+        self._overdue.update(late)
+        while len(self._overdue) > _OVERDUE_LIMIT_COUNT:
+            self._overdue.popitem(last=False)
         for number in late:
             self._requests.pop(number).on_end(CallFailed("DEADLINE_EXCEEDED"))
         self._sweep_is_planned = False

@@ -33,6 +33,7 @@ from typing import Final
 
 from node.log import LineName, Log
 from node.runtime import faulty_effects
+from node.runtime._timeouts import Timeouts
 from node.runtime.effects import OpenStep, Transport, Voters
 from node.runtime.failpoints import Failpoints
 from node.runtime.inputs import Arrival, Reply
@@ -103,7 +104,8 @@ class Driver:
         self._batch_limit_count = batch_limit_count
         self._queue_limit_count = queue_limit_count
         self._roles = roles
-        self._timers = Timers(self.put, self._reachable, run=timers_run)
+        self._timeouts = Timeouts()
+        self._timers = Timers(self.put, self._reachable, run=timers_run, timeouts=self._timeouts)
         self._effects = faulty_effects.FailingEffects(
             log, disk, transport, self._timers, chance, voters, self._answer, node_id, failpoints
         )
@@ -198,6 +200,16 @@ class Driver:
         for number in sorted(self._unsettled):
             self.put(Arrival(protocol.LinkUp(number, peer)))
 
+    def on_reply(self, number: int, round_trip_ms: float) -> None:
+        """Note how long an acceptor took to reply, so that the phase timeout can adapt."""
+        is_late = round_trip_ms > self.phase_timeout_ms(number)
+        if is_late and self.instances[number].learner.learned is None:
+            self._timeouts.on_late_reply(number)
+
+    def next_turn_ms(self, forwarded: protocol.Pass) -> int:
+        """Return the time that a voter gets for a proposal that is forwarded now."""
+        return self._timeouts.next_turn_ms(forwarded)
+
     def configure(
         self, first: int, last: int, change: Callable[[protocol.Settings], protocol.Settings]
     ) -> None:
@@ -288,6 +300,10 @@ class Driver:
     async def rest(self) -> None:
         """Wait until the driver is :attr:`at_rest`."""
         await self._resting.wait()
+
+    def phase_timeout_ms(self, number: int) -> int:
+        """Return how long the proposer of a known instance waits for a majority."""
+        return self._timeouts.phase_ms(number, self.instances[number].config.settings.patience_ms)
 
     def settings_of(self, number: int) -> protocol.Settings:
         """Return the settings of an instance."""
@@ -400,6 +416,8 @@ class Driver:
     def _adopt(self, number: int, instance: protocol.Instance) -> None:
         self.instances[number] = instance
         self._highest_instance = max(self._highest_instance, number)
+        if instance.learner.learned is not None:
+            self._timeouts.forget(number)
         if instance.settled:
             self._unsettled.discard(number)
         else:

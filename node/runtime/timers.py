@@ -3,6 +3,7 @@
 import asyncio
 from collections.abc import Callable
 
+from node.runtime._timeouts import Timeouts
 from node.runtime.inputs import Arrival
 from paxos.protocol import NodeId, TimeoutFired, Timer
 
@@ -17,6 +18,7 @@ class Timers:
         put: queues the input for an expired timer.
         reachable: returns the reachable peers to include in that input.
         run: whether timers expire on their own, or only through :meth:`fire`.
+        timeouts: lengthens timers on a slow machine.
     """
 
     def __init__(
@@ -25,7 +27,9 @@ class Timers:
         reachable: Callable[[Timer], tuple[NodeId, ...]],
         *,
         run: bool,
+        timeouts: Timeouts | None = None,
     ) -> None:
+        self._timeouts = timeouts or Timeouts()
         self._put = put
         self._reachable = reachable
         self._run = run
@@ -43,6 +47,7 @@ class Timers:
         self.cancel(key)
         self._timers[key] = None
         if self._run:
+            after_ms = self._timeouts.duration_ms(key[0], key[1], after_ms)
             loop = asyncio.get_running_loop()
             self._timers[key] = loop.call_later(after_ms / 1000, self._fire, *key)
 

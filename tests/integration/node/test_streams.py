@@ -248,7 +248,8 @@ def test_batch_with_too_many_replies_ends_the_stream(tmp_path):
 
 def test_each_request_has_its_own_deadline(tmp_path):
     """The peer never replies."""
-    with beside_other(tmp_path, PAXOS_CALL_TIMEOUT_MS="100") as (node, streams):
+    settings = {"PAXOS_CALL_TIMEOUT_MS": "100", "PAXOS_PATIENCE_MS": "100"}
+    with beside_other(tmp_path, **settings) as (node, streams):
         streams.get(timeout=PATIENCE_S)
         for instance in (1, 2):
             node.propose(instance, "a", timeout_ms=1)
