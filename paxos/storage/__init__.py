@@ -29,9 +29,13 @@ some blocks of unsynced records, in the last non-empty segment. A line with a ne
 no padding is complete and must verify. A line that lacks only its newline is kept if it
 verifies. A record never contains padding and a segment always ends with it, which exposes
 holes below a mark and truncated files. Record numbers expose gaps, and seals expose
-missing files. Each of these raises a :class:`StorageError` and changes nothing. Two cases
-cannot be detected: blocks of the last acknowledged batch that turned back into padding,
-and a whole directory restored from an older copy.
+missing files. Each of these raises a :class:`StorageError` and changes nothing.
+
+**What cannot be detected.** Synced records that turn back into padding are noticed only if
+a surviving mark or a later segment shows that they were synced. So if the end of the last
+segment is blanked, any number of batches can be lost, up to all records of that segment.
+The directory then looks as it did earlier, as does one restored from an older copy, and
+the node starts without its latest promises.
 
 **The driver's duties.** All I/O goes through :class:`Files`. A driver appends, syncs, and
 only then replies. On :class:`StorageFailed` it exits and never retries.

@@ -149,6 +149,25 @@ def test_every_hole_below_a_mark_is_refused(size, length):
     assert refused > 5
 
 
+@pytest.mark.parametrize("kept_count", [0, 3])
+def test_blanked_end_of_the_last_segment_loses_synced_batches_undetected(kept_count):
+    """This is the documented limit. One surviving mark, or zeros as filler, would expose it."""
+    disk = contents(written([[13_000], [3000], *[[600]] * 5])[0])
+    last = max(disk)
+    lines = disk[last].splitlines(keepends=True)[:-1]
+    assert (len(disk), len(lines)) == (2, 6)
+    begin, end = len(b"".join(lines[:kept_count])), len(b"".join(lines))
+
+    blanked = holed(disk[last], begin, end - begin)
+    found = read_storage(VirtualFiles(disk | {last: blanked}))
+    assert (len(found.instances), found.torn) == (1 + kept_count, None)
+
+    with_mark = holed(disk[last], begin, (end - 20) // 512 * 512 - begin)
+    refusal(VirtualFiles(disk | {last: with_mark}), Damaged)
+    zeroed = disk[last][:begin] + bytes(end - begin) + disk[last][end:]
+    refusal(VirtualFiles(disk | {last: zeroed}), Damaged)
+
+
 def test_changed_bit_or_single_tab_is_damage():
     """This holds even in the last batch, which no mark covers."""
     data = written([[30], [30, 30]])[0].read(FIRST)
