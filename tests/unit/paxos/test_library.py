@@ -92,6 +92,57 @@ def test_unknown_node_is_rejected_when_the_command_is_scheduled(wrong):
     assert len(world.running()) == 3
 
 
+@pytest.mark.parametrize(
+    ("command", "arguments", "message"),
+    [
+        *[(name, [2], "first argument is the time") for name in ("kill", "stop", "start")],
+        ("power_loss", [2], "first argument is the time"),
+        ("partition", [0, [1, 2]], "at least two sides"),
+        ("partition", [0, [1], [4]], "there is no node 4"),
+        ("cut", [0, (1, 2)], "taken for the cut's name"),
+        ("cut", [0, "name"], "blocks nothing"),
+        ("cut", [0, "name", (1, 4)], "there is no node 4"),
+    ],
+)
+def test_command_without_effect_warns_at_the_calling_line(command, arguments, message):
+    """Earlier releases accepted these calls, so they must not raise."""
+    world = paxos.World(1, 3)
+    with pytest.warns(UserWarning, match=message) as caught:
+        getattr(world, command)(*arguments)
+    assert [warning.filename for warning in caught] == [__file__]
+    world.run()
+    assert len(world.running()) == 3
+
+
+@pytest.mark.parametrize(
+    ("command", "arguments", "message"),
+    [
+        ("partition", [0, ["n1"], [2, 3]], "no node 'n1': give a number"),
+        ("partition", [0, 1, 2], "each side must be a list"),
+        ("partition", [[1], [2, 3]], "must be a time"),
+        ("cut", [0, "name", ("n1", "n2")], "no node 'n1': give a number"),
+        ("cut", [0, "name", 1, 2], "must be a pair"),
+        ("kill", ["n2"], "must be a time"),
+        ("heal", ["name"], "must be a time"),
+    ],
+)
+def test_malformed_command_is_explained_at_the_call(command, arguments, message):
+    """Nothing is scheduled, so the log stays valid."""
+    world = paxos.World(1, 3)
+    with pytest.raises((KeyError, TypeError), match=message):
+        getattr(world, command)(*arguments)
+    world.propose(0, 1, "apple")
+    world.run()
+    assert world.verdict().ok
+
+
+@pytest.mark.parametrize("instance", [0, "1"])
+def test_invalid_instance_is_rejected_at_the_call(instance):
+    """Otherwise it would fail inside ``run``."""
+    with pytest.raises(ValueError, match="a number from 1 up"):
+        paxos.World(1, 3).propose(0, 1, "apple", instance=instance)
+
+
 def test_time_may_be_fractional_and_value_must_be_a_string():
     """Otherwise either would fail far from the call that caused it."""
     world = paxos.World(1, 3)

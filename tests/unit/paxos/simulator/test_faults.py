@@ -274,6 +274,17 @@ def test_between_two_sends_the_first_arrives_and_the_second_is_never_sent() -> N
     assert_sound(world)
 
 
+def test_between_sends_interrupts_only_one_step() -> None:
+    """The node starts a second ballot while the first Prepare is still on its way."""
+    world = World(1, 3, conditions=Conditions(latency_least_us=50_000, latency_most_us=50_000))
+    world.run(500)
+    world.nodes[3].arm(armed_at("between_sends", kind="prepare"))
+    for instance in (1, 2):
+        world.propose(0, 3, "apple", instance=instance)
+    world.run_until(lambda line: line["event"] == "failpoint_hit")
+    assert [line["instance"] for line in of(world, "prepare_sent")] == [1, 2, 2, 2]
+
+
 def test_between_sends_fires_at_once_if_the_first_message_is_lost() -> None:
     """The link is cut, so the first message never arrives, and the node still exits."""
     world = ready()

@@ -1,0 +1,92 @@
+"""Checks of the arguments of :class:`paxos.simulator.World`'s commands.
+
+A command runs later than it is called, so a mistake must be reported at the call. Calls that
+earlier releases accepted, and that merely have no effect, get a warning instead of an error.
+"""
+
+import warnings
+from collections.abc import Collection, Iterable, Sequence
+from numbers import Number, Real
+
+from paxos.protocol import NodeId
+
+
+def check_time(at_ms: object) -> None:
+    """Raise ``TypeError`` unless a command's first argument is a time."""
+    if not isinstance(at_ms, Number):
+        raise TypeError(f"the first argument must be a time in milliseconds, not {at_ms!r}")
+
+
+def check_instance(instance: object) -> None:
+    """Raise ``ValueError`` unless this is an instance number."""
+    if not isinstance(instance, Real) or instance < 1:
+        raise ValueError(f"the instance must be a number from 1 up, not {instance!r}")
+
+
+def no_such_node(node: object, members: Sequence[NodeId]) -> str:
+    """Return the message for an argument that is not a member."""
+    return f"there is no node {node!r}: give a number from 1 to {len(members)}"
+
+
+def check_some_nodes(command: str, at_ms: int, nodes: Sequence[NodeId]) -> None:
+    """Warn if a command names no node, as in ``kill(2)``, where 2 is taken for the time."""
+    check_time(at_ms)
+    if not nodes:
+        _warn(
+            f"{command}({at_ms!r}) does nothing: the first argument is the time in milliseconds, "
+            f"and the nodes follow it, as in {command}(0, 2)"
+        )
+
+
+def checked_sides(
+    at_ms: int, sides: Sequence[Iterable[NodeId]], members: Sequence[NodeId]
+) -> list[list[NodeId]]:
+    """Check the arguments of ``partition``, and return its sides as sorted lists."""
+    check_time(at_ms)
+    example = "as in partition(0, [1, 2], [3])"
+    for side in sides:
+        if not _is_list(side):
+            raise TypeError(f"each side must be a list of node numbers, {example}, not {side!r}")
+    lists = [list(side) for side in sides]
+    if problem := _stray_node([node for side in lists for node in side], members):
+        _warn(problem)
+    if len(lists) <= 1:
+        _warn(f"this partition cuts no link: give at least two sides, {example}")
+    return [sorted(side) for side in lists]
+
+
+def check_cut(at_ms: int, name: object, ways: Sequence[object], members: Sequence[NodeId]) -> None:
+    """Check the arguments of ``cut``."""
+    check_time(at_ms)
+    example = "as in cut(0, 'name', (1, 2))"
+    nodes: list[object] = []
+    for way in ways:
+        if isinstance(way, str) or not isinstance(way, Collection) or len(way) != 2:
+            raise TypeError(f"each direction must be a pair of nodes, {example}, not {way!r}")
+        nodes += way
+    if problem := _stray_node(nodes, members):
+        _warn(problem)
+    if not isinstance(name, str):
+        _warn(f"{name!r} is taken for the cut's name: give a string first, {example}")
+    elif not ways:
+        _warn(f"this cut blocks nothing: give (sender, receiver) pairs, {example}")
+
+
+def _is_list(given: object) -> bool:
+    return isinstance(given, Iterable) and not isinstance(given, str)
+
+
+def _stray_node(nodes: Iterable[object], members: Sequence[NodeId]) -> str:
+    """Return a warning for a number that is not a member; raise ``KeyError`` for a non-number."""
+    problem = ""
+    for node in nodes:
+        if node not in members:
+            problem = no_such_node(node, members)
+            if not isinstance(node, Number):
+                raise KeyError(problem)
+    return problem
+
+
+def _warn(message: str) -> None:
+    # Skip this function, the check and the command, so that the warning names the caller's line.
+    warnings.warn(message, stacklevel=4)
