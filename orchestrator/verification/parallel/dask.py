@@ -1,6 +1,7 @@
 """Worker pool on an existing Dask cluster. Dask reassigns the tasks of a worker that dies."""
 
 import asyncio
+import contextlib
 import logging
 import math
 import pickle
@@ -17,15 +18,29 @@ from orchestrator.verification.parallel import serialization
 from orchestrator.verification.parallel.base import T
 
 CONNECT_S: Final = 10.0
+_ANSWER_S: Final = 15.0
+"""How long the scheduler may take to answer a call."""
+_PROBE_S: Final = 60.0
+"""How long the workers may take to import Paxos Lab."""
+_CLOSE_S: Final = 3.0
 _POLL_INTERVAL_S: Final = 1.0
 _UNFIT: Final = (ImportError, serialization.OtherCode)
+
+
+class _Client(distributed.Client):
+    """A Dask client whose connection attempt always ends."""
+
+    def start(self, **options: Any) -> None:
+        """Connect. Dask's own timeout does not cover the handshake with a frozen scheduler."""
+        start: Any = super().start
+        start(callback_timeout=1.5 * CONNECT_S, **options)
 
 
 class DaskCluster:
     """The workers of a Dask scheduler, which may join and leave at any time.
 
     Raises:
-        LabError: the scheduler is unreachable, or a worker has different Paxos Lab code.
+        LabError: the scheduler is unreachable or does not answer, or a worker has different Paxos Lab code.
     """
 
     def __init__(self, address: str) -> None:
@@ -35,18 +50,17 @@ class DaskCluster:
         self._note = ""
         # Silence Dask's long error logs, because this class reports each failure in one sentence.
         logging.getLogger("distributed.client").setLevel(logging.CRITICAL)
+        connect: Any = _Client  # Dask's constructor has no type annotations.
         try:
-            self._client: Any = distributed.Client(address, timeout=CONNECT_S, set_as_default=False)
+            self._client: Any = connect(address, timeout=CONNECT_S, set_as_default=False)
         except (OSError, ValueError, TypeError, RuntimeError) as error:
             raise LabError(
-                f"cannot connect to a Dask scheduler at {address} ({error}); "
-                "use the address that `dask scheduler` prints"
+                f"cannot connect to a Dask scheduler at {address} "
+                f"({str(error) or 'it does not answer'}); "
+                "check that it is running, and use the address that `dask scheduler` prints"
             ) from error
         try:
-            answers = self._client.run(pickle.loads, serialization.probe(), on_error="return")
-            for worker, answer in sorted(answers.items()):
-                if isinstance(answer, _UNFIT):
-                    raise _unfit(f"the worker at {worker}", answer)  # noqa: TRY301
+            self._check_workers()
         except BaseException:
             self.close()
             raise
@@ -77,7 +91,26 @@ class DaskCluster:
 
     def close(self) -> None:
         """Disconnect, which makes the scheduler cancel this client's tasks."""
-        self._client.close()
+        # A frozen scheduler cannot confirm. It notices the closed connection if it recovers.
+        with contextlib.suppress(TimeoutError):
+            self._client.close(timeout=_CLOSE_S)
+
+    def _check_workers(self) -> None:
+        """Raise ``LabError`` unless every current worker has this Paxos Lab code."""
+        try:
+            answers = self._client.run(
+                pickle.loads, serialization.probe(), on_error="return", callback_timeout=_PROBE_S
+            )
+        except TimeoutError as error:
+            raise LabError(
+                f"the scheduler at {self._address} or one of its workers did not answer within "
+                f"{_PROBE_S:g} s; see their logs, and restart the one that is stuck"
+            ) from error
+        except OSError as error:
+            raise self._gone() from error
+        for worker, answer in sorted(answers.items()):
+            if isinstance(answer, _UNFIT):
+                raise _unfit(f"the worker at {worker}", answer)
 
     async def _fetch(self, sent: Any) -> Any:
         try:
@@ -99,7 +132,12 @@ class DaskCluster:
         if self._client.status != "running":
             raise self._gone()
         try:
-            threads = self._client.nthreads()
+            threads = self._client.nthreads(callback_timeout=_ANSWER_S)
+        except TimeoutError as error:
+            raise LabError(
+                f"the scheduler at {self._address} did not answer within {_ANSWER_S:g} s; "
+                "see its log, and restart it if it is stuck"
+            ) from error
         except OSError as error:
             raise self._gone() from error
         self._worker_count, self._polled_at = len(threads), time.monotonic()

@@ -1,5 +1,6 @@
 """Tests of running seeds, variants and models in local processes and on a loopback Dask cluster."""
 
+import asyncio
 import itertools
 import json
 import os
@@ -178,12 +179,37 @@ def test_late_worker_is_awaited_and_runs_one_task_at_a_time(monkeypatch):
     assert "one task at a time" in notes[-1]
 
 
+@pytest.mark.parametrize("call", ["broadcast", "ncores"])
+def test_scheduler_that_does_not_answer_is_reported(client, address, monkeypatch, call):
+    """The calls are the check of the workers' code and the count of the workers."""
+    scheduler, released = client.cluster.scheduler, asyncio.Event()
+
+    async def hang(**_):
+        await released.wait()
+
+    monkeypatch.setitem(scheduler.handlers, call, hang)
+    monkeypatch.setattr(dask, "_PROBE_S" if call == "broadcast" else "_ANSWER_S", 0.2)
+    try:
+        with pytest.raises(LabError, match=r"did not answer within 0\.2 s"):
+            list(parallel.results([int], scheduler=address))
+    finally:
+        scheduler.loop.add_callback(released.set)
+
+
 def test_unreachable_scheduler_is_reported(lab, monkeypatch):
     """The test owns the port, and does not listen on it."""
     monkeypatch.setattr(dask, "CONNECT_S", 0.2)
     with socket.socket() as taken:
         taken.bind(("127.0.0.1", 0))
         result = lab(f"explore --scheduler tcp://127.0.0.1:{taken.getsockname()[1]}")
+    assert "cannot connect to a Dask scheduler" in str(result.exception)
+
+
+def test_scheduler_that_is_frozen_from_the_start_is_reported(lab, monkeypatch):
+    """The kernel accepts the connection, but no handshake follows."""
+    monkeypatch.setattr(dask, "CONNECT_S", 0.2)
+    with socket.create_server(("127.0.0.1", 0)) as frozen:
+        result = lab(f"explore --scheduler tcp://127.0.0.1:{frozen.getsockname()[1]}")
     assert "cannot connect to a Dask scheduler" in str(result.exception)
 
 
