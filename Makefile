@@ -24,6 +24,8 @@ force := $(if $(filter-out 0,$(FORCE)),--force)
 port := $(if $(PORT),--port '$(PORT)')
 seed := $(if $(SEED),--seed '$(SEED)')
 variant := $(if $(VARIANT),--variant '$(VARIANT)')
+# A WORLD from the environment does not move `make fuzz` out of the simulator.
+fuzz_world := $(if $(and $(real_world),$(findstring command,$(origin WORLD))),$(real_world) $(seed) )
 # Run on all cores, report progress and list the slowest tests. Bytecode caching must be on,
 # because the tests start hundreds of interpreters, and each would recompile everything.
 paced := env -u PYTHONDONTWRITEBYTECODE $(PY) -m pytest --numprocesses=auto --pace --durations=15
@@ -63,8 +65,8 @@ check: setup ## Check a recorded run (RUN=logs/latest WHY=EVENT)
 ##@ Find bugs
 
 .PHONY: fuzz
-fuzz: setup ## Fuzz Paxos in the simulator (SEEDS=A..B VARIANT= TIME=)
-	@$(LAB) fuzz $(if $(SEEDS),--seeds '$(SEEDS)') $(nodes) $(variant) $(if $(TIME),--time '$(TIME)')
+fuzz: setup ## Fuzz Paxos (SEEDS=A..B VARIANT= TIME= WORLD= SEED=)
+	@$(LAB) fuzz $(fuzz_world)$(if $(SEEDS),--seeds '$(SEEDS)') $(nodes) $(variant) $(if $(TIME),--time '$(TIME)')
 
 .PHONY: explore
 explore: setup ## Run the model checker (MODEL= EXPLORE_ARGS=)

@@ -159,13 +159,13 @@ def keep_log(places: Places, logs: dict[str, list[Line]]) -> Path:
 
 
 @contextlib.contextmanager
-def _new_folder(places: Places, run: str) -> Iterator[Path]:
+def _new_folder(places: Places, run: str, *, collects_garbage: bool = False) -> Iterator[Path]:
     """Yield a staging directory, then rename it to the run's name and update ``latest``."""
     part = part_of(places.logs, run)
     try:
         with writing(places, places.logs), contextlib.ExitStack() as holding:
             holding.enter_context(made(part))
-            with _gc_disabled():
+            with contextlib.nullcontext() if collects_garbage else _gc_disabled():
                 yield part
             rename_held(lambda: part.rename(places.logs / run), holding)
     except BaseException:

@@ -1,4 +1,7 @@
-"""The ``fuzz`` command, implemented in :mod:`orchestrator.verification.fuzz`."""
+"""The ``fuzz`` command, implemented in :mod:`orchestrator.verification.fuzz`.
+
+With ``--world local`` or ``docker``, it runs :mod:`orchestrator.verification._real_fuzz`.
+"""
 
 import math
 import sys
@@ -17,6 +20,20 @@ from orchestrator.utils.errors import LabError
 @jobs_option("one per core")
 @SCHEDULER
 @click.option("--recover", is_flag=True, help="Let nodes lose their disk and return as non-voting.")
+@click.option(
+    "--world",
+    type=click.Choice(["docker", "local", "sim"]),
+    help="Run on containers, on local processes or in the simulator (the default).",
+)
+@click.option("--seed", type=click.IntRange(0, 2**64 - 1), help="Real nodes: seed of the faults.")
+@click.option(
+    "--rate",
+    type=click.FloatRange(0.01, 100),
+    help="Real nodes: faults per second. Default: 5 on local processes, 1 on containers.",
+)
+@click.option(
+    "--clients", type=click.IntRange(1, 256), help="Real nodes: number of clients. Default: 8."
+)
 @JSON
 def fuzz_command(
     seeds: str | None,
@@ -28,12 +45,21 @@ def fuzz_command(
     as_json: bool,
     recover: bool = False,
     scheduler: str | None = None,
+    world: str | None = None,
+    seed: int | None = None,
+    rate: float | None = None,
+    clients: int | None = None,
 ) -> None:
-    """Fuzz Paxos with random clients and faults in the simulator.
+    """Fuzz Paxos with random clients and faults, simulated or on real nodes.
 
-    The first seed that violates a rule, or does not choose a value in time, is shrunk to the steps
-    that the failure needs and saved as a scenario that reproduces it.
+    In the simulator, the first seed that violates a rule, or does not choose a value in time, is
+    shrunk to the steps that the failure needs and saved as a scenario that reproduces it.
+
+    With --world local or docker, clients propose on a throwaway cluster for --time seconds
+    (default: 30) while faults are injected. Then all faults are healed, every instance must be
+    decided, and the whole log is checked.
     """
+    from orchestrator.backends.topology import DEFAULT_NODE_COUNT  # noqa: PLC0415
     from orchestrator.utils.paths import Places  # noqa: PLC0415
     from orchestrator.utils.system import core_count  # noqa: PLC0415
     from orchestrator.verification.fuzz import run_fuzz, seed_range  # noqa: PLC0415 - fast --help
@@ -41,8 +67,41 @@ def fuzz_command(
 
     if seconds is not None and not math.isfinite(seconds):
         raise LabError(f"--time must be a finite number of seconds, not {seconds}")
+    if world in {"local", "docker"}:
+        _refuse(
+            {"seeds": seeds, "jobs": jobs, "scheduler": scheduler, "recover": recover or None},
+            f"the simulator, not to --world {world}",
+            "for the seed of real nodes, use --seed" if seeds else "leave out one of the two",
+        )
+        from orchestrator.harness.variants import new_seed  # noqa: PLC0415
+        from orchestrator.verification._real_fuzz import command, options  # noqa: PLC0415
+
+        if rate is not None and math.isnan(rate):
+            raise LabError("--rate must be a number of faults per second, not nan")
+        chosen = options.Options(
+            world,
+            new_seed() if seed is None else seed,
+            rate or options.DEFAULT_RATES[world],
+            options.DEFAULT_SECONDS if seconds is None else seconds,
+            int(nodes or DEFAULT_NODE_COUNT),
+            clients or options.DEFAULT_CLIENT_COUNT,
+            variant,
+        )
+        sys.exit(command.run_real_fuzz(chosen, Places.from_environment(), as_json=as_json))
+    _refuse(
+        {"seed": seed, "rate": rate, "clients": clients},
+        "real nodes",
+        "add --world local or --world docker" + ("" if seed is None else ", or use --seeds"),
+    )
     first, count = seed_range(seeds, bounded=seconds is not None)
     node_counts = () if nodes is None else (int(nodes),)
     jobs = jobs or core_count()
     order = FuzzOrder(first, count, node_counts, variant, seconds, jobs, recover, scheduler)
     sys.exit(run_fuzz(order, Places.from_environment(), as_json=as_json))
+
+
+def _refuse(options: dict[str, object], where: str, advice: str) -> None:
+    """Raise ``LabError`` if one of these options was given."""
+    for name, value in options.items():
+        if value is not None:
+            raise LabError(f"--{name} applies only to {where}; {advice}")

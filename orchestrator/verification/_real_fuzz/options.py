@@ -1,0 +1,51 @@
+"""The settings of a run, and their defaults."""
+
+from dataclasses import dataclass
+from typing import Final
+
+from orchestrator.backends.topology import DEFAULT_NODE_COUNT
+from paxos.simulator.fuzz import LIVENESS_S
+
+DEFAULT_SECONDS: Final = 30.0
+DEFAULT_CLIENT_COUNT: Final = 8
+DEFAULT_RATES: Final = {"local": 5.0, "docker": 1.0}
+"""Faults per second. Docker needs much longer to restart a node or to reconnect a link."""
+
+
+@dataclass(frozen=True, slots=True)
+class Options:
+    """The settings of a run.
+
+    Attributes:
+        rate: the planned number of faults per second.
+        seconds: for how long faults are injected.
+        stall_limit_s: how long the healed cluster may go without any progress.
+    """
+
+    world: str
+    seed: int
+    rate: float
+    seconds: float = DEFAULT_SECONDS
+    node_count: int = DEFAULT_NODE_COUNT
+    client_count: int = DEFAULT_CLIENT_COUNT
+    variant: str | None = None
+    stall_limit_s: float = LIVENESS_S
+
+    @property
+    def name(self) -> str:
+        """The run's name, without its date."""
+        return f"fuzz-{self.world}-{self.variant or 'correct'}-seed-{self.seed}"
+
+    @property
+    def flags(self) -> str:
+        """The options of ``paxos-lab fuzz`` that repeat the run, without those at their default."""
+        given = [
+            ("world", self.world, None),
+            ("seed", self.seed, None),
+            ("time", f"{self.seconds:g}", None),
+            ("nodes", self.node_count, DEFAULT_NODE_COUNT),
+            ("clients", self.client_count, DEFAULT_CLIENT_COUNT),
+            ("rate", self.rate, DEFAULT_RATES[self.world]),
+            ("variant", self.variant, None),
+        ]
+        return " ".join(f"--{name} {value}" for name, value, default in given if value != default)

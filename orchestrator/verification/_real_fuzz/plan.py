@@ -1,0 +1,126 @@
+"""The plan of faults: a pure function of the seed, the members and the rate."""
+
+import heapq
+import itertools
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from typing import Final, TypeVar
+
+from paxos.chance import Chance
+from paxos.events import node_key
+
+CRASHES: Final = ("kill", "power_loss", "long_absence", "cluster_power_loss")
+"""The faults that end processes. ``long_absence`` is a kill with a late restart."""
+PROCESS_FAULTS: Final = (*CRASHES, "pause")
+MESSAGE_FAULTS: Final = ("drop", "delay", "duplicate", "reorder")
+KINDS: Final = (*PROCESS_FAULTS, "isolate", "partition", "cut_one_way", *MESSAGE_FAULTS)
+
+# Kinds are drawn like cards from a shuffled deck, so that even a short run has most of them.
+_DECK: Final = (*KINDS, *("kill", "power_loss", "pause", "isolate", "partition") * 3)
+_ABSENCE_MS: Final = (5_000, 30_000)
+_SLOW_PERCENT: Final = 10
+_SLOW_MS: Final = (1_000, 3_000)
+"""Some faults last this long at any rate, so that they outlast the nodes' timeouts."""
+_RESTART_SPACING: Final = 0.01
+"""The least time between two restarts, as a share of the time since the start of the run.
+
+A restarted node logs every instance on its disk. With restarts at a constant rate, the log would
+grow with the square of the run's length.
+"""
+
+_Item = TypeVar("_Item")
+
+
+@dataclass(frozen=True, slots=True)
+class Fault:
+    """One planned fault. Times count from the start of the run.
+
+    Attributes:
+        nodes: the affected nodes: one side of a partition, or the senders of the affected messages.
+    """
+
+    number: int
+    kind: str
+    nodes: tuple[str, ...]
+    start_ms: int
+    end_ms: int
+
+
+@dataclass(frozen=True, slots=True)
+class Step:
+    """The injection or the healing of a fault."""
+
+    at_ms: int
+    heals: bool
+    fault: Fault
+
+
+def plan_faults(seed: int, members: Sequence[str], rate: float) -> Iterator[Fault]:
+    """Yield faults without end, ordered by their start, at about ``rate`` per second.
+
+    Faults overlap, but a node has at most one process fault at a time.
+    """
+    chance = Chance(seed)
+    kinds = (kind for _ in itertools.count() for kind in _shuffled(chance, _DECK))
+    gap_ms = max(1, round(1000 / rate))
+    free_at_ms = dict.fromkeys(members, 0)
+    next_crash_ms = next_absence_ms = now_ms = 0
+    for number in itertools.count(1):
+        now_ms += chance.between(1, 2 * gap_ms)
+        free = [node for node in members if free_at_ms[node] <= now_ms]
+        excluded: set[str] = set()
+        if not free:
+            excluded.update(PROCESS_FAULTS)
+        if now_ms < next_crash_ms:
+            excluded.update(CRASHES)
+        if now_ms < next_absence_ms:
+            excluded.add("long_absence")
+        kind = next(kind for kind in kinds if kind not in excluded)
+        nodes = _targets(chance, kind, members, free)
+        end_ms = now_ms + _duration_ms(chance, kind, gap_ms)
+        if kind in PROCESS_FAULTS:
+            free_at_ms.update(dict.fromkeys(nodes, end_ms))
+        if kind in CRASHES:
+            next_crash_ms = now_ms + round(now_ms * _RESTART_SPACING * len(nodes))
+        if kind == "long_absence":
+            # Leave the cluster complete for as long as the node was away.
+            next_absence_ms = end_ms + (end_ms - now_ms)
+        yield Fault(number, kind, nodes, now_ms, end_ms)
+
+
+def steps_of(faults: Iterator[Fault]) -> Iterator[Step]:
+    """Yield the injection and the healing of each fault, in the order of their times."""
+    active: list[tuple[int, int, Fault]] = []
+    for fault in faults:
+        while active and active[0][0] <= fault.start_ms:
+            end_ms, _, ended = heapq.heappop(active)
+            yield Step(end_ms, heals=True, fault=ended)
+        yield Step(fault.start_ms, heals=False, fault=fault)
+        heapq.heappush(active, (fault.end_ms, fault.number, fault))
+
+
+def _targets(
+    chance: Chance, kind: str, members: Sequence[str], free: Sequence[str]
+) -> tuple[str, ...]:
+    if kind == "cluster_power_loss":
+        return tuple(free)
+    if kind in PROCESS_FAULTS:
+        return (chance.among(free),)
+    if kind in {"isolate", "cut_one_way"}:
+        return (chance.among(members),)
+    count = len(members) // 2 if kind == "partition" else chance.between(1, len(members))
+    return tuple(sorted(_shuffled(chance, members)[:count], key=node_key))
+
+
+def _duration_ms(chance: Chance, kind: str, gap_ms: int) -> int:
+    if kind == "long_absence":
+        return chance.between(*_ABSENCE_MS)
+    if kind == "cluster_power_loss":
+        return chance.between(1, gap_ms)
+    if chance.percent(_SLOW_PERCENT):
+        return chance.between(*_SLOW_MS)
+    return chance.between(1, 4 * gap_ms)
+
+
+def _shuffled(chance: Chance, items: Sequence[_Item]) -> list[_Item]:
+    return sorted(items, key=lambda _item: chance.word())

@@ -1,0 +1,240 @@
+"""One run on a started cluster: faults under load, healing, and the wait for every decision."""
+
+import contextlib
+import itertools
+import secrets
+import tempfile
+import time
+from collections import Counter
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any, Final
+
+from orchestrator.backends.base import Cluster, Condition, Follower
+from orchestrator.backends.rpc import Clients, NodeSilent, at_once
+from orchestrator.harness.log_watcher import Watch
+from orchestrator.harness.world import RealWorld, write_disk_read
+from orchestrator.results._latency import write_latency
+from orchestrator.results._streamed_log import StreamedLog
+from orchestrator.results.journal import Journal
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.signals import interruptible_once, undisturbed
+from orchestrator.verification._real_fuzz.clients import ClientPool
+from orchestrator.verification._real_fuzz.injector import Injector
+from orchestrator.verification._real_fuzz.options import Options
+from orchestrator.verification._real_fuzz.plan import plan_faults, steps_of
+from orchestrator.verification._real_fuzz.workload import Proposals, Workload
+from paxos.lab.run import Player
+
+_FAULTS_DONE: Final = "every fault was injected and healed, and no node exited by itself"
+_POLL_S: Final = 0.2
+_DRAIN_LIMIT_S: Final = 120.0
+
+
+@dataclass(slots=True)
+class Outcome:
+    """What happened in a run, apart from the checker's verdict.
+
+    Attributes:
+        seconds: for how long faults were injected.
+        healing_s: how long it took to heal the last faults, until every link was ready.
+        first_decision_s: the time from then until a new value was chosen.
+        expectations: the run's requirements, as in ``verdict.json``.
+    """
+
+    seconds: float = 0.0
+    requests: Counter[str] = field(default_factory=Counter)
+    faults: Counter[str] = field(default_factory=Counter)
+    instance_count: int = 0
+    healing_s: float | None = None
+    first_decision_s: float | None = None
+    expectations: list[dict[str, Any]] = field(default_factory=list)
+    is_interrupted: bool = False
+
+
+class Runner:
+    """Runs the workload under the planned faults, and writes the logs into ``folder``.
+
+    Args:
+        cluster: a healthy cluster with empty disks. Its nodes are stopped at the end.
+        progress: receives a line of text whenever there is news.
+    """
+
+    def __init__(
+        self,
+        options: Options,
+        cluster: Cluster,
+        rpc: Clients,
+        folder: Path,
+        progress: Callable[[str], None],
+    ) -> None:
+        self._options = options
+        self._cluster = cluster
+        self._rpc = rpc
+        self._folder = folder
+        self._progress = progress
+        self._log = StreamedLog(folder, cluster.members, secrets.token_hex(8))
+        self._journal = Journal(self._log.put)
+        # The watch stays empty, because it would keep every event in memory.
+        self._world = RealWorld(cluster, rpc, Watch({}), self._journal)
+        self._workload: Workload = Proposals(cluster.members, rpc, self._journal)
+        self._injector = Injector(self._world, self._clock)
+        self._began = time.monotonic()
+        self._outcome = Outcome()
+        self._problems: list[str] = []
+
+    def run(self, name: str) -> Outcome:
+        """Do the whole run. Call it inside ``undisturbed``, so that Ctrl-C only ends a phase."""
+        outcome = self._outcome
+        with (
+            contextlib.closing(self._log),
+            contextlib.closing(self._cluster.follow(self._log.put)) as follower,
+            tempfile.TemporaryFile("w+", encoding="utf-8", dir=self._folder) as spool,
+        ):
+            self._begin(name)
+            clients = ClientPool(self._workload, self._cluster.members, self._clock, spool)
+            self._run_under_load(clients)
+            duration_s = self._clock()
+            if outcome.first_decision_s is not None:
+                with self._phase():
+                    self._await_goal()
+            self._end(follower)
+            write_latency(self._folder, clients.requests(), self._injector.spans, duration_s)
+        outcome.requests = clients.outcomes
+        outcome.faults = Counter(span.kind for span in self._injector.spans)
+        outcome.instance_count = self._workload.instance_count
+        self._progress("Merging the logs")
+        self._log.write_merged()
+        return outcome
+
+    def _clock(self) -> float:
+        return time.monotonic() - self._began
+
+    @contextlib.contextmanager
+    def _phase(self) -> Iterator[None]:
+        """Let Ctrl-C or an error end the block. The run continues, so that its log is checked."""
+        try:
+            with self._noting_errors(), interruptible_once():
+                yield
+        except KeyboardInterrupt:
+            self._outcome.is_interrupted = True
+
+    @contextlib.contextmanager
+    def _noting_errors(self) -> Iterator[None]:
+        try:
+            yield
+        except (LabError, NodeSilent) as error:
+            self._problems.append(str(error))
+
+    def _begin(self, name: str) -> None:
+        """Mark the start of each node's log, and log ``run_started``."""
+        options, members, identity = self._options, self._cluster.members, self._log.identity
+        seqs = at_once(lambda node: self._rpc.set_gate(node, [], identity), members)
+        starts, settings = {}, {}
+        for node, seq, info in zip(members, seqs, at_once(self._rpc.info, members), strict=True):
+            starts[node] = info.incarnation, seq
+            settings[node] = {key.name: value for key, value in info.settings.ListFields()}
+        heading = options.name, f"Random faults on real nodes, seed {options.seed}", ""
+        Player(self._world).begin(
+            name, heading, starts, settings, identity=identity, variant=options.variant
+        )
+        self._began = time.monotonic()
+
+    def _run_under_load(self, clients: ClientPool) -> None:
+        """Inject the faults, heal them and wait for a decision, while the clients send requests."""
+        outcome = self._outcome
+        clients.start(self._options.client_count, self._options.seed)
+        try:
+            with self._phase():
+                self._inject_faults(clients)
+            outcome.seconds = self._clock()
+            self._progress("Healing all faults")
+            with self._noting_errors():
+                self._problems += self._injector.crashed()
+                self._injector.heal_all()
+                outcome.healing_s = self._clock() - outcome.seconds
+            if outcome.healing_s is not None:
+                with self._phase():
+                    self._await_first_decision()
+        finally:
+            clients.stop()
+
+    def _inject_faults(self, clients: ClientPool) -> None:
+        """Follow the plan in order. A slow machine falls behind, and gets less far in the plan."""
+        options = self._options
+        for step in steps_of(plan_faults(options.seed, self._cluster.members, options.rate)):
+            while True:
+                self._progress(
+                    f"{self._clock():.0f} of {options.seconds:g} s: "
+                    f"{self._injector.count:,} faults, {self._workload.instance_count:,} "
+                    f"instances, {clients.outcomes['chosen']:,} successful requests"
+                )
+                left_s = min(step.at_ms / 1000, options.seconds) - self._clock()
+                if left_s <= 0:
+                    break
+                time.sleep(min(left_s, _POLL_S))
+            if self._clock() >= options.seconds:
+                return
+            # Defer Ctrl-C, so that a fault is never left half applied.
+            with undisturbed():
+                self._injector.perform(step)
+
+    def _await_first_decision(self) -> None:
+        self._progress("Waiting for the first decision after healing")
+        healed_s, limit_s = self._clock(), self._options.stall_limit_s
+        for node in itertools.cycle(self._cluster.members):
+            if self._workload.request_decision(node) == "chosen":
+                self._outcome.first_decision_s = self._clock() - healed_s
+                return
+            if self._clock() - healed_s > limit_s:
+                text = f"no value was chosen within {limit_s:g} s after healing"
+                self._expect(self._workload.goal, text)
+                return
+            time.sleep(_POLL_S)
+
+    def _await_goal(self) -> None:
+        """Wait for as long as the cluster makes progress, so that a slow machine does not fail."""
+        least, progress_s, limit_s = None, self._clock(), self._options.stall_limit_s
+        while True:
+            count, left = self._workload.finish()
+            if not count:
+                self._expect(self._workload.goal, "")
+                return
+            if least is None or count < least:
+                least, progress_s = count, self._clock()
+            elif self._clock() - progress_s > limit_s:
+                self._expect(self._workload.goal, f"no progress for {limit_s:g} s; {left}")
+                return
+            self._progress(f"Waiting for {left}")
+            time.sleep(_POLL_S)
+
+    def _expect(self, expectation: str, problem: str) -> None:
+        """Record the result of a requirement, which is met if there is no ``problem``."""
+        evidence = problem or (
+            f"{self._injector.count} faults, {self._workload.instance_count} instances"
+        )
+        self._outcome.expectations.append(
+            {"expectation": expectation, "met": not problem, "evidence": evidence}
+        )
+
+    def _end(self, follower: Follower) -> None:
+        """Stop the nodes, so that every log has a last event, and complete the run's files."""
+        self._progress("Stopping the nodes")
+        with self._noting_errors():
+            self._problems += self._injector.crashed()
+        failure = "it was interrupted" if self._outcome.is_interrupted else None
+        Player(self._world).finish("; ".join(self._problems) or failure)
+        with self._noting_errors():
+            at_once(lambda node: self._stop(node, follower), self._cluster.members)
+        self._expect(_FAULTS_DONE, "; ".join(self._problems))
+        self._journal.write(**self._log.write_table(self._workload.instance_count))
+        for expectation in self._outcome.expectations:
+            self._journal.write("expectation_checked", **expectation)
+
+    def _stop(self, node: str, follower: Follower) -> None:
+        is_running = self._cluster.condition(node) is Condition.RUNNING
+        is_clean = is_running and self._cluster.stop(node).code == 0
+        if follower.drain(node, _DRAIN_LIMIT_S) and not is_clean:
+            # Only the disk shows whether the node's last writes completed.
+            write_disk_read(self._cluster, self._journal, node)

@@ -1,0 +1,141 @@
+"""The summary of a run, as text and as JSON."""
+
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, Final
+
+from rich.console import Console
+
+from orchestrator.console.report import whole
+from orchestrator.results._latency import OUTCOMES
+from orchestrator.utils.command_hints import command
+from orchestrator.utils.json_io import indented
+from orchestrator.utils.paths import Places
+from orchestrator.utils.wrapping import wrapped
+from orchestrator.verification._real_fuzz.options import Options
+from orchestrator.verification._real_fuzz.plan import KINDS
+from orchestrator.verification._real_fuzz.runner import Outcome
+from paxos.checker import OK, VIOLATED, Verdict
+
+_WIDTH: Final = 80
+_LABEL_WIDTH: Final = 10
+_INTERRUPTED: Final = 130
+_STYLES: Final = {0: "bold green", 1: "bold red"}
+
+
+@dataclass(frozen=True, slots=True)
+class Summary:
+    """A finished and checked run."""
+
+    options: Options
+    outcome: Outcome
+    verdict: Verdict
+    folder: Path
+
+    @property
+    def exit_code(self) -> int:
+        """0 passed; 1 a violation or an unmet requirement; 3 inconclusive; 130 interrupted."""
+        is_met = all(one["met"] for one in self.outcome.expectations)
+        if self.verdict.verdict == VIOLATED or self.verdict.departed or not is_met:
+            return 1
+        if self.outcome.is_interrupted:
+            return _INTERRUPTED
+        return 0 if self.verdict.verdict == OK and self.outcome.faults else 3
+
+    def as_json(self) -> dict[str, Any]:
+        """Return the content of ``summary.json``."""
+        options, outcome, verdict = self.options, self.outcome, self.verdict
+        return {
+            "world": options.world,
+            "seed": options.seed,
+            "nodes": options.node_count,
+            "clients": options.client_count,
+            "rate": options.rate,
+            "variant": options.variant,
+            "seconds": _rounded(outcome.seconds),
+            "requests": {name: outcome.requests[name] for name in OUTCOMES},
+            "faults": {kind: outcome.faults[kind] for kind in KINDS},
+            "instances": outcome.instance_count,
+            "healing_s": _rounded(outcome.healing_s),
+            "first_decision_s": _rounded(outcome.first_decision_s),
+            "events": verdict.event_count,
+            "verdict": verdict.verdict,
+            "violated": list(dict.fromkeys(violation.rule for violation in verdict.violations)),
+            "conformance": (verdict.conformance or {}).get("verdict"),
+            "expectations": outcome.expectations,
+            "interrupted": outcome.is_interrupted,
+            "folder": str(self.folder),
+            "exit_code": self.exit_code,
+        }
+
+    def save(self) -> None:
+        """Write ``summary.json`` and ``summary.txt`` into the run directory."""
+        text = "\n".join([*self._figures(_WIDTH), "", *self._conclusion(_WIDTH), self._again()])
+        for name, content in (("summary.json", indented(self.as_json())), ("summary.txt", text)):
+            (self.folder / name).write_text(content + "\n", encoding="utf-8")
+
+    def show(self, console: Console) -> None:
+        """Print the summary."""
+        width = min(console.width, _WIDTH)
+        whole(console, "\n".join(["", *self._figures(width), ""]))
+        whole(console, "\n".join(self._conclusion(width)), _STYLES.get(self.exit_code, "yellow"))
+        whole(console, f"Log: {Places.shown(self.folder)}")
+        whole(console, self._again())
+
+    def _figures(self, width: int) -> list[str]:
+        outcome = self.outcome
+        requests = [f"{outcome.requests[name]:,} {name}" for name in OUTCOMES]
+        faults = [f"{outcome.faults[kind]:,} {kind}" for kind in KINDS if outcome.faults[kind]]
+        total = f"{outcome.requests.total():,} in {outcome.instance_count:,} instances"
+        return [
+            *_row("Requests", total, requests, width),
+            *_row(
+                "Faults", f"{outcome.faults.total():,} in {outcome.seconds:.0f} s", faults, width
+            ),
+            *_row("Healing", self._healing(), [], width),
+        ]
+
+    def _healing(self) -> str:
+        healing_s, first_s = self.outcome.healing_s, self.outcome.first_decision_s
+        if healing_s is None:
+            return "failed"
+        if first_s is None:
+            return f"took {healing_s:.1f} s; no decision followed"
+        return f"took {healing_s:.1f} s; the first decision came {first_s * 1000:,.0f} ms later"
+
+    def _conclusion(self, width: int) -> list[str]:
+        verdict = self.verdict
+        evidence = [
+            verdict.breaches_text(1, width=width),
+            verdict.conformance_text(width) if verdict.departed else "",
+        ]
+        sentences = [f"Not checked: {doubt.reason}" for doubt in verdict.unknown[:3]]
+        if self.outcome.is_interrupted:
+            sentences.append("Interrupted: the run so far was saved and checked.")
+        elif not self.outcome.faults:
+            sentences.append("Inconclusive: no fault was injected. Raise --time or --rate.")
+        for one in self.outcome.expectations:
+            unmet = f"NOT met: {one['expectation']}: {one['evidence']}."
+            sentences.append(f"{one['expectation'].capitalize()}." if one["met"] else unmet)
+        sentences.append(verdict.sentence())
+        rows = [row for sentence in sentences for row in wrapped(sentence, width)]
+        return [*(text + "\n" for text in evidence if text), *rows]
+
+    def _again(self) -> str:
+        return f"Again: {command('paxos-lab fuzz ' + self.options.flags)}"
+
+
+def _row(label: str, total: str, parts: list[str], width: int) -> list[str]:
+    """Return a labelled total, and below it the parts, wrapped only between two parts."""
+    rows = [f"{label:<{_LABEL_WIDTH}}{total}"]
+    for number, part in enumerate(parts, start=1):
+        text = part if number == len(parts) else f"{part},"
+        if number == 1 or len(rows[-1]) + 1 + len(text) > width:
+            rows.append(" " * _LABEL_WIDTH + text)
+        else:
+            rows[-1] += f" {text}"
+    return rows
+
+
+def _rounded(seconds: float | None) -> float | None:
+    return None if seconds is None else round(seconds, 3)

@@ -1,0 +1,32 @@
+"""Random faults on containers."""
+
+import json
+
+import pytest
+
+from orchestrator.backends.base import Unsafe
+from orchestrator.backends.docker.engine import containers_of, unsafe_layout_of, volumes_of
+from orchestrator.utils.paths import Places
+from orchestrator.verification._real_fuzz.command import run_real_fuzz
+from orchestrator.verification._real_fuzz.options import Options
+from tests.support.docker_lab import lab_of
+
+pytestmark = pytest.mark.timeout(600)
+
+
+def test_correct_containers_pass_and_only_their_own_volumes_are_removed(tmp_path):
+    """The volume has the name that `make up` would give it."""
+    with lab_of(3, tmp_path) as lab:
+        users_volume = lab.api.create_volume(lab.layout.volume_name(1))["Name"]
+        try:
+            options = Options("docker", seed=1, rate=2, seconds=10, node_count=3)
+            code = run_real_fuzz(options, Places(lab.home), as_json=False)
+            assert lab.api.inspect_volume(users_volume)
+        finally:
+            lab.api.remove_volume(users_volume)
+        layout = unsafe_layout_of(3, Unsafe(faults=True))
+        assert [*containers_of(lab.api, layout), *volumes_of(lab.api, layout)] == []
+    summary = json.loads((tmp_path / "logs/latest/summary.json").read_text())
+    assert (code, summary["verdict"], summary["world"]) == (0, "ok", "docker")
+    assert sum(summary["faults"].values()) > 0
+    assert [one["met"] for one in summary["expectations"]] == [True, True]

@@ -1,0 +1,126 @@
+"""Random faults on local processes."""
+
+import json
+import os
+import signal
+
+import pytest
+
+from orchestrator.backends.local.cluster import LocalCluster
+from orchestrator.results.store import kept_runs
+from orchestrator.utils.paths import Places
+from orchestrator.verification._real_fuzz.command import run_real_fuzz
+from orchestrator.verification._real_fuzz.injector import Injector
+from orchestrator.verification._real_fuzz.options import Options
+from orchestrator.verification._real_fuzz.plan import KINDS
+from orchestrator.web.files import list_runs
+from paxos.judging import judge_path
+from tests.support.terminal import terminal_in
+
+pytestmark = [pytest.mark.slow, pytest.mark.timeout(400)]
+
+
+def run(home, **changes):
+    """Do a run on three nodes, and return its saved summary."""
+    options = Options(**{"world": "local", "seed": 1, "rate": 10, "node_count": 3} | changes)
+    code = run_real_fuzz(options, Places(home), as_json=False)
+    summary = json.loads((home / "logs/latest/summary.json").read_text())
+    assert summary["exit_code"] == code
+    return summary
+
+
+def after_steps(monkeypatch, is_last, action):
+    """Call ``action`` after the first step of the plan that ``is_last`` accepts."""
+    perform = Injector.perform
+
+    def perform_and_act(injector, step):
+        perform(injector, step)
+        if is_last(step):
+            monkeypatch.setattr(Injector, "perform", perform)
+            action(step)
+
+    monkeypatch.setattr(Injector, "perform", perform_and_act)
+
+
+def logged(home, event):
+    """Return the orchestrator's events of one type."""
+    rows = (home / "logs/latest/orchestrator.jsonl").read_text().splitlines()
+    return [line for line in map(json.loads, rows) if line["event"] == event]
+
+
+def test_correct_nodes_pass_on_their_own_disks_and_the_run_opens(tmp_path):
+    """The merged log must also pass by itself, without ``run.json``."""
+    disk = tmp_path / "state/local/3/n1/mine"
+    disk.parent.mkdir(parents=True)
+    disk.write_text("the user's cluster")
+    with terminal_in(tmp_path) as terminal:
+        summary = terminal.begin("fuzz --world local --nodes 3 --time 3 --seed 1 --json")
+        printed, errors = summary.communicate(timeout=300)
+        assert summary.returncode == 0, printed + errors
+        assert "Safety held" in terminal.done("check")
+    summary, folder = json.loads(printed), tmp_path / "logs/latest"
+    assert summary == json.loads((folder / "summary.json").read_text())
+    assert (summary["verdict"], summary["seed"], summary["nodes"]) == ("ok", 1, 3)
+    assert sum(summary["faults"].values()) > 0
+    assert sum(summary["requests"].values()) > 0
+    assert summary["first_decision_s"] > 0
+    assert [one["met"] for one in summary["expectations"]] == [True, True]
+    alone = judge_path(folder / "events.jsonl")
+    assert alone.ok
+    assert sum(chosen is not None for chosen in alone.chosen.values()) == summary["instances"]
+    *rows, _again = (folder / "summary.txt").read_text().splitlines()
+    assert max(map(len, rows)) <= 80
+    assert (folder / "latency.json").is_file()
+    assert [one.verdict for one in kept_runs(tmp_path / "logs")] == ["held"]
+    assert len(list_runs(tmp_path / "logs")) == 1
+    assert [path for path in (tmp_path / "state").rglob("*") if path.is_file()] == [disk]
+
+
+@pytest.mark.parametrize(
+    ("variant", "rule"), [("one-promise", "R4"), ("small-quorum", "R5"), ("sync-lies", "R6")]
+)
+def test_broken_variant_is_caught(tmp_path, variant, rule):
+    """These bugs show in an uncontested decision, and every run ends with one."""
+    summary = run(tmp_path, variant=variant, seconds=1)
+    assert (summary["exit_code"], summary["verdict"]) == (1, "violated")
+    assert rule in summary["violated"]
+
+
+def test_cluster_that_never_decides_fails_although_it_is_safe(tmp_path):
+    """A safety check alone would pass nodes that do nothing."""
+    summary = run(tmp_path, variant="strict-accept", seconds=0.5, stall_limit_s=0)
+    assert (summary["exit_code"], summary["first_decision_s"]) == (1, None)
+    assert "no value was chosen" in summary["expectations"][0]["evidence"]
+
+
+def test_ctrl_c_heals_every_fault_and_checks_the_run(tmp_path, monkeypatch):
+    """The interrupt comes after every kind of fault, however slow the machine is."""
+    kinds = set()
+
+    def has_every_kind(step):
+        kinds.add(step.fault.kind)
+        return kinds == set(KINDS)
+
+    after_steps(monkeypatch, has_every_kind, lambda _: signal.raise_signal(signal.SIGINT))
+    summary = run(tmp_path, seconds=3_600)
+    assert (summary["exit_code"], summary["verdict"]) == (130, "ok")
+    assert min(summary["faults"].values()) >= 1
+    assert [one["met"] for one in summary["expectations"]] == [True, True]
+    assert len(logged(tmp_path, "fault_applied")) == len(logged(tmp_path, "fault_undone"))
+
+
+def test_node_that_exits_by_itself_fails_the_run(tmp_path, monkeypatch):
+    """The node is restarted, and the log is still checked."""
+    clusters, start = [], LocalCluster.start
+    monkeypatch.setattr(LocalCluster, "start", lambda *own: (clusters.append(own[0]), start(*own)))
+
+    def crash(step):
+        node = next(node for node in ("n1", "n2") if node not in step.fault.nodes)
+        os.kill(clusters[0].pids[int(node[1]) - 1], signal.SIGKILL)
+        clusters[0].wait_exit(node, 60)
+        signal.raise_signal(signal.SIGINT)
+
+    after_steps(monkeypatch, lambda step: len(step.fault.nodes) == 1, crash)
+    summary = run(tmp_path, seconds=3_600)
+    assert (summary["exit_code"], summary["verdict"]) == (1, "ok")
+    assert "exited by itself with code 137" in summary["expectations"][-1]["evidence"]
