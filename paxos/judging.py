@@ -1,15 +1,20 @@
 """The combined check of a log: safety rules, conformance replay and explanations.
 
 The CLI, the server and the browser sandbox all use it, for events in memory or in files.
+Long files are checked in shards of instances, so that they need not fit in memory.
 """
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from pathlib import Path
+from tempfile import TemporaryFile
 from typing import Any, Final
 
 from paxos.checker import Run, Verdict, check_lines, load_run, log_files, run_told, whole_lines
+from paxos.checker._shards.history import load_spooled
+from paxos.checker._shards.results import judge_and_explain_in_shards, judge_in_shards
 from paxos.checker.log import Log
 from paxos.checker.reader import load
+from paxos.checker.sources import GZ
 from paxos.checker.verdict import judge
 from paxos.checker.why import ALSO, explain, explain_log
 from paxos.conformance import (
@@ -20,9 +25,19 @@ from paxos.conformance import (
     conform,
     conform_in_any_order,
 )
+from paxos.conformance._shards import conform_in_shards
 from paxos.events import Line
 
 _MIXED: Final = "the log mixes several runs that use the same event IDs"
+
+_LONG_BYTES: Final = 50_000_000
+"""A larger log is checked in shards. At about this size, both ways need the same memory."""
+_GZIP_RATIO: Final = 15
+"""About how much gzip shrinks a log."""
+_SHARD_EVENTS: Final = 50_000
+"""How many events of a long log the rules hold in memory at a time."""
+_SHARD_INSTANCES: Final = 1_000
+"""How many instances of a long log are replayed at a time."""
 
 
 def judge_lines(
@@ -59,8 +74,14 @@ def judge_path(*paths: str | Path) -> Verdict:
     Raises:
         LogFormatError: the input is not a log. The message names the file and line.
     """
-    log = load(*paths)
-    verdict, run, strangers = judge(log), log.run, frozenset(log.strangers)
+    if _is_long(log_files(*paths)):
+        with TemporaryFile() as file:
+            log = load_spooled(paths, file)
+            verdict = judge_in_shards(log, file, _SHARD_EVENTS)
+    else:
+        log = load(*paths)
+        verdict = judge(log)
+    run, strangers = log.run, frozenset(log.strangers)
     if log.is_mixed:
         mixed = Conformance(SKIPPED, (_MIXED,), 0, 0, 0, ())
         return verdict.with_conformance(mixed.as_json())
@@ -72,6 +93,20 @@ def judge_path(*paths: str | Path) -> Verdict:
 def by_the_rules(log: Log) -> tuple[Verdict, dict[str, Any]]:
     """Return the verdict and explanations of a log read with ``ALSO``, without a replay."""
     return judge(log.without(ALSO)), explain_log(log)
+
+
+def _rules_of_path(*paths: str | Path) -> tuple[Verdict, dict[str, Any]]:
+    """Return the result of :func:`by_the_rules` for a run directory, or for log files."""
+    if not _is_long(log_files(*paths)):
+        return by_the_rules(load(*paths, also=ALSO))
+    with TemporaryFile() as file:
+        return judge_and_explain_in_shards(load_spooled(paths, file, ALSO), file, _SHARD_EVENTS)
+
+
+def _is_long(files: list[Path]) -> bool:
+    """Return whether a log should be checked in shards. The result is the same either way."""
+    size = sum(file.stat().st_size * (_GZIP_RATIO if file.suffix == GZ else 1) for file in files)
+    return size > _LONG_BYTES
 
 
 def conformance_of(*paths: str | Path) -> dict[str, Any]:
@@ -94,7 +129,11 @@ def _replayed(
         return (line for line in whole_lines(files) if line["node"] not in strangers)
 
     try:
-        found = conform(lines(), table)
+        if _is_long(files):
+            with TemporaryFile() as file:
+                found = conform_in_shards(lines(), table, file, _SHARD_INSTANCES)
+        else:
+            found = conform(lines(), table)
     except OutOfOrder:
         found = conform_in_any_order(lines(), table)
     return found.as_json()

@@ -8,5 +8,8 @@ from paxos.checker import Verdict
 
 
 def check_long_run(folder: Path) -> tuple[Verdict, dict[str, Any]]:
-    """Check and explain a run directory whose logs and ``run.json`` are written."""
+    """Check and explain a run directory whose logs and ``run.json`` are written.
+
+    ``paxos.judging`` checks a long log in shards, so the log need not fit in memory.
+    """
     return judge_and_explain(folder, is_long=True)

@@ -18,9 +18,7 @@ from typing import Any, Final
 from orchestrator.results import worker
 from orchestrator.utils import interpreter
 from paxos.checker import Verdict
-from paxos.checker.reader import load
-from paxos.checker.why import ALSO
-from paxos.judging import by_the_rules, conformance_of
+from paxos.judging import _rules_of_path, conformance_of
 
 _LEAST_PAUSE_S: Final = 0.4
 
@@ -38,7 +36,7 @@ def judge_and_explain(folder: Path, *, is_long: bool) -> tuple[Verdict, dict[str
         LogFormatError: the directory holds no valid log. The message names the file and line.
     """
     with begun(worker.CONFORMANCE, folder) if is_long else contextlib.nullcontext() as replay:
-        verdict, whys = by_the_rules(load(folder, also=ALSO))
+        verdict, whys = _rules_of_path(folder)
         found = None if replay is None else replay.result()
     return verdict.with_conformance(found or conformance_of(folder)), whys
 

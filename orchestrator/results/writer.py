@@ -28,6 +28,8 @@ _ALL_UNDONE: Final = "every fault was undone in the end"
 SCHEMA_VERSION: Final = 1
 _LONG_COUNT: Final = 20_000
 """Below this many events the web UI needs no index, and checking is faster than a subprocess."""
+_HUGE_COUNT: Final = 500_000
+"""From this many events, the index is left until the web UI opens the run, to save memory."""
 
 
 class Place(Protocol):
@@ -127,8 +129,7 @@ def collect(
     with _new_folder(places, played.run) as part:
         _write_lines(part, {node: [] for node in played.pieces} | played.world.logs())
         tell(f"Checking {events} against the rules and the protocol core.")
-        is_long = len(lines) >= _LONG_COUNT
-        verdict = _write_folder(part, place, played, findings, rows, is_long=is_long)
+        verdict = _write_folder(part, place, played, findings, rows, len(lines))
     return Result(
         scenario=played.scenario.name,
         node_count=len(place.members),
@@ -195,16 +196,17 @@ def _write_folder(
     played: RunRecord,
     findings: list[Finding],
     rows: dict[str, Figures],
-    *,
-    is_long: bool,
+    event_count: int,
 ) -> Verdict:
     _write_json(folder / "run.json", _table(place, played))
     history = played.operations.history()
     _write_bytes(folder / "history.jsonl", (compact(entry) + b"\n" for entry in history))
     if rows:
         _write_json(folder / "figures.json", rows)
+    is_long = event_count >= _LONG_COUNT
     # Build the index now, so that the web UI does not have to wait for it.
-    with begun(COLUMNS, folder) if is_long else contextlib.nullcontext() as index:
+    is_indexed = is_long and event_count < _HUGE_COUNT
+    with begun(COLUMNS, folder) if is_indexed else contextlib.nullcontext() as index:
         found, whys = judge_and_explain(folder, is_long=is_long)
         if index is not None:
             index.result()
@@ -246,13 +248,11 @@ def _check_expectations(
 
 
 def _write_lines(folder: Path, logs: dict[str, list[Line]]) -> None:
-    everything: list[Line] = []
-    rows: dict[int, bytes] = {}
-    for node, lines in logs.items():
-        everything.extend(lines)
-        rows |= {id(line): encode(line) for line in lines}
-        _write_bytes(folder / f"{node}.jsonl", (rows[id(line)] for line in lines))
-    _write_bytes(folder / "events.jsonl", (rows[id(line)] for line in merge(everything)))
+    everything = [line for lines in logs.values() for line in lines]
+    # Encoding each event only once is faster, but holds a second copy of the log in memory.
+    rows = {id(line): encode(line) for line in everything} if len(everything) < _HUGE_COUNT else {}
+    for name, lines in {**logs, "events": merge(everything)}.items():
+        _write_bytes(folder / f"{name}.jsonl", (rows.get(id(one)) or encode(one) for one in lines))
 
 
 def _table(place: Place, played: RunRecord) -> dict[str, Any]:

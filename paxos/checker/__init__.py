@@ -22,7 +22,8 @@ The modules, in the order in which data flows through them:
 ``judged``     applies all rules, for both verdicts and explanations;
 ``verdict``    ``ok``, ``violated`` or ``unknown``, as text and as JSON;
 ``why``        turns the evidence into explanations;
-``stuck``      explains what an unanswered proposal is waiting for.
+``stuck``      explains what an unanswered proposal is waiting for;
+``_shards``    does all this for a few instances at a time, if the log is too long for memory.
 
 ``docs/explanation/checker.md`` lists each rule's evidence and what makes a verdict unknown.
 """

@@ -1,14 +1,17 @@
 """Collection of events into a ``Log``: grouped by writer and limited to the manifest."""
 
 from array import array
+from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
+from functools import partial
+from itertools import pairwise, starmap
 from operator import itemgetter, lt
 from pathlib import Path
 from sys import intern
-from typing import Final
+from typing import Any, Final
 
-from paxos.checker.log import ORCHESTRATOR, Log, Span
+from paxos.checker.log import ORCHESTRATOR, Log, Span, _Store
 from paxos.checker.order import key_at, key_of, name_at, named
 from paxos.checker.parsing import parse_line
 from paxos.checker.sources import NODE_FILE, raw_lines
@@ -24,6 +27,10 @@ _NUMBERS: Final = itemgetter("incarnation", "seq")
 _INTERNED: Final = ("node", "event", "ballot", "source", "to")
 
 
+def _is_ascending(items: Iterable[Any]) -> bool:
+    return all(starmap(lt, pairwise(items)))
+
+
 class Collector:
     """Builder of a ``Log``. It counts all events, and keeps those whose type is in ``used``.
 
@@ -34,13 +41,19 @@ class Collector:
     """
 
     def __init__(
-        self, run: Run | None, used: frozenset[str], strangers: Mapping[str, str] = _NOBODY
+        self,
+        run: Run | None,
+        used: frozenset[str],
+        strangers: Mapping[str, str] = _NOBODY,
+        *,
+        _store: _Store = list,
     ) -> None:
+        self._store = _store
         self._log = Log(run=run, strangers=dict(strangers), strays=dict(strangers))
         self._manifest = self._log.manifest
         self._first = self._manifest.first_lines()
         self._used = used
-        self._kept: defaultdict[str, list[Line]] = defaultdict(list)
+        self._kept: defaultdict[str, list[Line]] = defaultdict(partial(_store, ()))
         instances = self._manifest.instances
         # Events without an instance are used too.
         self._judged = None if instances is None else {None, *instances}
@@ -159,7 +172,8 @@ class Collector:
             if first.is_unbroken and not later:
                 continue
             for span in spans.values():
-                span.numbers = array("Q", sorted(span.numbers))
+                if not _is_ascending(span.numbers):
+                    span.numbers = array("Q", sorted(span.numbers))
             if node in log.lines:
                 log.lines[node] = self._distinct(node, log.lines[node])
         if self._manifest.is_final:
@@ -188,22 +202,22 @@ class Collector:
                 if line["incarnation"] == following and line["event"] == "node_ready":
                     last = key_of(line)
         own = log.lines.get(node, [])
-        log.lines[node] = [line for line in own if key_of(line) <= last]
-        log.outside_count += sum("instance" in line for line in own[len(log.lines[node]) :])
+        log.lines[node] = own
+        if own and key_of(own[-1]) > last:
+            log.lines[node] = self._store(line for line in own if key_of(line) <= last)
+            log.outside_count += sum("instance" in line for line in own if key_of(line) > last)
         for incarnation in list(spans):
-            kept = [seq for seq in spans[incarnation].numbers if key_at(incarnation, seq) <= last]
-            spans[incarnation].numbers = array("Q", kept)
-            if not kept:
+            numbers = spans[incarnation].numbers
+            del numbers[bisect_right(numbers, last - key_at(incarnation, 0)) :]
+            if not numbers:
                 del spans[incarnation]
 
     def _distinct(self, node: str, lines: list[Line]) -> list[Line]:
         """Sort events and drop duplicates. Record a clash if different events share an ID."""
-        keys = list(map(_NUMBERS, lines))
-        if all(map(lt, keys, keys[1:])):
+        if _is_ascending(map(_NUMBERS, lines)):
             return lines
-        lines.sort(key=key_of)
-        kept: list[Line] = []
-        for line in lines:
+        kept = self._store(())
+        for line in sorted(lines, key=key_of):
             if not kept or key_of(kept[-1]) != key_of(line):
                 kept.append(line)
             elif kept[-1] != line:

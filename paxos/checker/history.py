@@ -4,7 +4,7 @@
 """
 
 from bisect import bisect_left
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property, lru_cache
 from typing import Final, final
@@ -168,6 +168,24 @@ class InstanceHistory:
         return {node for node, _ in self.accept_requests}
 
 
+def _asks_inside(log: Log, witnessed: Mapping[str, str]) -> set[tuple[str, str]]:
+    ways = {
+        (line["node"], line["event"], line["to"])
+        for node, role in witnessed.items()
+        if role != PLAYED
+        for line in log.lines[node]
+        if line["event"] in {"prepare_sent", "accept_sent"}
+    }
+    return {(node, event) for node, event, _ in ways if (node, event, node) not in ways}
+
+
+def _find(log: Log, name: str) -> Line | None:
+    node, key = named(name)
+    lines = log.lines.get(node, [])
+    at = bisect_left(lines, key, key=key_of)
+    return lines[at] if at < len(lines) and key_of(lines[at]) == key else None
+
+
 class History:
     """The view of a run that the rules work on.
 
@@ -178,18 +196,24 @@ class History:
     """
 
     def __init__(self, log: Log, *, silence_hides: bool = False) -> None:
-        self.log: Final = log
-        self.run: Final = log.run
-        self.order: Final = Order(log.lines)
-        self._gaps = gaps = Gaps(log, self.order, silence_hides=silence_hides)
-        self.members: Final = gaps.members
-        self.voteless: Final = gaps.voteless
-        self.nodes: Final = gaps.nodes
+        order = Order(log.lines)
+        gaps = Gaps(log, order, silence_hides=silence_hides)
+        self._build(log, order, gaps, () if log.run is None else log.run.instances.values())
+
+    def _build(self, log: Log, order: Order, gaps: Gaps, listed: Iterable[int]) -> None:
+        """Derive the history. The instances in ``listed`` get one even if they have no event."""
+        self.log = log
+        self.run = log.run
+        self.order = order
+        self._gaps = gaps
+        self.members = gaps.members
+        self.voteless = gaps.voteless
+        self.nodes = gaps.nodes
         self.doubts: list[Doubt] = gaps.doubts
-        self.silent: Final = gaps.silent
-        self.witnessed: Final = gaps.witnessed
-        self.quorum: Final = len(self.members) // 2 + 1 if self.members else 0
-        self.instances: dict[int, InstanceHistory] = {}
+        self.silent = gaps.silent
+        self.witnessed = gaps.witnessed
+        self.quorum = len(self.members) // 2 + 1 if self.members else 0
+        self.instances = {number: InstanceHistory(number) for number in listed}
         self._fill()
         for instance in self.instances.values():
             self._find_acceptances(instance)
@@ -252,14 +276,7 @@ class History:
         Each entry is a node and a type of request event that the traffic shows it sending to
         other nodes but never to itself.
         """
-        ways = {
-            (line["node"], line["event"], line["to"])
-            for node, role in self.witnessed.items()
-            if role != PLAYED
-            for line in self.log.lines[node]
-            if line["event"] in {"prepare_sent", "accept_sent"}
-        }
-        return {(node, event) for node, event, _ in ways if (node, event, node) not in ways}
+        return _asks_inside(self.log, self.witnessed)
 
     def had_nothing_before(self, node: str, line: Line) -> bool:
         """Return whether this log accounts for everything on a node's disk at an event.
@@ -303,10 +320,7 @@ class History:
 
     def find(self, name: str) -> Line | None:
         """Return the used event with this ID, or ``None``."""
-        node, key = named(name)
-        lines = self.log.lines.get(node, [])
-        at = bisect_left(lines, key, key=key_of)
-        return lines[at] if at < len(lines) and key_of(lines[at]) == key else None
+        return _find(self.log, name)
 
     def causes_of(self, received: Iterable[Line]) -> Iterator[Line]:
         """Yield the send event of each received message, where the log has it."""
@@ -325,8 +339,6 @@ class History:
 
     def _fill(self) -> None:
         # The reader has already dropped the events of instances that are not checked.
-        for number in self.run.instances.values() if self.run is not None else ():
-            self._instance(number)
         for node, own in self.nodes.items():
             self._fill_from(node, own)
         for line in self.log.lines.get(ORCHESTRATOR, []):

@@ -8,7 +8,7 @@ and ``after``), because the rules check actions. :meth:`Log.full` reloads full e
 import json
 from array import array
 from bisect import bisect_left
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Final
@@ -20,6 +20,9 @@ from paxos.checker.table import Run
 from paxos.events import Line, line_id
 
 ORCHESTRATOR: Final = "orchestrator"
+
+_Store = Callable[[Iterable[Line]], list[Line]]
+"""Creates the container of one writer's events: a list, or for a long log a spool."""
 
 
 @dataclass(slots=True)
@@ -42,8 +45,8 @@ class Span:
     @property
     def is_unbroken(self) -> bool:
         """Whether the numbers are consecutive and there is at least one."""
-        numbers = self.numbers.tolist()
-        return bool(numbers) and numbers == [*range(numbers[0], numbers[0] + len(numbers))]
+        numbers = self.numbers
+        return bool(numbers) and numbers == array("Q", range(numbers[0], numbers[0] + len(numbers)))
 
     @property
     def last(self) -> int:
@@ -112,8 +115,11 @@ class Log:
 
     def without(self, events: Collection[str]) -> "Log":
         """Return the log without these types of event, which were kept only because of ``also``."""
+        return self._without(events, list)
+
+    def _without(self, events: Collection[str], store: _Store) -> "Log":
         kept = {
-            node: [line for line in lines if line["event"] not in events]
+            node: store(line for line in lines if line["event"] not in events)
             for node, lines in self.lines.items()
         }
         clashes = [

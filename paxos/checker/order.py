@@ -15,11 +15,11 @@ after those events and before all that were read later.
 import heapq
 from bisect import bisect_right
 from collections import defaultdict
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from functools import lru_cache
 from itertools import chain, count
 from operator import itemgetter
-from typing import Final
+from typing import Any, Final
 
 from paxos.events import Line, line_id, node_key
 from paxos.events.lines import KINDS
@@ -188,7 +188,6 @@ class _Merge:
         self._ready: list[tuple[int, int, int, str]] = []
         # By awaited writer: (awaited key, waiting writer, index of the waiting event).
         self._waiting: dict[str, list[tuple[Key, str, int]]] = {node: [] for node in writers}
-        self._merged: list[Line] = []
         self._known: _Known | None = None
         # For each event of a writer: how many orchestrator events are known to precede it.
         self._rounds: dict[str, list[int]] = {}
@@ -233,19 +232,22 @@ class _Merge:
         return number, self._queues[node][at]["at_ns"], self._rank[node], node
 
     def run(self) -> list[Line]:
+        return list(self.lines())
+
+    def lines(self) -> Iterator[Line]:
+        """Yield the events in merged order."""
         total = sum(len(queue) for queue in self._queues.values())
         for node in self._queues:
             self._offer(node)
-        while len(self._merged) < total:
+        for _ in range(total):
             if not self._ready:
                 self._break_cycle()
             node = heapq.heappop(self._ready)[-1]
-            self._merged.append(self._queues[node][self._next[node]])
+            yield self._queues[node][self._next[node]]
             self._next[node] += 1
             if self._waiting[node]:
                 self._wake(node)
             self._offer(node)
-        return self._merged
 
     def _offer(self, node: str) -> None:
         """Put a writer's next event on the heap, or make it wait for a dependency."""
@@ -291,9 +293,11 @@ class Order:
         causes: the events that name a cause, each with the cause's writer and key.
     """
 
+    _count_up_to: Callable[[Any, Key], int] = staticmethod(bisect_right)
+
     def __init__(self, writers: dict[str, list[Line]]) -> None:
-        self.lines: Final = _merged(writers)
-        self.causes: Final = [(one, named(one["cause"])) for one in self.lines if "cause" in one]
+        self.lines = _merged(writers)
+        self.causes = [(one, named(one["cause"])) for one in self.lines if "cause" in one]
         self._by_event: defaultdict[str, list[Line]] = defaultdict(list)
         for line in self.lines:
             self._by_event[line["event"]].append(line)
@@ -313,7 +317,7 @@ class Order:
             if sender == line["node"]:
                 continue
             keys, clocks = self._changes[sender]
-            theirs = clocks[bisect_right(keys, sent)]
+            theirs = clocks[self._count_up_to(keys, sent)]
             keys, clocks = self._changes[line["node"]]
             known = clocks[-1].copy()
             for place in places:
@@ -346,7 +350,7 @@ class Order:
             return key
         try:
             keys, clocks = self._changes[writer]
-            return clocks[bisect_right(keys, key)][self._index[node]]
+            return clocks[self._count_up_to(keys, key)][self._index[node]]
         except KeyError:
             return START
 

@@ -2,7 +2,7 @@
 
 import codecs
 import json
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -71,11 +71,15 @@ def load(*paths: str | Path, also: Collection[str] = ()) -> Log:
         LogFormatError: a path does not exist or is not a log. The message names the file,
             the line and the problem.
     """
+    return _load(paths, also, Collector)
+
+
+def _load(paths: Iterable[str | Path], also: Collection[str], new: Callable[..., Collector]) -> Log:
     files = log_files(*paths)
     run = load_run(files)
     strangers: dict[str, str] = {}
     while True:
-        log, found = _read(files, run, also, strangers)
+        log, found = _read(files, new(run, USED.union(also), strangers))
         # The loop ends, because each round leaves fewer writers.
         if found.keys() <= strangers.keys():
             return log
@@ -85,18 +89,15 @@ def load(*paths: str | Path, also: Collection[str] = ()) -> Log:
                 run = None
             elif (told := _run_told_in(files)) is not None:
                 # If the nodes' logs match the orchestrator's, then run.json is the foreign file.
-                alone, odd = _read(files, told, also, strangers)
+                alone, odd = _read(files, new(told, USED.union(also), strangers))
                 if not odd:
                     alone.other_table = found[ORCHESTRATOR]
                     return alone
         strangers |= found
 
 
-def _read(
-    files: Sequence[Path], run: Run | None, also: Collection[str], strangers: Mapping[str, str]
-) -> tuple[Log, dict[str, str]]:
+def _read(files: Sequence[Path], collector: Collector) -> tuple[Log, dict[str, str]]:
     """Read files, and return the log and the writers that are from another run."""
-    collector = Collector(run, USED.union(also), strangers)
     for file in files:
         collector.take_file(file)
     log = collector.finish(tuple(files))

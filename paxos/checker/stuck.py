@@ -124,7 +124,7 @@ class _StuckExplainer:
         self._open = still_open
         self._members = sorted(history.members, key=node_key)
         self._place = history.order.place
-        self._end = len(history.order.lines) - 1
+        self._end = self._place(history.order.lines[-1])
         self._trail = self._follow({line["instance"] for line in (*timed_out, *still_open)})
 
     def run(self) -> Iterator[Stuck]:
@@ -140,12 +140,12 @@ class _StuckExplainer:
         world = cluster.everybody_up(self._members)
         trail.worlds.append(world)
         trail.since.append(-1)
-        for place, line in enumerate(self._history.order.lines):
+        for line in self._history.order.lines:
             event = line["event"]
             if event in cluster.EVENTS:
                 world = cluster.follow(world, line)
                 trail.worlds.append(world)
-                trail.since.append(place)
+                trail.since.append(self._place(line))
             elif event in _AT_THE_GATE:
                 if line.get("message") is not None:
                     trail.gated.setdefault(line["message"], []).append(line)

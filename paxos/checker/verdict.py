@@ -10,12 +10,13 @@ import json
 import textwrap
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
+from itertools import islice
 from pathlib import Path
 from typing import Any, Final
 
 from paxos.checker.gaps import ALL_RULES, Doubt, doubts_of_other_runs
 from paxos.checker.history import Chosen, History
-from paxos.checker.judged import apply_rules
+from paxos.checker.judged import Judged, apply_rules
 from paxos.checker.log import Log
 from paxos.checker.reader import collect, decoded, load
 from paxos.checker.rules import RULES, Violation
@@ -168,8 +169,9 @@ class Verdict:
 
     def write(self, path: Path) -> None:
         """Write ``verdict.json``."""
-        text = json.dumps(self.as_json(), ensure_ascii=False, indent=1)
-        path.write_text(text + "\n", encoding="utf-8")
+        with path.open("w", encoding="utf-8") as file:
+            json.dump(self.as_json(), file, ensure_ascii=False, indent=1)
+            file.write("\n")
 
     def as_text(self, rest: str = "in verdict.json", width: int = _WIDTH) -> str:
         """Format the verdict for a terminal, without colour. The summary comes last.
@@ -291,7 +293,7 @@ class Verdict:
     def _chosen_text(self, width: int) -> str:
         names = self.names or {}
         rows = []
-        for number, chosen in list(self.chosen.items())[:_SHOWN]:
+        for number, chosen in islice(self.chosen.items(), _SHOWN):
             label = f"instance {number}" + (f" ({names[number]})" if number in names else "")
             if chosen is None:
                 rows.append(f"{label}: no value is chosen")
@@ -356,6 +358,28 @@ def check_lines(
 def judge(log: Log) -> Verdict:
     """Apply every rule to a log."""
     judged = apply_rules(log)
+    return _verdict(log, judged, _totals_of(judged.history))
+
+
+@dataclass(frozen=True, slots=True)
+class _Totals:
+    """The parts of a verdict that summarize the instances. See :class:`Verdict`."""
+
+    chosen: Mapping[int, Chosen | None]
+    event_count: int
+    coverage: Mapping[str, int]
+
+
+def _totals_of(history: History) -> _Totals:
+    instances = history.instances
+    return _Totals(
+        {number: one.chosen[0] if one.chosen else None for number, one in instances.items()},
+        sum(one.line_count for one in instances.values()),
+        {fact: count(history) for fact, count in SOMETIMES.items()},
+    )
+
+
+def _verdict(log: Log, judged: Judged, totals: _Totals) -> Verdict:
     history, findings, violations = judged.history, judged.findings, judged.violations
     if log.is_mixed:
         # Event IDs are ambiguous, so neither the writer nor the order of an event is known.
@@ -363,8 +387,7 @@ def judge(log: Log) -> Verdict:
     # The sort is stable, so violations at the same event stay in rule order.
     violations.sort(key=lambda violation: violation.place)
     doubts = history.doubts + [doubt for found in findings for doubt in found.doubts]
-    event_count = sum(instance.line_count for instance in history.instances.values())
-    if not event_count:
+    if not totals.event_count:
         doubts.insert(0, Doubt(ALL_RULES, _NOTHING if log.line_count else _EMPTY))
     doubts[:0] = doubts_of_other_runs(log, doubts)
     broken = {violation.rule for violation in violations}
@@ -384,17 +407,14 @@ def judge(log: Log) -> Verdict:
     return Verdict(
         verdict=VIOLATED if broken else UNKNOWN if doubted else OK,
         rules=rules,
-        chosen={
-            number: instance.chosen[0] if instance.chosen else None
-            for number, instance in history.instances.items()
-        },
+        chosen=totals.chosen,
         violations=tuple(_with_full_events(log, violations)),
         unknown=tuple(doubts),
-        coverage={fact: count(history) for fact, count in SOMETIMES.items()},
+        coverage=totals.coverage,
         members=history.members,
         quorum=history.quorum,
         line_count=log.line_count,
-        event_count=event_count,
+        event_count=totals.event_count,
         other_line_count=log.other_line_count,
         other_instance_count=log.other_instance_count,
         outside_count=log.outside_count,
@@ -509,6 +529,9 @@ SOMETIMES: Final[Mapping[str, Callable[[History], int]]] = {
     "a node started again": _restart_count,
 }
 """The coverage counters: situations that show that a log exercised the protocol."""
+
+_PER_RUN: Final = frozenset({"a node started again"})
+"""The counters that do not depend on the instances, and so are equal in all shards."""
 
 # The keys of SOMETIMES are part of verdict.json. The terminal shows these texts instead.
 _COVERAGE_TEXT: Final = {

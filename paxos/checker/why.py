@@ -25,7 +25,7 @@ from paxos.checker.history import (
     quoted,
     value_key,
 )
-from paxos.checker.judged import apply_rules
+from paxos.checker.judged import Judged, apply_rules
 from paxos.checker.log import Log
 from paxos.checker.reader import collect, load
 from paxos.checker.rules import Violation
@@ -169,20 +169,23 @@ def explain_log(log: Log, limit: int = LIMIT) -> dict[str, Any]:
         # Event IDs are ambiguous, so neither the writer nor the order of an event is known.
         return {"v": SCHEMA_VERSION, "whys": [], "left_out": {}}
     judged = apply_rules(log, tells=True)
-    history = judged.history
-    answers = [
-        *(_of_violation(violation) for violation in judged.violations),
-        *(_of_fact(history, fact) for fact in judged.facts),
-        *_ignored(history),
-        *_stuck(history),
-    ]
-    kept, left_out = _bounded(answers, limit)
-    broadcasts = _broadcasts(history)
+    kept, left_out = _bounded(_answers(judged), limit)
+    broadcasts = _broadcasts(judged.history)
     return {
         "v": SCHEMA_VERSION,
         "whys": [_as_json(answer, broadcasts) for answer in kept],
         "left_out": left_out,
     }
+
+
+def _answers(judged: Judged) -> list[_Explanation]:
+    history = judged.history
+    return [
+        *(_of_violation(violation) for violation in judged.violations),
+        *(_of_fact(history, fact) for fact in judged.facts),
+        *_ignored(history),
+        *_stuck(history),
+    ]
 
 
 def _bounded(answers: list[_Explanation], limit: int) -> tuple[list[_Explanation], dict[str, int]]:
@@ -265,10 +268,10 @@ def _of_fact(history: History, fact: facts.Fact) -> _Explanation:
 
 
 def _ignored(history: History) -> Iterator[_Explanation]:
-    for place, line in enumerate(history.order.lines):
+    for line in history.order.lines:
         if "ignored" in line and line["event"] in _MESSAGE_NAMES:
             yield _Explanation(
-                place,
+                history.order.place(line),
                 "ignored",
                 None,
                 line["instance"],

@@ -83,6 +83,7 @@ class _Incarnation:
         is_ready: whether the node has logged everything that it recovered.
         is_armed: whether a failpoint may have interrupted a step.
         between_sends: the events that armed a ``between_sends`` failpoint not yet fired.
+        spent: the events that armed a ``between_sends`` failpoint that has fired.
         last_effect: by instance, the type of event of its last step's last effect.
         departed: the instances that are no longer replayed, each with its departure.
     """
@@ -101,6 +102,7 @@ class _Incarnation:
     recovered: set[int] = field(default_factory=set)
     departed: dict[int, Departure] = field(default_factory=dict)
     between_sends: list[Line] = field(default_factory=list)
+    spent: list[Line] = field(default_factory=list)
     last_effect: dict[int, str] = field(default_factory=dict)
 
     def arm(self, line: Line) -> None:
@@ -116,6 +118,7 @@ class _Incarnation:
         for armed in self.between_sends:
             if armed.get("instance", number) == number and armed.get("message_kind", kind) == kind:
                 self.between_sends.remove(armed)
+                self.spent.append(armed)
                 return True
         return False
 
@@ -201,6 +204,9 @@ class NodeReplay:
         # The states that the disk may hold at the next start; None if unknown.
         self._left: dict[int, list[Stored]] | None = {} if begin is not None else None
         self._departures: list[Departure] = []
+        # The events through which one instance may affect the result of another: a failpoint
+        # that an instance used up, and a stop at which effects were pending.
+        self._couplings: set[Place] = set()
 
     def take(self, line: Line) -> None:
         """Replay the next event. Events from before the run are skipped.
@@ -298,6 +304,7 @@ class NodeReplay:
             if known is None or departure.place < known.place:
                 self._now.departed[number] = departure
         self._departures += sorted(self._now.departed.values(), key=lambda found: found.place)
+        self._couplings.update(map(_place, self._now.spent))
         left = self._now.left()
         if self._now.is_ready:
             self._left = left
@@ -377,6 +384,8 @@ class NodeReplay:
         """
         awaited = {number: steps[0].line for number, steps in now.awaited.items() if steps}
         failed = any(first["event"] == "state_persisted" for first in awaited.values())
+        if awaited and not now.is_armed:
+            self._couplings.add(_place(line))
         if now.is_armed or failed:
             return
         for number, first in sorted(awaited.items()):

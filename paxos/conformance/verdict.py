@@ -117,7 +117,11 @@ def conform(lines: Iterable[Line], table: RunSetup | None = None) -> Conformance
         if replay is None:
             replay = replays[node] = replay_of(node, table)
         replay.take(line)
-    ordered = [replays[node] for node in sorted(replays, key=node_key)]
+    return _result([replays[node] for node in sorted(replays, key=node_key)], table)
+
+
+def _result(ordered: list[NodeReplay], table: RunSetup | None) -> Conformance:
+    """Finish the replays of all nodes, and combine their results."""
     departures = tuple(departure for replay in ordered for departure in replay.finish())
     verdict, reasons = _combine(ordered, departures, table)
     return Conformance(

@@ -56,6 +56,17 @@ class TestLongRun:
             "Checking N events against the rules and the protocol core.",
         ]
 
+    def test_huge_run_has_the_same_files_and_no_index(self, tmp_path, monkeypatch) -> None:
+        """The index is built in memory, so it waits until the web UI opens the run."""
+        short = collected(tmp_path / "short").folder
+        monkeypatch.setattr(collecting, "_LONG_COUNT", 1)
+        monkeypatch.setattr(collecting, "_HUGE_COUNT", 1)
+        monkeypatch.setattr("paxos.judging._LONG_BYTES", 1)
+        huge = collected(tmp_path / "huge").folder
+        assert {path.name: path.read_bytes() for path in huge.iterdir()} == {
+            path.name: path.read_bytes() for path in short.iterdir()
+        }
+
     def test_single_read_gives_the_same_verdict_and_explanations(self, tmp_path: Path) -> None:
         """The results equal those of reading the directory separately for each."""
         folder = collected(tmp_path).folder

@@ -1,0 +1,146 @@
+"""The verdict and the explanations of a long log, combined from those of its shards."""
+
+import marshal
+from collections import Counter
+from collections.abc import Callable, Iterator, Mapping
+from functools import partial
+from operator import itemgetter
+from typing import IO, Any, Final, Protocol, TypeVar
+
+from paxos.checker import why
+from paxos.checker._shards.history import ShardedLog, spooled
+from paxos.checker.history import Chosen, History
+from paxos.checker.judged import Judged
+from paxos.checker.log import Log
+from paxos.checker.rules import RULES
+from paxos.checker.rules.findings import Findings
+from paxos.checker.verdict import _PER_RUN, Verdict, _Totals, _totals_of, _verdict
+
+_RULE_ORDER: Final = {name: at for at, name in enumerate(RULES)}
+
+
+def judge_in_shards(log: Log, file: IO[bytes], shard_events: int) -> Verdict:
+    """Return what ``judge`` returns, for a spooled log."""
+    return _combined(ShardedLog(log, file, shard_events), _Verdicts, tells=False).verdict(log)
+
+
+def judge_and_explain_in_shards(
+    log: Log, file: IO[bytes], shard_events: int, limit: int = why.LIMIT
+) -> tuple[Verdict, dict[str, Any]]:
+    """Return the verdict and the explanations of a spooled log that was read with ``ALSO``."""
+    verdict = judge_in_shards(log._without(why.ALSO, partial(spooled, file)), file, shard_events)
+    if log.is_mixed:
+        return verdict, why.explain_log(log)
+    sharded = ShardedLog(log, file, shard_events)
+    return verdict, _combined(sharded, partial(_Explanations, limit), tells=True).as_json()
+
+
+class _Combiner(Protocol):
+    def add(self, judged: Judged) -> None:
+        """Add the result of the next shard."""
+
+
+_Result = TypeVar("_Result", bound=_Combiner)
+
+
+def _combined(log: ShardedLog, new: Callable[[], _Result], *, tells: bool) -> _Result:
+    """Apply the rules to all shards. Treat incarnations without events as ``apply_rules`` does."""
+    for silence_hides in (False, True):
+        result = new()
+        for judged in log.apply_rules(tells=tells, silence_hides=silence_hides):
+            if not silence_hides and judged.history.silent and judged.violations:
+                break
+            result.add(judged)
+        else:
+            break
+    return result
+
+
+class _PackedChoices(Mapping[int, Chosen | None]):
+    """The chosen value of each instance. As bytes, its evidence takes a fifth of the memory."""
+
+    def __init__(self) -> None:
+        self._packed: dict[int, bytes | None] = {}
+
+    def add(self, choices: Mapping[int, Chosen | None]) -> None:
+        for number, one in choices.items():
+            self._packed[number] = one and marshal.dumps((one.ballot, one.value, one.acceptances))
+
+    def __getitem__(self, number: int) -> Chosen | None:
+        packed = self._packed[number]
+        return None if packed is None else Chosen(*marshal.loads(packed))  # noqa: S302 - see add
+
+    def __iter__(self) -> Iterator[int]:
+        return iter(self._packed)
+
+    def __len__(self) -> int:
+        return len(self._packed)
+
+
+class _Verdicts:
+    """The sum of the shards' findings."""
+
+    def __init__(self) -> None:
+        self._history: History | None = None
+        self._findings: list[Findings] = []
+        self._chosen = _PackedChoices()
+        self._event_count = 0
+        self._coverage: dict[str, int] = {}
+
+    def add(self, judged: Judged) -> None:
+        self._history = judged.history
+        for found, earlier in zip(judged.findings, self._findings, strict=False):
+            found.judged += earlier.judged
+            found.violations[:0] = earlier.violations
+            found.doubts[:0] = earlier.doubts
+        self._findings = judged.findings
+        totals = _totals_of(judged.history)
+        self._chosen.add(totals.chosen)
+        self._event_count += totals.event_count
+        for fact, count in totals.coverage.items():
+            self._coverage[fact] = count + (0 if fact in _PER_RUN else self._coverage.get(fact, 0))
+
+    def verdict(self, log: Log) -> Verdict:
+        assert self._history is not None, "even an empty log has one shard"
+        totals = _Totals(self._chosen, self._event_count, self._coverage)
+        return _verdict(log, Judged(self._history, self._findings, []), totals)
+
+
+class _Explanations:
+    """The most informative explanations of the shards so far, as ``explain_log`` selects them."""
+
+    def __init__(self, limit: int) -> None:
+        self._limit = limit
+        self._counts: Counter[str] = Counter()
+        # The rank of each explanation, the index of its event in the merged log, and its JSON.
+        self._kept: list[tuple[tuple[int, ...], int, Any]] = []
+
+    def add(self, judged: Judged) -> None:
+        answers = why._answers(judged)
+        self._counts.update(answer.kind for answer in answers)
+        # The sort is stable, so equal ranks stay in the order of their instances.
+        ranked = self._kept + [(_rank(answer), answer.place, answer) for answer in answers]
+        ranked.sort(key=itemgetter(0))
+        broadcasts = why._broadcasts(judged.history)
+        self._kept = [
+            (rank, place, one if isinstance(one, dict) else why._as_json(one, broadcasts))
+            for rank, place, one in ranked[: self._limit]
+        ]
+
+    def as_json(self) -> dict[str, Any]:
+        whys = [one for _, _, one in sorted(self._kept, key=itemgetter(1))]
+        left_out = self._counts - Counter(one["kind"] for one in whys)
+        return {
+            "v": why.SCHEMA_VERSION,
+            "whys": whys,
+            "left_out": {kind: left_out[kind] for kind in why.KINDS if kind in left_out},
+        }
+
+
+def _rank(answer: why._Explanation) -> tuple[int, ...]:
+    """Return a sort key that puts explanations in the order in which ``explain_log`` keeps them."""
+    first = (answer.is_ok, why.KINDS.index(answer.kind))
+    if answer.rule is not None:
+        return (*first, _RULE_ORDER[answer.rule])
+    # Ignored messages and timeouts are listed in merged order, and then the open client requests.
+    return (*first, 1) if answer.line["event"] == "propose_received" else (*first, 0, answer.place)
