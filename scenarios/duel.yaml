@@ -31,7 +31,7 @@ steps:
     release: {name: slow, first: 5, from: n1}
   - wait: {event: message_held, node: n1, kind: accept, count: 5, each: to}
     new: true
-    limit_s: 30
+    limit_s: 120
   - say: n5 is rejected, and backs off too.
     release: {name: slow, first: 5, from: n5}
   - wait: {event: timer_set, node: n5, timer: retry}
@@ -39,7 +39,7 @@ steps:
   - say: While n5 waits, n1's Accepts arrive.
     release: {name: slow}
   - await: [apple, pear]
-    limit_s: 60
+    limit_s: 120
   - learned: {by: all}
 expectations:
   - answer: {of: apple, outcome: ok}

@@ -16,9 +16,9 @@ steps:
     propose: {name: apple, at: n1, value: apple, background: true}
   - propose: {name: pear, at: n5, value: pear, background: true}
   - await: [apple, pear]
-    limit_s: 40
+    limit_s: 120
   - wait: {event: message_dropped, count: 3}
-    limit_s: 40
+    limit_s: 120
   - say: The links stop dropping and delaying messages.
     heal: all
   - learned: {by: all}

@@ -23,7 +23,7 @@ steps:
   - propose: {name: pear, at: n1, value: pear, instance: rivals, background: true}
   - propose: {name: kiwi, at: n5, value: kiwi, instance: rivals, background: true}
   - await: [pear, kiwi]
-    limit_s: 30
+    limit_s: 120
   - heal: mixed
   - learned: {by: all, instance: own, value: apple}
   - learned: {by: all, instance: rivals}

@@ -21,7 +21,7 @@ from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.networks import DockerCables
 from orchestrator.backends.docker.volumes import survey_volumes
 from orchestrator.backends.membership import Membership
-from orchestrator.backends.rpc import Clients, NodeSilent, at_once
+from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
 from orchestrator.backends.state_directory import read_state_directory
 from orchestrator.console.report import new_table, paragraph, show_table
 from orchestrator.utils.command_hints import typed
@@ -152,7 +152,7 @@ def _ask(cluster: Cluster, nodes: list[dict[str, Any]]) -> dict[str, control_pb2
             if node["condition"] != Condition.RUNNING:
                 return
             try:
-                info = clients.info(name)
+                info = clients.info(name, CALL_TIMEOUT_S)
             except NodeSilent as silent:
                 node["remark"] = str(silent)
                 return

@@ -4,14 +4,16 @@ import time
 from collections.abc import Collection, Iterable
 from typing import Final
 
+from orchestrator.backends._timeouts import LabTimeout
 from orchestrator.backends.base import Cluster, Condition, Pair
-from orchestrator.backends.rpc import Clients, NodeSilent, at_once
+from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
 from orchestrator.utils.errors import LabError
 from paxos.events import node_key
 
-SERVE_LIMIT_S: Final = 60.0
+SERVE_LIMIT_S: Final = 120.0
 _ASK_EVERY_S: Final = 0.01
 _ASK_LIMIT_S: Final = 0.5
+_LONGEST_PAUSE_S: Final = 0.5
 
 
 def make_whole(cluster: Cluster, clients: Clients) -> list[str]:
@@ -69,18 +71,18 @@ def await_serving(cluster: Cluster, clients: Clients, nodes: Iterable[str], limi
     Raises:
         LabError: a node exited, or did not answer in time.
     """
-    deadline = time.monotonic() + limit_s
+    began = time.monotonic()
 
     def wait(node: str) -> None:
         while True:
             try:
-                clients.info(node, _ASK_LIMIT_S)
-                clients.connect(node)
+                clients.info(node, _call_limit_s(began))
+                clients.connect(node, max(CALL_TIMEOUT_S, _call_limit_s(began)))
             except NodeSilent as silent:
                 if cluster.condition(node) is Condition.EXITED:
                     raise _ended(cluster, node) from silent
-                if time.monotonic() > deadline:
-                    raise LabError(
+                if time.monotonic() > began + limit_s:
+                    raise LabTimeout(
                         f"{node} did not start answering requests within {limit_s:g} s: {silent}"
                     ) from silent
             else:
@@ -98,10 +100,10 @@ def await_links(cluster: Cluster, clients: Clients, cut: Collection[Pair], limit
     Raises:
         LabError: some links were not ready in time. The message names them.
     """
-    deadline = time.monotonic() + limit_s
+    began = time.monotonic()
     nodes = running(cluster)
     while True:
-        missing = at_once(lambda node: _missing(clients, node, nodes, cut), nodes)
+        missing = at_once(lambda node: _missing(clients, node, nodes, cut, began), nodes)
         lacking = [link for links in missing for link in links]
         if not lacking:
             pairs = len(nodes) * (len(nodes) - 1) // 2
@@ -109,14 +111,24 @@ def await_links(cluster: Cluster, clients: Clients, cut: Collection[Pair], limit
         for node in nodes:
             if cluster.condition(node) is Condition.EXITED:
                 raise _ended(cluster, node)
-        if time.monotonic() > deadline:
-            raise LabError(f"these links were not ready within {limit_s:g} s: {', '.join(lacking)}")
-        time.sleep(_ASK_EVERY_S)
+        waited_s = time.monotonic() - began
+        if waited_s > limit_s:
+            named = ", ".join(lacking)
+            raise LabTimeout(f"these links were not ready within {limit_s:g} s: {named}")
+        # Poll less often over time, because the calls take CPU time from slow nodes.
+        time.sleep(min(_ASK_EVERY_S + waited_s / 20, _LONGEST_PAUSE_S))
 
 
-def _missing(clients: Clients, node: str, nodes: list[str], cut: Collection[Pair]) -> list[str]:
+def _call_limit_s(began: float) -> float:
+    """Return the deadline of the next poll. It grows, so that a slow node's reply counts too."""
+    return max(_ASK_LIMIT_S, (time.monotonic() - began) / 2)
+
+
+def _missing(
+    clients: Clients, node: str, nodes: list[str], cut: Collection[Pair], began: float
+) -> list[str]:
     try:
-        up = set(clients.info(node, _ASK_LIMIT_S).links_up)
+        up = set(clients.info(node, _call_limit_s(began)).links_up)
     except NodeSilent:
         up = set()
     return [

@@ -4,6 +4,7 @@ All calls are synchronous. Use :func:`at_once` to make several in parallel.
 """
 
 import contextlib
+import time
 from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Final, TypeVar
@@ -13,8 +14,10 @@ from grpc_health.v1 import health_pb2, health_pb2_grpc
 
 from node.codec import NUMBER_LIMIT
 from node.wire import control_pb2, control_pb2_grpc, paxos_pb2, paxos_pb2_grpc
-from orchestrator.backends.base import Cluster
+from orchestrator.backends._timeouts import WAIT_LIMIT_S
+from orchestrator.backends.base import Cluster, Condition
 from paxos.events import node_key
+from paxos.lab._timeouts import TimedOut
 from paxos.lab.world import ClientAnswer
 
 _Given = TypeVar("_Given")
@@ -22,6 +25,12 @@ _Got = TypeVar("_Got")
 
 CALL_TIMEOUT_S: Final = 5.0
 _WIRE_GRACE_S: Final = 3.0
+
+_REPEATABLE: Final = frozenset({"Info", "Held", "Probe", "DisarmFailpoints"})
+"""The Control methods that are safe to retry. The others get one attempt of ``WAIT_LIMIT_S``."""
+_ATTEMPTS_S: Final = (1.0, 2.0, 4.0, 8.0, 15.0, 30.0)
+"""The deadline of each attempt. The first are short, so that an exit is noticed early."""
+_TRANSIENT: Final = frozenset({"DEADLINE_EXCEEDED", "UNAVAILABLE", "CANCELLED"})
 
 # A restarted node has the same address, so reconnect often. gRPC also uses the minimum
 # backoff as its connection timeout, so the minimum must be long enough for a busy machine.
@@ -35,6 +44,10 @@ CHANNEL_OPTIONS: Final = (
 
 class NodeSilent(Exception):
     """A node did not answer a call. The message names the call and its gRPC status."""
+
+
+class _NodeTimedOut(NodeSilent, TimedOut):
+    """A call to a node reached its deadline."""
 
 
 def at_once(do: Callable[[_Given], _Got], each: Iterable[_Given]) -> list[_Got]:
@@ -64,11 +77,13 @@ class Clients:
         self._channels.clear()
 
     def info(
-        self, node: str, timeout_s: float = CALL_TIMEOUT_S, *, below: int = 0
+        self, node: str, timeout_s: float | None = None, *, below: int = 0
     ) -> control_pb2.InfoReply:
         """Return a node's identity, log position and active faults.
 
         Args:
+            timeout_s: the deadline of a single attempt. By default the call is retried for up to
+                a minute, while the node is running.
             below: limits ``highest_instance`` to instances below this one; 0 means no limit.
 
         Raises:
@@ -243,18 +258,33 @@ class Clients:
         node: str,
         method: str,
         request: Any,
-        timeout_s: float = CALL_TIMEOUT_S,
+        timeout_s: float | None = None,
         *,
         wait: bool = False,
     ) -> Any:
+        """Call a Control method: once if ``timeout_s`` is given, otherwise allowing a slow node."""
+        if timeout_s is not None:
+            attempts_s: Sequence[float] = [timeout_s]
+        else:
+            attempts_s = _ATTEMPTS_S if method in _REPEATABLE else [WAIT_LIMIT_S]
         stub = control_pb2_grpc.ControlStub(self._channel(self._cluster.endpoints(node).control))
         call = getattr(stub, method)
+        began = time.monotonic()
+        for attempt_s in attempts_s[:-1]:
+            try:
+                return call(request, timeout=attempt_s, wait_for_ready=wait)
+            except grpc.RpcError as error:
+                if not self._may_answer_later(node, error):
+                    raise _silence(node, method, error, began) from error
+            # A retry waits for the connection, or it would fail again at once.
+            wait = True
         try:
-            return call(request, timeout=timeout_s, wait_for_ready=wait)
+            return call(request, timeout=attempts_s[-1], wait_for_ready=wait)
         except grpc.RpcError as error:
-            raise NodeSilent(
-                f"{node} did not answer {method}: {_code(error)}, {_details(error)}"
-            ) from error
+            raise _silence(node, method, error, began) from error
+
+    def _may_answer_later(self, node: str, error: grpc.RpcError) -> bool:
+        return _code(error) in _TRANSIENT and self._cluster.condition(node) is Condition.RUNNING
 
     def _paxos_stub(self, node: str) -> Any:
         # The generated stubs work with synchronous channels, but are typed for asyncio ones.
@@ -264,6 +294,13 @@ class Clients:
         if address not in self._channels:
             self._channels[address] = grpc.insecure_channel(address, options=CHANNEL_OPTIONS)
         return self._channels[address]
+
+
+def _silence(node: str, method: str, error: grpc.RpcError, began: float) -> NodeSilent:
+    text = f"{node} did not answer {method}: {_code(error)}, {_details(error)}"
+    if _code(error) == "DEADLINE_EXCEEDED":
+        return _NodeTimedOut(f"{text} (timed out after {time.monotonic() - began:.1f} s)")
+    return NodeSilent(text)
 
 
 def _answer_from_error(error: grpc.RpcError) -> ClientAnswer:

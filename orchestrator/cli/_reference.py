@@ -28,7 +28,7 @@ _EXIT_CODES: Final = """\
 | Command | 0 | 1 | 3 |
 |---|---|---|---|
 | `demo`, `scenario`, `scenarios`, `check` | Safety held and every expectation was met | \
-A rule was violated, an expectation was not met, or the checker found a logged step that the protocol code would not have taken | \
+A rule was violated, an expectation was not met, a step failed or timed out, or the checker found a logged step that the protocol code would not have taken | \
 The log cannot show whether safety held |
 | `broken` | Each scenario violated the expected rule first | At least one did not | |
 | `explore` | Every property holds, and everything that must be reachable was reached | \
@@ -48,6 +48,11 @@ The wait timed out, or the proposal failed for good | \
 The proposal got no answer, and its value may still be chosen |
 
 When `explore` searches several models, it returns the worst code: 1 before 3 before 0.
+
+A series of scenarios continues after a timeout or a failed call to a node, and ends with its \
+summary. A run counts as 2 if it could not start, or was aborted because a fault could not be undone \
+or a node's log could not be collected. The series returns the worst code: 1 before 2 before 3 \
+before 0. See [Slow machines](../how-to/write-a-scenario.md#slow-machines).
 
 | Code | Meaning for every command |
 |---|---|

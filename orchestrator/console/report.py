@@ -11,6 +11,7 @@ from rich.table import Column, Table
 from rich.text import Text
 
 from orchestrator.console.summary import Digest
+from orchestrator.results._stopped import StoppedResult
 from orchestrator.results.metrics import Figures
 from orchestrator.results.store import SAFETY
 from orchestrator.results.writer import Result
@@ -136,6 +137,8 @@ def show_closing(
 ) -> None:
     """Print the expectations (all, or only unmet), the measurements and the scenario's lesson."""
     findings = result.findings if in_full else result.unmet
+    if isinstance(result, StoppedResult):
+        findings = [finding for finding in findings if finding.met]
     if findings:
         console.print()
     for finding in findings:
@@ -168,10 +171,22 @@ def show_verdict(
             whole(console, text + "\n", style)
         for doubt in verdict.unknown[:3] if with_proof else ():
             paragraph(console, f"- {doubt.reason}", "yellow")
-        met = f"{_met(result)} expectations were met. " if result.findings else ""
-        paragraph(console, met + verdict.sentence(), "red" if result.unmet else style)
-    if result.breaks is not None:
+        if result.findings and not isinstance(result, StoppedResult):
+            met = f"{_met(result)} expectations were met. "
+            paragraph(console, met + verdict.sentence(), "red" if result.unmet else style)
+        else:
+            paragraph(console, verdict.sentence(), style)
+    if isinstance(result, StoppedResult):
+        _show_stop(console, result)
+    elif result.breaks is not None:
         paragraph(console, _caught(result), "bold")
+
+
+def _show_stop(console: Console, result: StoppedResult) -> None:
+    """Print why a run stopped early, in place of the expectations that it could not meet."""
+    verb = "timed out" if result.timed_out else "was aborted"
+    paragraph(console, f"{result.scenario} {verb}: {result.failure}", "yellow")
+    whole(console, f"The run so far is saved in {Places.shown(result.folder)}/", "yellow")
 
 
 def _met(result: Result) -> str:
@@ -194,6 +209,9 @@ def _caught(result: Result) -> str:
 def show_row(console: Console, result: Result, name_width: int) -> None:
     """Print the result of one of several runs in a single row."""
     name = f"{f'{result.scenario}, {result.node_count} nodes':<{name_width}}"
+    if isinstance(result, StoppedResult):
+        whole(console, f"{name}  {SAFETY[result.verdict.verdict]:<8}  {result.label}", "yellow")
+        return
     if result.breaks is not None:
         caught = f"caught: {rule_label(result.breaks)}" if result.caught else _caught(result)
         whole(console, f"{name}  {caught}", "" if result.caught else "bold red")
@@ -216,7 +234,9 @@ def show_results(console: Console, results: Sequence[Result], *, with_table: boo
             Text(safety, _STYLES[verdict.verdict]),
             f"{held} of {len(verdict.rules)}",
             f"{verdict.event_count:,}",
-            Text(_met(result), "red" if result.unmet else "green"),
+            Text(result.label, "yellow")
+            if isinstance(result, StoppedResult)
+            else Text(_met(result), "red" if result.unmet else "green"),
             f"{result.elapsed_s:.1f} s",
         )
     if with_table:
@@ -231,6 +251,9 @@ def show_results(console: Console, results: Sequence[Result], *, with_table: boo
     if by_size:
         show_table(console, figures_table(by_size))
     for result in results:
+        if isinstance(result, StoppedResult):
+            _show_stop(console, result)
+            continue
         for finding in result.unmet:
             paragraph(
                 console,
@@ -256,6 +279,9 @@ def show_caught(console: Console, results: Sequence[Result], *, with_table: bool
         show_table(console, table)
         rules = sorted({result.breaks for result in results if result.breaks})
         paragraph(console, f"Rules: {', '.join(map(rule_label, rules))}.")
+    for result in results:
+        if isinstance(result, StoppedResult):
+            _show_stop(console, result)
     caught = sum(result.caught for result in results)
     console.print(f"{caught} of {len(results)} caught.")
 
@@ -272,7 +298,11 @@ def show_sum(console: Console, results: Sequence[Result]) -> None:
     if departed:
         text = f"The log DIFFERS from a replay of the protocol core in {', '.join(departed)}."
         paragraph(console, text, "bold red")
-    unmet = sum(len(result.unmet) for result in results)
+    stopped = [f"{one.scenario} ({one.label})" for one in results if isinstance(one, StoppedResult)]
+    if stopped:
+        text = f"{len(stopped)} of {len(results)} runs stopped early: {', '.join(stopped)}."
+        paragraph(console, text, "yellow")
+    unmet = sum(len(one.unmet) for one in results if not isinstance(one, StoppedResult))
     if unmet:
         paragraph(console, f"{unmet} expectations were NOT met.", "bold red")
     events = sum(result.verdict.event_count for result in results)

@@ -4,8 +4,10 @@ import contextlib
 import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import Any, Final
 
+from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
 from orchestrator.backends.base import Cluster, Pair
 from orchestrator.backends.readiness import await_links, pair_of, running
 from orchestrator.backends.rpc import Clients, at_once
@@ -15,8 +17,9 @@ from paxos.lab.world import Way, both_ways
 from paxos.scenario.model import GateRule, Release
 
 LINKS_LIMIT_S: Final = 60.0
-_CONFIRM_LIMIT_S: Final = 20.0
+_CONFIRM_LIMIT_S: Final = WAIT_LIMIT_S
 _PROBE_MS: Final = 150
+_LONGEST_PROBE_MS: Final = 10_000
 
 
 class Network:
@@ -94,21 +97,23 @@ class Network:
         up = set(running(self._cluster))
         ways = [way for way in ways if way[0] in up and way[1] in up]
         deadline = time.monotonic() + _CONFIRM_LIMIT_S
-        left = ways
+        left, timeout_ms = ways, _PROBE_MS
         while left:
-            replies = at_once(lambda way: self._clients.probe(way[0], way[1], _PROBE_MS), left)
-            left = [
-                way
-                for way, reply in zip(left, replies, strict=True)
-                if reply.answered is not answered
-            ]
+            replies = at_once(partial(self._probe_once, timeout_ms), left)
+            left = [way for way, reply in zip(left, replies, strict=True) if reply is not answered]
             if left and time.monotonic() > deadline:
                 named = ", ".join(f"{source} to {to}" for source, to in left)
                 state = "is still lost" if answered else "still passes"
-                raise LabError(
+                # A reply proves that a link is open. Silence may only mean that a node is slow.
+                raise (LabTimeout if answered else LabError)(
                     f"the network change could not be verified: a probe {state} from {named}"
                 )
+            if answered:
+                timeout_ms = min(2 * timeout_ms, _LONGEST_PROBE_MS)
         return len(ways)
+
+    def _probe_once(self, timeout_ms: int, way: Way) -> bool:
+        return self._clients.probe(*way, timeout_ms).answered
 
     def bring_up_to_date(self, nodes: Iterable[str]) -> None:
         """Send the active rules to nodes that were paused or have restarted."""

@@ -8,9 +8,11 @@ from functools import partial
 from typing import Final
 
 from node.wire.control_pb2 import InfoReply
+from orchestrator.backends._timeouts import WAIT_LIMIT_S
 from orchestrator.backends.base import Cluster, Condition, Sink
 from orchestrator.backends.readiness import running
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
+from orchestrator.harness._step_limits import steps_for_real_nodes
 from orchestrator.harness.instances import first_free
 from orchestrator.harness.log_watcher import Start, Watch
 from orchestrator.harness.world import RealWorld, write_disk_read
@@ -18,11 +20,12 @@ from orchestrator.results.journal import NODE as LAB
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import Brake, braked
 from paxos.events import Line, closing_fields, ends_together
+from paxos.lab._timeouts import is_timeout
 from paxos.lab.run import Player, RunRecord
 from paxos.lab.script import number_instances, rows_of
 from paxos.scenario import Scenario
 
-_DRAIN_LIMIT_S: Final = 10.0
+_DRAIN_LIMIT_S: Final = WAIT_LIMIT_S
 _EXIT_LIMIT_S: Final = 1.0
 _NOT_STARTED: Final = -1
 """The exit code that is logged for a node that was never started in a run."""
@@ -36,6 +39,15 @@ class RealRun(RunRecord):
     ) -> None:
         super().__init__(scenario, run, instances, Player(world, rows_of(scenario)))
         self.watch, self.journal = world.watch, world.journal
+        self._timed_out = False
+
+
+class _Aborted(LabError):
+    """A run could not be ended cleanly. Its events so far can still be saved and checked."""
+
+    def __init__(self, played: RealRun) -> None:
+        super().__init__(f"the run was aborted: {played.failure}")
+        self.played = played
 
 
 def _was_read(played: RealRun, node: str) -> bool:
@@ -97,18 +109,34 @@ class Runner:
         started = time.monotonic()
         try:
             self._begin(played, on_begin)
-            self._perform(played, brake)
+            error: Exception | None = self._perform(played, brake)
             played.elapsed_s = time.monotonic() - started
-            self._end(played, follower.drain)
+            try:
+                self._end(played, follower.drain)
+            except (LabError, NodeSilent) as unfinished:
+                error = error or unfinished
+                self._note_failure(played, unfinished)
         except NodeSilent as silent:
-            if played.is_interrupted:
-                raise KeyboardInterrupt from silent
-            raise LabError(f"the run was aborted: {silent}{self._ends()}") from silent
+            raise LabError(f"the run could not start: {silent}{self._ends()}") from silent
         finally:
             follower.close()
             self._restore_settings(played)
         played.is_interrupted |= brake.is_on
+        if isinstance(error, NodeSilent) and played.is_interrupted:
+            raise KeyboardInterrupt from error
+        if error is not None:
+            raise _Aborted(played) from error
         return played
+
+    def _note_failure(self, played: RealRun, error: Exception) -> None:
+        """Add an error to the run's failure. The first error decides whether it timed out."""
+        if played.failure is not None:
+            played.failure += f"; {error}"
+            return
+        exits = self._ends(played.player.stage.faults.down)
+        played.failure = f"{error}{exits}"
+        # If a node has crashed, that is the cause, and the timeout is only its effect.
+        played._timed_out = is_timeout(error) and not exits
 
     def _begin(
         self, played: RealRun, on_begin: Callable[[Sequence[int]], None] = lambda _instances: None
@@ -159,38 +187,64 @@ class Runner:
     def _restore_settings(self, played: RealRun) -> None:
         """Undo the run's settings. A node that is down has already lost them."""
         first, last = min(played.instances.values()), max(played.instances.values())
-        for node in running(self._cluster):
-            # If this fails, the next run restores the settings before it starts.
-            with contextlib.suppress(NodeSilent):
-                self._clients.restore_settings(node, first, last)
+        restore = partial(self._clients.restore_settings, first=first, last=last)
+        # If this fails, the next run restores the settings before it starts.
+        with contextlib.suppress(LabError, NodeSilent):
+            at_once(restore, running(self._cluster))
 
-    def _perform(self, played: RealRun, brake: Brake) -> None:
+    def _perform(self, played: RealRun, brake: Brake) -> LabError | None:
+        """Run the steps and undo the faults. Return the error if a fault could not be undone."""
+        error = None
+        steps = steps_for_real_nodes(played.scenario)
         try:
-            with brake.steps(), played.player.stage.faults as faults:
-                if failed := played.player.play_steps(played.scenario.steps):
-                    played.failure = f"{failed}{self._ends(faults.down)}"
+            with brake.steps(), played.player.stage.faults:
+                if failed := played.player.play_steps(steps):
+                    self._note_failure(played, failed)
+        except LabError as not_undone:
+            error = not_undone
+            self._note_failure(played, error)
         except KeyboardInterrupt:
             # Every fault has been undone. All that remains is to record what happened.
             played.is_interrupted = True
             played.failure = "it was interrupted"
         played.player.finish(played.failure)
+        return error
 
     def _end(self, played: RealRun, drain: Callable[[str, float], bool]) -> None:
-        """Find each node's last event and wait for it, and read the disks of stopped nodes."""
-        lasts: dict[str, int | None] = dict.fromkeys(self._present)
+        """Find each node's last event and wait for it, and read the disks of stopped nodes.
+
+        Raises:
+            LabError, NodeSilent: this failed for a node. The log is closed nevertheless, and
+                that node's part ends with the last event that has arrived.
+        """
+        lasts: dict[str, int | None] = {}
+        errors = []
         for node in self._present:
-            info = self._final_info(node)
-            if info is not None:
-                lasts[node] = info.seq
-                played.watch.wait_until_at(node, info.incarnation, info.seq, _DRAIN_LIMIT_S)
-            # The disk shows whether the node's last writes completed, but not which events are
-            # missing. So it is read only if the whole log has arrived. A disk with an injected
-            # fault was already read, before the fault.
-            elif drain(node, _DRAIN_LIMIT_S) and not _was_read(played, node):
-                write_disk_read(self._cluster, played.journal, node)
+            try:
+                lasts[node] = self._last_seq(played, node, drain)
+            except (LabError, NodeSilent) as error:
+                errors.append(error)
+                own = played.watch.of_node(node)
+                lasts[node] = own[-1]["seq"] if own else played.pieces[node][0]["first"]
         played.end(lasts)
         self._extend_to_consistent_cut(played)
         self._close_log(played)
+        if errors:
+            raise errors[0]
+
+    def _last_seq(
+        self, played: RealRun, node: str, drain: Callable[[str, float], bool]
+    ) -> int | None:
+        """Wait for a node's last event, and return its ``seq``, or ``None`` if the node is down."""
+        if (info := self._final_info(node)) is not None:
+            played.watch.wait_until_at(node, info.incarnation, info.seq, _DRAIN_LIMIT_S)
+            return info.seq
+        # The disk shows whether the node's last writes completed, but not which events are
+        # missing. So it is read only if the whole log has arrived. A disk with an injected
+        # fault was already read, before the fault.
+        if drain(node, _DRAIN_LIMIT_S) and not _was_read(played, node):
+            write_disk_read(self._cluster, played.journal, node)
+        return None
 
     def _final_info(self, node: str) -> InfoReply | None:
         """Return a node's reply to ``Info``, or ``None`` if it is down or just exiting."""
@@ -248,8 +302,10 @@ class Runner:
     def _ends(self, expected: tuple[str, ...] = ()) -> str:
         """Return a clause that lists the nodes that exited unexpectedly."""
         text = ""
-        for node in self._present:
-            if node not in expected and self._cluster.condition(node) is Condition.EXITED:
-                complaint = self._cluster.complaint(node)
-                text += f"; {node} has ended" + (f": {complaint}" if complaint else "")
+        # The Docker engine may not answer either, and that must not hide the first error.
+        with contextlib.suppress(LabError):
+            for node in self._present:
+                if node not in expected and self._cluster.condition(node) is Condition.EXITED:
+                    complaint = self._cluster.complaint(node)
+                    text += f"; {node} has ended" + (f": {complaint}" if complaint else "")
         return text

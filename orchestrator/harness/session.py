@@ -10,18 +10,20 @@ from rich.text import Text
 
 from orchestrator.backends.base import Cluster, Unsafe
 from orchestrator.backends.readiness import make_whole
-from orchestrator.backends.rpc import Clients
+from orchestrator.backends.rpc import Clients, NodeSilent
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.console import report
 from orchestrator.console._flow_text import account_of
 from orchestrator.console.narrator import Narrator, make_console
 from orchestrator.harness.preflight import ONLY_VIRTUAL, NodesUnavailable, cast, is_virtual
-from orchestrator.harness.runner import Runner
+from orchestrator.harness.runner import Runner, _Aborted
+from orchestrator.results._stopped import StoppedResult
 from orchestrator.results.writer import Result, collect, new_run_name
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import UNDONE, braked
 from paxos.events import Line, narrate
+from paxos.lab._timeouts import is_timeout
 from paxos.lab.run import RunRecord
 from paxos.scenario import Scenario
 
@@ -32,6 +34,9 @@ BRIEF: Final = 0
 
 SCREEN: Final = 45
 """The number of rows above which the message flow of a run leaves out whole ballots."""
+
+_FAILED_STARTS_COUNT: Final = 3
+"""A series stops when this many runs in a row could not start."""
 
 
 @dataclass(eq=False)
@@ -64,12 +69,14 @@ class Session:
     def __post_init__(self) -> None:
         self.name_width = 0
         self._planned_count = 1
+        self._is_interrupted = False
         self.console = make_console(stderr=self.silent)
         self.results: list[Result] = []
         self.state_places: list[str] = []
         is_printed = not self.silent and self.detail > BRIEF
         self._narrator = Narrator(self.console, self.detail) if is_printed else None
         self._warned: list[str] = []
+        self._not_run: list[str] = []
         self._status: Status | None = None
         self._key: tuple[str, int, Unsafe] | None = None
         self._cluster: Cluster | None = None
@@ -83,19 +90,37 @@ class Session:
     def play_all(self, plays: Sequence[tuple[Scenario, str, int]]) -> None:
         """Run scenarios in order. If there are several, skip those that need an unavailable node.
 
+        A series continues after a timeout or a failed control call. :func:`show_end` reports them.
+
         Raises:
-            LabError: as for :meth:`play`, or every scenario was skipped.
+            LabError: the first scenario cannot run for a lasting reason, such as a missing
+                cluster, or every scenario was skipped.
         """
         ways_out = []
+        failed_starts = 0
         self._planned_count = len(plays)
         for play in plays:
+            name = play[0].name
+            if failed_starts == _FAILED_STARTS_COUNT:
+                self._not_run.append(name)
+                continue
             try:
                 self.play(*play)
+                failed_starts = 0
             except NodesUnavailable as unavailable:
                 if len(plays) == 1:
                     raise
                 self._warn(f"Skipped: {unavailable.lack}")
                 ways_out.append(unavailable.way_out)
+            except LabError as error:
+                may_pass = is_timeout(error) or isinstance(error.__cause__, NodeSilent)
+                if len(plays) == 1 or self._is_interrupted or not (may_pass or self.results):
+                    raise
+                why = "timed out before its first step" if is_timeout(error) else "did not run"
+                self._warn(f"{name} {why}: {error}")
+                self._not_run.append(name)
+                failed_starts += 1
+                self.close()
         if ways_out:
             told = f"{len(ways_out)} of {len(plays)} scenarios were skipped. {ways_out[0]}"
             if not self.results:
@@ -161,8 +186,21 @@ class Session:
         scenario = cast(scenario, cluster.roster)
         runner = Runner(cluster, clients, self._on_events)
         with braked() as brake:
-            played = runner.play(scenario, run, self._begin, brake)
+            try:
+                played, aborted = runner.play(scenario, run, self._begin, brake), None
+            except _Aborted as error:
+                played, aborted = error.played, error
+            finally:
+                self._is_interrupted = brake.is_on
             result = collect(self.places, cluster, played)
+        if aborted or played._timed_out:
+            result = StoppedResult.of(result, timed_out=played._timed_out, aborted=bool(aborted))
+        if aborted:
+            # The next run gets new processes, or new connections to the containers.
+            self.close()
+            if self._is_interrupted:
+                # Do not claim below that every fault was undone.
+                raise aborted
         if played.is_interrupted or brake.is_on:
             if self._narrator is not None:
                 self._narrator.flush()
@@ -253,7 +291,11 @@ class Session:
             self._key = key
         assert self._cluster is not None, "a cluster was made above"
         assert self._clients is not None, "and so were its clients"
-        for done in make_whole(self._cluster, self._clients):
+        try:
+            repairs = make_whole(self._cluster, self._clients)
+        except NodeSilent as silent:
+            raise LabError(f"the run could not start: {silent}") from silent
+        for done in repairs:
             self.say(f"Before the run: {done}.")
         lacks = self._cluster.roster.sentences()
         if lacks and lacks != self._warned:
@@ -318,8 +360,16 @@ def show_end(session: Session, again: str | None = None) -> int:
             report.whole(console, f"Again: {again}")
         elif is_printed:
             report.show_next(console, results)
-    codes = {result.exit_code for result in results}
-    return next((code for code in (1, 3) if code in codes), 0)
+    return _exit_code(session)
+
+
+def _exit_code(session: Session) -> int:
+    """Name the scenarios that did not run, and return the worst exit code of the series."""
+    codes = {result.exit_code for result in session.results}
+    if names := session._not_run:
+        session._warn(f"{len(names)} of {session._planned_count} did not run: {', '.join(names)}.")
+        codes.add(2)
+    return next((code for code in (1, 2, 3) if code in codes), 0)
 
 
 def counts_for(scenario: Scenario, wanted: Sequence[int]) -> list[int]:

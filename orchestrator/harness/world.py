@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final, Self
 
+from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
 from orchestrator.backends.base import Cluster, Condition
 from orchestrator.backends.readiness import SERVE_LIMIT_S, await_serving, running
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
@@ -23,7 +24,8 @@ from paxos.scenario import Lines
 from paxos.scenario import model as do
 from paxos.scenario.verb import DOWN
 
-POWER_LIMIT_S: Final = 10.0
+POWER_LIMIT_S: Final = WAIT_LIMIT_S
+_REFUSAL_POLL_S: Final = 5.0
 _BY_CONTROL: Final = frozenset({"power_loss", "fail_sync", "tear"})
 _ON_DISK: Final = {"corrupt": corrupt_directory, "lose": empty_directory}
 
@@ -147,7 +149,7 @@ class RealWorld(WatchedWorld):
         self._clients.lose_power(node)
         exit_ = self._cluster.wait_exit(node, POWER_LIMIT_S)
         if exit_ is None:
-            raise LabError(f"{node} was still running {POWER_LIMIT_S:g} s after its power loss")
+            raise LabTimeout(f"{node} was still running {POWER_LIMIT_S:g} s after its power loss")
         if exit_.code != KILLED:
             raise LabError(
                 f"{node} should have lost power, but exited with code {exit_.code} "
@@ -209,7 +211,7 @@ class RealWorld(WatchedWorld):
         client = threading.Thread(target=call, name=f"client {cause}", daemon=True)
         client.start()
         if self.manual and not self.until_lines(is_taken, self.deadline(SERVE_LIMIT_S)):
-            raise LabError(f"{wish.at} did not receive the proposal {wish.name}")
+            raise LabTimeout(f"{wish.at} did not receive the proposal {wish.name}")
 
     # --- control and disks --------------------------------------------------------------
 
@@ -242,7 +244,16 @@ class RealWorld(WatchedWorld):
 
     def refusal(self, node: str, limit_s: float) -> Exit | None:
         self._cluster.start([node])
-        return self._cluster.wait_exit(node, limit_s)
+        until_ns = self.deadline(limit_s)
+        poll_s = min(limit_s, _REFUSAL_POLL_S)
+        while (exit_ := self._cluster.wait_exit(node, poll_s)) is None:
+            # A node that has not exited may still be starting. Only a reply shows that it serves.
+            with contextlib.suppress(NodeSilent):
+                self._clients.info(node, poll_s)
+                return None
+            if self.now_ns() > until_ns and self.condition(node) != DOWN:
+                raise LabTimeout(f"{node} neither exited nor began to serve within {limit_s:g} s")
+        return exit_
 
     def hurt(self, fault: do.DiskFault) -> str:
         node = fault.node

@@ -9,6 +9,7 @@ from functools import partial
 from typing import Any, Final, Self
 
 from paxos.events import node_key
+from paxos.lab._timeouts import TimedOut
 from paxos.lab.ledger import Ledger
 from paxos.lab.world import KILLED, REFUSED, Exit, Way, World, both_ways
 from paxos.scenario import model as do
@@ -144,7 +145,7 @@ class Faults:
         def disarm() -> None:
             # The failpoint may have fired even though no step waited for it.
             if not (node in self._down or control.disarm(node) or self.await_exit(node)):
-                raise self._error(f"{node} neither answers nor ends")
+                raise self._error(f"{node} neither answers nor ends") from TimedOut()
 
         self._ledger.enter(f"the failpoint at {node}", disarm)
         control.arm(failpoint)
@@ -184,7 +185,7 @@ class Faults:
         return any(exits)
 
     def refuses(self, node: str, limit_s: float = _END_LIMIT_S) -> Exit | None:
-        """Start a node that should reject its disk. Return its exit, or ``None`` if it runs."""
+        """Start a node that should reject its disk. Return its exit, or ``None`` if it serves."""
         exit_ = self._world.disks.refusal(node, limit_s)
         if exit_ is None:
             self._paused.discard(node)

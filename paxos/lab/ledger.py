@@ -37,25 +37,26 @@ class Ledger:
             Exception: of the first type in ``errors``, naming the faults that could not be
                 undone. All other faults are undone first.
         """
-        failures = []
+        failures, causes = [], []
         while self._undo:
             key, undo = self._undo.popitem()
-            failure = _tried(undo, self.errors)
+            failure = _tried(undo)
             if failure is not None and notice():
-                failure = _tried(undo, self.errors)
+                failure = _tried(undo)
             if failure is not None:
-                failures.append(f"{key} ({failure})")
+                text = str(failure) if isinstance(failure, self.errors) else repr(failure)
+                failures.append(f"{key} ({text})")
+                causes.append(failure)
         if failures:
-            raise self.errors[0]("not everything could be undone: " + "; ".join(failures))
+            text = "not everything could be undone: " + "; ".join(failures)
+            raise self.errors[0](text) from causes[0]
 
 
-def _tried(undo: Callable[[], object], errors: tuple[type[Exception], ...]) -> str | None:
-    """Undo one fault, and return the error text if that fails."""
+def _tried(undo: Callable[[], object]) -> Exception | None:
+    """Undo one fault, and return the error if that fails."""
     try:
         undo()
-    except errors as error:
-        return str(error)
     except Exception as error:
         # Catch everything, because the remaining faults must still be undone.
-        return repr(error)
+        return error
     return None

@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 
 from paxos.events import node_key
+from paxos.lab._timeouts import StepTimedOut
 from paxos.lab.errors import NotPossible, StepFailed
 from paxos.lab.faults import Faults
 from paxos.lab.operations import Operation, Operations
@@ -61,7 +62,7 @@ class Stage:
                 self._learned(action, limit_s)
             case do.Exits(node, code):
                 if self.faults.await_exit(node, limit_s, code) is None:
-                    raise StepFailed(f"{node} went on for {limit_s:g} s and never ended")
+                    raise StepTimedOut(f"{node} went on for {limit_s:g} s and never ended")
             case do.Measure():
                 self._measure(action, limit_s)
             case do.Deliver():
@@ -104,12 +105,12 @@ class Stage:
         if not self.world.until_lines(
             lambda lines: lines.find(wait.sight, start) is not None, self.world.deadline(limit_s)
         ):
-            raise StepFailed(f"waited {limit_s:g} s in vain for {sentence(wait.sight)}")
+            raise StepTimedOut(f"waited {limit_s:g} s in vain for {sentence(wait.sight)}")
 
     def _await(self, names: tuple[str, ...], limit_s: float) -> None:
         if late := self.operations.await_all(names, limit_s):
             named = ", ".join(operation.name for operation in late)
-            raise StepFailed(f"after {limit_s:g} s no answer had come to the client of {named}")
+            raise StepTimedOut(f"after {limit_s:g} s no answer had come to the client of {named}")
 
     def _learned(self, learned: do.Learned, limit_s: float) -> None:
         wanted = set(learned.by or self.world.members)
@@ -125,7 +126,7 @@ class Stage:
         if not self.world.until_lines(all_know, self.world.deadline(limit_s)):
             known = learners(self.world.lines(), instances[0])
             summary = ", ".join(f"{node} {value}" for node, value in sorted(known.items()))
-            raise StepFailed(
+            raise StepTimedOut(
                 f"after {limit_s:g} s not all of {', '.join(sorted(wanted, key=node_key))} "
                 f"had learned {learned.value or 'a value'}; known: {summary or 'nothing'}"
             )

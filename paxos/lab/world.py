@@ -94,7 +94,7 @@ class Disks(Protocol):
         """Inject a disk fault. Return its evidence, or an empty string for the default text."""
 
     def refusal(self, node: str, limit_s: float) -> Exit | None:
-        """Start a node that should reject its disk. Return its exit, or ``None`` if it runs."""
+        """Start a node that should reject its disk. Return its exit, or ``None`` if it serves."""
 
 
 class Hand(Protocol):

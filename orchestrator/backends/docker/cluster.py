@@ -17,6 +17,7 @@ import requests
 from docker.errors import APIError
 
 from node.state.files import LOCK
+from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
 from orchestrator.backends.base import Cables, Condition, Endpoints, Sink
 from orchestrator.backends.docker import engine
 from orchestrator.backends.docker.context import engine_address, other_machine
@@ -40,7 +41,7 @@ STATE_FOLDER: Final = "/state"
 NODE_USER: Final = 10_001
 """The user ID that owns a node's files in its container."""
 
-_END_LIMIT_S: Final = 10.0
+_END_LIMIT_S: Final = WAIT_LIMIT_S
 _REACH_LIMIT_S: Final = 5.0
 _COPY_COUNT: Final = 3
 _CONFLICT: Final = 409
@@ -194,9 +195,13 @@ class DockerCluster:
                 answer = self._api.wait(self._container(node), timeout=max(0.05, limit_s))  # type: ignore[arg-type]
             except (requests.ReadTimeout, requests.ConnectionError) as error:
                 # requests reports a read timeout as either of these exceptions.
-                if "timed out" in str(error):
+                if "timed out" not in str(error):
+                    raise
+                # A slow engine may miss a short limit although the container has exited.
+                state = self._state(node)
+                if state.get("Status") != "exited":
                     return None
-                raise
+                answer = {"StatusCode": state["ExitCode"]}
         code = int(answer["StatusCode"])
         return Exit(code, self._reason(node, code))
 
@@ -288,7 +293,7 @@ class DockerCluster:
                 raise
         exit_ = self.wait_exit(node, _END_LIMIT_S)
         if exit_ is None:
-            raise LabError(f"{node} did not {verb} within {_END_LIMIT_S:g} s after {name}")
+            raise LabTimeout(f"{node} did not {verb} within {_END_LIMIT_S:g} s after {name}")
         return exit_
 
     def _reason(self, node: str, code: int) -> str:

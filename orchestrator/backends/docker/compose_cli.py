@@ -9,6 +9,7 @@ from typing import Final
 
 import docker
 
+from orchestrator.backends._timeouts import LabTimeout
 from orchestrator.backends.docker.compose_file import compose_file
 from orchestrator.backends.docker.engine import containers_of, missing_limits
 from orchestrator.backends.docker.teardown import remove_container
@@ -23,7 +24,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import PROJECT
 
 _COMPOSE_LIMIT_S: Final = 300.0
-_ASK_LIMIT_S: Final = 20.0
+_ASK_LIMIT_S: Final = 60.0
 _COMPOSE_SINCE: Final = (1, 29)
 _REPLACES_SINCE: Final = (2, 0)
 _HASH: Final = "com.docker.compose.config-hash"
@@ -135,7 +136,7 @@ def _run(
             check=False,
         )
     except subprocess.TimeoutExpired:
-        raise LabError(
+        raise LabTimeout(
             f"`{' '.join(command[:2])}` did not finish within {limit_s:g} s: "
             "is the engine overloaded? `make down` cleans up"
         ) from None

@@ -15,6 +15,7 @@ from docker.context import Context
 from docker.errors import APIError, DockerException, NotFound
 from docker.utils import kwargs_from_env
 
+from orchestrator.backends._timeouts import LabTimeout
 from orchestrator.backends.base import Condition, Unsafe
 from orchestrator.backends.docker.context import (
     DEFAULT,
@@ -122,7 +123,8 @@ def doing(what: str) -> Iterator[None]:
     except APIError as error:
         raise LabError(f"{what}: Docker refused: {reason(error)}") from error
     except (DockerException, requests.RequestException) as error:
-        raise LabError(f"{what}: the Docker engine has stopped responding: {error}") from error
+        kind = LabTimeout if "timed out" in str(error) else LabError
+        raise kind(f"{what}: the Docker engine has stopped responding: {error}") from error
 
 
 def reason(error: APIError) -> str:

@@ -9,6 +9,7 @@ from typing import Final
 import docker
 
 from node.state.inspection import Health, Survey
+from orchestrator.backends._timeouts import LabTimeout
 from orchestrator.backends.base import Unsafe
 from orchestrator.backends.docker import engine, teardown
 from orchestrator.backends.docker.cluster import DockerCluster, need_answer, own
@@ -23,7 +24,7 @@ from orchestrator.backends.topology import Layout
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import PROJECT, Places
 
-_HEALTHY_LIMIT_S: Final = 90.0
+_HEALTHY_LIMIT_S: Final = 180.0
 _LOOK_EVERY_S: Final = 0.1
 
 
@@ -202,7 +203,7 @@ def _await_healthy(api: docker.APIClient, names: Sequence[str]) -> None:
             return
         if time.monotonic() > deadline:
             states = ", ".join(f"{name} is {state}" for name, state in late.items())
-            raise LabError(f"after {_HEALTHY_LIMIT_S:g} s not every node is healthy: {states}")
+            raise LabTimeout(f"after {_HEALTHY_LIMIT_S:g} s not every node is healthy: {states}")
         time.sleep(_LOOK_EVERY_S)
 
 

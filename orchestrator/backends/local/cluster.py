@@ -15,6 +15,7 @@ from typing import IO, Any, Final
 from node.state.files import OTHER_DISK, NoLock
 from node.state.formatting import DiskLost, make_ready
 from orchestrator.backends import base
+from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
 from orchestrator.backends.local.fork_server import TETHER, Process
 from orchestrator.backends.log_files import FileFollower
 from orchestrator.backends.membership import Membership
@@ -33,8 +34,9 @@ _PORTS: Final = range(20_000, 32_000)
 PORT_BASE: Final = 7000
 """The default port base of a live cluster, as in docs/reference/grpc.md."""
 CONTROL_ABOVE: Final = 100
-_STOP_LIMIT_S: Final = 10.0
-_PAUSE_LIMIT_S: Final = 20.0
+_STOP_LIMIT_S: Final = WAIT_LIMIT_S
+_PAUSE_LIMIT_S: Final = WAIT_LIMIT_S
+_CLOSE_LIMIT_S: Final = 10.0
 _LOG_LIMIT_BYTES: Final = 32_000_000
 _NAMED: Final = f"which {HOME_VARIABLE}=FOLDER names"
 _ENDED: Final = frozenset({"", "X", "Z"})
@@ -149,7 +151,7 @@ class LocalCluster:
         try:
             return _exit_of(process.wait(_STOP_LIMIT_S))
         except subprocess.TimeoutExpired:
-            raise LabError(
+            raise LabTimeout(
                 f"{node} did not stop within {_STOP_LIMIT_S:g} s after SIGTERM"
             ) from None
 
@@ -214,7 +216,7 @@ class LocalCluster:
                 process.terminate()
         for process in self._processes.values():
             try:
-                process.wait(_STOP_LIMIT_S)
+                process.wait(_CLOSE_LIMIT_S)
             except subprocess.TimeoutExpired:
                 process.kill()
                 process.wait()
@@ -290,9 +292,11 @@ class LocalCluster:
     def _await_state(self, node: str, *, paused: bool) -> None:
         deadline = time.monotonic() + _PAUSE_LIMIT_S
         wanted = base.Condition.PAUSED if paused else base.Condition.RUNNING
-        while self.condition(node) is not wanted:
+        while (found := self.condition(node)) is not wanted:
+            if found is base.Condition.EXITED:
+                raise LabError(f"{node} should be {wanted}, but it is {found}")
             if time.monotonic() > deadline:
-                raise LabError(f"{node} should be {wanted}, but it is {self.condition(node)}")
+                raise LabTimeout(f"{node} was not {wanted} within {_PAUSE_LIMIT_S:g} s")
             time.sleep(0.002)
 
 

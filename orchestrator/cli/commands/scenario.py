@@ -13,6 +13,7 @@ from orchestrator.backends.selection import choose_world
 from orchestrator.console.report import show_caught, show_next, show_places
 from orchestrator.harness.session import BRIEF, SCREEN, Session, counts_for, show_end
 from orchestrator.harness.variants import new_seed
+from orchestrator.results._stopped import StoppedResult
 from orchestrator.scenarios.catalog import broken_names
 from orchestrator.scenarios.files import find_scenario, read_scenario
 from orchestrator.utils.command_hints import command
@@ -130,6 +131,7 @@ def run_scenarios(
                 "elapsed_s": round(result.elapsed_s, 3),
                 **({} if seed is None else {"seed": seed}),
                 "exit_code": result.exit_code,
+                "timed_out": isinstance(result, StoppedResult) and result.timed_out,
             }
             for result in session.results
         ]
@@ -161,8 +163,8 @@ def run_broken(detail: int, *, as_json: bool) -> int:
     session = Session(Places.from_environment(), detail, silent=as_json, rows=0, keeps_disks=False)
     session.name_width = _name_width([(one, one.node_counts[0]) for one in scenarios])
     with interruptible(), contextlib.closing(session):
-        for scenario in sorted(scenarios, key=lambda one: (one.breaks or "", one.name)):
-            session.play(scenario, "local", scenario.node_counts[0])
+        scenarios.sort(key=lambda one: (one.breaks or "", one.name))
+        session.play_all([(one, "local", one.node_counts[0]) for one in scenarios])
         caught = [
             {
                 "scenario": result.scenario,
@@ -175,9 +177,12 @@ def run_broken(detail: int, *, as_json: bool) -> int:
         ]
         if not as_json:
             show_caught(session.console, session.results, with_table=detail > BRIEF)
-            if detail >= BRIEF:
+            if detail >= BRIEF and session.results:
                 show_places(session.console, session.results, [])
                 show_next(session.console, [one for one in session.results if not one.caught])
     if as_json:
         print(indented(caught))
-    return 0 if all(entry["caught"] for entry in caught) else 1
+    if any(not result.caught and result.exit_code != 2 for result in session.results):
+        return 1
+    # The others were aborted or did not start.
+    return 0 if sum(result.caught for result in session.results) == len(scenarios) else 2
