@@ -3,10 +3,14 @@
 A node asks whenever a link comes up, including after a start: while the link was down,
 the peer may have learned instances that this node has never heard of. Queries about
 single instances come from the core's learner instead, driven by its timers.
+
+The peers take turns, one page at a time, and each request skips the instances learned so
+far. Each value is therefore fetched once, not once from every peer.
 """
 
 import asyncio
 import contextlib
+from bisect import bisect_right
 from typing import Final
 
 from node.codec import SKIP_LIMIT_COUNT
@@ -14,10 +18,13 @@ from node.log import Log
 from node.rpc.peer_client import Carrier
 from node.runtime.driver import Driver
 from node.runtime.shutdown import Tasks
+from node.wire.paxos_pb2 import StatusReply
 from paxos.protocol import NodeId, node_name
 
 PAUSE_MOST_MS: Final = 60_000
 """Maximum backoff between unanswered ``Status`` requests."""
+_TURN_COUNT: Final = 4
+"""How long the other peers wait for a page, in multiples of the initial backoff."""
 
 
 class Catchup:
@@ -37,6 +44,7 @@ class Catchup:
         self._tasks = tasks
         self._pause_ms = pause_ms
         self._asking: dict[NodeId, asyncio.Event] = {}
+        self._turn = asyncio.Lock()
 
     def on_link_up(self, peer: NodeId) -> None:
         """Start querying a peer, or cut short the backoff of a query in progress."""
@@ -53,11 +61,7 @@ class Catchup:
             if up_again.is_set():
                 up_again.clear()
                 after, pause_ms = 0, self._pause_ms
-            skip = ranges([number for number in self._driver.learned() if number > after])
-            line = self._log.write({"event": "status_sent", "to": node_name(peer)})
-            reply = await self._carrier.ask_all(
-                peer, line, after=after, skip=skip[:SKIP_LIMIT_COUNT]
-            )
+            reply = await self._fetch_in_turn(peer, after)
             if reply is None:
                 # ``wait_for`` would swallow a cancellation that coincides with the link coming up.
                 with contextlib.suppress(TimeoutError):
@@ -66,9 +70,26 @@ class Catchup:
                 pause_ms = min(2 * pause_ms, PAUSE_MOST_MS)
             elif reply.more and reply.instances:
                 after = reply.instances[-1].instance
-            else:
+            elif not up_again.is_set():
                 break
         del self._asking[peer]
+
+    async def _fetch_in_turn(self, peer: NodeId, after: int) -> StatusReply | None:
+        async with self._turn:
+            await self._driver.messages_released()
+            fetching = asyncio.create_task(self._fetch(peer, after))
+            try:
+                await asyncio.wait([fetching], timeout=_TURN_COUNT * self._pause_ms / 1000)
+            except asyncio.CancelledError:
+                fetching.cancel()
+                raise
+        return await fetching
+
+    async def _fetch(self, peer: NodeId, after: int) -> StatusReply | None:
+        learned = self._driver.learned()
+        skip = ranges(learned[bisect_right(learned, after) :])
+        line = self._log.write({"event": "status_sent", "to": node_name(peer)})
+        return await self._carrier.ask_all(peer, line, after=after, skip=skip[:SKIP_LIMIT_COUNT])
 
 
 def ranges(numbers: list[int]) -> list[tuple[int, int]]:

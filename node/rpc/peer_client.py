@@ -9,6 +9,7 @@ This layer never resends a message; the core does the retrying.
 
 import asyncio
 import time
+from collections import Counter
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
 from functools import partial
@@ -37,6 +38,8 @@ UNREACHABLE: Final = "UNAVAILABLE"
 READY: Final = grpc.ChannelConnectivity.READY
 NEVER_MS: Final = 2**31 - 1
 """The value that gRPC treats as "no limit"."""
+_STATUS_LIMIT_COUNT: Final = 64
+"""The most unanswered ``Status`` calls about single instances to one peer."""
 _PING_TIMEOUT_MS: Final = 60_000
 """How long a peer's process has to answer a ping. It is long, because it may only be slow."""
 
@@ -288,6 +291,7 @@ class Carrier:
         self._log = log
         self._tasks = tasks
         self._driver: Driver | None = None
+        self._status_counts: Counter[NodeId] = Counter()
 
     def serve(self, driver: Driver) -> None:
         """Set the driver that receives the replies."""
@@ -389,8 +393,20 @@ class Carrier:
         wait_ms = self._served.phase_timeout_ms(message.instance) if is_phase else 0
         if peer.stream.carries(kind):
             peer.stream.ask(kind, request, on_end, wait_ms)
+        elif isinstance(message, Status):
+            self._tasks.spawn(self._call_status(peer, request, on_end))
         else:
             self._tasks.spawn(_call(peer, request, on_end, wait_ms))
+
+    async def _call_status(
+        self, peer: Peer, request: Protobuf, on_end: Callable[[End], None]
+    ) -> None:
+        if self._status_counts[peer.node_id] >= _STATUS_LIMIT_COUNT:
+            on_end(CallFailed("RESOURCE_EXHAUSTED"))
+            return
+        self._status_counts[peer.node_id] += 1
+        await _call(peer, request, on_end, 0)
+        self._status_counts[peer.node_id] -= 1
 
     def _on_own_reply(
         self,

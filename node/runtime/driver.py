@@ -19,6 +19,9 @@ The order enforces two invariants:
 - *No reply leaves before the sync of its batch.* This includes repeated replies and
   Nacks, because they may reveal state that an earlier input of the batch created.
 
+Work that no client waits for, such as helping a peer to catch up, enters the queue in small
+portions. ``node/runtime/_pacing.py`` decides when.
+
 RPC handlers queue inputs with :meth:`Driver.put` and await the reply behind
 ``asyncio.shield``. grpc.aio cancels a handler whose client has disconnected, and a step
 cancelled with it would keep its new state but lose its ``Persist``.
@@ -33,6 +36,7 @@ from typing import Final
 
 from node.log import LineName, Log
 from node.runtime import faulty_effects
+from node.runtime._pacing import Pacing
 from node.runtime._timeouts import Timeouts
 from node.runtime.effects import OpenStep, Transport, Voters
 from node.runtime.failpoints import Failpoints
@@ -105,12 +109,27 @@ class Driver:
         self._queue_limit_count = queue_limit_count
         self._roles = roles
         self._timeouts = Timeouts()
-        self._timers = Timers(self.put, self._reachable, run=timers_run, timeouts=self._timeouts)
+        self._timers = Timers(
+            self._enqueue,
+            self._reachable,
+            run=timers_run,
+            timeouts=self._timeouts,
+            postpone=lambda key: self._pacing.postpones(key),  # noqa: PLW0108 - created below
+        )
         self._effects = faulty_effects.FailingEffects(
             log, disk, transport, self._timers, chance, voters, self._answer, node_id, failpoints
         )
 
         self.instances: dict[int, protocol.Instance] = {}
+        self._pacing: Pacing = Pacing(
+            tuple(member for member in members if member != node_id),
+            self.instances,
+            self._timers,
+            transport.reachable,
+            self._enqueue,
+            enabled=timers_run,
+        )
+        self._learned: list[int] = []
         self._highest_instance = 0
         self._unsettled: set[int] = set()
         self._queues: dict[int, deque[Arrival]] = {}
@@ -141,7 +160,11 @@ class Driver:
                 self.put(Arrival(protocol.Started(number)))
 
     def put(self, arrival: Arrival) -> None:
-        """Queue an input. Inputs of one instance are processed in arrival order."""
+        """Queue an input. Inputs of one instance keep their order, except background work."""
+        if self._stopping or not self._pacing.defers(arrival):
+            self._enqueue(arrival)
+
+    def _enqueue(self, arrival: Arrival) -> None:
         if self._stopping:
             self._refuse(arrival)
             return
@@ -196,9 +219,8 @@ class Driver:
         return self._timers.fire((instance, timer, token))
 
     def link_up(self, peer: protocol.NodeId) -> None:
-        """Notify every unsettled instance that a peer is reachable again."""
-        for number in sorted(self._unsettled):
-            self.put(Arrival(protocol.LinkUp(number, peer)))
+        """Start resending the Learns that a peer, now reachable again, has not acknowledged."""
+        self._pacing.on_link_up(peer, self._unsettled)
 
     def on_reply(self, number: int, round_trip_ms: float) -> None:
         """Note how long an acceptor took to reply, so that the phase timeout can adapt."""
@@ -240,11 +262,21 @@ class Driver:
     @property
     def full(self) -> bool:
         """Whether the input queue is full, so that new requests should be rejected."""
-        return self._queued_count >= self._queue_limit_count
+        return self._queued_count + self._pacing.message_count >= self._queue_limit_count
 
     async def room_in_queue(self) -> None:
         """Wait until the input queue is not :attr:`full`."""
         while self.full:
+            self._shrunk.clear()
+            await self._shrunk.wait()
+
+    async def messages_released(self) -> None:
+        """Wait until no ``Status`` request or reply is held back as background work."""
+        while self._pacing.message_count:
+            self._shrunk.clear()
+            await self._shrunk.wait()
+        # The last portion is still in the queue.
+        if self._queues:
             self._shrunk.clear()
             await self._shrunk.wait()
 
@@ -276,11 +308,8 @@ class Driver:
 
     def learned(self) -> list[int]:
         """Return the instances whose chosen value this node has learned, sorted."""
-        return sorted(
-            number
-            for number, instance in self.instances.items()
-            if instance.learner.learned is not None
-        )
+        self._learned.sort()  # Fast, because the list is nearly sorted.
+        return self._learned.copy()
 
     @property
     def settings(self) -> protocol.Settings:
@@ -327,9 +356,11 @@ class Driver:
             if batch:
                 steps = [step for step in map(self._step, batch) if step is not None]
                 await self._effects.carry_out(steps)
+                self._pacing.on_batch_done()
                 if len(self._requests) >= CROWD_COUNT:
                     await self._admit_clients()
             elif not self._queues:
+                self._pacing.on_batch_done()
                 self._wake.clear()
                 if not self._effects.dying:
                     self._resting.set()
@@ -401,6 +432,7 @@ class Driver:
                 self._reject(arrival, Reply(None, None, lack, no_room=True))
                 return None
             self._adopt(number, after)
+            self._pacing.on_step(before, after)
         cause = None if arrival.cause is None else str(arrival.cause)
         recorded = record(given, before, effects, after, cause)
         self._log.gather(recorded.given)
@@ -414,9 +446,12 @@ class Driver:
             arrival.reply.set_result(refusal)
 
     def _adopt(self, number: int, instance: protocol.Instance) -> None:
+        known = self.instances.get(number)
+        was_learned = known is not None and known.learner.learned is not None
         self.instances[number] = instance
         self._highest_instance = max(self._highest_instance, number)
-        if instance.learner.learned is not None:
+        if instance.learner.learned is not None and not was_learned:
+            self._learned.append(number)
             self._timeouts.forget(number)
         if instance.settled:
             self._unsettled.discard(number)
@@ -439,6 +474,8 @@ class Driver:
             for arrival in queue:
                 self._refuse(arrival)
         self._queues.clear()
+        for arrival in self._pacing.drain():
+            self._refuse(arrival)
         self._timers.cancel_all()
         for answer in self._requests.values():
             answer.set_result(None)

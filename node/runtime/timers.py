@@ -1,7 +1,7 @@
 """The core's timers, tracked from when they are set until their timeout is processed."""
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Callable, Container
 
 from node.runtime._timeouts import Timeouts
 from node.runtime.inputs import Arrival
@@ -19,6 +19,8 @@ class Timers:
         reachable: returns the reachable peers to include in that input.
         run: whether timers expire on their own, or only through :meth:`fire`.
         timeouts: lengthens timers on a slow machine.
+        postpone: is told of each expired timer. If it returns true, the timeout is held
+            until :meth:`release`.
     """
 
     def __init__(
@@ -28,7 +30,10 @@ class Timers:
         *,
         run: bool,
         timeouts: Timeouts | None = None,
+        postpone: Callable[[TimerKey], bool] = lambda _key: False,
     ) -> None:
+        self._postpone = postpone
+        self._held: set[TimerKey] = set()
         self._timeouts = timeouts or Timeouts()
         self._put = put
         self._reachable = reachable
@@ -53,6 +58,7 @@ class Timers:
 
     def cancel(self, key: TimerKey) -> None:
         """Cancel a timer if it is set."""
+        self._held.discard(key)
         running = self._timers.pop(key, None)
         if isinstance(running, asyncio.TimerHandle):
             running.cancel()
@@ -66,8 +72,19 @@ class Timers:
         """Fire a timer if it is :attr:`waiting`, and return whether it was."""
         if key not in self._timers or self._timers[key] is not None:
             return False
-        self._fire(*key)
+        self._put(self._timeout(key))
         return True
+
+    def release(self, key: TimerKey, without: Container[NodeId] = ()) -> Arrival | None:
+        """Return the input for a held timeout, or ``None`` if this timer is not held.
+
+        Args:
+            without: peers to leave out of the reachable ones.
+        """
+        if key not in self._held:
+            return None
+        self._held.remove(key)
+        return self._timeout(key, without)
 
     def still_wanted(self, arrival: Arrival) -> bool:
         """Return false for a timeout whose timer was cancelled or restarted after it expired."""
@@ -80,6 +97,12 @@ class Timers:
         return True
 
     def _fire(self, instance: int, timer: Timer, token: int) -> None:
-        arrival = Arrival(TimeoutFired(instance, timer, token, self._reachable(timer)))
-        self._timers[instance, timer, token] = arrival
-        self._put(arrival)
+        key = (instance, timer, token)
+        self._held.add(key)
+        if not self._postpone(key) and (arrival := self.release(key)):
+            self._put(arrival)
+
+    def _timeout(self, key: TimerKey, without: Container[NodeId] = ()) -> Arrival:
+        reachable = tuple(peer for peer in self._reachable(key[1]) if peer not in without)
+        arrival = self._timers[key] = Arrival(TimeoutFired(*key, reachable))
+        return arrival

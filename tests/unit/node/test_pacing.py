@@ -1,0 +1,150 @@
+"""Pacing of resent Learns and other background work in the driver."""
+
+import asyncio
+from collections import Counter
+from types import SimpleNamespace
+
+import pytest
+
+from node.runtime import _pacing, _resends
+from node.runtime._pacing import PORTION_COUNT
+from node.runtime._resends import WINDOW_COUNT, Resends
+from node.runtime.inputs import Arrival
+from paxos.protocol import Accepted, Ballot, Learn, Learned, Received, Settings, Status, Stored
+from tests.unit.node.test_driver import drive
+
+MANY = range(1, 301)
+BALLOT = Ballot(1, 1)
+NO_TIMEOUTS = Settings(own_ballots=False, learn_interval_ms=600_000)
+
+
+async def until(condition):
+    """Run the event loop until the condition holds."""
+    while not condition():  # noqa: ASYNC110 - the driver offers no event for this
+        await asyncio.sleep(0)
+
+
+async def decide(bench):
+    """Decide many instances. n2 acknowledges each Learn, and n3 none."""
+    for number in MANY:
+        for source in (1, 2):
+            bench.driver.put(Arrival(Received(source, Accepted(number, BALLOT, "a"))))
+        bench.driver.put(Arrival(Received(2, Learned(number))))
+    await bench.driver.rest()
+
+
+def learns(bench):
+    """Return the instance of each Learn sent to n3."""
+    return [one.instance for to, one in bench.notes.sent if to == 3 and isinstance(one, Learn)]
+
+
+def test_returning_peer_gets_each_learn_once_and_one_window_at_a_time(tmp_path):
+    """Each acknowledgement makes room for the next Learn."""
+
+    async def play(bench):
+        await decide(bench)
+        bench.notes.sent.clear()
+        bench.driver.link_up(3)
+        for done in range(0, len(MANY), WINDOW_COUNT):
+            wanted = min(done + WINDOW_COUNT, len(MANY))
+            await until(lambda wanted=wanted: len(learns(bench)) >= wanted)
+            await bench.driver.rest()
+            assert len(learns(bench)) == wanted
+            for number in learns(bench)[done:]:
+                bench.driver.put(Arrival(Received(3, Learned(number))))
+        await bench.driver.rest()
+        assert sorted(learns(bench)) == list(MANY)
+        assert bench.driver.is_calm
+
+    drive(tmp_path, play, settings=NO_TIMEOUTS)
+
+
+def test_silent_peer_does_not_get_every_learn_in_every_interval(tmp_path):
+    """The peer is paused, so its link stays up. All 300 timers expire at once."""
+
+    async def play(bench):
+        await decide(bench)
+        await until(lambda: len(learns(bench)) >= len(MANY) + 2 * WINDOW_COUNT)
+        await bench.driver.rest()
+        assert len(learns(bench)) < len(MANY) + 4 * WINDOW_COUNT
+        assert max(Counter(learns(bench)).values()) == 2
+
+    drive(tmp_path, play, settings=Settings(own_ballots=False, learn_interval_ms=50))
+
+
+def test_few_learns_are_resent_by_their_timer(tmp_path):
+    """The log then looks as the simulator's does: one timeout serves both peers."""
+
+    async def play(bench):
+        for source in (1, 2):
+            bench.driver.put(Arrival(Received(source, Accepted(1, BALLOT, "a"))))
+        await until(lambda: len(learns(bench)) >= 4)
+        fired = [line for line in bench.lines() if line["event"] == "timeout_fired"]
+        assert [line["reachable"] for line in fired[:3]] == [["n2", "n3"]] * 3
+        assert "link_up" not in bench.events()
+
+    drive(tmp_path, play, settings=Settings(own_ballots=False, learn_interval_ms=5))
+
+
+def test_window_halves_then_the_interval_doubles_until_an_acknowledgement(monkeypatch):
+    """The test controls the clock, and expires the timer of each Learn in every interval."""
+    clock = SimpleNamespace(now_s=0.0, planned=[])
+    loop = SimpleNamespace(call_later=lambda _, *call: clock.planned.append(call) or call)
+    monkeypatch.setattr(_resends, "time", SimpleNamespace(monotonic=lambda: clock.now_s))
+    monkeypatch.setattr(_resends, "asyncio", SimpleNamespace(get_running_loop=lambda: loop))
+    sent, counts = [], []
+    resends = Resends([3], lambda number, _: sent.append(number), lambda: (3,))
+    resends.on_link_up(3, MANY)
+    for _ in range(17):
+        last, clock.now_s = sent[sum(counts) :], clock.now_s + 1
+        counts.append(len(last))
+        planned, clock.planned = clock.planned, []
+        for function, *arguments in planned:
+            function(*arguments)
+        for number in last:
+            resends.on_timeout(number, [3], 1000)
+    assert counts == [32, 16, 8, 4, 2, 1, 1, 0, 1, 0, 0, 0, 1, 0, 0, 0, 1]
+    assert len(set(sent)) == len(sent)
+    resends.on_acknowledged(sent[0], 3)
+    assert len(sent) == sum(counts) + WINDOW_COUNT - 1
+
+
+def test_restart_with_many_open_instances_serves_a_request_first(tmp_path):
+    """The other instances resume afterwards."""
+
+    async def play(bench):
+        bench.driver.recover({number: Stored(promised=BALLOT) for number in MANY})
+        await bench.driver.ask(2, Learn(999, BALLOT, "a", (1, 2)), None)
+        assert bench.events().index("learn_received") <= 2 * PORTION_COUNT
+        await until(lambda: bench.events().count("instance_resumed") == len(MANY))
+
+    drive(tmp_path, play, settings=NO_TIMEOUTS)
+
+
+def test_open_instances_ask_their_peers_in_portions(tmp_path, monkeypatch):
+    """The pause after the first portion never ends in this test."""
+    monkeypatch.setattr(_pacing, "QUERY_PAUSE_S", 3600)
+
+    async def play(bench):
+        bench.driver.recover({number: Stored(promised=BALLOT) for number in MANY})
+        await until(lambda: bench.events().count("instance_resumed") == len(MANY))
+        await until(lambda: len(bench.notes.sent) >= 2 * PORTION_COUNT)
+        await bench.driver.rest()
+        assert Counter(type(one) for _, one in bench.notes.sent) == {Status: 2 * PORTION_COUNT}
+
+    drive(tmp_path, play, settings=Settings(own_ballots=False, learn_interval_ms=1))
+
+
+@pytest.mark.parametrize("stops", [False, True])
+def test_request_overtakes_a_page_of_status_requests(tmp_path, stops):
+    """The page is answered afterwards, or refused if the node stops."""
+
+    async def play(bench):
+        page = [bench.ask(Status(number), 3) for number in MANY]
+        await bench.ask(Learn(999, BALLOT, "a", (1, 2)), 2)
+        assert bench.events().index("learn_received") <= PORTION_COUNT
+        if stops:
+            bench.driver.stop()
+        assert (await asyncio.gather(*page))[-1].stopping is stops
+
+    drive(tmp_path, play, settings=NO_TIMEOUTS)
