@@ -5,7 +5,6 @@ high is harmless, but reusing an incarnation would give two events the same ID.
 """
 
 import contextlib
-import json
 import re
 from collections.abc import Iterable, Iterator
 from functools import partial
@@ -13,6 +12,7 @@ from pathlib import Path
 from typing import Final
 
 from node.state.recovery import INCARNATION_LIMIT
+from paxos._limits import read_json
 
 _CHUNK_BYTES: Final = 1 << 20
 _OVERLAP_BYTES: Final = 100
@@ -48,7 +48,7 @@ def logs_of_runs(logs: Path, world: str, node_count: int) -> Iterator[Path]:
     """Yield the log files of all runs, even incomplete ones, that may be from this cluster."""
     for folder in logs.glob("*/"):
         with contextlib.suppress(OSError, ValueError, LookupError, TypeError):
-            table = json.loads((folder / "run.json").read_bytes())
+            table = read_json(folder / "run.json")
             if (table["world"], len(table["members"])) != (world, node_count):
                 continue
         yield from folder.glob("*.jsonl")

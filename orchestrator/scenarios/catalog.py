@@ -90,14 +90,15 @@ def _entry(path: Path) -> dict[str, Any]:
     Raises:
         LabError: the file is unreadable or invalid.
     """
-    from ruamel.yaml import YAML  # noqa: PLC0415 - names alone need no reader
-    from ruamel.yaml.error import YAMLError  # noqa: PLC0415
+    from ruamel.yaml.error import YAMLError  # noqa: PLC0415 - names alone need no reader
+
+    from orchestrator.scenarios._yaml_limits import FILE_BYTES, load  # noqa: PLC0415
 
     try:
-        text = read_text(path)
-        top = YAML(typ="safe").load(_STEPS.split(text, maxsplit=1)[0]) or {}
+        text = read_text(path, FILE_BYTES)
+        top = load(_STEPS.split(text, maxsplit=1)[0]) or {}
         if "title" not in top or "nodes" not in top:
-            top = YAML(typ="safe").load(text)  # These fields may follow the steps.
+            top = load(text)  # These fields may follow the steps.
         nodes = top.get("nodes", _DEFAULT_NODE_COUNT)
         return {
             "name": path.stem,
@@ -106,6 +107,6 @@ def _entry(path: Path) -> dict[str, Any]:
             "variant": top.get("variant"),
             "breaks": top.get("breaks"),
         }
-    except (YAMLError, KeyError, TypeError, AttributeError) as error:
+    except (YAMLError, ValueError, KeyError, TypeError, AttributeError) as error:
         reason = " ".join(str(error).split())
         raise LabError(f"{path.stem} cannot be listed: {path}: {reason}") from error

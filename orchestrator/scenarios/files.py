@@ -1,13 +1,14 @@
 """Finding, reading and writing scenario files. Errors give the file and line."""
 
 import os
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Any
 
 from orchestrator.scenarios.catalog import BROKEN, FOLDER, broken_names, scenario_names
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.resources import CODE, IS_INSTALLED, SCHEMA
+from paxos._limits import MOST_ERRORS, shortened
 from paxos.scenario import Path as DataPath
 from paxos.scenario import Scenario, ScenarioError, parse
 from paxos.scenario.reading import NoTextError, closest
@@ -43,14 +44,21 @@ def read_with_data(path: Path) -> tuple[Scenario, dict[str, Any]]:
                 errors = [error, *error.others]
                 more = _meant_as_texts(errors, document.spellings) - texts
                 if not more:
-                    errors.sort(key=lambda one: document.line_of(one.path))
-                    rows = (f"{path}:{document.line_of(one.path)}: {one}" for one in errors)
-                    raise LabError("\nerror: ".join(rows)) from error
+                    raise LabError(_report(path, errors, document.line_of)) from error
                 texts |= more
     except RecursionError as error:
         raise LabError(
             f"{path}:1: the YAML is nested too deeply, or an alias refers to itself"
         ) from error
+
+
+def _report(path: Path, errors: list[ScenarioError], line_of: Callable[[DataPath], int]) -> str:
+    """Return one row for each of the first mistakes in a file."""
+    first = sorted(errors, key=lambda one: line_of(one.path))[:MOST_ERRORS]
+    rows = [f"{path}:{line_of(one.path)}: {shortened(str(one))}" for one in first]
+    if len(errors) >= MOST_ERRORS:
+        rows.append(f"{path}: stopped after {MOST_ERRORS} mistakes; there may be more")
+    return "\nerror: ".join(rows)
 
 
 def _meant_as_texts(

@@ -13,10 +13,14 @@ from ruamel.yaml.constructor import RoundTripConstructor
 from ruamel.yaml.error import MarkedYAMLError, YAMLError
 from ruamel.yaml.reader import ReaderError
 
+from orchestrator.scenarios._yaml_limits import FILE_BYTES, YamlLimitError, load
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.text_io import read_text
+from paxos._limits import shortened
 from paxos.scenario import Path as DataPath
 
+_LONGEST_NUMBER: Final = 100
+"""Anything longer is read as a string, because Python refuses to print a huge integer."""
 _ADVICE: Final = {
     "'\\t'": "use spaces, not tabs",
     "mapping values are not allowed": "check the indentation, or put text with `: ` in quotes",
@@ -52,6 +56,8 @@ class _Constructor(RoundTripConstructor):
         return str(found.value if isinstance(found, TaggedScalar) else found)
 
     def spelled(self, node: Any) -> Any:
+        if len(node.value) > _LONGEST_NUMBER:
+            return node.value
         kind = {"int": int, "float": float, "bool": bool}[node.tag.rpartition(":")[2]]
         try:
             value = RoundTripConstructor.yaml_constructors[node.tag](self, node)
@@ -73,16 +79,16 @@ class Document:
         spellings: the source text of each number and boolean seen by :meth:`plain`, by path.
 
     Raises:
-        LabError: the file is unreadable or is not valid YAML.
+        LabError: the file is unreadable, exceeds a limit or is not valid YAML.
     """
 
     def __init__(self, path: Path) -> None:
-        text = read_text(path)
-        reader = YAML(typ="rt")
-        reader.Constructor = _Constructor
+        text = read_text(path, FILE_BYTES)
         self.spellings: dict[DataPath, str] = {}
         try:
-            self._data = reader.load(text)
+            self._data = load(text, _Constructor)
+        except YamlLimitError as error:
+            raise LabError(f"{path}:{error.line}: {error}") from error
         except YAMLError as error:
             line, reason = _explain(error, text)
             raise LabError(f"{path}:{line}: invalid YAML: {reason}") from error
@@ -131,7 +137,7 @@ def _explain(error: YAMLError, text: str) -> tuple[int, str]:
         return 1, " ".join(str(error).split())
     mark = error.problem_mark or error.context_mark
     said = f"{error.context} {error.problem}"
-    parts = [" ".join(str(error.problem or error.context).split())]
+    parts = [shortened(" ".join(str(error.problem or error.context).split()))]
     parts += [advice for sign, advice in _ADVICE.items() if sign in said]
     if error.context_mark and any(sign in said for sign in ("a flow", "quoted", "simple key")):
         parts.append(f"check the value that begins on line {error.context_mark.line + 1}")

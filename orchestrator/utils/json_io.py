@@ -4,6 +4,8 @@ import json
 from pathlib import Path
 from typing import Any
 
+from paxos._limits import read_json
+
 
 def indented(data: Any) -> str:
     """Encode as indented JSON, for output that people also read."""
@@ -18,7 +20,7 @@ def compact(data: Any) -> bytes:
 def object_in(path: Path) -> dict[str, Any]:
     """Return the JSON object in a file, or ``{}`` if it has none or cannot be read."""
     try:
-        found = json.loads(path.read_bytes())
+        found = read_json(path)
     except (OSError, ValueError, RecursionError):
         return {}
     return found if isinstance(found, dict) else {}

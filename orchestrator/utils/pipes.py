@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import BinaryIO, Final
 
 from orchestrator.utils.errors import LabError
+from paxos._limits import how_to_raise, scaled
 
 _INPUT: Final = "standard input"
 _INPUTS: Final = ("-", "/dev/stdin", "/dev/fd/0", "/proc/self/fd/0")
@@ -59,9 +60,10 @@ def _copied(path: Path, copy: Path) -> Path:
             file = stack.enter_context(copy.open("wb"))
             while chunk := source.read(_CHUNK_BYTES):
                 file.write(chunk)
-                if file.tell() > LIMIT_BYTES:
+                if file.tell() > (most := scaled(LIMIT_BYTES)):
                     raise LabError(
-                        f"{copy.name} is larger than {LIMIT_BYTES >> 30} GB: check a part of it"
+                        f"{copy.name} is larger than {most >> 30} GB: "
+                        f"check a part of it, or, {how_to_raise()}"
                     )
     except OSError as error:
         raise LabError(f"{copy.name} cannot be read: {error.strerror}") from error

@@ -1,6 +1,5 @@
 """The ``whatif`` command, which runs the model checker from an event of a run."""
 
-import json
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, Final
@@ -17,6 +16,7 @@ from orchestrator.scenarios.files import write_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
+from paxos._limits import read_json
 from paxos.checker import LogFormatError, check_lines, log_files, torn_ends, whole_lines
 from paxos.events import Line, line_id, narrate
 from paxos.events.rules import rule_label
@@ -99,11 +99,7 @@ def _read(given: str) -> tuple[list[Line], Mapping[str, Any] | None, dict[str, s
     for table in tables:
         if table.is_file():
             try:
-                content = json.loads(table.read_bytes())
-            except RecursionError as error:
-                raise LabError(
-                    f"{table} is not a valid run description: it is nested too deeply"
-                ) from error
+                content = read_json(table)
             except ValueError as error:
                 raise LabError(f"{table} is not a valid run description: {error}") from error
             if not isinstance(content, dict):

@@ -24,6 +24,8 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import IO, Any, Final
 
+from paxos._limits import LimitError, check_json
+
 OUT_OF_MEMORY: Final = 3
 """The exit code after the memory limit was exceeded."""
 
@@ -71,7 +73,10 @@ def read_frame(stream: IO[bytes]) -> bytes:
 def _refusal(request: bytes) -> tuple[int, str] | None:
     """Return the HTTP status and the message if the request is not allowed."""
     try:
+        check_json(request)
         asked = json.loads(request.decode())
+    except LimitError as error:
+        return 400, f"The body cannot be read: {error}."
     except (ValueError, RecursionError):
         return 400, "The body is not valid JSON."
     if not isinstance(asked, dict):

@@ -34,6 +34,7 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 from orchestrator.admin import live_client
 from orchestrator.utils.command_hints import typed
 from orchestrator.web.files import PageError
+from paxos._limits import LimitError, check_json
 
 HOSTS: Final = ("127.0.0.1", "localhost")
 TOKEN_HEADER: Final = live_client.TOKEN_HEADER
@@ -234,7 +235,11 @@ async def read_command(
     _check_token(request.headers, token)
     _check_json_type(request.headers)
     try:
-        found = json.loads(await _body(request))
+        body = await _body(request)
+        check_json(body)
+        found = json.loads(body)
+    except LimitError as error:
+        raise Refusal(400, f"The body cannot be read: {error}.") from error
     except (ValueError, RecursionError) as error:
         raise Refusal(400, "The body is not valid JSON.") from error
     if not isinstance(found, dict):

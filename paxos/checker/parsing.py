@@ -5,6 +5,7 @@ from collections.abc import Collection
 from typing import Any, Final
 
 from paxos import events
+from paxos._limits import shortened
 from paxos.checker.log import ORCHESTRATOR
 from paxos.checker.table import TOO_LARGE
 from paxos.events.lines import KINDS
@@ -49,7 +50,7 @@ def checked_line(line: Any) -> events.Line:
     """
     found = events.problems(line) or _more_problems(line)
     if found:
-        raise events.LogFormatError("; ".join(found))
+        raise events.LogFormatError(shortened("; ".join(found)))
     checked: events.Line = line
     return checked
 

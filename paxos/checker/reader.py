@@ -1,11 +1,11 @@
 """Reading of run directories and log files, from any implementation."""
 
 import codecs
-import json
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
+from paxos._limits import how_to_raise, read_json, scaled
 from paxos.checker.collector import Collector
 from paxos.checker.log import ORCHESTRATOR, Log
 from paxos.checker.log import Span as Span  # noqa: PLC0414 - it was released here
@@ -18,6 +18,7 @@ from paxos.events import Line, LogFormatError, decode
 # The file of client operations. It is not read, because the orchestrator's log has them too.
 HISTORY: Final = "history.jsonl"
 
+_MOST_FILES: Final = 1_000
 _BOOKENDS: Final = frozenset({STARTED, CLOSED})
 
 USED: Final = frozenset(
@@ -200,9 +201,15 @@ def log_files(*paths: str | Path) -> list[Path]:
     """Return the files that :func:`load` reads for these paths.
 
     Raises:
-        LogFormatError: a path does not exist or contains no log.
+        LogFormatError: a path does not exist or contains no log, or there are too many files.
     """
-    return [file for path in paths for file in _log_files(Path(path))]
+    files = [file for path in paths for file in _log_files(Path(path))]
+    if len(files) > (most := scaled(_MOST_FILES)):
+        raise LogFormatError(
+            f"{files[0].parent} has {len(files):,} log files, but the limit is {most:,}: "
+            f"check one run at a time, or, {how_to_raise()}"
+        )
+    return files
 
 
 def _log_files(path: Path) -> list[Path]:
@@ -243,7 +250,7 @@ def load_run(files: Sequence[Path]) -> Run | None:
         )
     for table in found:
         try:
-            return Run.parse(json.loads(table.read_bytes()), str(table))
+            return Run.parse(read_json(table), str(table))
         except (ValueError, RecursionError) as error:
             if isinstance(error, LogFormatError):
                 raise

@@ -16,6 +16,7 @@ from functools import partial
 from pathlib import Path
 from typing import BinaryIO, Final, cast
 
+from paxos import _limits
 from paxos.events import LogFormatError
 
 MERGED: Final = "events.jsonl"
@@ -23,10 +24,15 @@ GZ: Final = ".gz"
 NODE_FILE: Final = re.compile(r"(n[1-9][0-9]*|g[1-9]|orchestrator)\.jsonl(?:\.gz)?")
 """The name of a file that holds one writer's events."""
 
-LINE_LIMIT_BYTES: Final = 1 << 26
+LINE_LIMIT_BYTES: Final = _limits.JSON_BYTES
 """The longest line that is read, because a line must fit in memory."""
 UNPACKED_LIMIT_BYTES: Final = 1 << 33
-"""The largest uncompressed size of a compressed log: about thirty million events."""
+"""The largest size of a log file, uncompressed: about thirty million events."""
+_EXPANSION: Final = 150
+"""How many times its size a gzip file may unpack to. Real logs unpack to about 16 times."""
+# A short log of long, repetitive values compresses far better, so it may have any expansion.
+_FREE_LINES: Final = 20_000
+_FREE_BYTES: Final = 128 << 20
 
 _GZIP: Final = b"\x1f\x8b"
 _WIDE: Final = {
@@ -37,13 +43,13 @@ _WIDE: Final = {
 }
 _COLOUR: Final = re.compile(rb"\x1b\[[0-9;]*m")
 _MARK: Final = b"\xef\xbb\xbf"
-_CONTAINER: Final = rb"[\w.-]+ *\| ?"
+_CONTAINER: Final = rb"[\w.-]++ *+\| ?"
 # The prefix that `docker compose logs` adds: the container and, optionally, a timestamp.
 _PREFIX: Final = re.compile(
-    rb"\s*(?:" + _CONTAINER + rb")?(?:\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:?\d\d) )?\s*"
+    rb"\s*+(?:" + _CONTAINER + rb")?(?:\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:?\d\d) )?\s*"
 )
 # A container's other output and the messages of compose itself are not events.
-_SAID_BESIDE: Final = re.compile(_CONTAINER + rb"|[\w.-]+ exited with code |Attaching to ")
+_SAID_BESIDE: Final = re.compile(_CONTAINER + rb"|[\w.-]++ exited with code |Attaching to ")
 
 _UNPACK: Final = "unpack it, then check the directory or the .jsonl files in it"
 _PACKED: Final = {
@@ -67,8 +73,8 @@ def raw_lines(path: Path) -> Iterator[tuple[int, bytes]]:
     Blank lines and other output of containers are skipped.
 
     Raises:
-        LogFormatError: the file is not a log (the message says what it is), or a line is
-            too long.
+        LogFormatError: the file is not a log (the message says what it is), or it exceeds
+            a limit.
     """
     try:
         with contextlib.ExitStack() as opened:
@@ -83,7 +89,10 @@ def raw_lines(path: Path) -> Iterator[tuple[int, bytes]]:
 
 
 def _lines_of(path: Path, opened: contextlib.ExitStack) -> Iterator[tuple[int, bytes]]:
-    file = opened.enter_context(path.open("rb"))
+    file = stored = opened.enter_context(path.open("rb"))
+    factor = _limits.factor()
+    if path.stat().st_size > UNPACKED_LIMIT_BYTES * factor:
+        raise _too_large(path, f"is larger than {UNPACKED_LIMIT_BYTES * factor >> 30} GB")
     begin = file.peek(512)[:512]
     is_packed = begin.startswith(_GZIP)
     if is_packed:
@@ -94,37 +103,61 @@ def _lines_of(path: Path, opened: contextlib.ExitStack) -> Iterator[tuple[int, b
     read = _reader_of(file, begin, opened)
     has_lines = False
     byte_count = 0
+    skipped = _limits.SkippedLines()
     for number, raw in enumerate(iter(read, b""), 1):
-        if has_lines and not is_packed and raw[:2] == b'{"' and len(raw) <= LINE_LIMIT_BYTES:
-            yield number, raw
-            continue
-        if len(raw) > LINE_LIMIT_BYTES:
-            raise LogFormatError(
-                f"{path}:{number} is not a log event: it is longer than {LINE_LIMIT_BYTES >> 20} MB"
-            )
-        byte_count += len(raw)
-        if is_packed and byte_count > UNPACKED_LIMIT_BYTES:
-            raise LogFormatError(
-                f"{path} unpacks to more than {UNPACKED_LIMIT_BYTES >> 30} GB: "
-                "unpack it, and check a part of it"
-            )
         line = raw if raw[:2] == b'{"' else _unwrapped(raw)
-        if line:
-            if not has_lines:
-                _look_for_other_form(path, begin, line)
-                has_lines = True
-            yield number, line
+        if len(raw) > _limits.SHORT_BYTES:
+            _check_line(path, number, raw, line)
+        if is_packed:
+            byte_count += len(raw)
+            _check_unpacked(path, stored, number, byte_count, factor)
+        if not line:
+            try:
+                skipped.add(number, raw)
+            except _limits.LimitError as error:
+                raise LogFormatError(f"{path}:{number}: {error}") from error
+            continue
+        if not has_lines:
+            _look_for_other_form(path, begin, line)
+            has_lines = True
+        yield number, line
+
+
+def _check_line(path: Path, number: int, raw: bytes, line: bytes) -> None:
+    """Apply the limits to a line as it was read (``raw``) and without its prefix (``line``)."""
+    try:
+        _limits.check_length(raw, LINE_LIMIT_BYTES)
+        _limits.check_json(line)
+    except _limits.LimitError as error:
+        raise LogFormatError(f"{path}:{number} is not a log event: {error}") from error
+
+
+def _check_unpacked(
+    path: Path, stored: BinaryIO, line_count: int, byte_count: int, factor: int
+) -> None:
+    """Apply the limits to what has been unpacked so far from the gzip file ``stored``."""
+    if byte_count > UNPACKED_LIMIT_BYTES * factor:
+        raise _too_large(path, f"unpacks to more than {UNPACKED_LIMIT_BYTES * factor >> 30} GB")
+    # tell() is too slow to call for every line.
+    is_due = byte_count > _FREE_BYTES or (line_count > _FREE_LINES and line_count % 1024 == 0)
+    if is_due and byte_count > _EXPANSION * factor * stored.tell():
+        raise _too_large(path, f"unpacks to more than {_EXPANSION * factor} times its size")
+
+
+def _too_large(path: Path, problem: str) -> LogFormatError:
+    return LogFormatError(f"{path} {problem}: check a part of it, or, {_limits.how_to_raise()}")
 
 
 def _reader_of(file: BinaryIO, begin: bytes, opened: contextlib.ExitStack) -> Callable[[], bytes]:
     """Return a function that reads the next line, up to just over the length limit."""
+    most = _limits.scaled(LINE_LIMIT_BYTES)
     encoding = _WIDE.get(begin[:2])
     if encoding is None:
-        return partial(file.readline, LINE_LIMIT_BYTES + 1)
+        return partial(file.readline, most + 1)
     # A partial character at a truncated end must not make the file unreadable.
     text = io.TextIOWrapper(file, encoding, errors="replace", newline="\n")
     opened.enter_context(text)
-    return lambda: text.readline(LINE_LIMIT_BYTES + 1).encode()
+    return lambda: text.readline(most + 1).encode()
 
 
 def _unwrapped(raw: bytes) -> bytes:

@@ -21,6 +21,7 @@ CLOSED: Final = "log_closed"
 
 VIRTUAL: Final = "sim"
 
+_MOST_MEMBERS: Final = 1_000
 TOO_LARGE: Final = 1 << 40
 """The smallest incarnation or sequence number that is rejected as too large."""
 
@@ -138,6 +139,8 @@ class Run:
         members = table["members"]
         if not isinstance(members, list | tuple):
             raise TypeError("'members' is not a list")
+        if len(members) > _MOST_MEMBERS:
+            raise TypeError(f"it lists {len(members):,} members; the limit is {_MOST_MEMBERS:,}")
         for node in members:
             if not isinstance(node, str) or not node_key(node):
                 raise ValueError(f"{node!r:.80} is not a node name")

@@ -8,6 +8,8 @@ from functools import lru_cache
 from importlib import resources
 from typing import Any, Final
 
+from paxos._limits import MOST_ERRORS, shortened
+
 Line = dict[str, Any]
 """One log event: the header fields, then the fields of its event type."""
 
@@ -92,7 +94,7 @@ def decode(data: bytes | str) -> Line:
         raise LogFormatError("it contains a lone surrogate, which is not valid Unicode")
     found = problems(line)
     if found:
-        raise LogFormatError("; ".join(found))
+        raise LogFormatError(shortened("; ".join(found)))
     checked: Line = line
     return checked
 
@@ -137,6 +139,8 @@ def problems(line: object) -> list[str]:
         found.append(f"{event}: incarnation and seq count from 1")
     found.extend(f"{event} lacks {name}" for name in sorted(_REQUIRED[event] - line.keys()))
     for name, value in line.items():
+        if len(found) >= MOST_ERRORS:
+            break
         if name in fields:
             if not _is(fields[name], value):
                 found.append(f"{event}.{name} is not a valid {fields[name]}: {_shown(value)}")

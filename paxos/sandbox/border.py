@@ -9,6 +9,7 @@ import json
 from collections.abc import Callable, Mapping
 from typing import Any, Final
 
+from paxos._limits import LimitError, check_json
 from paxos.sandbox.logs import judge
 from paxos.sandbox.recipe import SandboxError, Stories, quoted
 from paxos.sandbox.repair import repair, variants
@@ -33,10 +34,13 @@ def answer(request: str, stories: Stories | None = None) -> tuple[str, bytes]:
     known = bundled_stories() if stories is None else stories
     lines = b""
     try:
+        check_json(request.encode(errors="surrogatepass"))
         result, lines = _dispatch(json.loads(request), known)
         response: dict[str, Any] = {"ok": True, "result": result}
     except SandboxError as error:
         response = {"ok": False, "error": _sentence(str(error))}
+    except LimitError as error:
+        response = {"ok": False, "error": f"The request cannot be read: {error}."}
     except MemoryError:
         return _OUT_OF_MEMORY, b""
     except RecursionError:

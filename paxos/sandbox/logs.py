@@ -1,8 +1,10 @@
 """The metadata of a sandbox run, and checking of a log that the user has opened."""
 
+import io
 from collections.abc import Mapping
 from typing import Any
 
+from paxos import _limits
 from paxos.checker import merge
 from paxos.events import Line, LogFormatError, decode, encode
 from paxos.judging import verdict_and_why
@@ -71,15 +73,19 @@ def read_lines(jsonl: str) -> list[Line]:
         SandboxError: a line is not a valid event. The message gives its number.
     """
     lines: list[Line] = []
-    for number, raw in enumerate(jsonl.split("\n"), 1):
-        if not raw.strip():
-            continue
+    skipped = _limits.SkippedLines()
+    for number, raw in enumerate(io.BytesIO(jsonl.encode(errors="surrogatepass")), 1):
         try:
-            line = decode(raw.encode("utf-8", errors="surrogatepass"))
-            if "\\u" in raw or not raw.isascii():
+            _limits.check_length(raw)
+            _limits.check_json(raw)
+            if not raw.startswith(b"{") and not raw.decode(errors="replace").strip():
+                skipped.add(number, raw)
+                continue
+            line = decode(raw.removesuffix(b"\n"))
+            if b"\\u" in raw or not raw.isascii():
                 # Encoding fails on a lone surrogate, which a valid log cannot contain.
                 encode(line)
             lines.append(line)
-        except (LogFormatError, UnicodeEncodeError) as error:
+        except (LogFormatError, UnicodeEncodeError, _limits.LimitError) as error:
             raise SandboxError(f"line {number} is not a log event: {error}") from error
     return lines

@@ -10,6 +10,8 @@ from dataclasses import dataclass, field
 from difflib import get_close_matches
 from typing import Any, Final
 
+from paxos._limits import MOST_ERRORS
+
 Path = tuple[str | int, ...]
 
 _SYNONYMS: Final = {
@@ -43,6 +45,8 @@ class ScenarioError(ValueError):
 class NoTextError(ScenarioError):
     """A string was expected. The YAML loader can retry with a number's original spelling."""
 
+    _is_number = False
+
 
 class NotManualError(ScenarioError):
     """A step needs ``manual: true``. This is reported once, however many steps need it."""
@@ -53,14 +57,22 @@ class Errors:
 
     def __init__(self) -> None:
         self._found: dict[object, ScenarioError] = {}
+        self._mistake_count = 0
 
     def __bool__(self) -> bool:
         return bool(self._found)
+
+    def _is_full(self) -> bool:
+        """Return whether there are so many mistakes that looking for more is a waste of time."""
+        return self._mistake_count >= MOST_ERRORS
 
     def add(self, error: ScenarioError) -> None:
         """Record an error and its ``others``, without duplicates."""
         for one in (error, *error.others):
             key = NotManualError if isinstance(one, NotManualError) else (one.path, one.reason)
+            # The loader repairs a number in place of a string, and needs to know all of them.
+            if key not in self._found and not (isinstance(one, NoTextError) and one._is_number):
+                self._mistake_count += 1
             self._found.setdefault(key, one)
         error.others = ()
 
@@ -142,6 +154,8 @@ class DataNode:
         data = {key: entry for key, entry in self.data.items() if key in known}
         spelled = {}
         for key in (key for key in self.data if key not in known):
+            if errors._is_full():
+                break
             place = self.at(key)
             free = [name for name in known if name not in data]
             word, colon, rest = str(key).partition(":")
@@ -177,6 +191,8 @@ class DataNode:
         for entry in self.items():
             with errors.kept():
                 found.append(read(entry))
+            if errors._is_full():
+                break
         errors.raise_any()
         return tuple(found)
 
@@ -191,7 +207,9 @@ class DataNode:
         """Return the data as a non-empty string, which must be in ``among`` if that is given."""
         if not isinstance(self.data, str) or not self.data.strip():
             found = "but it is empty" if self.data is None else f"not {self.data!r}"
-            raise NoTextError(self.path, f"this must be a string, {found}")
+            mistake = NoTextError(self.path, f"this must be a string, {found}")
+            mistake._is_number = isinstance(self.data, int | float)
+            raise mistake
         if among and self.data not in among:
             advice = hint(self.data, among)
             if "," in self.data:

@@ -6,6 +6,7 @@ from typing import Any, Final
 
 from paxos.scenario import contents, reading, shapes, verbs
 from paxos.scenario import model as do
+from paxos.scenario._size import MOST_TIMES, check_length
 from paxos.scenario.model import Step
 from paxos.scenario.reading import DataNode, Errors, Fields, Names, ScenarioError
 from paxos.scenario.references import FileNames
@@ -23,7 +24,7 @@ BESIDE: Final = (
 NEW: Final = Field(
     "new", shapes.TRUTH, "For a wait: match only events since the last command began.", False
 )
-_TIMES: Final = Field("times", shapes.whole(1, 1_000), "The number of repetitions.")
+_TIMES: Final = Field("times", shapes.whole(1, MOST_TIMES), "The number of repetitions.")
 _KEYS: Final = (*(one.name for one in (*BESIDE, NEW)), *VERBS)
 
 
@@ -32,8 +33,9 @@ def read_steps(node: DataNode, names: Names) -> tuple[Step, ...]:
 
     Raises:
         ScenarioError: a step has no action or several, has invalid arguments, or uses a name
-            that no earlier step defined.
+            that no earlier step defined; or there are too many steps.
     """
+    check_length(node)
     steps = _read_list(node, FileNames.of(names))
     if not steps:
         raise node.error("a scenario needs at least one step")

@@ -6,8 +6,10 @@
 
 /** @import {Catalogue, Line} from "./types.d.ts" */
 
+import { LineLimits, exceeded, rowsOf } from "./limits.js";
 import { lineId, lineOf, problem } from "./lines.js";
 import { merge } from "./order.js";
+import { logWords } from "./words.js";
 import { words } from "../words.js";
 
 /** A file cannot be displayed. The message says what is wrong, where, and what to do. */
@@ -24,12 +26,30 @@ export function logsAmong(files) {
 }
 
 /**
+ * Split a log into lines, and throw at the first one that exceeds a limit.
+ * @param {string} name @param {string} text @param {(row: string) => string} [convert] applied to each line first
+ */
+export function limitedRows(name, text, convert = (row) => row) {
+  const limits = new LineLimits();
+  return Array.from(rowsOf(text), (given, index) => {
+    const row = convert(given);
+    refuseOverLimit(limits.exceeded(row), name, index + 1);
+    return row;
+  });
+}
+
+/** @param {string | null} limit the limit that is exceeded, if any @param {string} name @param {number} [line] */
+export function refuseOverLimit(limit, name, line) {
+  if (limit !== null) throw new LogError(logWords.overLimit(line === undefined ? name : logWords.atLine(name, line), limit));
+}
+
+/**
  * Parse and validate one log file.
  * @param {Catalogue} catalogue @param {string} name @param {string} text
  * @returns {{lines: Line[], torn: boolean}} `torn` is true if a truncated last line was skipped
  */
 function readLog(catalogue, name, text) {
-  const rows = text.split("\n");
+  const rows = limitedRows(name, text);
   /** @type {Line[]} */
   const lines = [];
   for (const [index, row] of rows.entries()) {
@@ -115,6 +135,8 @@ export function runTable(files) {
 export function companion(files, name) {
   const text = files.get(name);
   if (text === undefined) return null;
+  // The verdict and the explanations quote events, so they can be much larger than run.json.
+  refuseOverLimit(exceeded(text, name === TABLE ? 1 : 5), name);
   const object = parsed(text);
   if (typeof object !== "object" || object === null) throw new LogError(words.badCompanion(name));
   return object;

@@ -2,7 +2,7 @@
 // the prefixed output of `docker compose logs`. Line numbers are preserved. This is the JavaScript
 // port of paxos/checker/sources.py, which has the details.
 
-import { LogError } from "./files.js";
+import { LogError, limitedRows, refuseOverLimit } from "./files.js";
 import { bytesOf } from "./packing.js";
 import { logWords } from "./words.js";
 import { words } from "../words.js";
@@ -11,6 +11,10 @@ import { words } from "../words.js";
 export const PICKED = ".jsonl,.json,.gz,.log,.txt";
 /** Larger files are rejected: no run is this large, and reading one would freeze the web UI. */
 const FILE_LIMIT_BYTES = 300_000_000;
+const FILE_LIMIT_COUNT = 1_000;
+/** The most members of a gzip file, and the most places that only look like the start of one. */
+const MEMBER_LIMIT_COUNT = 5_000;
+const FALSE_END_LIMIT_COUNT = 20;
 /** Up to this size, every line is checked for a prefix. In a larger file, the first line determines the format. */
 const LOOKED_AT_BYTES = 5_000_000;
 /** The number of leading bytes that are used to detect a file's format. */
@@ -29,7 +33,7 @@ const TAR_MARK_AT = 257;
 
 const COLOUR = /\x1b\[[0-9;]*m/g;
 /** The container name and timestamp that Docker puts before a line. */
-const PREFIX = /^\s*(?:[\w.-]+ *\| ?)?(?:\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:?\d\d) )?\s*$/;
+const PREFIX = /^(?:[\w.-]+ *\| ?)?(?:\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:?\d\d) )?\s*$/;
 /** Matches a container's other output and Compose's own messages, which are not log events. */
 const SAID_BESIDE = /^(?:[\w.-]+ *\| ?|[\w.-]+ exited with code |Attaching to )/;
 
@@ -54,7 +58,14 @@ export async function plainFiles(files) {
   // Saved container output can have any name, so without a .jsonl file every other file is tried.
   const wanted = logs.length > 0 ? logs : files.filter(({ name }) => !isTable(name));
   if (wanted.length + tables.length === 0) throw new LogError(words.noLog(files[0]?.name ?? ""));
-  return Promise.all([...wanted.map(plainFile), ...tables]);
+  if (wanted.length + tables.length > FILE_LIMIT_COUNT) refuseOverLimit(logWords.limits.files(FILE_LIMIT_COUNT), logWords.dropped);
+  // One at a time, because the limit on size is for all files together, after decompression.
+  const plain = [];
+  for (const file of wanted) {
+    plain.push(await plainFile(file));
+    if (wanted.length > 1) refuseTooLarge(plain.reduce((sum, { size }) => sum + size, 0));
+  }
+  return [...plain, ...tables];
 }
 
 /** @param {File} file @returns {Promise<File>} */
@@ -68,6 +79,7 @@ async function plainFile(file) {
     begin = await beginOf(found);
   }
   const wide = WIDE.find(([mark]) => begin.startsWith(mark));
+  if (wide !== undefined) refuseTooLarge(found.size / 2);
   if (wide !== undefined) found = new Blob([new TextDecoder(wide[1]).decode(await found.arrayBuffer())]);
   if (begin.startsWith(MARK)) {
     found = found.slice(MARK.length);
@@ -79,7 +91,7 @@ async function plainFile(file) {
     if (packed !== undefined) throw new LogError(logWords.packed(file.name, packed));
     refuseTooLarge(found.size);
     const text = await found.text();
-    const rows = text.split("\n").map((row) => (row.startsWith('{"') ? row : unwrapped(row)));
+    const rows = limitedRows(file.name, text, (row) => (row.startsWith('{"') ? row : unwrapped(row)));
     const other = otherForm(rows.find((row) => row !== "") ?? "");
     if (other !== null) throw new LogError(logWords.otherForm(file.name, other));
     const plain = rows.join("\n");
@@ -106,7 +118,10 @@ async function unpacked(file) {
   const parts = [];
   let size = 0;
   let from = 0;
+  let falseEnds = 0;
   for (const to of endsOfMembers(bytes)) {
+    if (parts.length >= MEMBER_LIMIT_COUNT) refuseOverLimit(logWords.limits.members(MEMBER_LIMIT_COUNT), file.name);
+    if (falseEnds > FALSE_END_LIMIT_COUNT) break;
     const member = file.slice(from, to).stream().pipeThrough(new DecompressionStream("gzip"));
     try {
       const part = await bytesOf(member, (count) => refuseTooLarge(size + count));
@@ -116,6 +131,7 @@ async function unpacked(file) {
     } catch (error) {
       // Any other error means that `to` is not the end of a member, so try the next candidate.
       if (error instanceof LogError) throw error;
+      falseEnds += 1;
     }
   }
   if (from < bytes.length) throw new LogError(logWords.badlyPacked(file.name));
@@ -142,7 +158,7 @@ function* endsOfMembers(bytes) {
 function unwrapped(row) {
   const at = row.indexOf("{");
   const before = (at < 0 ? row : row.slice(0, at)).replace(COLOUR, "");
-  if (at >= 0 && PREFIX.test(before)) return row.slice(at);
+  if (at >= 0 && PREFIX.test(before.trimStart())) return row.slice(at);
   return before.trim() === "" || SAID_BESIDE.test(before) ? "" : row;
 }
 

@@ -3,8 +3,9 @@
 
 /** @import {Catalogue} from "./types.d.ts" */
 
-import { LogError, parsed } from "./files.js";
+import { LogError, parsed, refuseOverLimit } from "./files.js";
 import { Indexer } from "./indexer.js";
+import { LINE_BYTES, LineLimits } from "./limits.js";
 import { TooLarge } from "./draft.js";
 import { problem } from "./lines.js";
 import { encodeColumns } from "./columns.js";
@@ -25,6 +26,7 @@ export class LogReader {
     this.blank = 0;
     /** The bytes after the last newline so far. @type {Uint8Array} */
     this.rest = new Uint8Array(0);
+    this.limits = new LineLimits();
     this.strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
   }
 
@@ -33,6 +35,7 @@ export class LogReader {
     const end = bytes.lastIndexOf(NEWLINE) + 1;
     if (end > 0) this.#lines(joined(this.rest, bytes.subarray(0, end)));
     this.rest = end > 0 ? bytes.slice(end) : joined(this.rest, bytes);
+    if (this.rest.length > LINE_BYTES) refuseOverLimit(logWords.limits.long(LINE_BYTES), this.name, this.number + 1);
   }
 
   /** Index a buffer of complete lines. @param {Uint8Array} bytes */
@@ -61,7 +64,8 @@ export class LogReader {
   /** @param {string | null} row @param {number} size in bytes @returns {string | null} an error message if the line is invalid and was not indexed */
   #line(row, size) {
     this.number += 1;
-    const line = row === null ? undefined : parsed(row);
+    if (row !== null) refuseOverLimit(this.limits.exceeded(row), this.name, this.number);
+    const line = row === null || row.trim() === "" ? undefined : parsed(row);
     if (line === undefined) {
       this.blank += size;
       return row?.trim() === "" ? null : words.notJson;

@@ -22,6 +22,18 @@ export const logWords = {
     bytes: "it is not text",
     text: "it is plain text, but a log has one JSON event per line",
   },
+  /** @param {string} place a file, or a file and line @param {string} limit an entry of `limits` */
+  overLimit: (place, limit) => `${place} exceeds a limit of the web UI: ${limit}. Correct the file, or use “paxos-lab check” in a terminal.`,
+  atLine: (/** @type {string} */ name, /** @type {number} */ number) => `${name}, line ${number},`,
+  dropped: "The selection",
+  limits: {
+    long: (/** @type {number} */ bytes) => `it is longer than ${bytes / 2 ** 20} MB`,
+    deep: (/** @type {number} */ most) => `it is nested more than ${most} levels deep`,
+    entries: (/** @type {number} */ most) => `it has more than ${most.toLocaleString("en")} entries`,
+    blank: (/** @type {number} */ most) => `more than ${most.toLocaleString("en")} lines are blank or are not events`,
+    files: (/** @type {number} */ most) => `it has more than ${most.toLocaleString("en")} files`,
+    members: (/** @type {number} */ most) => `it consists of more than ${most.toLocaleString("en")} gzip files`,
+  },
   workerFailed: "The log could not be indexed: the browser did not start the worker.",
   // Formatting of event fields in a sentence
   nothing: "nothing",

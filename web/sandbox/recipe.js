@@ -31,8 +31,8 @@ export async function packRecipe(recipe) {
  * @throws {Error} if the text is not a valid recipe
  */
 export async function unpackRecipe(text) {
+  if (text.length > LINK_LIMIT) throw new Error(said.linkOverLimit(LINK_LIMIT));
   try {
-    if (text.length > LINK_LIMIT) throw new Error("too long");
     return checked(JSON.parse(await unpacked(fromBase64Url(text), TEXT_LIMIT)));
   } catch {
     throw new Error(said.noRecipe);

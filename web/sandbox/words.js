@@ -148,6 +148,7 @@ export const sandbox = {
   tooManyBranches: "This run has too many branches. Delete one in Details first.",
   /** @param {number} commands */
   tooLong: (commands) => `A link cannot hold ${counted(commands, "command")}: it would be too long. Export the scenario file instead.`,
+  linkOverLimit: (/** @type {number} */ most) => `This sandbox link is damaged: its recipe is longer than the limit of ${most.toLocaleString("en")} characters. Ask for the link again, or start a new run.`,
   noRecipe: "This sandbox link is damaged: it contains no valid recipe. Ask for the link again, or start a new run.",
   judging: "Checking the log…",
   gone: "The command was not applied, because its run is no longer open.",

@@ -178,11 +178,14 @@ def _event_patterns(words: Sequence[str]) -> Any:
 
 
 def _yaml(text: str) -> Any:
-    from ruamel.yaml import YAML  # noqa: PLC0415 - slow to load
-    from ruamel.yaml.error import YAMLError  # noqa: PLC0415
+    from ruamel.yaml.error import YAMLError  # noqa: PLC0415 - slow to load
+
+    from orchestrator.scenarios._yaml_limits import YamlLimitError, load  # noqa: PLC0415
 
     try:
-        return json.loads(json.dumps(YAML(typ="safe", pure=True).load(text), default=str))
+        return json.loads(json.dumps(load(text), default=str))
+    except YamlLimitError as error:
+        raise LabError(f"{text[:40]!r}... cannot be read: {error}") from error
     except (YAMLError, ValueError, TypeError) as error:
         raise LabError(
             f"{text!r} is not valid YAML; write an event pattern as value_learned node=n2"

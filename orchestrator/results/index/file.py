@@ -17,6 +17,7 @@ from typing import Any, BinaryIO, Final
 from orchestrator.results.index.indexer import Indexer
 from orchestrator.results.index.tables import EVENTS, TABLES, TooLarge
 from orchestrator.utils.json_io import object_in
+from paxos import _limits
 from paxos.events import Line, problems
 from paxos.events.lines import CATALOGUE, INT_LIMIT, KINDS, SCHEMA_VERSION
 
@@ -94,10 +95,17 @@ def encode_columns(data: bytes, members: list[str], name: str) -> bytes:
     passes = _checker()
     # A blank line is added to the size of the next line.
     blank, torn = 0, False
+    skipped = _limits.SkippedLines()
     for number, row in enumerate(io.BytesIO(data), start=1):
-        if not row.strip():
-            blank += len(row)
-            continue
+        try:
+            _limits.check_length(row)
+            _limits.check_json(row)
+            if row.isspace():
+                skipped.add(number, row)
+                blank += len(row)
+                continue
+        except _limits.LimitError as error:
+            raise ColumnsError(f"{name}, line {number}: {error}") from error
         line, wrong = _parsed(row, passes)
         if wrong is not None and number > 1 and not row.endswith(b"\n"):
             # Every line ends in a newline, so the text after the last one is truncated.

@@ -1,6 +1,7 @@
 """Odd files: whatever stands in them the page shows, or says in a sentence, and blames the right one."""
 
 import base64
+import gzip
 import json
 from typing import Any
 
@@ -59,6 +60,32 @@ def dropped(name: str, data: bytes, **more: bytes) -> Any:
     """What the page reads of a file, or of several, or says of them."""
     files = {name: data, **more}
     return ask("dropped", files={one: base64.b64encode(its).decode() for one, its in files.items()})
+
+
+class TestLimits:
+    @pytest.mark.parametrize(
+        ("piece", "count", "expected"),
+        [
+            (b"\n", 1_000_000, "100,000 lines are blank"),
+            (b"[", 500, "nested more than 200 levels"),
+            (b"{},", 1_100_000, "2,000,000 entries"),
+            (b"x", 40_000_000, "longer than 32 MB"),
+        ],
+    )
+    def test_log_over_a_limit_is_refused(self, piece: bytes, count: int, expected: str) -> None:
+        # The prefix of Docker Compose makes the web UI read the file without a worker.
+        said = dropped("a.jsonl.gz", gzip.compress(b"n1 | " + PLAIN + piece * count, 1))["said"]
+        assert said.startswith("a.jsonl.gz, line ")
+        assert expected in said
+
+    def test_deep_run_description_is_refused(self) -> None:
+        said = dropped("a.jsonl", PLAIN, **{"run.json": b"[" * 300 + b"]" * 300})["said"]
+        assert said.startswith("run.json exceeds a limit")
+
+    def test_too_many_files_or_gzip_members_are_refused(self) -> None:
+        more = {f"{number}.jsonl": b"" for number in range(1000)}
+        assert "1,000 files" in dropped("a.jsonl", PLAIN, **more)["said"]
+        assert "5,000 gzip files" in dropped("a.jsonl.gz", gzip.compress(b"") * 6000)["said"]
 
 
 class TestForms:

@@ -1,0 +1,141 @@
+"""Limits on logs and other input, and the setting that raises the limits on size and count.
+
+``docs/reference/limits.md`` lists all limits. The functions here measure input without parsing
+it, because parsed JSON can take fifty times the memory of its text.
+"""
+
+import json
+import os
+from itertools import accumulate
+from pathlib import Path
+from typing import Any, Final
+
+SETTING: Final = "PAXOS_LAB_LIMIT_FACTOR"
+
+JSON_BYTES: Final = 32 << 20
+"""The size of one event, or of a file such as ``run.json``."""
+JSON_ENTRIES: Final = 2_000_000
+JSON_DEPTH: Final = 200
+SHORT_BYTES: Final = 2 * JSON_DEPTH
+"""Valid JSON of this size cannot exceed a limit, so most events need not be measured."""
+SKIPPED_LINES: Final = 100_000
+SKIPPED_BYTES: Final = 32 << 20
+
+MOST_ERRORS: Final = 100
+"""The number of mistakes after which the validation of a scenario or an event stops."""
+
+_LONGEST_MESSAGE: Final = 1_000
+_NOT_STRUCTURE: Final = bytes(byte for byte in range(256) if byte not in b'"[]{},')
+_DEPTH_CHANGE: Final = dict(zip(b"[{]},", (1, 1, -1, -1, 0), strict=True))
+
+
+class LimitError(ValueError):
+    """Input exceeds a limit. The message says which; the caller adds the file and line."""
+
+
+def factor() -> int:
+    """Return the value of the setting, or 1 if it is not a positive whole number."""
+    text = os.environ.get(SETTING, "").strip()
+    return max(1, int(text)) if text.isdecimal() and len(text) < 10 else 1
+
+
+def scaled(limit: int) -> int:
+    """Return a limit multiplied by the setting."""
+    return limit * factor()
+
+
+def how_to_raise() -> str:
+    """Return the advice that ends the error for a limit that can be raised."""
+    return f"to raise the limit, set {SETTING}={factor() * 10}"
+
+
+def shortened(message: str) -> str:
+    """Leave out the middle of a long error message, which quotes oversized input."""
+    if len(message) <= _LONGEST_MESSAGE:
+        return message
+    half = _LONGEST_MESSAGE // 2
+    return f"{message[:half]} [...] {message[-half:]}"
+
+
+def read_bytes(path: Path, most_bytes: int) -> bytes:
+    """Read a file, but stop at the limit, because a pipe or a device may never end.
+
+    Raises:
+        LimitError: the file is larger than ``most_bytes``, multiplied by the setting.
+    """
+    most, data = scaled(most_bytes), bytearray()
+    with path.open("rb") as file:
+        while chunk := file.read(1 << 20):
+            data += chunk
+            if len(data) > most:
+                raise LimitError(f"it is larger than {most >> 20} MB; {how_to_raise()}")
+    return bytes(data)
+
+
+def read_json(path: Path) -> Any:
+    """Read and parse a JSON file.
+
+    Raises:
+        ValueError: it exceeds a limit or is not JSON.
+    """
+    data = read_bytes(path, JSON_BYTES)
+    check_json(data)
+    return json.loads(data)
+
+
+def check_length(line: bytes, most_bytes: int = JSON_BYTES) -> None:
+    """Raise ``LimitError`` if a log line is too long."""
+    if len(line) > most_bytes and len(line) > (most := scaled(most_bytes)):
+        raise LimitError(f"it is longer than {most >> 20} MB; {how_to_raise()}")
+
+
+def check_json(data: bytes) -> None:
+    """Raise ``LimitError`` if JSON text is nested too deeply or has too many entries."""
+    if len(data) <= SHORT_BYTES:
+        return
+    if len(data) <= JSON_ENTRIES and data.count(b"{") + data.count(b"[") <= JSON_DEPTH:
+        return
+    most = scaled(JSON_ENTRIES)
+    too_many = LimitError(f"it has more than {most:,} entries; {how_to_raise()}")
+    # Keep only the brackets and commas outside strings. Removing a pair of adjacent quotes
+    # does not change which characters are inside a string.
+    unescaped = data.replace(b"\\\\", b"").replace(b'\\"', b"")
+    marks = unescaped.translate(None, _NOT_STRUCTURE).replace(b'""', b"")
+    if marks.count(b'"') > 2 * most:
+        raise too_many
+    marks = b"".join(marks.split(b'"')[::2])
+    depths = accumulate(map(_DEPTH_CHANGE.__getitem__, marks[: 2 * most]))
+    if max(depths, default=0) > JSON_DEPTH:
+        raise LimitError(f"it is nested too deeply (more than {JSON_DEPTH} levels)")
+    if sum(map(marks.count, (b",", b"[", b"{"))) > most:
+        raise too_many
+
+
+class SkippedLines:
+    """A count of the lines of a log that are not events, such as blank lines."""
+
+    def __init__(self) -> None:
+        self._count = 0
+        self._bytes = 0
+        self._factor = factor()
+
+    def add(self, number: int, line: bytes) -> None:
+        """Count the skipped line with this 1-based number.
+
+        Raises:
+            LimitError: there are too many. Each event allows one more line, so that a
+                double-spaced log of any length can be read.
+        """
+        self._count += 1
+        self._bytes += len(line)
+        event_count = number - self._count
+        most_lines, most_bytes = SKIPPED_LINES * self._factor, SKIPPED_BYTES * self._factor
+        if self._count > most_lines + event_count:
+            amount = f"{most_lines:,} lines"
+        elif self._bytes > most_bytes + event_count * SHORT_BYTES:
+            amount = f"{most_bytes >> 20} MB of lines"
+        else:
+            return
+        raise LimitError(
+            f"more than {amount} are blank or are not events; remove them, or, {how_to_raise()}"
+        )
