@@ -19,6 +19,7 @@ from orchestrator.cli.commands.site import site_command
 from orchestrator.cli.commands.variants import variant_command, variants_command
 from orchestrator.cli.lazy import LazyCommand
 from orchestrator.cli.options import JSON, NODES
+from orchestrator.utils._terminal import clean_output
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.startup import Loading
 from orchestrator.utils.wrapping import NO_READER, print_error, text_width, wrapped
@@ -413,6 +414,11 @@ def run(arguments: Sequence[str] | None = None) -> None:
     _print_in_any_encoding()
     # A Ctrl-C during interpreter shutdown would otherwise print a long traceback.
     atexit.register(signal.signal, signal.SIGINT, signal.SIG_DFL)
+    with clean_output():
+        _run(arguments)
+
+
+def _run(arguments: Sequence[str] | None) -> None:
     try:
         app.main(args=arguments, prog_name="paxos-lab", standalone_mode=False)
     except click.ClickException as error:
@@ -434,6 +440,9 @@ def run(arguments: Sequence[str] | None = None) -> None:
             else "check the permissions and the free space"
         )
         print_error(f"{where}{error.strerror or error}; {advice}")
+        sys.exit(2)
+    except MemoryError:
+        print_error("out of memory; use a smaller input, or a machine with more memory")
         sys.exit(2)
     except Exception:  # An uncaught exception would exit with 1, which means a violation.
         import traceback

@@ -12,11 +12,13 @@ import contextlib
 import threading
 import time
 from collections.abc import Collection, Iterator
-from typing import Final, NoReturn
+from typing import IO, Final, NoReturn
 
-from rich.console import Console
+from rich.console import Console, ConsoleOptions, RenderableType
+from rich.segment import Segment
 from rich.text import Text
 
+from orchestrator.utils._terminal import CleanStream, replaced
 from orchestrator.utils.wrapping import MOST_WIDTH, NO_READER, WIDTH, wrapped
 from paxos.checker import merge
 from paxos.events import Line, bundled, level_of
@@ -55,9 +57,30 @@ _TOLD_ELSEWHERE: Final = frozenset(
 
 
 class _Console(Console):
-    """A console that handles a closed pipe itself: Rich would exit with 1, meaning a violation."""
+    """A console that prints no control characters but its own, and handles a closed pipe."""
+
+    @property
+    def file(self) -> IO[str]:
+        # Bypass the cleaning of standard output, which would escape the colours.
+        stream = super().file
+        return stream.unfiltered if isinstance(stream, CleanStream) else stream
+
+    @file.setter
+    def file(self, new_file: IO[str]) -> None:
+        self._file = new_file
+
+    def render(
+        self, renderable: RenderableType, options: ConsoleOptions | None = None
+    ) -> Iterator[Segment]:
+        if isinstance(renderable, Text):
+            # Clean it before wrapping, because a replacement is wider than a control character.
+            renderable = renderable.copy()
+            renderable.plain = replaced(renderable.plain)
+        for part in super().render(renderable, options):
+            yield part if part.control else Segment(replaced(part.text), part.style)
 
     def on_broken_pipe(self) -> None:
+        # Rich would exit with 1, which means a violation.
         with contextlib.suppress(SystemExit):
             super().on_broken_pipe()
         raise SystemExit(NO_READER)

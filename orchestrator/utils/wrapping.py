@@ -9,6 +9,8 @@ from typing import Final
 
 import click
 
+from orchestrator.utils._terminal import escaped
+
 WIDTH: Final = 80
 """The width of output that does not go to a terminal."""
 MOST_WIDTH: Final = 100
@@ -53,6 +55,6 @@ def wrapped(text: str, width: int, first: str = "", later: str | None = None) ->
 
 def print_error(text: str) -> None:
     """Print an error to standard error, wrapped only if that is a terminal."""
-    for line in f"error: {text}".split("\n"):
+    for line in f"error: {escaped(text)}".split("\n"):
         rows = wrapped(line, _terminal_width(), later="  ") if sys.stderr.isatty() else [line]
         click.echo("\n".join(rows), err=True)

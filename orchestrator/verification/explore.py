@@ -173,7 +173,9 @@ class _Progress:
 def _with_progress(*, quiet: bool) -> Iterator[_Progress]:
     is_shown = sys.stderr.isatty() and not quiet
     with (
-        Console(stderr=True).status("starting") if is_shown else contextlib.nullcontext() as status
+        make_console(stderr=True).status("starting")
+        if is_shown
+        else contextlib.nullcontext() as status
     ):
         progress = _Progress(status)
         with at_interrupt(progress.stop):
