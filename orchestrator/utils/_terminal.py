@@ -32,6 +32,9 @@ def replaced(text: str) -> str:
 class CleanStream:
     """A text stream that escapes unsafe characters and passes the text on to ``unfiltered``."""
 
+    # click bypasses a stream whose encoding is ASCII, and writes to its binary buffer instead.
+    encoding = "utf-8"
+
     def __init__(self, stream: TextIO) -> None:
         self.unfiltered = stream
 
@@ -45,9 +48,6 @@ class CleanStream:
         self.unfiltered.writelines(map(escaped, lines))
 
     def __getattr__(self, name: str) -> Any:
-        # Hide the binary stream: click would write to it if the encoding is ASCII.
-        if name == "buffer":
-            raise AttributeError(name)
         return getattr(self.unfiltered, name)
 
 

@@ -140,7 +140,7 @@ class Run:
         if not isinstance(members, list | tuple):
             raise TypeError("'members' is not a list")
         if len(members) > _MOST_MEMBERS:
-            raise TypeError(f"it lists {len(members):,} members; the limit is {_MOST_MEMBERS:,}")
+            raise ValueError(f"it lists {len(members):,} members; the limit is {_MOST_MEMBERS:,}")
         for node in members:
             if not isinstance(node, str) or not node_key(node):
                 raise ValueError(f"{node!r:.80} is not a node name")

@@ -52,11 +52,13 @@ def refusal(folder, *arguments):
 
 
 def anchors(first, again):
+    """Return nine anchors, each of which holds ten aliases of the one before."""
     rows = [f"a{n}: &a{n} " + again % ",".join([f"*a{n - 1}"] * 10) for n in range(1, 9)]
     return "\n".join([f"a0: &a0 {first}", *rows])
 
 
 def repeated(word, levels, inner):
+    """Return a scenario of nested `repeat` steps, 1,000 times each."""
     for _ in range(levels):
         inner = f"{{{word}: {{times: 1000, steps: [{inner}]}}}}"
     return f"{STEPS}- {inner}"
@@ -83,23 +85,27 @@ SCENARIOS = {
 
 @pytest.mark.parametrize("name", SCENARIOS)
 def test_oversized_scenario_is_refused(tmp_path, name):
+    """The error names the limit that applies."""
     make, expected = SCENARIOS[name]
     (tmp_path / "s.yaml").write_text(make())
     assert expected in refusal(tmp_path, "scenario", "s.yaml", "--world", "sim")
 
 
 def test_aliases_in_an_event_pattern_on_the_command_line_are_limited(tmp_path):
+    """The fields of a pattern are parsed as YAML too."""
     pattern = "node=" + anchors("[x]", "[%s]")
     assert "aliases expand" in refusal(tmp_path, "wait", "value_learned", pattern)
 
 
 def test_scenario_with_aliases_and_many_unquoted_numbers_opens(tmp_path):
+    """Unquoted numbers are reread as strings, so they do not count as mistakes."""
     rows = "".join(f"- propose: {{at: *at, value: {n}}}\n" for n in range(150))
     (tmp_path / "s.yaml").write_text(f"{STEPS}- kill: &at n1\n{rows}")
     assert read_scenario(tmp_path / "s.yaml").steps[-1].action.value == "149"
 
 
 def test_export_of_a_long_live_run_opens(tmp_path):
+    """It opens without the setting, even with a value of the largest size."""
     names = [f"i{n}" for n in range(3000)]
     steps = [{"propose": {"at": "n1", "value": "v", "instance": n, "name": n}} for n in names]
     steps.append({"propose": {"at": "n1", "value": "[\x01," * 21_845}})
@@ -108,6 +114,7 @@ def test_export_of_a_long_live_run_opens(tmp_path):
 
 
 def test_setting_raises_the_limits(tmp_path, monkeypatch):
+    """The value that the error suggests is enough to open the file."""
     (tmp_path / "s.yaml").write_text(f"{STEPS}- kill: n1" + "\n" * 310_000)
     (tmp_path / "log").write_bytes(LOG + b"\n" * 110_000)
     with pytest.raises(LabError, match=RAISE):
@@ -137,6 +144,7 @@ LOGS = {
 
 @pytest.mark.parametrize("name", LOGS)
 def test_oversized_log_is_refused(tmp_path, name):
+    """Both commands that read logs name the file and the limit."""
     make, expected = LOGS[name]
     (tmp_path / "log.jsonl").write_bytes(make())
     for command in (["check", "log.jsonl"], ["whatif", "log.jsonl", "--at", "n1/1/1"]):
@@ -147,6 +155,7 @@ def test_oversized_log_is_refused(tmp_path, name):
 
 @pytest.mark.parametrize("name", LINES)
 def test_index_and_sandbox_apply_the_limits_on_lines(name):
+    """The web server has these two readers of its own."""
     make, expected = LINES[name]
     data = LOG + make()
     with pytest.raises(ColumnsError, match=expected):
@@ -156,12 +165,14 @@ def test_index_and_sandbox_apply_the_limits_on_lines(name):
 
 
 def test_sandbox_refuses_a_huge_recipe_before_parsing_it():
+    """Parsing would take many times the memory of the text."""
     reply, _ = answer('{"do":"run","recipe":[' + "0," * 3_000_000 + "0]}", {})
     assert "2,000,000 entries" in json.loads(reply)["error"]
 
 
 @pytest.mark.parametrize("name", ["long line", "entries", "nesting"])
 def test_oversized_run_description_is_refused(tmp_path, name):
+    """run.json has the limits of one line."""
     make, expected = LINES[name]
     (tmp_path / "events.jsonl").write_bytes(LOG)
     (tmp_path / "run.json").write_bytes(make())
@@ -172,6 +183,7 @@ def test_oversized_run_description_is_refused(tmp_path, name):
 
 
 def test_run_description_with_too_many_members_is_refused(tmp_path):
+    """The checker does work for each member, even for one without a log."""
     (tmp_path / "events.jsonl").write_bytes(LOG)
     (tmp_path / "run.json").write_text(json.dumps({"members": [f"n{n}" for n in range(1, 1002)]}))
     with pytest.raises(LogFormatError, match="1,001 members"):
@@ -179,6 +191,7 @@ def test_run_description_with_too_many_members_is_refused(tmp_path):
 
 
 def test_too_many_files_and_too_large_a_file_are_refused(tmp_path):
+    """Both are refused before anything is read."""
     for number in range(1001):
         (tmp_path / f"{number}.jsonl").touch()
     assert "1,001 log files" in refusal(tmp_path, "check", ".")
@@ -187,6 +200,7 @@ def test_too_many_files_and_too_large_a_file_are_refused(tmp_path):
 
 
 def test_long_values_with_escapes_and_brackets_open(tmp_path):
+    """Brackets, commas and escaped quotes inside strings are not structure."""
     event = next(line for line in map(json.loads, LOG.splitlines()) if "after" in line)
     values = [sign * 65_536 for sign in '\x01"\\[{,'] * 4
     event["before"] = event["after"] = {"proposer": {"values": values}}
@@ -195,6 +209,7 @@ def test_long_values_with_escapes_and_brackets_open(tmp_path):
 
 
 def test_double_spaced_log_of_any_length_opens(tmp_path, monkeypatch):
+    """Each event allows one more blank line."""
     monkeypatch.setattr(_limits, "SKIPPED_LINES", 2)
     (tmp_path / "log").write_bytes(gzip.compress(LOG.replace(b"\n", b"\r\n\r\n")))
     assert check_path(tmp_path / "log").verdict == "ok"

@@ -73,16 +73,18 @@ class TestLimits:
         ],
     )
     def test_log_over_a_limit_is_refused(self, piece: bytes, count: int, expected: str) -> None:
-        # The prefix of Docker Compose makes the web UI read the file without a worker.
+        """The prefix of Docker Compose makes the web UI read the file without a worker."""
         said = dropped("a.jsonl.gz", gzip.compress(b"n1 | " + PLAIN + piece * count, 1))["said"]
         assert said.startswith("a.jsonl.gz, line ")
         assert expected in said
 
     def test_deep_run_description_is_refused(self) -> None:
+        """The error names run.json, not the log."""
         said = dropped("a.jsonl", PLAIN, **{"run.json": b"[" * 300 + b"]" * 300})["said"]
         assert said.startswith("run.json exceeds a limit")
 
     def test_too_many_files_or_gzip_members_are_refused(self) -> None:
+        """Each one costs time, even if it is empty."""
         more = {f"{number}.jsonl": b"" for number in range(1000)}
         assert "1,000 files" in dropped("a.jsonl", PLAIN, **more)["said"]
         assert "5,000 gzip files" in dropped("a.jsonl.gz", gzip.compress(b"") * 6000)["said"]
