@@ -25,7 +25,14 @@ while os.getppid() == int(sys.argv[1]):
 SERIES = """
 import sys
 from orchestrator.cli.commands.scenario import run_scenarios
-sys.exit(run_scenarios(sys.argv[2:], sys.argv[1], [], None, 0, None, as_json=True))
+from orchestrator.utils.errors import LabError
+try:
+    sys.exit(run_scenarios(sys.argv[2:], sys.argv[1], [], None, 0, None, as_json=True))
+except LabError as error:
+    print(error, file=sys.stderr)
+    sys.exit(2)
+except KeyboardInterrupt:
+    sys.exit(130)
 """
 
 
@@ -88,4 +95,7 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    try:
+        sys.exit(main())
+    except KeyboardInterrupt:
+        sys.exit(130)

@@ -135,16 +135,14 @@ def test_series_stops_after_three_failed_starts_in_a_row(series, monkeypatch):
 
 
 def test_node_that_is_slow_to_refuse_its_disk_is_not_said_to_serve(series, monkeypatch):
-    """The node is frozen as it starts, so it neither exits nor replies."""
-    refusal, start = RealWorld.refusal, LocalCluster.start
-
-    def start_frozen(cluster, nodes):
-        start(cluster, nodes)
-        cluster.pause(nodes[0])
+    """Throughout the step, the node appears to run and does not reply."""
+    refusal = RealWorld.refusal
 
     def slow_refusal(world, node, limit_s):
-        monkeypatch.setattr(LocalCluster, "start", start_frozen)
-        return refusal(world, node, limit_s)
+        with monkeypatch.context() as patched:
+            patched.setattr(LocalCluster, "wait_exit", lambda *_: None)
+            patched.setattr(LocalCluster, "condition", lambda *_: Condition.RUNNING)
+            return refusal(world, node, limit_s)
 
     monkeypatch.setattr(RealWorld, "refusal", slow_refusal)
     _, _, printed = series(scenario("slow", *DAMAGE, {"refuses": "n3", "limit_s": 1}))
