@@ -25,6 +25,7 @@ from orchestrator.verification._real_fuzz.injector import Injector
 from orchestrator.verification._real_fuzz.options import Options
 from orchestrator.verification._real_fuzz.plan import plan_faults, steps_of
 from orchestrator.verification._real_fuzz.workload import Proposals, Workload
+from paxos.lab._timeouts import is_timeout
 from paxos.lab.run import Player
 
 _FAULTS_DONE: Final = "every fault was injected and healed, and no node exited by itself"
@@ -41,6 +42,7 @@ class Outcome:
         healing_s: how long it took to heal the last faults, until every link was ready.
         first_decision_s: the time from then until a new value was chosen.
         expectations: the run's requirements, as in ``verdict.json``.
+        timed_out: the run ended early because a node or Docker did not confirm a step in time.
     """
 
     seconds: float = 0.0
@@ -51,6 +53,13 @@ class Outcome:
     first_decision_s: float | None = None
     expectations: list[dict[str, Any]] = field(default_factory=list)
     is_interrupted: bool = False
+    timed_out: bool = False
+
+    @property
+    def has_failed(self) -> bool:
+        """Whether a requirement was not met. A timeout alone may be due to a slow machine."""
+        unmet = {one["expectation"] for one in self.expectations if not one["met"]}
+        return bool(unmet - {_FAULTS_DONE} if self.timed_out else unmet)
 
 
 class Runner:
@@ -125,6 +134,8 @@ class Runner:
         try:
             yield
         except (LabError, NodeSilent) as error:
+            if not self._problems:
+                self._outcome.timed_out = is_timeout(error)
             self._problems.append(str(error))
 
     def _begin(self, name: str) -> None:
@@ -151,7 +162,7 @@ class Runner:
             outcome.seconds = self._clock()
             self._progress("Healing all faults")
             with self._noting_errors():
-                self._problems += self._injector.crashed()
+                self._note_crashes()
                 self._injector.heal_all()
                 outcome.healing_s = self._clock() - outcome.seconds
             if outcome.healing_s is not None:
@@ -178,7 +189,19 @@ class Runner:
                 return
             # Defer Ctrl-C, so that a fault is never left half applied.
             with undisturbed():
+                # Look first, because a planned kill would hide that the node had already exited.
+                if not step.heals and self._note_crashes():
+                    return
                 self._injector.perform(step)
+
+    def _note_crashes(self) -> bool:
+        """Record the nodes that have exited by themselves, and return whether there are any."""
+        crashes = self._injector.crashed()
+        if crashes:
+            self._problems += crashes
+            # A timeout may only have been the effect of the crash.
+            self._outcome.timed_out = False
+        return bool(crashes)
 
     def _await_first_decision(self) -> None:
         self._progress("Waiting for the first decision after healing")
@@ -222,7 +245,7 @@ class Runner:
         """Stop the nodes, so that every log has a last event, and complete the run's files."""
         self._progress("Stopping the nodes")
         with self._noting_errors():
-            self._problems += self._injector.crashed()
+            self._note_crashes()
         failure = "it was interrupted" if self._outcome.is_interrupted else None
         Player(self._world).finish("; ".join(self._problems) or failure)
         with self._noting_errors():

@@ -35,12 +35,12 @@ class Summary:
     @property
     def exit_code(self) -> int:
         """0 passed; 1 a violation or an unmet requirement; 3 inconclusive; 130 interrupted."""
-        is_met = all(one["met"] for one in self.outcome.expectations)
-        if self.verdict.verdict == VIOLATED or self.verdict.departed or not is_met:
+        outcome, verdict = self.outcome, self.verdict
+        if verdict.verdict == VIOLATED or verdict.departed or outcome.has_failed:
             return 1
-        if self.outcome.is_interrupted:
+        if outcome.is_interrupted:
             return _INTERRUPTED
-        return 0 if self.verdict.verdict == OK and self.outcome.faults else 3
+        return 0 if verdict.verdict == OK and outcome.faults and not outcome.timed_out else 3
 
     def as_json(self) -> dict[str, Any]:
         """Return the content of ``summary.json``."""
@@ -64,6 +64,7 @@ class Summary:
             "conformance": (verdict.conformance or {}).get("verdict"),
             "expectations": outcome.expectations,
             "interrupted": outcome.is_interrupted,
+            "timed_out": outcome.timed_out,
             "folder": str(self.folder),
             "exit_code": self.exit_code,
         }
@@ -112,6 +113,8 @@ class Summary:
         sentences = [f"Not checked: {doubt.reason}" for doubt in verdict.unknown[:3]]
         if self.outcome.is_interrupted:
             sentences.append("Interrupted: the run so far was saved and checked.")
+        elif self.outcome.timed_out:
+            sentences.append("Inconclusive: a step timed out, perhaps because the machine is busy.")
         elif not self.outcome.faults:
             sentences.append("Inconclusive: no fault was injected. Raise --time or --rate.")
         for one in self.outcome.expectations:

@@ -6,6 +6,7 @@ import signal
 
 import pytest
 
+from orchestrator.backends._timeouts import LabTimeout
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.results.store import kept_runs
 from orchestrator.utils.paths import Places
@@ -110,7 +111,7 @@ def test_ctrl_c_heals_every_fault_and_checks_the_run(tmp_path, monkeypatch):
 
 
 def test_node_that_exits_by_itself_fails_the_run(tmp_path, monkeypatch):
-    """The node is restarted, and the log is still checked."""
+    """No further fault may hide the exit. The node is restarted, and the log is checked."""
     clusters, start = [], LocalCluster.start
     monkeypatch.setattr(LocalCluster, "start", lambda *own: (clusters.append(own[0]), start(*own)))
 
@@ -118,9 +119,21 @@ def test_node_that_exits_by_itself_fails_the_run(tmp_path, monkeypatch):
         node = next(node for node in ("n1", "n2") if node not in step.fault.nodes)
         os.kill(clusters[0].pids[int(node[1]) - 1], signal.SIGKILL)
         clusters[0].wait_exit(node, 60)
-        signal.raise_signal(signal.SIGINT)
 
     after_steps(monkeypatch, lambda step: len(step.fault.nodes) == 1, crash)
     summary = run(tmp_path, seconds=3_600)
+    assert sum(summary["faults"].values()) == 1
     assert (summary["exit_code"], summary["verdict"]) == (1, "ok")
     assert "exited by itself with code 137" in summary["expectations"][-1]["evidence"]
+
+
+def test_timeout_of_a_step_is_inconclusive_and_keeps_the_run(tmp_path, monkeypatch):
+    """A slow machine must not look like a bug in the nodes."""
+
+    def time_out(_step):
+        raise LabTimeout("n1 was too slow")
+
+    after_steps(monkeypatch, lambda _step: True, time_out)
+    summary = run(tmp_path, seconds=3_600)
+    assert (summary["exit_code"], summary["verdict"], summary["timed_out"]) == (3, "ok", True)
+    assert summary["expectations"][-1]["evidence"] == "n1 was too slow"
