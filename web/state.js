@@ -31,7 +31,7 @@ import { SCALE_LEAST, SCALE_MOST, fitScale, laneWidth, layout } from "./view/lay
  */
 /** @typedef {"replay" | "live" | "sandbox" | "story"} Mode */
 /** @typedef {"do" | "verdict" | "learn" | "find"} Panel */
-/** @typedef {"runs" | "share" | "compare" | "learn" | "help"} Sheet */
+/** @typedef {"runs" | "share" | "compare" | "latency" | "learn" | "help"} Sheet */
 /** @typedef {{kind: "run" | "story" | "file" | "live" | "sandbox", name: string}} Source */
 /** @typedef {{at?: string | number, instance?: number}} Moment an event of a run, by its ID or its index */
 
@@ -140,7 +140,7 @@ export function opened(app, { timeline, name, source, notice, meta, recipe = nul
     ...{ mode, timeline, name, source, meta, recipe, notice },
     instance: timeline.instances.find((instance) => instance === moment.instance) ?? 0,
     cursor: firstCursor(timeline, moment),
-    sheet: app.sheet === "runs" ? null : app.sheet,
+    sheet: app.sheet === "runs" || app.sheet === "latency" ? null : app.sheet,
     filter: { ...app.filter, node: "", text: "" },
     future: app.future || app.welcome !== null,
     peeked: false,

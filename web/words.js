@@ -34,6 +34,7 @@ export const words = {
     details: "Details",
     export: "Export",
     compare: "Compare",
+    latency: "Latency",
     shortcuts: "Shortcuts",
     fullScreen: "Full screen",
     more: "More",
@@ -48,7 +49,7 @@ export const words = {
   dark: "Dark theme",
   light: "Light theme",
   close: "Close",
-  sheets: { runs: "Choose a run", share: "Export or share this moment", compare: "Two runs side by side", learn: "Lessons and known bugs", help: "Shortcuts and legend" },
+  sheets: { runs: "Choose a run", share: "Export or share this moment", compare: "Two runs side by side", latency: "Request latency over time", learn: "Lessons and known bugs", help: "Shortcuts and legend" },
   panels: { do: "Commands", verdict: "Verdict", learn: "Learn", find: "Find" },
   panelsLabel: "Panels",
   worlds: /** @type {Record<string, string>} */ ({

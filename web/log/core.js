@@ -53,6 +53,8 @@ export class Core {
      * @type {string | undefined}
      */
     this.merged = undefined;
+    /** The data of the latency chart. @type {ReturnType<typeof import("./latency.js").readLatency>} */
+    this.latency = null;
     /** @type {Line | null} */ this.run = null;
     this.given = meta?.instances ?? null;
     this.states = new States(membersOf(meta));

@@ -18,6 +18,11 @@ export class LogError extends Error {}
 export const MERGED = "events.jsonl";
 /** The optional files that accompany a log. */
 export const COMPANIONS = ["run.json", "verdict.json", "why.json"];
+/** The data of the latency chart, which only some runs have. */
+export const LATENCY = "latency.json";
+
+/** @param {string} file */
+export const isCompanion = (file) => file === LATENCY || COMPANIONS.includes(file);
 
 /** Select the log files of a run: the merged log if there is one, or else the per-node logs. @param {string[]} files */
 export function logsAmong(files) {

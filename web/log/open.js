@@ -7,8 +7,9 @@
 /** @import {Timeline} from "./timeline.js" */
 
 import { Core, namesIn } from "./core.js";
-import { COMPANIONS, LogError, MERGED, companion, logsAmong, membersOf, openFiles, runTable } from "./files.js";
+import { LATENCY, LogError, MERGED, companion, isCompanion, logsAmong, membersOf, openFiles, runTable } from "./files.js";
 import { plainFiles } from "./forms.js";
+import { readLatency } from "./latency.js";
 import { LineStore } from "./store.js";
 import { gapNotices } from "./gaps.js";
 import { buildTimeline, indexedTimeline } from "./timeline.js";
@@ -34,7 +35,7 @@ export const MEMORY_BYTES = 5_000_000;
  */
 export async function openAt(catalogue, address, files, name, progress = () => {}, bytes = 0) {
   if (bytes <= MEMORY_BYTES || !files.includes(MERGED)) return openTexts(catalogue, await fetchFiles(address, files), name);
-  const given = await fetchFiles(address, files.filter((file) => COMPANIONS.includes(file)));
+  const given = await fetchFiles(address, files.filter(isCompanion));
   const log = `${address}/${MERGED}`;
   const columns = await servedIndex(`${address}/columns.bin`, progress);
   try {
@@ -60,7 +61,7 @@ export async function openDropped(catalogue, dropped, name, progress = () => {})
   const logs = logsAmong(files.map((file) => file.name));
   const long = files.find((file) => logs.length === 1 && file.name === logs[0] && file.size > MEMORY_BYTES);
   if (long === undefined) return openTexts(catalogue, await readFiles(files), name);
-  return openLong(catalogue, long, await readFiles(files.filter((file) => COMPANIONS.includes(file.name))), name, progress);
+  return openLong(catalogue, long, await readFiles(files.filter((file) => isCompanion(file.name))), name, progress);
 }
 
 /**
@@ -73,6 +74,7 @@ export function openTexts(catalogue, texts, name) {
   try {
     const timeline = buildTimeline(catalogue, run);
     timeline.core.merged = texts.get(MERGED);
+    timeline.core.latency = readLatency(texts.get(LATENCY));
     return { name, timeline, notice: noticed(run.torn, timeline), meta: run.meta };
   } catch (error) {
     // Individually valid events can still contradict each other. Show a short error, and log the
@@ -121,6 +123,7 @@ function withColumns(catalogue, index, given, name, read) {
   const shared = sharedLines(tables);
   const core = new Core(catalogue, known, (at) => shared.get(at) ?? store.line(at), meta);
   core.store = store;
+  core.latency = readLatency(given.get(LATENCY));
   const timeline = indexedTimeline(core, companion(given, "verdict.json"), companion(given, "why.json"));
   return { name, timeline, notice: noticed(small.torn, timeline), meta };
 }

@@ -1,6 +1,6 @@
 // Loads the files of a run, from the web UI's server or from files that the user dropped.
 
-import { COMPANIONS, LogError, logsAmong } from "./files.js";
+import { LogError, isCompanion, logsAmong } from "./files.js";
 import { refuseTooLarge } from "./forms.js";
 import { words } from "../words.js";
 
@@ -52,7 +52,7 @@ export const folderOf = (kind, name) => `${kind === "run" ? "runs" : "stories"}/
  * @returns {Promise<Map<string, string>>}
  */
 export async function fetchFiles(address, files) {
-  const wanted = [...logsAmong(files), ...files.filter((file) => COMPANIONS.includes(file))];
+  const wanted = [...logsAmong(files), ...files.filter(isCompanion)];
   const texts = await Promise.all(wanted.map(async (file) => (await get(`${address}/${file}`)).text()));
   return new Map(wanted.map((file, index) => [file, texts[index]]));
 }

@@ -6,6 +6,7 @@
 /** @import {Timeline} from "../log/timeline.js" */
 
 import { comparePanel } from "../compare/index.js";
+import { latencySheet } from "../latency/index.js";
 import { learnStage } from "../learn/index.js";
 import { isList } from "../learn/list.js";
 import { learnPanel } from "../learn/panel.js";
@@ -77,6 +78,7 @@ const SHEETS = {
   runs: (app, { choose }) => chooser(app, choose),
   share: (app, { acts }) => shareMenu(app, acts),
   compare: (app, { acts }) => comparePanel(app, acts),
+  latency: (app, { acts }) => latencySheet(app, acts),
   learn: (app, { acts }) => learnPanel(app, acts),
   help,
 };

@@ -5,6 +5,7 @@
 
 import { guideTitle } from "../learn/guide.js";
 import { tabOf } from "../state.js";
+import { hasLatency } from "../latency/index.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { marksAt } from "../view/judgement.js";
 import { titleOf } from "../view/frame.js";
@@ -51,7 +52,7 @@ export function header(app, act) {
         ${tabOf(app.mode) === "replay" ? nothing : html`<button class="wide" @click=${act.replay}>${said.replay}</button>`}
         ${verdict(app, act)}
         <button aria-pressed=${app.details} @click=${act.details}>${said.details} <kbd>d</kbd></button>
-        ${sheet("share", said.export)} ${sheet("compare", said.compare)}
+        ${hasLatency(app) ? sheet("latency", said.latency) : nothing} ${sheet("share", said.export)} ${sheet("compare", said.compare)}
         <div class="menu-place">
           <button aria-haspopup="true" aria-expanded=${app.menu} @click=${act.menu}>${said.more} <span aria-hidden="true">▾</span></button>
           ${app.menu ? menu(app, act, theme) : nothing}
@@ -101,6 +102,7 @@ function menu(app, act, theme) {
     <div class="menu">
       ${latest === null ? nothing : item(said.latest, () => act.run(latest.run))}
       ${tabOf(app.mode) === "replay" ? nothing : item(said.replay, act.replay)}
+      ${hasLatency(app) ? item(said.latency, () => act.sheet("latency")) : nothing}
       ${item(said.export, () => act.sheet("share"))} ${item(said.compare, () => act.sheet("compare"))}
       ${item(words.sheets.help, () => act.sheet("help"))}
       ${document.fullscreenEnabled ? item(said.fullScreen, act.fullScreen) : nothing} ${item(theme, act.theme)}

@@ -166,6 +166,8 @@ class TestInTheBrowser:
         )
         opened.page.get_by_role("button", name="Details").click()
         expect(opened.page.locator("#now-title")).to_contain_text("of 468")
+        choose(opened.page, "Latency")
+        expect(opened.page.locator(".latency-summary")).to_contain_text("Faults: 5.")
         assert any("/runs/20260101-a-run/" in url for url, _ in opened.asked)
 
     def test_no_request_fails_and_the_console_is_clean(self, opened: Published) -> None:

@@ -7,6 +7,7 @@ import pytest
 from orchestrator.web import static_site
 from tests.support.core.sandbox_recipes import need_pyodide
 from tests.support.thorough import THOROUGH
+from tests.support.web.latency import write_chart
 from tests.support.web.server import recorded, write_run
 
 
@@ -18,6 +19,7 @@ def made(tmp_path_factory: pytest.TempPathFactory) -> Path:
     write_run(
         logs, "20260101-a-run", recorded("local-crash-after-promise"), title="A node is killed"
     )
+    write_chart(logs / "20260101-a-run", 5, 1)
     write_run(logs, "20260102-another", recorded("local-crash-after-promise"))
     out = tmp_path_factory.mktemp("published") / "some" / "where"
     # A third of all lines is in one of them, which is written as others are.

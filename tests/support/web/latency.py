@@ -1,0 +1,28 @@
+"""Made-up requests and faults for tests of the latency chart."""
+
+import random
+from pathlib import Path
+
+from orchestrator.results._latency import FaultSpan, Request, write_latency
+
+KINDS = ("kill", "power_loss", "pause", "isolate", "partition")
+
+
+def write_chart(folder: Path, fault_count: int, duration_s: float, kinds=KINDS) -> None:
+    """Write a chart of 5,000 requests. Those in the middle tenth of the run are unavailable."""
+    chance = random.Random(1)
+    requests = [
+        Request(
+            duration_s * (at + 0.5) / 5_000,
+            chance.lognormvariate(2, 0.6),
+            "unavailable" if 2_250 <= at < 2_750 else "failed" if at == 1_000 else "chosen",
+            "n1",
+        )
+        for at in range(5_000)
+    ]
+    gap_s = duration_s / max(fault_count, 1)
+    faults = [
+        FaultSpan(kinds[at % len(kinds)], ["n2"], at * gap_s, (at + chance.random()) * gap_s)
+        for at in range(fault_count)
+    ]
+    write_latency(folder, requests, faults, duration_s)
