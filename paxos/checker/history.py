@@ -196,28 +196,29 @@ class History:
     """
 
     def __init__(self, log: Log, *, silence_hides: bool = False) -> None:
-        order = Order(log.lines)
-        gaps = Gaps(log, order, silence_hides=silence_hides)
-        self._build(log, order, gaps, () if log.run is None else log.run.instances.values())
-
-    def _build(self, log: Log, order: Order, gaps: Gaps, listed: Iterable[int]) -> None:
-        """Derive the history. The instances in ``listed`` get one even if they have no event."""
-        self.log = log
-        self.run = log.run
-        self.order = order
+        order, gaps, listed = self._survey(log, silence_hides=silence_hides)
+        self.log: Final = log
+        self.run: Final = log.run
+        self.order: Final = order
         self._gaps = gaps
-        self.members = gaps.members
-        self.voteless = gaps.voteless
-        self.nodes = gaps.nodes
+        self.members: Final = gaps.members
+        self.voteless: Final = gaps.voteless
+        self.nodes: Final = gaps.nodes
         self.doubts: list[Doubt] = gaps.doubts
-        self.silent = gaps.silent
-        self.witnessed = gaps.witnessed
-        self.quorum = len(self.members) // 2 + 1 if self.members else 0
+        self.silent: Final = gaps.silent
+        self.witnessed: Final = gaps.witnessed
+        self.quorum: Final = len(self.members) // 2 + 1 if self.members else 0
         self.instances = {number: InstanceHistory(number) for number in listed}
         self._fill()
         for instance in self.instances.values():
             self._find_acceptances(instance)
             self._find_chosen(instance)
+
+    def _survey(self, log: Log, *, silence_hides: bool) -> tuple[Order, Gaps, Iterable[int]]:
+        """Return the order, the gaps, and the instances to check even if they have no event."""
+        order = Order(log.lines)
+        gaps = Gaps(log, order, silence_hides=silence_hides)
+        return order, gaps, () if log.run is None else log.run.instances.values()
 
     @property
     def told(self) -> Bookends | None:

@@ -14,6 +14,7 @@ from paxos.checker.gaps import Gaps
 from paxos.checker.history import History, _asks_inside, _find
 from paxos.checker.judged import Judged, _apply
 from paxos.checker.log import Log
+from paxos.checker.order import Order
 from paxos.checker.reader import _load
 from paxos.events import Line
 from paxos.events._spool import Spool
@@ -68,8 +69,12 @@ class _ShardHistory(History):
         gaps.nodes = {
             node: replace(own, lines=lines.get(node, [])) for node, own in gaps.nodes.items()
         }
-        listed = () if whole.log.run is None else numbers
-        self._build(replace(whole.log, lines=lines), whole.order, gaps, listed)
+        self._surveyed = whole.order, gaps, () if whole.log.run is None else numbers
+        super().__init__(replace(whole.log, lines=lines))
+
+    def _survey(self, log: Log, *, silence_hides: bool) -> tuple[Order, Gaps, Iterable[int]]:
+        del log, silence_hides
+        return self._surveyed
 
     def find(self, name: str) -> Line | None:
         """Return the used event with this ID. In a faulty log it may be in another shard."""
