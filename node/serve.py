@@ -175,6 +175,7 @@ class Node:
             timers_run=self._hand is None,
             room=Room(config.state_limit_bytes),
             voters=None if self._hand else self._carrier,
+            is_stalled=lambda peer: self._peers[peer].stream.is_stalled,
         )
         self._carrier.serve(self._driver)
         if self._hand is not None:

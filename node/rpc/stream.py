@@ -9,6 +9,7 @@ The server side is ``node/rpc/peers_service.py``.
 
 import asyncio
 import contextlib
+import math
 from collections import OrderedDict
 from collections.abc import Callable
 from typing import Any, Final, NamedTuple
@@ -29,6 +30,9 @@ REPLY_FIELDS: Final = {"prepare": "prepare_reply", "accept": "accept_reply", "le
 _EXCHANGE: Final = "/paxos.v1.Peers/Exchange"
 _OVERDUE_LIMIT_COUNT: Final = 4096
 """How many timed-out requests can still get their reply. The oldest is forgotten first."""
+_STALLED_FROM_S: Final = 0.25
+_STALLED_UNTIL_S: Final = 10.0
+"""A stall has an end, because a request that was withdrawn never gets a reply."""
 _SWEEP_COUNT: Final = 10
 """How often the deadlines are checked within one ``call_timeout_ms``."""
 _STATUS_NAMES: Final = {status.value[0]: status.name for status in grpc.StatusCode}
@@ -63,6 +67,12 @@ class Stream:
         self._requests: dict[int, _Request] = {}
         self._overdue: OrderedDict[int, _Request] = OrderedDict()
         self._sweep_is_planned = False
+        self._unanswered_since_s = -math.inf
+
+    @property
+    def is_stalled(self) -> bool:
+        """Whether the peer has stopped replying, so that a resend would only queue up."""
+        return _STALLED_FROM_S < self._loop.time() - self._unanswered_since_s < _STALLED_UNTIL_S
 
     def carries(self, kind: str) -> bool:
         """Return whether the stream is open and supports this kind of request."""
@@ -79,6 +89,8 @@ class Stream:
         if self._outbox.full:
             self._loop.call_soon(on_end, CallFailed("RESOURCE_EXHAUSTED"))
             return
+        if self._loop.time() - self._unanswered_since_s >= _STALLED_UNTIL_S:
+            self._unanswered_since_s = self._loop.time()
         self._request_count += 1
         deadline_s = self._loop.time() + max(self._config.call_timeout_ms, wait_ms) / 1000
         self._requests[self._request_count] = _Request(kind, deadline_s, on_end)
@@ -125,6 +137,7 @@ class Stream:
             self._outbox = None
             unanswered, self._requests = self._requests, {}
             self._overdue.clear()
+            self._unanswered_since_s = -math.inf
             outbox.close()
             call.cancel()
         for request in unanswered.values():
@@ -135,6 +148,7 @@ class Stream:
     def _take(self, parcel: Parcel, outbox: Outbox) -> None:
         if parcel.wants_receipt and not outbox.full:
             outbox.put(Parcel(number=parcel.number, receipt=Receipt()))
+        self._unanswered_since_s = -math.inf
         overdue = self._overdue.pop(parcel.number, None)
         request = overdue or self._requests.pop(parcel.number, None)
         if request is None:

@@ -28,6 +28,7 @@ class Pacing:
     Args:
         instances: the driver's instances.
         reachable: returns the peers whose link is up.
+        is_stalled: returns whether a connected peer has stopped replying.
         enqueue: puts an input into the driver's queue.
         enabled: false under manual delivery, where the orchestrator sets the pace.
 
@@ -41,6 +42,7 @@ class Pacing:
         instances: Mapping[int, Instance],
         timers: Timers,
         reachable: Callable[[], tuple[NodeId, ...]],
+        is_stalled: Callable[[NodeId], bool],
         enqueue: Callable[[Arrival], None],
         *,
         enabled: bool,
@@ -52,7 +54,7 @@ class Pacing:
         self._reachable = reachable
         self._enqueue = enqueue
         self._enabled = enabled
-        self._resends = Resends(peers, self._resend, reachable)
+        self._resends = Resends(peers, self._resend, reachable, is_stalled)
         self._steps = Throttle(PORTION_COUNT, STEP_PAUSE_S, self._release_step)
         # A queue of its own, so that a restart does not delay the node's catch-up.
         self._starts = Throttle(PORTION_COUNT, STEP_PAUSE_S, self._release_step)

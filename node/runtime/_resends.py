@@ -19,6 +19,8 @@ WINDOW_COUNT: Final = 32
 """The most resent Learns that a peer may leave unacknowledged."""
 BACKOFF_MOST_FACTOR: Final = 4
 """The longest wait for a silent peer, in multiples of ``learn_interval_ms``."""
+STALL_POLL_S: Final = 0.1
+"""How often to check whether a stalled peer replies again."""
 
 
 @dataclass(eq=False)
@@ -69,6 +71,8 @@ class Resends:
     Args:
         resend: makes the core resend an instance's Learn to these peers.
         reachable: returns the peers whose link is up.
+        is_stalled: returns whether a connected peer has stopped replying. It gets no resends
+            meanwhile, because the earlier messages still wait in its connection.
     """
 
     def __init__(
@@ -76,7 +80,10 @@ class Resends:
         peers: Iterable[NodeId],
         resend: Callable[[int, list[NodeId]], None],
         reachable: Callable[[], tuple[NodeId, ...]],
+        is_stalled: Callable[[NodeId], bool] = lambda _peer: False,
     ) -> None:
+        self._is_stalled = is_stalled
+        self._polled: set[NodeId] = set()
         self._windows = {peer: _Window() for peer in peers}
         self._resend = resend
         self._reachable = reachable
@@ -136,13 +143,25 @@ class Resends:
     def _fill(self, peer: NodeId) -> None:
         window = self._windows[peer]
         while window.waiting and window.has_room and peer in self._reachable():
+            if self._is_stalled(peer):
+                self._fill_later(peer)
+                return
             instance = next(iter(window.waiting))
             # One step of the core serves every peer that is ready for this instance.
-            ready = [
-                other
-                for other in self._reachable()
-                if self._windows[other].has_room and instance in self._windows[other].waiting
-            ]
+            ready = [other for other in self._reachable() if self._is_ready(other, instance)]
             for other in ready:
                 self._windows[other].take(instance)
             self._resend(instance, ready)
+
+    def _is_ready(self, peer: NodeId, instance: int) -> bool:
+        window = self._windows[peer]
+        return window.has_room and instance in window.waiting and not self._is_stalled(peer)
+
+    def _fill_later(self, peer: NodeId) -> None:
+        def poll() -> None:
+            self._polled.remove(peer)
+            self._fill(peer)
+
+        if peer not in self._polled:
+            self._polled.add(peer)
+            asyncio.get_running_loop().call_later(STALL_POLL_S, poll)

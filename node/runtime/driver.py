@@ -75,6 +75,7 @@ class Driver:
         timers_run: whether timers expire on their own, or only through :meth:`fire`.
         room: memory budget of the instances, or ``None`` for no limit.
         voters: receives forwarded proposals. If ``None``, no voting node is reachable.
+        is_stalled: returns whether a connected peer has stopped replying.
     """
 
     def __init__(
@@ -94,6 +95,7 @@ class Driver:
         timers_run: bool = True,
         room: Room | None = None,
         voters: Voters | None = None,
+        is_stalled: Callable[[protocol.NodeId], bool] = lambda _peer: False,
     ) -> None:
         self._voters = voters
         self._room = room or Room(sys.maxsize)
@@ -126,6 +128,7 @@ class Driver:
             self.instances,
             self._timers,
             transport.reachable,
+            is_stalled,
             self._enqueue,
             enabled=timers_run,
         )

@@ -6,10 +6,13 @@ from types import SimpleNamespace
 
 import pytest
 
+from node.rpc.outbox import Outbox
+from node.rpc.stream import Stream
 from node.runtime import _pacing, _resends
 from node.runtime._pacing import PORTION_COUNT
 from node.runtime._resends import WINDOW_COUNT, Resends
 from node.runtime.inputs import Arrival
+from node.wire.peers_pb2 import Parcel
 from paxos.protocol import Accepted, Ballot, Learn, Learned, Received, Settings, Status, Stored
 from tests.unit.node.test_driver import drive
 
@@ -107,6 +110,45 @@ def test_window_halves_then_the_interval_doubles_until_an_acknowledgement(monkey
     assert len(set(sent)) == len(sent)
     resends.on_acknowledged(sent[0], 3)
     assert len(sent) == sum(counts) + WINDOW_COUNT - 1
+
+
+def test_stalled_peer_gets_its_resends_only_when_it_replies_again():
+    """The other peer does not wait for it."""
+
+    async def play():
+        sent, stalled = [], {3}
+        resends = Resends(
+            (2, 3), lambda *one: sent.append(one), lambda: (2, 3), stalled.__contains__
+        )
+        resends.on_timeout(1, [2, 3], 500)
+        assert sent == [(1, [2])]
+        stalled.clear()
+        await asyncio.wait_for(until(lambda: len(sent) > 1), 30)
+        assert sent == [(1, [2]), (1, [3])]
+
+    asyncio.run(play())
+
+
+def test_stream_is_stalled_from_an_unanswered_request_until_a_reply_or_a_limit():
+    """The test controls the clock."""
+
+    async def play():
+        stream, now_s = Stream(None, SimpleNamespace(call_timeout_ms=600_000), ""), 0
+        stream._outbox = Outbox()
+        stream._loop = SimpleNamespace(time=lambda: now_s, call_later=lambda *_: None)
+        stream.ask("learn", {}, lambda _: None)
+        assert not stream.is_stalled
+        now_s = 1
+        assert stream.is_stalled
+        now_s = 11
+        assert not stream.is_stalled
+        stream.ask("learn", {}, lambda _: None)
+        now_s = 12
+        assert stream.is_stalled
+        stream._take(Parcel(number=1, learn_reply={}), stream._outbox)
+        assert not stream.is_stalled
+
+    asyncio.run(play())
 
 
 def test_restart_with_many_open_instances_serves_a_request_first(tmp_path):
