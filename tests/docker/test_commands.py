@@ -181,7 +181,7 @@ def test_down_works_in_any_state_and_keeps_what_was_promised(up: Lab) -> None:
     up.api.remove_container(names[0], force=True)
     up.done("down", *SIZE)
     assert containers_of(up.api, up.layout) == {}
-    assert "Nothing was up." in up.done("down", *SIZE)
+    assert "Nothing is running." in up.done("down", *SIZE)
 
 
 def test_up_repairs_a_partial_cluster(up: Lab) -> None:

@@ -238,10 +238,12 @@ def down(nodes: str | None, *, take_over: bool, world: str | None = None) -> Non
             else ""
         )
         live_session.tell(f"The {one.cluster} have stopped{kept}.")
-    if world != "local" and (not local or engine_answers()):
+    needs_engine = world == "docker" or take_over or len(local) < len(found)
+    if world != "local" and (needs_engine or engine_answers()):
         _down_docker(nodes, take_over=take_over, is_all=not found)
     elif not local:
-        print("Nothing was up.")
+        unseen = " Docker is not responding, so containers were not checked."
+        live_session.tell(f"Nothing is running.{'' if world else unseen}")
     if any(codes):
         sys.exit(min(code for code in codes if code))
 
@@ -257,7 +259,7 @@ def _down_docker(nodes: str | None, *, take_over: bool, is_all: bool) -> None:
     if removed.containers or removed.networks:
         print(f"Removed {len(removed.containers)} containers, {len(removed.networks)} networks.")
     elif is_all:
-        print("Nothing was up.")
+        print("Nothing is running.")
     if removed.volumes:
         print(typed(f"{len(removed.volumes)} volumes are kept: `make up` reuses them."))
 

@@ -14,7 +14,7 @@ def test_without_an_engine_a_sentence_says_what_to_do(
 ) -> None:
     """No traceback; and the other world is named."""
     monkeypatch.setenv("DOCKER_HOST", "unix:///nowhere/docker.sock")
-    words = [command, *(["--world", "docker"] if command == "status" else [])]
+    words = [command, *(["--world", "docker"] if command != "up" else [])]
     done = subprocess.run(
         [sys.executable, "-m", "orchestrator", *words],
         stdin=subprocess.DEVNULL,
