@@ -31,6 +31,7 @@ class ConsistentCut:
         # The arrival time of each orchestrator event.
         self._came_ns: list[int] = []
         self._taken: dict[str, int] = {}
+        self._first: dict[str, At] = {}
         self._last: dict[str, At] = {}
         self.count = 0
 
@@ -42,6 +43,7 @@ class ConsistentCut:
         """
         for line in lines:
             self._own.setdefault(line["node"], []).append(line)
+            self._first.setdefault(line["node"], _at(line))
             if line["node"] == LAB:
                 self._came_ns.append(now_ns)
 
@@ -55,11 +57,7 @@ class ConsistentCut:
                 block nothing. The default is the member's first event that has arrived.
         """
         # A member's first events may be late too. Until they arrive, assume its log starts at 0.
-        begins = {
-            **dict.fromkeys(self._members, (0, 0)),
-            **{node: _at(found[0]) for node, found in self._own.items()},
-            **(starts or {}),
-        }
+        begins = {**dict.fromkeys(self._members, (0, 0)), **self._first, **(starts or {})}
         moved = True
         while moved:
             moved = False
@@ -76,6 +74,22 @@ class ConsistentCut:
                 self.count += place - first
                 moved = moved or place > first
         return [line for node, found in self._own.items() for line in found[: self._taken[node]]]
+
+
+class _MovingCut(ConsistentCut):
+    """A consistent cut that forgets each event after it has returned it."""
+
+    def take(self, now_ns: int, starts: Mapping[str, At]) -> list[Line]:
+        """Extend the cut as :meth:`advance` does, and return only the events that are new in it."""
+        lines = self.advance(now_ns, starts)
+        del self._came_ns[: self._taken.get(LAB, 0)]
+        for node, found in self._own.items():
+            del found[: self._taken.pop(node)]
+        return lines
+
+    def rest(self) -> list[Line]:
+        """Return the events that are not in the cut yet."""
+        return [line for found in self._own.values() for line in found]
 
 
 def _has_dependencies(line: Line, last: Mapping[str, At], begins: Mapping[str, At]) -> bool:

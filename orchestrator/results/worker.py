@@ -8,16 +8,18 @@ import gc
 import json
 import os
 import sys
+from collections import deque
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, BinaryIO, Final
 
-from orchestrator.results.consistent_cut import At, ConsistentCut, pieces_of
+from orchestrator.results._feed_index import FeedIndex, outline
+from orchestrator.results.consistent_cut import LAB_LATE_NS, At, _MovingCut
 from orchestrator.utils.json_io import compact
-from paxos.checker.reader import USED, collect
-from paxos.checker.table import Run
+from paxos.checker import OK, VIOLATED
+from paxos.checker.verdict import judge
 from paxos.checker.why import ALSO
-from paxos.events import HEADER, Line, LogFormatError
+from paxos.events import LogFormatError
 from paxos.judging import by_the_rules, conformance_of
 
 CONFORMANCE: Final = "conformance"
@@ -29,13 +31,19 @@ FOLLOW: Final = "follow"
 
 _NICE: Final = 5
 """The worker's niceness, so that the nodes get the CPU first."""
-_READ_BYTES: Final = 1 << 24
-_LEAST: Final = frozenset({*HEADER, "cause", "message", "behind"})
-"""The fields kept of an event that no rule uses: its header and its dependencies."""
+_READ_BYTES: Final = 1 << 18
+_WAITING_LIMIT_COUNT: Final = 2_000
+"""The most events to hold in memory while the orchestrator's latest events are delayed."""
+_WINDOW_COUNT: Final = 25
+"""The most instances that are checked at once."""
+_SUSPECT_LIMIT_COUNT: Final = 10
 
 
 class Judgement:
-    """An incremental check of one run's events.
+    """An incremental check of one run's events, which keeps them on disk.
+
+    An instance is checked again whenever it has new events. The verdict describes the most
+    recently active instances, and earlier ones that did not pass.
 
     Args:
         feed: the file of the events, which grows by complete lines.
@@ -43,34 +51,22 @@ class Judgement:
 
     def __init__(self, feed: BinaryIO, members: tuple[str, ...]) -> None:
         self._feed = feed
-        self._part = ConsistentCut(members)
+        self._part = _MovingCut(members)
+        self._index = FeedIndex(feed)
+        # Sizes of the feed that are not read yet, each with the time at which it was reached.
+        self._unread: deque[tuple[int, int | None]] = deque()
         self._at = 0
         self._line_count = 0
-        self._judged_count = 0
+        self._recent: list[int] = []
+        self._suspects: set[int] = set()
 
     def read(self, size: int, now_ns: int | None = None) -> None:
-        """Read the feed up to ``size`` bytes, a line boundary. See :meth:`judge` for ``now_ns``."""
-        while self._at < size:
-            want = min(_READ_BYTES, size - self._at)
-            data = os.pread(self._feed.fileno(), want, self._at)
-            whole = data[: data.rfind(b"\n") + 1]
-            if not whole:
-                # The line is longer than one read, or the file was truncated.
-                whole = os.pread(self._feed.fileno(), size - self._at, self._at)
-                whole = whole[: whole.rfind(b"\n") + 1]
-            if not whole:
-                return
-            self._at += len(whole)
-            lines = [_needed(json.loads(row)) for row in whole.splitlines()]
-            self._line_count += len(lines)
-            if now_ns is not None:
-                self._part.add(lines, now_ns)
-                continue
-            # Callers of release 0.1.0 pass no time, so each event arrives at its own timestamp.
-            for line in lines:
-                self._part.add([line], line["at_ns"])
-        # These objects are long-lived, so the garbage collector need not scan them again.
-        gc.freeze()
+        """Add the feed up to ``size`` bytes, a line boundary. See :meth:`judge` for ``now_ns``."""
+        if size > (self._unread[-1][0] if self._unread else self._at):
+            self._unread.append((size, now_ns))
+        # Callers of release 0.1.0 pass no time, and may close the file after this call.
+        while now_ns is None and self._unread:
+            self._read_some()
 
     def judge(self, table: Mapping[str, Any], now_ns: int) -> dict[str, Any]:
         """Check the events so far. If nothing is new, return only the counts.
@@ -79,32 +75,71 @@ class Judgement:
             table: the run description, whose ``pieces`` say where each node's log begins.
             now_ns: the time on a monotonic clock.
         """
-        lines = self._part.advance(now_ns, _starts(table["pieces"]))
+        before = self._index.count
+        changed = self._advance(table, now_ns)
+        count = self._index.count
         found: dict[str, Any] = {
-            "judged_count": len(lines),
-            "has_more": len(lines) < self._line_count,
+            "judged_count": count,
+            "has_more": count < self._line_count or bool(self._unread),
         }
-        if len(lines) == self._judged_count:
+        if count == before:
             return found
-        self._judged_count = len(lines)
-        run = Run.parse({**table, "pieces": pieces_of(lines)})
         try:
-            log = collect(lines, run, trusted=True, also=ALSO)
+            log = self._index.load(table, self._move_window(table, changed))
         except LogFormatError:
             return found
-        spoken_of = {"line_count": len(lines), "feed_count": self._line_count}
+        spoken_of = {"line_count": count, "feed_count": self._line_count}
         verdict, whys = by_the_rules(log)
         return found | {"verdict": verdict.as_json() | spoken_of, "why": whys | spoken_of}
 
+    def _advance(self, table: Mapping[str, Any], now_ns: int) -> set[int]:
+        """Index the events of the consistent cut, and return the instances that have new ones."""
+        starts, instances = _starts(table["pieces"]), set(table["instances"].values())
+        changed: set[int] = set()
+        while True:
+            changed |= self._index.add(self._part.take(now_ns, starts), instances, starts)
+            if not self._unread:
+                return changed
+            is_delayed = (self._unread[0][1] or 0) > now_ns - LAB_LATE_NS
+            if is_delayed and self._line_count - self._index.count > _WAITING_LIMIT_COUNT:
+                return changed
+            self._read_some()
 
-def _needed(line: Line) -> Line:
-    event = line["event"]
-    if event in USED or event in ALSO:
-        # The rules check actions, not the states that nodes report.
-        line.pop("before", None)
-        line.pop("after", None)
-        return line
-    return {name: line[name] for name in _LEAST if name in line}
+    def _read_some(self) -> None:
+        size, came_ns = self._unread[0]
+        data = os.pread(self._feed.fileno(), min(_READ_BYTES, size - self._at), self._at)
+        if b"\n" not in data:
+            # The line is longer than one read, or the file was truncated.
+            data = os.pread(self._feed.fileno(), size - self._at, self._at)
+        rows = data.split(b"\n")[:-1]
+        for row in rows:
+            line = json.loads(row)
+            # Without a time, each event arrives at its own timestamp.
+            self._part.add([outline(line, self._at)], line["at_ns"] if came_ns is None else came_ns)
+            self._at += len(row) + 1
+        self._line_count += len(rows)
+        if not rows or self._at >= size:
+            self._unread.popleft()
+
+    def _move_window(self, table: Mapping[str, Any], changed: set[int]) -> set[int] | None:
+        """Check the instances that leave the window, and return those that the verdict covers."""
+        if len(table["instances"]) <= _WINDOW_COUNT:
+            self._recent = list(table["instances"].values())
+            return None
+        active = [number for number in self._recent if number not in changed] + sorted(changed)
+        leaving, self._recent = active[:-_WINDOW_COUNT], active[-_WINDOW_COUNT:]
+        for first in range(0, len(leaving), _WINDOW_COUNT):
+            self._find_suspects(table, leaving[first : first + _WINDOW_COUNT])
+        return self._suspects.union(self._recent)
+
+    def _find_suspects(self, table: Mapping[str, Any], instances: list[int]) -> None:
+        """Remember instances that do not pass, so that later verdicts still cover them."""
+        verdict = judge(self._index.load(table, set(instances)).without(ALSO))
+        if verdict.verdict == VIOLATED:
+            found = [violation.instance for violation in verdict.violations]
+            self._suspects = set([*found, *self._suspects][:_SUSPECT_LIMIT_COUNT])
+        elif verdict.verdict != OK and not self._suspects:
+            self._suspects = set(instances)
 
 
 def _starts(pieces: Mapping[str, Any]) -> dict[str, At]:

@@ -72,6 +72,7 @@ class Run:
         variant: the broken variant that ran, or the marker for custom role classes.
         told: set if the description comes from the log's events instead of a file. Then
             each node has one piece, which gives the beginning of its log and has no end.
+        previous_part: the run that this one continues, if a long live run was split.
     """
 
     run: str
@@ -84,6 +85,7 @@ class Run:
     settings: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     variant: str | None = None
     told: Bookends | None = None
+    previous_part: str = ""
 
     @property
     def is_told(self) -> bool:
@@ -155,6 +157,7 @@ class Run:
             pieces={node: _pieces(node, listed) for node, listed in table["pieces"].items()},
             settings={node: dict(known) for node, known in table.get("settings", {}).items()},
             variant=None if variant is None else str(variant),
+            previous_part=str(table.get("previous_part") or ""),
         )
 
 

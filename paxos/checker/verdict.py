@@ -387,7 +387,8 @@ def _verdict(log: Log, judged: Judged, totals: _Totals) -> Verdict:
     # The sort is stable, so violations at the same event stay in rule order.
     violations.sort(key=lambda violation: violation.place)
     doubts = history.doubts + [doubt for found in findings for doubt in found.doubts]
-    if not totals.event_count:
+    # A later part of a live run may start no instance of its own.
+    if not totals.event_count and not (log.line_count and log.run and log.run.previous_part):
         doubts.insert(0, Doubt(ALL_RULES, _NOTHING if log.line_count else _EMPTY))
     doubts[:0] = doubts_of_other_runs(log, doubts)
     broken = {violation.rule for violation in violations}

@@ -1,0 +1,124 @@
+"""An index of a live run's feed, from which a few instances at a time are loaded for checking.
+
+The events stay in the file. The index holds two integers per event: its offset and its number.
+"""
+
+import json
+import os
+from array import array
+from collections.abc import Collection, Iterable, Mapping
+from itertools import chain
+from sys import intern
+from typing import Any, BinaryIO, Final
+
+from orchestrator.results.consistent_cut import At, pieces_of
+from paxos.checker.log import Log, Span
+from paxos.checker.order import key_at, named
+from paxos.checker.reader import USED, collect
+from paxos.checker.table import Run
+from paxos.checker.why import ALSO
+from paxos.events import Line
+
+_OUTLINED: Final = ("incarnation", "seq", "instance", "cause", "message", "of", "behind")
+_KEPT: Final = USED.union(ALSO)
+_TYPICAL_LINE_BYTES: Final = 2048
+
+
+def outline(line: Line, offset: int) -> Line:
+    """Reduce an event to the fields that the consistent cut and the index need."""
+    found: Line = {name: line[name] for name in _OUTLINED if name in line}
+    found.update(node=intern(line["node"]), event=intern(line["event"]), offset=offset)
+    return found
+
+
+class FeedIndex:
+    """The positions of a feed's events, by instance.
+
+    Attributes:
+        count: the number of events that were added.
+    """
+
+    def __init__(self, feed: BinaryIO) -> None:
+        self.count = 0
+        self._feed = feed
+        # The key ``None`` holds the events that belong to no instance.
+        self._offsets: dict[int | None, array[int]] = {None: array("Q")}
+        self._spans: dict[str, dict[int, Span]] = {}
+        self._exits: list[Line] = []
+        self._other_count = 0
+        self._other_instances: set[int] = set()
+
+    def add(
+        self, outlines: Iterable[Line], instances: Collection[int], starts: Mapping[str, At]
+    ) -> set[int]:
+        """Add the outlines of events, and return those of ``instances`` that they belong to."""
+        changed = set()
+        for line in outlines:
+            self.count += 1
+            spans = self._spans.setdefault(line["node"], {})
+            if line["incarnation"] not in spans:
+                spans[line["incarnation"]] = Span()
+            spans[line["incarnation"]].numbers.append(line["seq"])
+            instance = line.get("instance")
+            if instance is not None and instance not in instances:
+                self._other_count += 1
+                self._other_instances.add(instance)
+            elif line["event"] in _KEPT:
+                self._offsets.setdefault(instance, array("Q")).append(line["offset"])
+                if instance is not None:
+                    changed.add(instance)
+            if line["event"] == "node_exited" and not _exited_earlier(line, starts):
+                self._exits.append(line)
+        return changed
+
+    def load(self, table: Mapping[str, Any], instances: Collection[int] | None) -> Log:
+        """Load the log of some of the table's instances, or of all.
+
+        Raises:
+            LogFormatError: an event or the table is malformed.
+        """
+        names = {
+            name: number
+            for name, number in table["instances"].items()
+            if instances is None or number in instances
+        }
+        # A node that is down or paused at the start of a later part may have no event in it.
+        silent = table["members"] if table.get("previous_part") else ()
+        pieces = self._pieces()
+        pieces |= {node: [] for node in silent if node not in pieces}
+        run = Run.parse({**table, "instances": names, "pieces": pieces})
+        offsets = chain(*(self._offsets.get(key, ()) for key in {None, *names.values()}))
+        log = collect(map(self._read, sorted(offsets)), run, trusted=True, also=ALSO)
+        # Without this, the checker would report the events that were not loaded as missing.
+        log.spans, log.line_count = self._spans, self.count
+        log.other_line_count = self._other_count
+        log.other_instance_count = len(self._other_instances)
+        return log
+
+    def _pieces(self) -> dict[str, list[dict[str, int | None]]]:
+        ends = [
+            {"node": node, "incarnation": incarnation, "seq": seq, "event": ""}
+            for node, spans in self._spans.items()
+            for incarnation, span in spans.items()
+            for seq in (span.numbers[0], span.last)
+        ]
+        return pieces_of([*ends, *self._exits])
+
+    def _read(self, offset: int) -> Line:
+        size = _TYPICAL_LINE_BYTES
+        data = os.pread(self._feed.fileno(), size, offset)
+        while len(data) == size and b"\n" not in data:
+            size *= 8
+            data = os.pread(self._feed.fileno(), size, offset)
+        line: Line = json.loads(data.partition(b"\n")[0])
+        # The rules check actions, not the states that nodes report.
+        line.pop("before", None)
+        line.pop("after", None)
+        return line
+
+
+def _exited_earlier(line: Line, starts: Mapping[str, At]) -> bool:
+    """Return whether an exit precedes the node's log, because a new part of the run repeats it."""
+    start = key_at(*starts.get(line["of"], (0, 0)))
+    behind = map(named, line.get("behind", ()))
+    return any(node == line["of"] and key < start for node, key in behind)
