@@ -30,6 +30,8 @@ TOKEN_HEADER: Final = "X-Paxos-Lab-Token"  # noqa: S105 - the name of a header
 READY: Final = "ready"
 """The daemon's message to its parent after a successful start. Any other text is an error."""
 _GREETING_LIMIT_S: Final = 20.0
+_COMMAND_LIMIT_BYTES: Final = 7 * 65_536
+"""Room for the largest value, in which JSON may write a byte as six, and for the other fields."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,12 +91,19 @@ class LiveClient:
         """Send a command and wait without a timeout. The reply has ``ok``, ``sentence`` and more.
 
         Raises:
-            LabError: the process is unresponsive or has exited.
+            LabError: the command is too large, or the process is unresponsive or has exited.
         """
+        request = self.request(path, data or {})
+        # The server would close the connection early, which looks as if it had exited.
+        if (size := len(request.partition(b"\r\n\r\n")[2])) > _COMMAND_LIMIT_BYTES:
+            raise LabError(
+                f"the command has {size:,} bytes as JSON, but the limit is "
+                f"{_COMMAND_LIMIT_BYTES:,}, so nothing was done; use a shorter value"
+            )
         # Check first that the process responds. If it is suspended, it would otherwise run the
         # command on resuming, after the user has given up on it.
         self.state()
-        return self._exchange(self.request(path, data or {}), None)
+        return self._exchange(request, None)
 
     def state(self) -> dict[str, Any]:
         """Fetch the process's ``live.json``."""
@@ -193,7 +202,8 @@ def _report_dead_process(places: Places, note: bytes) -> None:
         left = "ended with it" if gone.world == "local" else "will be repaired by the next run"
         print(
             "The process that controlled the live run was killed, or the machine was restarted. "
-            f"Its {gone.cluster} {left}. Its log is in {Places.shown(places.logs / gone.run)}.",
+            f"Its {gone.cluster} {left}. Its log is in {Places.shown(places.logs / gone.run)}"
+            f"{' and its later parts' if any(places.logs.glob(f'{gone.run}-part-*')) else ''}.",
             file=sys.stderr,
         )
 

@@ -40,10 +40,19 @@ def end(places: Places, holder: LiveClient, *, aside: bool = False) -> int:
         )
     tell(as_seen_here(places, holder, ended), aside=aside)
     code = int(ended.get("exit_code", 2))
+    parts = ended.get("parts", [])
+    for part in parts if len(parts) > 1 else ():
+        click.echo(f"  {_result_of(part):<8}  {Places.shown(places.logs / part['run'])}", err=aside)
     if code in {1, 3}:
-        folder = shlex.quote(Places.shown(places.logs / holder.run))
+        worst = next((part["run"] for part in parts if part["exit_code"] == code), holder.run)
+        folder = shlex.quote(Places.shown(places.logs / worst))
         tell(f"For details, run `paxos-lab check {folder}`.", aside=aside)
     return 0 if code == 3 else code
+
+
+def _result_of(part: Mapping[str, Any]) -> str:
+    """Return a part's verdict, or ``failed`` if safety held but another check did not pass."""
+    return "failed" if part["exit_code"] == 1 and part["verdict"] != "violated" else part["verdict"]
 
 
 def as_seen_here(places: Places, holder: LiveClient, ended: Mapping[str, Any]) -> str:

@@ -48,7 +48,7 @@ def read_status(places: Places, found: FoundCluster) -> dict[str, Any]:
     if found.keeper is None:
         return _of_docker(places, found) if found.world == "docker" else _of_local(places, found)
     seen = found.keeper.look()
-    live = {"run": found.keeper.run, "standing": seen["standing"]}
+    live = {"run": seen.get("run", found.keeper.run), "standing": seen["standing"]}
     if found.world == "docker":
         return {**_of_docker(places, found), **live}
     cluster = found.local(places)

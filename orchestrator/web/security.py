@@ -38,7 +38,7 @@ from paxos._limits import LimitError, check_json
 
 HOSTS: Final = ("127.0.0.1", "localhost")
 TOKEN_HEADER: Final = live_client.TOKEN_HEADER
-BODY_LIMIT_BYTES: Final = 65_536
+BODY_LIMIT_BYTES: Final = live_client._COMMAND_LIMIT_BYTES
 WORKER: Final = "sandbox/worker.js"
 """The only script that may compile WebAssembly. It runs in a web worker."""
 

@@ -52,7 +52,9 @@ class Operations:
     def begin(self, wish: Propose) -> Operation:
         """Send a proposal to a node without waiting for the reply."""
         world = self._world
-        number, instance = len(self.all) + 1, world.instances[wish.instance]
+        # A live run forgets its oldest requests, so the length of the list is not their count.
+        number = self.all[-1].number + 1 if self.all else 1
+        instance = world.instances[wish.instance]
         operation = Operation(number, wish.name, wish.at, instance, wish.value, world.now_ns())
         self.all.append(operation)
         value = logged_value(wish.value)

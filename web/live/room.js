@@ -97,8 +97,13 @@ export function makeLive(acts, catalogue) {
     });
   }
 
-  /** @param {{run: string | null, sentence?: string}} content */
-  async function ended({ run, sentence }) {
+  /** @param {{run: string | null, next?: string, sentence?: string}} content */
+  async function ended({ run, next, sentence }) {
+    if (next !== undefined) {
+      // Only a part of a long run has ended, so follow the run into the next part.
+      acts.announce(said.continues(next));
+      return attach();
+    }
     set({ ended: run, feed: "off", busy: null });
     acts.announce(run === null ? (sentence ?? said.endedBadly) : said.ended(run));
     const [info, offers] = await Promise.all([askLive(), getJson("runs.json").catch(() => null)]);

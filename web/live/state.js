@@ -12,6 +12,7 @@
  * @property {string[]} [commands] the commands that this cluster supports
  * @property {string[]} [down] nodes that are down, as far as the lab knows
  * @property {Record<string, number>} [instances] instance numbers by name, in order of creation
+ * @property {{number: number, previous: string, verdict: string}} [part] set from the second part of a long run on; `verdict` is the worst of the parts checked so far
  * @property {{name: string, verb: string, text: string}[]} [faults] the active network faults
  */
 

@@ -51,7 +51,13 @@ export function liveStage({ live, timeline }, act) {
   if (ended !== null) {
     return html`<p class="card ended" role="status">${said.ended(ended)} <button class="link" @click=${() => act.open(ended)}>${said.open}</button></p>`;
   }
-  if (timeline !== null) return token ? nothing : html`<p class="card notice">${said.noToken}</p>`;
+  if (timeline !== null) {
+    const part = info?.part;
+    return html`
+      ${part === undefined ? nothing : html`<p class="card part" role="status">${said.part(part)} <strong>${said.earlier[part.verdict] ?? nothing}</strong></p>`}
+      ${token ? nothing : html`<p class="card notice">${said.noToken}</p>`}
+    `;
+  }
   const waits = info === null ? said.asking : (busy ?? (info.run ? said.waiting : null));
   const begin = token ? html`<button class="primary" @click=${act.begin}>${beginLabel(info)}</button>` : html`<p class="notice">${said.noToken}</p>`;
   return html`

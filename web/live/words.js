@@ -29,6 +29,12 @@ export const live = {
   unavailable: "This server has no live cluster.",
   /** @param {string} run */
   ended: (run) => `The run has ended and is saved as ${run}.`,
+  /** @param {string} run */
+  continues: (run) => `The run continues in a new part, ${run}.`,
+  /** @param {{number: number, previous: string}} part */
+  part: ({ number, previous }) => `This is part ${number} of a long run. Active faults carry over. The events before it are in the run ${previous}.`,
+  /** @type {Record<string, string>} */
+  earlier: { violated: "Safety was violated in an earlier part.", unknown: "An earlier part could not be fully checked." },
   endedBadly: "The run has ended.",
   open: "Open the saved run",
   /** @param {string | null | undefined} world @param {string[]} members */

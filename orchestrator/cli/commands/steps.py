@@ -214,7 +214,7 @@ def _run_step(
         step = step_of(verb, values)
         with waiting(f"{verb.name} ..."):
             client = _connect(Places.from_environment(), world, int(nodes) if nodes else None)
-            answer = {**client.ask("/terminal/order", step), "run": client.run}
+            answer = {"run": client.run, **client.ask("/terminal/order", step)}
         if not answer["ok"]:
             answer["sentence"] = in_own_words(verb, answer["sentence"])
     except LabError as error:

@@ -11,6 +11,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
+from node.codec import VALUE_LIMIT_BYTES
 from orchestrator.backends.base import Condition
 from orchestrator.backends.membership import Membership
 from orchestrator.harness.preflight import ONLY_VIRTUAL, commanded, is_virtual
@@ -25,6 +26,7 @@ BESIDE: Final = frozenset(one.name for one in steps.BESIDE)
 """The keys that a step may have in addition to its action, such as ``say``."""
 _NEW: Final = "new"
 _INSTANCE: Final = re.compile(r"[a-z][a-z0-9-]{0,30}")
+_AUTOMATIC: Final = re.compile(r"live-([1-9][0-9]{0,17})")
 _STATUS: Final = {Condition.RUNNING: RUNNING, Condition.PAUSED: PAUSED, Condition.EXITED: DOWN}
 _INSTEAD: Final = {
     RUNNING: "it is running",
@@ -82,6 +84,7 @@ class Situation:
     in_force: dict[str, InForce] = field(default_factory=dict)
     roster: Membership | None = None
     manual: bool = False
+    _forgotten_count: int = field(default=0, init=False)
 
     @property
     def verbs(self) -> tuple[str, ...]:
@@ -102,7 +105,7 @@ class Situation:
 
     def new_instance(self) -> str:
         """Return an unused instance name."""
-        number = len(self.instances) + 1
+        number = len(self.instances) + self._forgotten_count + 1
         while f"live-{number}" in self.instances:
             number += 1
         return f"live-{number}"
@@ -210,6 +213,12 @@ def _need_possible(action: do.Action, roster: Membership | None) -> None:
     """Reject an action that no other command in this run could make possible."""
     if is_virtual(action):
         raise Refusal(400, sentence(ONLY_VIRTUAL))
+    if isinstance(action, do.Propose) and (size := len(action.value.encode())) > VALUE_LIMIT_BYTES:
+        raise Refusal(
+            400,
+            f"The value has {size:,} bytes, but nodes accept at most {VALUE_LIMIT_BYTES:,}: "
+            "propose a shorter value.",
+        )
     if roster is None:
         return
     for node in commanded(action):
@@ -269,6 +278,14 @@ def _with_defaults(
                 400,
                 "An instance name has up to 31 lower-case letters, digits and hyphens, "
                 "and starts with a letter.",
+            )
+        automatic = _AUTOMATIC.fullmatch(name)
+        name_count = len(situation.instances) + situation._forgotten_count
+        if automatic and situation._forgotten_count and int(automatic[1]) <= name_count:
+            raise Refusal(
+                409,
+                f"This run no longer remembers the old instance name {name}: "
+                "use `--instance new`, or a name of your own, which is never forgotten.",
             )
         new = name
     content["instance"] = name

@@ -38,7 +38,8 @@ class Live:
     Attributes:
         judged: the latest ``verdict`` and ``why``, as JSON, under those keys.
         progress: a progress message while the run is ending; empty until then.
-        ended: the result, once the run has ended.
+        ended: the result, once the run has ended. If a long run continues in a new part,
+            ``next`` names that part.
     """
 
     run: str
@@ -242,15 +243,17 @@ class LiveController:
     def work(self) -> None:
         """Run queued jobs until :meth:`stop` or an interrupt."""
         # If the queue was full, stop() could not add its sentinel, so check the flag too.
+        polled_s = time.monotonic()
         while not (self._closing and self._jobs.empty()):
-            try:
+            with suppress(queue.Empty):
                 job = self._jobs.get(timeout=_POLL_EVERY_S)
-            except queue.Empty:
-                self._poll()
-            else:
                 if job is None:
                     return
                 self._carry_out(job)
+            # Poll even if jobs keep arriving, because a poll also limits the run's size.
+            if time.monotonic() - polled_s >= _POLL_EVERY_S:
+                self._poll()
+                polled_s = time.monotonic()
 
     def stop(self) -> None:
         """Make :meth:`work` return after the jobs that are already queued."""
@@ -325,9 +328,17 @@ class LiveController:
             result = active.command(data)
         finally:
             # A step that failed part-way may also have changed the state.
-            self._state = active.state()
-            self.bells.ring()
+            self._refresh(active)
         return {"sentence": result, "live": self.state()}
+
+    def _refresh(self, active: AtWork) -> None:
+        """Publish the run's state, and move the event streams on if it has started a new part."""
+        self._state = active.state()
+        old, self.live = self.live, active.live
+        if old is not None and old is not self.live:
+            message = f"The run continues in {self.live.run}."
+            old.ended = {"run": old.run, "next": self.live.run, "sentence": message}
+        self.bells.ring()
 
     def _need_run(self) -> AtWork:
         if self._active is None:
@@ -341,6 +352,7 @@ class LiveController:
             return self._end_of(active)
 
     def _end_of(self, active: AtWork) -> dict[str, Any]:
+        self.live = active.live
         self._set_phase("ending")
         # Detach the run first, so that it is over even if collecting it fails.
         self._active = None
@@ -363,8 +375,7 @@ class LiveController:
             return
         try:
             if self._active.look():
-                self._state = self._active.state()
-                self.bells.ring()
+                self._refresh(self._active)
         except LabError as error:
             # For example, Docker is gone. Commands report that, and the run can still be ended.
             print(f"Cannot poll the live run's nodes: {error}", file=sys.stderr)

@@ -6,33 +6,32 @@ directory has the same format. Only the controller thread uses it, except for st
 """
 
 import contextlib
-import shutil
 import sys
 import time
 import traceback
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict
-from pathlib import Path
 from typing import Any, Final
 
 from orchestrator.backends.base import Cluster, Condition, Follower
 from orchestrator.backends.readiness import make_whole, running
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
 from orchestrator.harness.instances import first_free
-from orchestrator.harness.log_watcher import Watch
 from orchestrator.harness.runner import RealRun, Runner
 from orchestrator.harness.world import RealWorld, write_disk_read
-from orchestrator.results.checking import Judge
-from orchestrator.results.journal import NODE as LAB
+from orchestrator.results.consistent_cut import At
 from orchestrator.results.metrics import Figures, figures
-from orchestrator.results.staging import aside_of, held, rename_held
 from orchestrator.results.writer import collect, new_run_name
 from orchestrator.scenarios.files import schema_comment
-from orchestrator.utils import json_io
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import undisturbed
+from orchestrator.web.live._closer import Outcome, summary
+from orchestrator.web.live._fault_record import KEEPS_DOWN
+from orchestrator.web.live._part import FEED as FEED  # noqa: PLC0414 - it was released here
+from orchestrator.web.live._recorder import Recorder
+from orchestrator.web.live._undo import faults_left, undo_faults
 from orchestrator.web.live.commands import (
     InForce,
     Order,
@@ -41,45 +40,19 @@ from orchestrator.web.live.commands import (
     read_wait,
     said_of,
 )
-from orchestrator.web.live.controller import Live
-from orchestrator.web.live.feed import Bells, Feed
-from orchestrator.web.live.scenario_export import Notes, as_yaml
-from orchestrator.web.live.wait_conditions import Seen, Sight, cut_off
+from orchestrator.web.live.feed import Bells
+from orchestrator.web.live.scenario_export import as_yaml
+from orchestrator.web.live.wait_conditions import Seen, cut_off
 from orchestrator.web.security import Refusal, sentence
-from paxos.events import Line, encode, narrate
+from paxos.events import narrate
 from paxos.lab.errors import StepFailed
 from paxos.lab.script import Cue
 from paxos.lab.world import KILLED, ClientAnswer
 from paxos.scenario import model as do
 
 FIRST: Final = "live-1"
-FEED: Final = "events.jsonl"
 _DRAIN_LIMIT_S: Final = 5.0
 _NOTICE_LIMIT_S: Final = 1.0
-_FAULT_EVENTS: Final = frozenset({"fault_applied", "fault_undone"})
-_DONE_TO_DISK: Final = {
-    "corrupt": "its disk was damaged",
-    "lose": "its disk was emptied",
-    "fail_sync": "its next sync still fails",
-    "tear": "its next power loss still tears a record",
-}
-_KEEPS_DOWN: Final = frozenset({"corrupt", "lose"})
-_ARMED: Final = frozenset({"fail_sync", "tear"})
-_SAFETY: Final = {
-    "ok": "Safety held.",
-    "violated": "Safety was violated.",
-    "unknown": "Safety could not be fully checked.",
-}
-
-
-class _Watch(Watch):
-    """A ``Watch`` for a run that can add instances."""
-
-    def grow(self) -> None:
-        """Start watching the instances that were added to the mapping."""
-        with self._changed:
-            # No event was missed: their numbers are above all that the nodes have seen.
-            self.lines._numbers = frozenset(self.lines.instances.values())
 
 
 class LiveRun(Runner):
@@ -106,10 +79,9 @@ class LiveRun(Runner):
         super().__init__(cluster, clients)
         self._places = places
         self._bells = bells
-        self._notes = Notes(cluster.members, manual=manual)
-        self._sight = Sight()
         self._armed: set[str] = set()
         self._known: dict[str, Condition] = {}
+        self._part_state: dict[str, Any] = {}
         with contextlib.ExitStack() as opened:
             opened.callback(cluster.close)
             opened.callback(clients.close)
@@ -133,30 +105,25 @@ class LiveRun(Runner):
             opened: closes the resources opened here when the run ends.
             made: removes the files created here if the run fails to start.
         """
-        self._folder = self._places.logs / run
-        self._folder.mkdir(parents=True)
-        made.callback(shutil.rmtree, self._folder, ignore_errors=True)
-        feed = Feed(self._folder / FEED, self._bells)
-        made.callback(feed.close)
-        self.live = Live(run, feed)
-        self._watch = _Watch(self._situation.instances, self._take)
+        recorder = Recorder(self._places.logs / run, self._situation, self._bells, self._find_ends)
+        made.callback(recorder.part.discard)
+        opened.callback(recorder.stop_checking)
+        self._recorder, self._watch, self.live = recorder, recorder.watch, recorder.part.live
         self._world = RealWorld(
             self._cluster, self._clients, self._watch, manual=self._situation.manual
         )
         instances = self._situation.instances
-        self._played = RealRun(self._notes.played(instances), run, instances, self._world)
+        self._played = RealRun(recorder.notes.played(instances), run, instances, self._world)
+        recorder.played = self._played
         self._player = self._played.player
         self._faults = self._player.stage.faults
         opened.callback(self._restore_settings, self._played)
-        self._live_checker = Judge(
-            self._folder / FEED, lambda: feed.size, self._table, self._publish
-        )
-        opened.callback(self._live_checker.close)
         self._follower: Follower = self._cluster.follow(self._watch.put)
         opened.callback(self._follower.close)
         self._began = time.monotonic()
         self._begin(self._played)
-        self._write_table()
+        infos = at_once(self._clients.info, self._present)
+        recorder.begin(max(info.highest_instance for info in infos))
 
     # --- called by the controller ---------------------------------------------
 
@@ -185,6 +152,7 @@ class LiveRun(Runner):
             "paused": [n for n, found in conditions.items() if found is Condition.PAUSED],
             "faults": [fault.as_json() for fault in self._situation.in_force.values()],
             "commands": list(self._situation.verbs),
+            **self._recorder.state(),
         }
 
     def command(self, data: Mapping[str, Any]) -> str:
@@ -196,10 +164,22 @@ class LiveRun(Runner):
             raise Refusal(503, sentence(f"Nothing was done: {error}")) from error
         orders = read_orders(data, self._situation, self._known)
         sentences = [self._carry_out(order) for order in orders]
-        self._notes.name(data)
+        self._recorder.notes.name(data)
         return " ".join(sentences)
 
     def look(self) -> bool:
+        """Log nodes that have exited, and start a new part if needed; return whether it did."""
+        noticed = self._notice_exits()
+        if self._recorder.is_full:
+            try:
+                with undisturbed():
+                    self._recorder.start_next_part(self._seen(), self._world.settings)
+            finally:
+                self.live = self._recorder.part.live
+        before, self._part_state = self._part_state, self._recorder.state()
+        return noticed or before != self._part_state
+
+    def _notice_exits(self) -> bool:
         """Log nodes that exited on their own or were stopped from outside; return if any did."""
         noticed = False
         for node, condition in self._conditions().items():
@@ -213,7 +193,7 @@ class LiveRun(Runner):
                 noticed = True
                 verb = "kill" if exit_.code == KILLED else "stop"
                 step = {"exits": {"node": node, "code": exit_.code}}
-                self._notes.add([step if struck else {verb: [node]}], self._seen())
+                self._recorder.notes.add([step if struck else {verb: [node]}], self._seen())
                 self._read_disks([node])
         return noticed
 
@@ -223,30 +203,23 @@ class LiveRun(Runner):
             self._report_progress("Undoing all faults and collecting each node's last events.")
             with contextlib.suppress(LabError, NodeSilent):
                 # Poll first, so that a node that has just exited is restarted too.
-                self.look()
+                self._notice_exits()
             try:
-                self._notes.end(self._seen())
+                self._recorder.notes.end(self._seen())
             except Exception:  # A bug in the export must not keep the faults from being undone.
                 traceback.print_exc(file=sys.stderr)
-            down = self._faults.down
-            self._played.failure = self._undo()
-            self._played.left = self._left()
+            down, disks, played = self._faults.down, self._recorder.faults.disk_faults, self._played
+            played.failure = undo_faults(self._faults, self._conditions, disks)
+            played.left = faults_left(self._conditions, disks)
             # On a cluster that ends with its run, the exported scenario must start them itself.
             started = [node for node in down if node not in self._faults.down]
             if started:
-                self._notes.steps.append({"start": started})
-            self._player.finish(self._played.failure)
-            self._played.command_count = self._notes.command_count
-            self._played.scenario = self._notes.played(self._situation.instances)
-            self._played.elapsed_s = time.monotonic() - self._began
-            try:
-                self._end(self._played, self._follower.drain)
-            except NodeSilent as silent:
-                raise LabError(f"the run was aborted: {silent}") from silent
-            self._follower.close()
-            # The final check covers the whole run, and should have all the CPU.
-            self._live_checker.close()
-            return self._collect()
+                self._recorder.notes.steps.append({"start": started})
+            self._player.finish(played.failure)
+            if self._recorder.is_short:
+                return self._result([self._collect()])
+            self._report_progress("Writing the logs, and checking the parts that are still open.")
+            return self._result(self._recorder.end())
 
     # --- called for the CLI ---------------------------------------------------
 
@@ -303,11 +276,11 @@ class LiveRun(Runner):
     def figures_of(self, wishes: Sequence[str]) -> Figures:
         """Compute the measurements of the named client requests."""
         operations = [self._played.operations.named(name) for name in wishes]
-        return figures(operations, list(self._watch.lines.all))
+        return figures(operations, self._watch.events_of({one.instance for one in operations}))
 
     def see_refusal(self, step: do.Step, node: str) -> str:
         """Start a node that must refuse its damaged disk, and return its error message."""
-        if self._disk_faults().get(node) not in _KEEPS_DOWN:
+        if self._recorder.faults.disk_faults.get(node) not in KEEPS_DOWN:
             raise Refusal(409, f"{node}'s disk is not damaged: corrupt or lose its disk first.")
         self._carry_out(Order(step, ({"refuses": node},)))
         return sentence(f"{node} refuses its disk: {self._cluster.complaint(node)}")
@@ -329,6 +302,9 @@ class LiveRun(Runner):
                 found = f"it exited with {exit_.code}" if exit_ else "it has not exited"
                 raise TimeoutError(f"expected {node} to exit with code {code}, but {found}")
             return step.action
+        if isinstance(step.action, do.Learned):
+            self._watch.await_learned(step.action, self._cluster.members, step.limit_s)
+            return step.action
         try:
             self._player.stage.perform(1, step)
         except StepFailed as failed:
@@ -341,7 +317,8 @@ class LiveRun(Runner):
         seen = self._seen()
         if order.new_instance:
             self._make_instance(order.new_instance)
-        before = len(self._watch.of_node(LAB))
+        logged = self._recorder.faults.recent
+        logged.clear()
         action = order.step.action
         try:
             self._player.play([Cue(order.step)], self._player.give)
@@ -355,14 +332,12 @@ class LiveRun(Runner):
             self._undo_unconfirmed(action)
             raise
         self._remember(order)
-        logged = [
-            line for line in self._watch.of_node(LAB)[before:] if line["event"] in _FAULT_EVENTS
-        ]
+        self._recorder.faults.take_order(order, self._situation)
         said = " ".join(narrate(line) for line in logged) or said_of(action)
         if self._world.manual and isinstance(action, (do.Propose, do.Deliver, do.Fire)):
             waiting = self._world.hand.messages(action.instance)
             said += f" To be delivered: {'; '.join(waiting) or 'nothing'}."
-        self._notes.add(order.file, seen)
+        self._recorder.notes.add(order.file, seen)
         return said
 
     def _remember(self, order: Order) -> None:
@@ -401,10 +376,8 @@ class LiveRun(Runner):
             first = first_free(self._clients, up, 1)
         # No node may have seen this run's latest instance yet.
         own = max(self._situation.instances.values())
-        self._situation.instances[name] = max(first, own + 1)
-        self._watch.grow()
+        self._recorder.add_instance(name, max(first, own + 1))
         at_once(self._world.give_settings, up)
-        self._write_table()
 
     def _read_disks(self, nodes: Sequence[str]) -> None:
         """Log the disk contents of nodes that are down, to show how their last write ended."""
@@ -424,165 +397,53 @@ class LiveRun(Runner):
         faults = [fault.action for fault in self._situation.in_force.values()]
         cuts = [fault for fault in faults if isinstance(fault, do.Cut)]
         alone = cut_off(self._cluster.members, self._known, cuts)
-        operations = list(self._played.operations.all)
-        seen = self._watch.wait_for(
-            lambda lines: self._sight.look(
-                lines, operations, alone, has_rules=len(cuts) < len(faults)
-            ),
-            0.0,
-        )
-        assert seen is not None, "one looks before one waits"
-        return seen
+        return self._recorder.seen(alone, has_rules=len(cuts) < len(faults))
 
-    # --- events ---------------------------------------------------------------
+    # --- the end of a part, and of the run ----------------------------------------
 
-    def _take(self, lines: list[Line]) -> None:
-        self.live.feed.append([encode(line) for line in lines])
-        self._live_checker.notice()
+    def _find_ends(self) -> dict[str, At]:
+        """Return a position of each node that is after all events that it has logged so far."""
+        ends = {}
+        for node in self._present:
+            with contextlib.suppress(LabError, NodeSilent):
+                if (info := self._final_info(node)) is not None:
+                    ends[node] = info.incarnation, info.seq
+            if node not in ends:
+                self._follower.drain(node, _DRAIN_LIMIT_S)
+        return self._watch.positions() | ends
 
-    def _publish(self, found: dict[str, bytes]) -> None:
-        # Replace the dict, because an event stream may be iterating over the old one.
-        self.live.judged = {**self.live.judged, **found}
-        self._bells.ring()
-
-    def _table(self) -> dict[str, Any]:
-        played = self._played
-        return {
-            "v": 1,
-            "run": played.run,
-            "scenario": played.scenario.name,
-            "title": played.scenario.title,
-            "world": self._cluster.world,
-            "members": list(self._cluster.members),
-            "guests": [],
-            "instances": dict(played.instances),
-            # Copy, because the live checker reads this while the run's start or end writes it.
-            "pieces": {node: list(own) for node, own in dict(played.pieces).items()},
-            "settings": played.settings,
-            "variant": None,
-        }
-
-    def _write_table(self) -> None:
-        """Write ``run.json`` now, so that the run can be opened even if the server is killed."""
-        table = json_io.indented(self._table()) + "\n"
-        fresh = self._folder / ".run.json"
-        with contextlib.suppress(OSError):
-            fresh.write_text(table, encoding="utf-8")
-            fresh.replace(self._folder / "run.json")
-
-    # --- the end ----------------------------------------------------------------
-
-    def _undo(self) -> str | None:
-        """Undo every fault; return an error message if some could not be undone."""
+    def _collect(self) -> Outcome:
+        """Write the directory of a short run, in the same way as a scenario's."""
+        played, part, notes = self._played, self._recorder.part, self._recorder.notes
+        played.command_count = notes.command_count
+        played.scenario = notes.played(self._situation.instances)
+        played.elapsed_s = time.monotonic() - self._began
+        self._watch.keep_all(part.events)
         try:
-            self._faults.undo_all()
-            # undo_all() does not restart nodes on a cluster that ends with its run.
-            self._start_those_down()
-        except (LabError, NodeSilent) as error:
-            return str(error)
-        except Exception as error:  # Whatever failed, the log so far is still saved as a run.
-            traceback.print_exc(file=sys.stderr)
-            return f"the faults could not be undone: {error!r}"
-        return None
-
-    def _start_those_down(self) -> None:
-        """Start the nodes that are down, except those whose disk was corrupted or lost.
-
-        Those would refuse to start, because an acceptor that forgets its promises could let two
-        values be chosen.
-
-        Raises:
-            LabError: some nodes could not be started. All the others were.
-        """
-        failures = []
-        changed = self._disk_faults()
-        for node, condition in self._conditions().items():
-            if condition is not Condition.EXITED or changed.get(node) in _KEEPS_DOWN:
-                continue
-            try:
-                self._faults.start([node])
-            except (LabError, NodeSilent) as error:
-                failures.append(f"{node} could not be started ({error})")
-        if failures:
-            raise LabError("not everything could be undone: " + "; ".join(failures))
-
-    def _disk_faults(self) -> dict[str, str]:
-        """Return the nodes with an applied or armed disk fault, and the kind of each fault."""
-        found: dict[str, str] = {}
-        for line in self._watch.of_node(LAB):
-            match line:
-                case {"event": "node_exited", "of": node} if found.get(node) in _ARMED:
-                    # An armed fault ends with the process that it was armed in.
-                    del found[node]
-                case {"event": "fault_applied", "fault": "disk_fault", "targets": [node]}:
-                    found[node] = line["detail"]["fault"]
-                case _:
-                    pass
-        return found
-
-    def _left(self) -> tuple[str, ...]:
-        """Describe each fault that is still active after undoing."""
-        changed = self._disk_faults()
-        left = []
-        try:
-            conditions = self._conditions()
-        except LabError as error:
-            return (f"the state of the nodes is unknown: {error}",)
-        for node, condition in conditions.items():
-            why = _DONE_TO_DISK.get(changed.get(node, ""))
-            if condition is Condition.EXITED:
-                left.append(f"{node} stays down" + (f": {why}" if why else ""))
-            elif condition is Condition.PAUSED:
-                left.append(f"{node} stays paused")
-            elif why:
-                left.append(f"{node} is running, but {why}")
-        return tuple(left)
-
-    def _collect(self) -> dict[str, Any]:
-        """Turn the feed's directory into a run directory, without interrupting its readers."""
-        run = self.live.run
-        aside = aside_of(self._places.logs, run)
-        try:
-            with self._set_aside(aside):
-                result = collect(self._places, self._cluster, self._played, self._report_progress)
-            if self._notes.steps:
-                data = self._notes.data(run, self._situation.instances)
-                path = self._folder / "scenario.yaml"
+            self._end(played, self._follower.drain)
+        except NodeSilent as silent:
+            raise LabError(f"the run was aborted: {silent}") from silent
+        self._follower.close()
+        # The final check covers the whole run, and should have all the CPU.
+        part.checker.close()
+        with part.replaced():
+            result = collect(self._places, self._cluster, played, self._report_progress)
+            if notes.steps:
+                data = notes.data(played.run, self._situation.instances)
+                path = part.folder / "scenario.yaml"
                 path.write_text(schema_comment(path) + as_yaml(data), encoding="utf-8")
-        except BaseException:
-            if self._folder.exists():
-                shutil.rmtree(aside, ignore_errors=True)
-            else:
-                self.live.feed.rename_folder(self._folder)
-            raise
-        shutil.rmtree(aside, ignore_errors=True)
-        left = self._played.failure
-        message = (
-            f"The run has ended and is saved in {Places.shown(self._folder)}. "
-            f"{_SAFETY[result.verdict.verdict]}"
-        )
-        stays = self._played.left
-        if left is not None:
-            message += f" Some faults could not be undone: {left}."
-        elif stays:
-            message += f" {'; '.join(stays)}."
-        return {
-            "run": run,
-            "verdict": result.verdict.verdict,
-            "sentence": message,
-            "exit_code": result.exit_code,
-            # Temporary disks are removed with their cluster, so their faults do not count.
-            "is_undone": left is None and not (stays and self._cluster.outlives_run),
-        }
+        return {"run": played.run, "verdict": result.verdict.verdict, "exit_code": result.exit_code}
 
-    def _set_aside(self, aside: Path) -> contextlib.ExitStack:
-        """Rename the feed's directory, and lock it until the returned stack is closed."""
-        with contextlib.ExitStack() as holding:
-            holding.enter_context(held(self._folder))
-            rename_held(lambda: self.live.feed.rename_folder(aside), holding)
-            # Lock it again, because the rename may have released the lock.
-            holding.enter_context(held(aside))
-            return holding.pop_all()
+    def _result(self, outcomes: Sequence[Outcome]) -> dict[str, Any]:
+        result = summary(self._recorder.part.folder, outcomes)
+        failure, stays = self._played.failure, self._played.left
+        if failure is not None:
+            result["sentence"] += f" Some faults could not be undone: {failure}."
+        elif stays:
+            result["sentence"] += f" {'; '.join(stays)}."
+        # Temporary disks are removed with their cluster, so their faults do not count.
+        result["is_undone"] = failure is None and not (stays and self._cluster.outlives_run)
+        return result
 
     def _report_progress(self, sentence: str) -> None:
         self.live.progress = sentence

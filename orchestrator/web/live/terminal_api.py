@@ -88,13 +88,18 @@ class SharedWorld:
 
     def command(self, data: Mapping[str, Any]) -> str:
         """Carry out one step."""
-        return self._run.command(data)
+        try:
+            return self._run.command(data)
+        finally:
+            self.live = self._run.live
 
     def look(self) -> bool:
         """Poll for changes. Stop a daemon whose discovery file or owning server is gone."""
         if self.plan and (not self._note.exists() or self._owner_pid not in {0, os.getppid()}):
             self.desk.stop()
-        return self._run.look()
+        is_changed = self._run.look()
+        self.live = self._run.live
+        return is_changed
 
     def end(self) -> Answer:
         """Undo every fault, and write the run directory."""
@@ -107,16 +112,21 @@ class SharedWorld:
 
     def answers(self) -> dict[str, Callable[[Mapping[str, Any]], Answer]]:
         """Return the handlers for POSTs under ``terminal/``. Each may raise :class:`Refusal`."""
-        return {"order": self._order, "look": self._look_inside, "let-go": self._let_go}
+        return {"order": self._order_in_part, "look": self._look_inside, "let-go": self._let_go}
 
     def _look_inside(self, _data: Mapping[str, Any]) -> Answer:
-        return self.desk.do(lambda: {"sentence": "", **self._run.inside()}).result()
+        return self.desk.do(
+            lambda: {"sentence": "", "run": self.live.run, **self._run.inside()}
+        ).result()
 
     def _let_go(self, _data: Mapping[str, Any]) -> Answer:
         """Handle the shutdown of the web UI's server that started this run."""
         if self._owner_pid:
             return self.desk.ask("end", {}).result()
         return {"sentence": "The CLI has used the live run, so it stays active until `make down`."}
+
+    def _order_in_part(self, data: Mapping[str, Any]) -> Answer:
+        return {**self._order(data), "run": self.live.run}
 
     def _order(self, data: Mapping[str, Any]) -> Answer:
         if data.keys() & verbs.WAITS:
@@ -142,7 +152,8 @@ class SharedWorld:
                 reply = self.desk.do(lambda: {"sentence": run.see_refusal(step, node)}).result()
                 return {**reply, "exit_code": 0}
             case do.Measure():
-                return self._measure(run, step.action)
+                with run._recorder.remembering():
+                    return self._measure(run, step.action)
             case _:
                 return _wait(run, data)
 

@@ -9,7 +9,6 @@ the next run, so a step that waited for them could fail.
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from itertools import islice
 from typing import Any, Final
 
 from orchestrator.backends.base import Condition
@@ -72,9 +71,13 @@ class Sight:
         has_rules: bool,
     ) -> Seen:
         """Return the current progress. ``lines`` must belong to the same run in every call."""
-        names = {number: name for name, number in lines.instances.items()}
-        for line in islice(lines.all, self._line_count, None):
-            self._take(line, names)
+        # A replay makes progress only in the instances in which it proposes.
+        proposed = {one.instance for one in operations}
+        names = {number: name for name, number in lines.instances.items() if number in proposed}
+        for place in range(self._line_count, len(lines.all)):
+            line = lines.all[place]
+            if line.get("instance") in names or line["event"] == "message_held":
+                self._take(line, names)
         self._line_count = len(lines.all)
         return Seen(
             answered={one.name: one.latency_ms for one in operations if one.latency_ms is not None},
@@ -90,6 +93,10 @@ class Sight:
             cut_off=cut_off,
             has_rules=has_rules,
         )
+
+    def _skip(self, lines: Lines) -> None:
+        """Ignore the events so far, which belong to an earlier part of the run."""
+        self._line_count = len(lines.all)
 
     def _take(self, line: Line, names: Mapping[int, str]) -> None:
         match line["event"]:

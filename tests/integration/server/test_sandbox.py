@@ -187,7 +187,7 @@ class TestLimits:
         propose = {"propose": {"at": "n1", "value": "🍐" * MOST_TEXT}}
         made = recipe(*[(6, propose)] * MOST_COMMANDS, nodes=1, limits={"lines": 50})
         request = {"do": "run", "recipe": made}
-        assert len(json.dumps(request)) > 10 * BODY_LIMIT_BYTES
+        assert len(json.dumps(request)) > 655_360 > BODY_LIMIT_BYTES
         status, body = compute(site, request)
         assert (status, body) == expected(request)
         assert body.startswith(b'{"ok":true')

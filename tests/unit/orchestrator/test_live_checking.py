@@ -19,6 +19,7 @@ from orchestrator.results.checking import Judge
 from orchestrator.results.consistent_cut import At, ConsistentCut, pieces_of
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.worker import Judgement, serve
+from orchestrator.web.live._packed_lines import PackedLines
 from orchestrator.web.live.feed import Bells, Feed
 from paxos.checker import check_lines, explain
 from paxos.events import Line, encode
@@ -114,6 +115,29 @@ class TestJudgement:
         assert compared > 3
         assert len(part) == len(lines)
         assert ("violated" in verdicts) is (name in LOGS)
+
+    @pytest.mark.parametrize("at_once", [True, False])
+    def test_verdict_covers_recent_instances_and_earlier_violations(self, tmp_path, at_once):
+        """The checker loads few of 300 later instances, and still reports the first one."""
+        lines = log(LOGS[0])
+        table = table_of(lines)
+        own = [line for line in lines if line["node"] == "orchestrator"]
+        request = next(line for line in own if line["event"] == "propose_invoked")
+        numbers = range(1000, 1300)
+        later = [
+            request | {"seq": seq, "instance": number, "operation": number}
+            for seq, number in enumerate(numbers, own[-1]["seq"] + 1)
+        ]
+        table = {**table, "instances": table["instances"] | {f"i{n}": n for n in numbers}}
+        path = tmp_path / "feed.jsonl"
+        with path.open("ab", buffering=0) as feed, path.open("rb") as read:
+            judgement = Judgement(read, tuple(table["members"]))
+            for batch in [lines + later] if at_once else [lines, later[:100], later[100:]]:
+                feed.write(b"".join(map(encode, batch)))
+                judgement.read(feed.tell(), 0)
+                verdict = judgement.judge(table, LATE_NS)["verdict"]
+        assert (verdict["verdict"], verdict["line_count"]) == ("violated", len(lines + later))
+        assert len(verdict["chosen"]) == 26
 
 
 class TestProcess:
@@ -283,3 +307,15 @@ class TestClosedPart:
             {"incarnation": 1, "first": 4, "last": None},
             {"incarnation": 2, "first": 1, "last": 1},
         ]
+
+
+def test_packed_lines_find_what_plain_lines_find_after_old_events_are_dropped():
+    """Positions stay the same, also if a drop ends in the middle of a compressed block."""
+    lines = [{"event": "ab"[seq % 3 == 0], "seq": seq, "instance": 1} for seq in range(1000)]
+    packed = PackedLines({"one": 1})
+    for first in range(0, 1000, 250):
+        packed.extend([*lines[first : first + 250], {"event": "a", "instance": 2}])
+        packed.drop_before(first + 7)
+        kept = lines[first + 7 : first + 250]
+        assert (len(packed.all), list(packed.all)) == (first + 250, kept)
+        assert packed.of("b") == [line for line in kept if line["event"] == "b"]

@@ -1,0 +1,209 @@
+"""The process that turns a part of a live run into a run directory, and checks it.
+
+``python -m orchestrator.web.live._close_part JOB STAGING`` prints the results as JSON.
+
+A part is checked in the instances that started in it, because it holds all their events up to its
+end. An older instance with events in the part is checked on the joined logs of several parts.
+"""
+
+import contextlib
+import json
+import os
+import shutil
+import sys
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from pathlib import Path
+from typing import Any, Final
+
+from orchestrator.results._long_log import check_long_run
+from orchestrator.results._part_logs import MERGED, Event, Pieces, Survey, events_in, write_logs
+from orchestrator.results.consistent_cut import At
+from orchestrator.results.journal import NODE as LAB
+from orchestrator.results.writer import _write_verdict
+from orchestrator.scenarios.files import schema_comment
+from orchestrator.utils import json_io
+from orchestrator.web.live.scenario_export import as_yaml
+from paxos.checker import OK, VIOLATED, Verdict
+from paxos.events import Line, encode
+
+_NICE: Final = 5
+_LOOK_BACK_COUNT: Final = 8
+"""The most earlier parts to join, which limits the work that one old instance can cause."""
+_BOOKENDS: Final = frozenset({"run_started", "run_finished", "log_closed", "expectation_checked"})
+
+Table = dict[str, Any]
+
+
+def close_part(job_file: Path, staging: Path) -> list[dict[str, Any]]:
+    """Write and check the part whose directory holds the job, and return the results."""
+    job, folder = json.loads(job_file.read_bytes()), job_file.parent
+    table: Table = job["table"]
+    earlier = _earlier_parts(folder.parent, table)
+    highest_before = table["part"]["highest_before"]
+    survey = _survey_of(table, table)
+    # A restart reads every instance from the disk. Checking all of them again would take too long.
+    if earlier:
+        survey.watched = range(earlier[0]["part"]["highest_before"] + 1, highest_before + 1)
+
+    def events() -> Iterator[Event]:
+        return events_in(folder / MERGED)
+
+    _write_run(staging, table, events, survey, lambda number: number > highest_before, job)
+    history = (json_io.compact(entry) + b"\n" for entry in job["history"])
+    (staging / "history.jsonl").write_bytes(b"".join(history))
+    if job["scenario"]:
+        text = schema_comment(folder / "scenario.yaml") + as_yaml(job["scenario"])
+        (staging / "scenario.yaml").write_text(text, encoding="utf-8")
+    outcome = _check(staging, table["run"], job["expectations"])
+
+    older = {number for number in survey.active | survey.recovered if number <= highest_before}
+    older -= set(table["instances"].values())
+    joined, continued = _parts_to_join(older, earlier)
+    # Instances from before the run are never checked.
+    lost = [number for number in older - continued if number >= table["part"]["first_instance"]]
+    if lost:
+        outcome["note"] = (
+            f"{len(lost):,} of its instances were not checked again, because they started "
+            f"more than {_LOOK_BACK_COUNT} parts earlier or in a part that is not available"
+        )
+    if not continued:
+        return [outcome]
+    sources = [(one, folder.parent / one["run"]) for one in reversed(joined)]
+    return [outcome, *_check_continued([*sources, (table, staging)], continued)]
+
+
+def _earlier_parts(logs: Path, table: Table) -> list[Table]:
+    """Return the ``run.json`` of the closed parts before this one, newest first."""
+    found: list[Table] = []
+    while table.get("previous_part") and len(found) < _LOOK_BACK_COUNT:
+        table = json_io.object_in(logs / table["previous_part"] / "run.json")
+        if "ends" not in table.get("part", {}):
+            break
+        found.append(table)
+    return found
+
+
+def _parts_to_join(instances: set[int], earlier: Sequence[Table]) -> tuple[list[Table], set[int]]:
+    """Return the earlier parts back to the start of these instances, and the instances found."""
+    count, found = 0, set[int]()
+    for index, table in enumerate(earlier, 1):
+        own = set(table["instances"].values())
+        highest_before = table["part"]["highest_before"]
+        if started := {n for n in instances - found if n in own or n > highest_before}:
+            count = index
+            found |= started
+    return list(earlier[:count]), found
+
+
+def _check_continued(parts: list[tuple[Table, Path]], instances: set[int]) -> list[dict[str, Any]]:
+    """Check instances on the joined logs. Keep those as a run only if they do not pass."""
+    first, (last, staging) = parts[0][0], parts[-1]
+    run = f"{last['run']}-joined"
+    names = {name: n for one, _ in parts for name, n in one["instances"].items() if n in instances}
+    title = f"Instances that continue in {last['run']}, with their earlier events"
+    table = {**first, "run": run, "title": title, "instances": names}
+    del table["part"]
+
+    def events() -> Iterator[Event]:
+        for one, folder in parts:
+            for line, row in events_in(folder / MERGED):
+                if line["node"] != LAB or _belongs_in_joined_log(line, one, is_first=one is first):
+                    yield line, row
+
+    folder = staging / "joined"
+    folder.mkdir()
+    _write_run(folder, table, events, _survey_of(first, last), instances.__contains__)
+    outcome = _check(folder, run, []) if table["instances"] else None
+    if outcome is None or not outcome["exit_code"]:
+        shutil.rmtree(folder)
+        return []
+    folder.rename(staging.with_name(run))
+    return [outcome | {"note": "these joined logs cover the instances that span several parts"}]
+
+
+def _belongs_in_joined_log(line: Line, table: Table, *, is_first: bool) -> bool:
+    """Leave out the orchestrator's events that only mark a boundary or repeat an active fault."""
+    if line["seq"] <= table["part"]["preamble_last"]:
+        return is_first
+    return line["event"] not in _BOOKENDS or (is_first and line["event"] == "run_started")
+
+
+def _survey_of(first: Table, last: Table) -> Survey:
+    def positions(listed: Mapping[str, Sequence[int]]) -> dict[str, At]:
+        return {node: (at[0], at[1]) for node, at in listed.items()}
+
+    return Survey(positions(first["part"]["starts"]), positions(last["part"]["ends"]))
+
+
+def _write_run(
+    folder: Path,
+    table: Table,
+    events: Callable[[], Iterable[Event]],
+    survey: Survey,
+    may_check: Callable[[int], bool],
+    job: Mapping[str, Any] | None = None,
+) -> None:
+    """Complete ``table``, and write it and the logs.
+
+    Args:
+        may_check: whether the logs hold all events of an instance that an external client used.
+    """
+    # The first pass finds what run_started must say.
+    is_admitted = bytes(survey.admits(line) for line, _ in events())
+    external = filter(may_check, survey.proposed - set(table["instances"].values()))
+    table["instances"] = table["instances"] | {f"external:{n}": n for n in sorted(external)}
+    pieces = survey.pieces()
+    table["pieces"] = {node: pieces.get(node, []) for node in table["members"]}
+    admitted = (event for event, is_in in zip(events(), is_admitted, strict=False) if is_in)
+    ended = survey.pieces(with_all_ends=True)
+    framed = _framed(admitted, table, ended, job["expectations"] if job else [])
+    write_logs(folder, framed, survey.starts)
+    (folder / "run.json").write_text(json_io.indented(table) + "\n", encoding="utf-8")
+
+
+def _framed(
+    events: Iterable[Event], table: Table, pieces: Pieces, expectations: list[Line]
+) -> Iterator[Event]:
+    """Yield the events with a ``run_started`` that matches ``table``, and then ``log_closed``."""
+    pieces = {node: own for node, own in pieces.items() if own}
+    last: Line = {}
+    for line, row in events:
+        if line["node"] == LAB:
+            last = line
+        if line["event"] == "run_started":
+            begins = {
+                n: f"{n}/{own[0]['incarnation']}/{own[0]['first']}" for n, own in pieces.items()
+            }
+            names = line["instances"].items() & table["instances"].items()
+            line.update(run=table["run"], begins=begins, instances=dict(names))
+            yield line, encode(line)
+        else:
+            yield line, row
+    behind = [f"{node}/{own[-1]['incarnation']}/{own[-1]['last']}" for node, own in pieces.items()]
+    header = {name: last[name] for name in ("v", "node", "incarnation", "at_ns")}
+    closing = {"event": "log_closed", "instances": table["instances"], "pieces": pieces}
+    checked = ({"event": "expectation_checked", **one} for one in expectations)
+    for seq, fields in enumerate([closing, *checked], last["seq"] + 1):
+        line = {**header, "seq": seq, **fields, "behind": behind}
+        yield line, encode(line)
+
+
+def _check(folder: Path, run: str, expectations: list[Line]) -> dict[str, Any]:
+    found, whys = check_long_run(folder)
+    verdict = found.with_expectations({**one, "kind": "expectation"} for one in expectations)
+    _write_verdict(folder, verdict, whys)
+    is_met = all(one["met"] for one in expectations)
+    return {"run": run, "verdict": verdict.verdict, "exit_code": _exit_code(verdict, is_met=is_met)}
+
+
+def _exit_code(verdict: Verdict, *, is_met: bool) -> int:
+    if verdict.verdict == VIOLATED or verdict.departed or not is_met:
+        return 1
+    return 0 if verdict.verdict == OK else 3
+
+
+if __name__ == "__main__":
+    with contextlib.suppress(OSError):
+        # The nodes get the CPU first.
+        os.nice(_NICE)
+    print(json.dumps(close_part(Path(sys.argv[1]), Path(sys.argv[2]))))

@@ -1,0 +1,115 @@
+"""The faults of a live run that are still active, as log events and as scenario steps.
+
+A new part of the run starts by repeating them, so that it can be understood and replayed alone.
+"""
+
+from collections.abc import Iterator, Mapping
+from typing import Any, Final
+
+from orchestrator.web.live.commands import Order, Situation
+from paxos.events import HEADER, Line
+from paxos.scenario import model as do
+
+KEEPS_DOWN: Final = frozenset({"corrupt", "lose"})
+"""The disk faults after which a node refuses to start."""
+_ARMED: Final = frozenset({"fail_sync", "tear"})
+_NETWORK_KEYS: Final = ("fault", "targets", "detail")
+_ENDS: Final = frozenset({"kill", "power_loss", "stop"})
+
+StepData = Mapping[str, Any]
+
+
+class FaultRecord:
+    """A record of the active faults, updated from the orchestrator's events and its commands.
+
+    Attributes:
+        recent: the fault events since the caller last cleared this list.
+        disk_faults: the kind of each node's applied or armed disk fault.
+    """
+
+    def __init__(self) -> None:
+        self.recent: list[Line] = []
+        self.disk_faults: dict[str, str] = {}
+        self._network_events: list[Line] = []
+        # By node, and then by "exit", "process" or "disk".
+        self._node_events: dict[str, dict[str, Line]] = {}
+        self._network_steps: dict[str, tuple[StepData, ...]] = {}
+        self._failpoints: dict[str, dict[do.Failpoint, StepData]] = {}
+
+    def take_event(self, line: Line) -> None:
+        """Note an event of the orchestrator."""
+        if line["event"] in {"fault_applied", "fault_undone"}:
+            self.recent.append(line)
+        match line:
+            case {"event": "node_exited", "of": node}:
+                self._note_exit(node, line)
+            case {"event": "fault_applied", "fault": "disk_fault", "targets": [node]}:
+                self.disk_faults[node] = line["detail"]["fault"]
+                self._node_events.setdefault(node, {})["disk"] = line
+            # Only the events of network and disk faults have a detail.
+            case {"event": "fault_applied", "targets": [node]} if not line["detail"]:
+                self._node_events.setdefault(node, {})["process"] = line
+            case {"event": "fault_undone", "targets": [node]} if not line["detail"]:
+                own = self._node_events.get(node, {})
+                self._node_events[node] = {"disk": own["disk"]} if "disk" in own else {}
+            case {"event": "fault_applied" | "fault_undone"}:
+                self._note_network(line)
+            case _:
+                pass
+
+    def take_order(self, order: Order, situation: Situation) -> None:
+        """Note a command that was carried out."""
+        action = order.step.action
+        if isinstance(action, do.Cut | do.GateRule):
+            self._network_steps[action.name] = order.file
+        elif isinstance(action, do.Failpoint):
+            self._failpoints.setdefault(action.node, {})[action] = order.file[0]
+        for name in self._network_steps.keys() - situation.in_force.keys():
+            del self._network_steps[name]
+
+    def events(self) -> list[Line]:
+        """Return the events of the active faults, without their headers."""
+        of_nodes = [line for own in self._node_events.values() for line in own.values()]
+        return [
+            {name: line[name] for name in line if name == "event" or name not in HEADER}
+            for line in sorted(self._network_events + of_nodes, key=lambda line: line["seq"])
+        ]
+
+    def steps(self, settings: Mapping[str, Any]) -> Iterator[StepData]:
+        """Yield the steps that inject the active faults into a healthy cluster."""
+        if settings:
+            yield {"configure": dict(settings)}
+        for steps in self._network_steps.values():
+            yield from steps
+        for armed in self._failpoints.values():
+            yield from armed.values()
+        for node, own in self._node_events.items():
+            disk = self.disk_faults.get(node)
+            if disk in _ARMED:
+                yield {"disk_fault": {"node": node, "fault": disk}}
+            if "exit" in own:
+                verb = own.get("process", {}).get("fault")
+                yield {verb if verb in _ENDS else "kill": [node]}
+            elif "process" in own:
+                yield {"pause": [node]}
+            if disk in KEEPS_DOWN:
+                yield {"disk_fault": {"node": node, "fault": disk}}
+
+    def _note_exit(self, node: str, line: Line) -> None:
+        own = self._node_events.setdefault(node, {})
+        if "exit" not in own:
+            # The exit ends a pause, and every fault that was armed in the process.
+            own.pop("process", None)
+            self._failpoints.pop(node, None)
+            if self.disk_faults.get(node) in _ARMED:
+                del self.disk_faults[node], own["disk"]
+        own["exit"] = line
+
+    def _note_network(self, line: Line) -> None:
+        self._network_events = [
+            old
+            for old in self._network_events
+            if any(old[key] != line[key] for key in _NETWORK_KEYS)
+        ]
+        if line["event"] == "fault_applied":
+            self._network_events.append(line)

@@ -1,0 +1,111 @@
+"""Searchable events that are kept compressed, because a dict per event takes 20 times the space."""
+
+import marshal
+import zlib
+from array import array
+from bisect import bisect_left
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Any, Final
+
+from paxos.events import Line
+from paxos.scenario import Lines
+
+_BLOCK_COUNT: Final = 64
+"""The number of events that are compressed together."""
+
+
+class _Column:
+    """The events of one type. A search reads one type, and similar events compress well."""
+
+    def __init__(self) -> None:
+        self.places = array("Q")
+        """The position of each event among the events of all types."""
+        self._blocks: list[bytes] = []
+        self._open: list[bytes] = []
+        # The number of events at the start of the first block that were dropped.
+        self._dropped = 0
+        self._unpacked: tuple[bytes, list[bytes]] = (b"", [])
+
+    def append(self, place: int, line: Line) -> None:
+        self.places.append(place)
+        self._open.append(marshal.dumps(line))
+        if len(self._open) == _BLOCK_COUNT:
+            self._blocks.append(zlib.compress(marshal.dumps(self._open)))
+            self._open = []
+
+    def at(self, place: int) -> Line:
+        block, row = divmod(self._dropped + bisect_left(self.places, place), _BLOCK_COUNT)
+        rows = self._open
+        if block < len(self._blocks):
+            packed = self._blocks[block]
+            if self._unpacked[0] is not packed:
+                self._unpacked = packed, _load(zlib.decompress(packed))
+            rows = self._unpacked[1]
+        line: Line = _load(rows[row])
+        return line
+
+    def drop_before(self, place: int) -> None:
+        """Forget the events before a position, and free the blocks that hold no others."""
+        count = bisect_left(self.places, place)
+        block_count, self._dropped = divmod(self._dropped + count, _BLOCK_COUNT)
+        del self._blocks[:block_count], self.places[:count]
+
+
+def _load(data: bytes) -> Any:
+    return marshal.loads(data)  # noqa: S302 - this process wrote the data
+
+
+class _AllEvents:
+    """The events in order of arrival, read like a list. Positions survive dropping old events."""
+
+    def __init__(self) -> None:
+        self.first = 0
+        self.columns: list[_Column] = []
+        self.column_numbers = bytearray()
+        """The column of each event. The log format has fewer than 256 types of event."""
+
+    def __len__(self) -> int:
+        return self.first + len(self.column_numbers)
+
+    def __getitem__(self, place: int) -> Line:
+        return self.columns[self.column_numbers[place - self.first]].at(place)
+
+    def __iter__(self) -> Iterator[Line]:
+        return (self[place] for place in range(self.first, len(self)))
+
+
+class PackedLines(Lines):
+    """``Lines`` for a run that adds instances and drops old events. Not thread-safe."""
+
+    def __init__(self, instances: Mapping[str, int]) -> None:
+        self._all = _AllEvents()
+        self._column_numbers: dict[str, int] = {}
+        self._places: dict[str, array[int]] = {}
+        super().__init__(instances, self._all, self._places)  # type: ignore[arg-type]
+
+    def update_instances(self) -> None:
+        """Keep the events of the instances that are in the mapping now."""
+        self._numbers = frozenset(self.instances.values())
+
+    def keeps(self, line: Line) -> bool:
+        """Return whether an event belongs to a named instance, or to none."""
+        return line.get("instance") is None or line["instance"] in self._numbers
+
+    def extend(self, lines: Iterable[Line]) -> None:
+        """Append events."""
+        for line in filter(self.keeps, lines):
+            event, columns = line["event"], self._all.columns
+            if event not in self._places:
+                self._column_numbers[event] = len(columns)
+                columns.append(_Column())
+                self._places[event] = columns[-1].places
+            number = self._column_numbers[event]
+            columns[number].append(len(self._all), line)
+            self._all.column_numbers.append(number)
+
+    def drop_before(self, place: int) -> None:
+        """Forget the events before a position."""
+        del self._all.column_numbers[: place - self._all.first]
+        self._all.first = place
+        for column in self._all.columns:
+            column.drop_before(place)

@@ -1,0 +1,268 @@
+"""The recording of a live run, which is split into parts so that its memory use is bounded."""
+
+import contextlib
+import sys
+from collections.abc import Callable, Iterator, Mapping
+from pathlib import Path
+from typing import Any, Final
+
+from orchestrator.harness.runner import RealRun
+from orchestrator.results.consistent_cut import At
+from orchestrator.results.journal import NODE as LAB
+from orchestrator.results.writer import _ALL_UNDONE, _LONG_COUNT
+from orchestrator.web.live._closer import Closer, Outcome, worst_verdict
+from orchestrator.web.live._fault_record import FaultRecord
+from orchestrator.web.live._part import Part, part_size
+from orchestrator.web.live._watch import LiveWatch
+from orchestrator.web.live.commands import _AUTOMATIC, Situation
+from orchestrator.web.live.feed import Bells
+from orchestrator.web.live.scenario_export import Notes
+from orchestrator.web.live.wait_conditions import Seen, Sight
+from paxos.lab.operations import Operation
+
+_ARRIVAL_LIMIT_S: Final = 60.0
+_HEADING: Final = ("run", "scenario", "title", "world", "members", "instances", "settings")
+_KEPT_COUNT: Final = 1_000
+"""How many completed requests, and how many automatic instance names, a new part remembers."""
+
+
+class Recorder:
+    """The events and commands of a live run. Only the controller thread may change parts.
+
+    Args:
+        folder: the directory of the first part. Its name is the run's.
+        find_ends: returns a position of each node that is after all of its events so far.
+
+    Attributes:
+        played: the run. The caller sets it before any event arrives.
+        notes: the commands of the current part.
+    """
+
+    played: RealRun
+
+    def __init__(
+        self,
+        folder: Path,
+        situation: Situation,
+        bells: Bells,
+        find_ends: Callable[[], dict[str, At]],
+    ) -> None:
+        self._first_folder = folder
+        self._situation = situation
+        self._bells = bells
+        self._find_ends = find_ends
+        self._size = self._limit = part_size()
+        self._closer = Closer()
+        self._number = 1
+        self._bounds: dict[str, Any] = {}
+        self._sight = Sight()
+        self._first_request = 1
+        self._carried: list[Operation] = []
+        self._holds: list[None] = []
+        self.notes = Notes(situation.members, manual=situation.manual)
+        self.faults = FaultRecord()
+        self.part = Part(folder, bells, self._table)
+        # The first instance gets its number just before events arrive. begin() makes a copy.
+        self.part.instances = situation.instances
+        self.watch = LiveWatch(situation.instances, self.part.take, self.faults.take_event)
+
+    def begin(self, highest_instance: int) -> None:
+        """Describe the first part, once the run has started. Nodes have seen no higher instance."""
+        self.part.instances = dict(self._situation.instances)
+        self.part.pieces = self.played.pieces
+        self.part.checker.notice()
+        starts = {
+            node: (own[0]["incarnation"], own[0]["first"])
+            for node, own in self.played.pieces.items()
+            if own
+        }
+        self._bounds = {
+            "starts": starts,
+            "first_instance": highest_instance + 1,
+            "highest_before": highest_instance,
+            "preamble_last": 0,
+        }
+        self.part.write_table()
+
+    def add_instance(self, name: str, number: int) -> None:
+        """Name an instance that no node has seen."""
+        self._situation.instances[name] = self.part.instances[name] = number
+        self.watch.update_instances()
+        self.part.write_table()
+
+    def seen(self, cut_off: frozenset[str], *, has_rules: bool) -> Seen:
+        """Take a snapshot of the progress that this part's exported scenario could wait for."""
+        requests = self._requests()
+        seen = self.watch.wait_for(
+            lambda lines: self._sight.look(lines, requests, cut_off, has_rules=has_rules), 0.0
+        )
+        assert seen is not None, "one looks before one waits"
+        return seen
+
+    def state(self) -> dict[str, Any]:
+        """Return the fields of ``live.json`` that a run has from its second part on."""
+        if self._number == 1:
+            return {}
+        previous, verdict = self.part.extras["previous_part"], worst_verdict(self._closer.outcomes)
+        return {"part": {"number": self._number, "previous": previous, "verdict": verdict}}
+
+    @property
+    def is_short(self) -> bool:
+        """Whether the run has one part, which is small enough to be checked in memory."""
+        return self._number == 1 and self.watch.part_count < _LONG_COUNT
+
+    @property
+    def is_full(self) -> bool:
+        """Whether the current part has reached its size."""
+        return self.watch.part_count >= self._limit
+
+    @contextlib.contextmanager
+    def remembering(self) -> Iterator[None]:
+        """Keep all requests, names and events until the block ends. Thread-safe."""
+        self._holds.append(None)
+        try:
+            yield
+        finally:
+            self._holds.pop()
+
+    def start_next_part(self, seen: Seen, settings: Mapping[str, Any]) -> None:
+        """Close the current part in the background, and continue in a new one.
+
+        The nodes are only asked for their positions, so they and their clients notice nothing.
+
+        Args:
+            seen: the progress at the end of the current part.
+            settings: the settings that commands have changed.
+        """
+        old, first = self.part, self._first_folder
+        try:
+            new = Part(
+                first.with_name(f"{first.name}-part-{self._number + 1}"), self._bells, self._table
+            )
+        except OSError as error:
+            print(f"Cannot start the next part of the live run: {error}", file=sys.stderr)
+            self._limit += self._size
+            return
+        self.notes.end(seen)
+        # Hold back the replies to clients, so that none is logged before the new run_started.
+        with self.played.world.answering:
+            self.played.journal.write("run_finished", completed=True, reason="")
+            job = self._job([])
+            self._open(new, settings)
+        self._close(old, job, is_last=False)
+        if not self._holds:
+            self._forget_old_names()
+            self.watch.forget_old_events()
+
+    def end(self) -> list[Outcome]:
+        """Close the last part, and wait for the results of all."""
+        played, count = self.played, self.notes.command_count
+        wrong = [text for text in (played.failure, *played.left) if text]
+        evidence = "; ".join(wrong) or f"{count} command{'' if count == 1 else 's'}"
+        job = self._job([{"expectation": _ALL_UNDONE, "met": not wrong, "evidence": evidence}])
+        self.watch.switch(lambda _lines: None)
+        self._close(self.part, job, is_last=True)
+        return self._closer.wait()
+
+    def stop_checking(self) -> None:
+        """Stop the live checker of the current part."""
+        self.part.checker.close()
+
+    def _open(self, new: Part, settings: Mapping[str, Any]) -> None:
+        """Switch to a new part, and start it with the active faults and the pending requests."""
+        played, faults = self.played, self.faults.events()
+        new.extras = {"previous_part": self.part.live.run}
+        lasts, highest = self.watch.switch(new.take)
+        starts = {node: (incarnation, seq + 1) for node, (incarnation, seq) in lasts.items()}
+        new.pieces = {node: [] for node in played.pieces} | {
+            node: [{"incarnation": at[0], "first": at[1], "last": None}]
+            for node, at in starts.items()
+        }
+        self.part, self._number, self._limit = new, self._number + 1, self._size
+        begins = {node: f"{node}/{at[0]}/{at[1]}" for node, at in starts.items()}
+        table = new.table()
+        heading = {name: table[name] for name in _HEADING}
+        played.journal.write(
+            "run_started", **heading, predict=played.scenario.predict, begins=begins, fresh=True
+        )
+        for fields in faults:
+            played.journal.write(**fields)
+        self._bounds = self._bounds | {
+            "starts": starts,
+            "highest_before": max(
+                highest, self._bounds["highest_before"], *self._situation.instances.values()
+            ),
+            "preamble_last": self.watch.of_node(LAB)[-1]["seq"],
+        }
+        self._start_notes(settings)
+        new.write_table()
+
+    def _start_notes(self, settings: Mapping[str, Any]) -> None:
+        situation, requests = self._situation, self.played.operations.all
+        self._carried = [one for one in requests if not one.outcome]
+        self._first_request = requests[-1].number + 1 if requests else 1
+        self._sight = Sight()
+        self._sight._skip(self.watch.lines)
+        self.notes = Notes(situation.members, manual=situation.manual)
+        self.notes.steps += map(dict, self.faults.steps(settings))
+        names = {number: name for name, number in situation.instances.items()}
+        for one in self._carried:
+            request = {"at": one.node, "value": one.value, "instance": names[one.instance]}
+            self.notes.steps.append({"propose": {**request, "name": one.name, "background": True}})
+
+    def _job(self, expectations: list[dict[str, Any]]) -> dict[str, Any]:
+        """Describe the current part for the process that closes it."""
+        table, own = self.part.table(), {one.number for one in self._requests()}
+        title = self.notes.title + (f" (part {self._number})" if self._number > 1 else "")
+        steps = [content for step in self.notes.steps for content in step.values()]
+        used = [
+            one["instance"] for one in steps if isinstance(one, Mapping) and one.get("instance")
+        ]
+        names = dict.fromkeys([*self.part.instances, *used]) or [self._situation.current]
+        return {
+            "table": table | {"title": title, "part": {"number": self._number, **self._bounds}},
+            "history": [one for one in self.played.operations.history() if one["operation"] in own],
+            "scenario": self.notes.data(table["run"], names) if steps else None,
+            "expectations": expectations,
+        }
+
+    def _close(self, part: Part, job: dict[str, Any], *, is_last: bool) -> None:
+        part.checker.close()
+        # A logged reply to a client needs the nodes' events that justify it, which may be late.
+        job["table"]["part"]["ends"] = self.watch.end_part(self._find_ends(), _ARRIVAL_LIMIT_S)
+        self._closer.submit(part, job, is_last=is_last)
+
+    def _requests(self) -> list[Operation]:
+        """Return the requests that were sent in this part, or were pending at its start."""
+        requests = self.played.operations.all
+        return self._carried + [one for one in requests if one.number >= self._first_request]
+
+    def _forget_old_names(self) -> None:
+        situation, operations = self._situation, self.played.operations
+        old = operations.all[:-_KEPT_COUNT]
+        operations.all = [one for one in old if one in self._carried] + operations.all[len(old) :]
+        situation.operations = {one.name for one in operations.all}
+        in_use = {one.instance for one in operations.all}
+        # The first name stays, because settings are changed and restored from its number on.
+        automatic = [name for name in situation.instances if _AUTOMATIC.fullmatch(name)]
+        for name in automatic[1:-_KEPT_COUNT]:
+            if situation.instances[name] not in in_use:
+                del situation.instances[name]
+                situation._forgotten_count += 1
+
+    def _table(self, part: Part) -> dict[str, Any]:
+        played = self.played
+        return {
+            "v": 1,
+            "run": part.live.run,
+            "scenario": played.scenario.name,
+            "title": played.scenario.title,
+            "world": played.world.name,
+            "members": list(self._situation.members),
+            "guests": [],
+            # Copy, because the live checker reads these while the controller writes them.
+            "instances": dict(part.instances),
+            "pieces": {node: list(own) for node, own in dict(part.pieces).items()},
+            "settings": played.settings,
+            "variant": None,
+        }

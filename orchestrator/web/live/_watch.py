@@ -1,0 +1,187 @@
+"""The receiver of a live run's events, which keeps in memory only what commands need."""
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from sys import intern
+from typing import Final
+
+from orchestrator.backends.base import Sink
+from orchestrator.harness.log_watcher import Start, Watch
+from orchestrator.results.consistent_cut import At
+from orchestrator.results.journal import NODE as LAB
+from orchestrator.web.live._packed_lines import PackedLines
+from paxos.events import Line, ends_together, node_key
+from paxos.scenario import Lines
+from paxos.scenario.judge import _text
+from paxos.scenario.model import Learned
+
+_NEEDED_FOR_CUT: Final = ("incarnation", "seq", "cause")
+
+
+class LiveWatch(Watch):
+    """A ``Watch`` that passes events on to the current part of the run.
+
+    ``of_node`` returns only a node's last event, until :meth:`keep_all` is called.
+
+    Args:
+        on_own: receives each event of the orchestrator.
+
+    Attributes:
+        part_count: the number of events in the current part.
+        highest_instance: the highest instance that an event has named.
+        learned: the value that each node has learned, by the number of a named instance.
+    """
+
+    def __init__(
+        self, instances: Mapping[str, int], part: Sink, on_own: Callable[[Line], None]
+    ) -> None:
+        super().__init__(instances, self._pass_on)
+        self._part = part
+        self._on_own = on_own
+        self._packed = PackedLines(instances)
+        self._part_began = 0
+        self._keeps_all = False
+        self._old_part: Sink | None = None
+        self._late: dict[str, list[Line]] = {}
+        self.part_count = 0
+        self.highest_instance = 0
+        self.learned: dict[int, dict[str, str]] = {}
+
+    def begin(self, starts: Mapping[str, Start]) -> None:
+        """Set where the run starts in each node's log. Earlier events are dropped."""
+        with self._changed:
+            early, self._early = self._early, []
+            super().begin(starts)
+            self.lines = self._packed
+            self.update_instances()
+            self._take(early)
+
+    def update_instances(self) -> None:
+        """Start watching the instances that were added to the mapping."""
+        with self._changed:
+            # No event was missed: their numbers are above all that the nodes have seen.
+            self._packed.update_instances()
+
+    def keep_all(self, read: Callable[[], Iterable[Line]]) -> None:
+        """Load the events so far with ``read``, and keep all later ones in memory too."""
+        with self._changed:
+            loaded: dict[str, list[Line]] = {}
+            for line in read():
+                loaded.setdefault(line["node"], []).append(line)
+            self._by_node |= loaded
+            self._keeps_all = True
+
+    def positions(self) -> dict[str, At]:
+        """Return the position of each node's last event that has arrived."""
+        with self._changed:
+            before = {node: (at.incarnation, at.seq - 1) for node, at in self._starts.items()}
+            return before | {
+                node: (own[-1]["incarnation"], own[-1]["seq"])
+                for node, own in self._by_node.items()
+                if node != LAB
+            }
+
+    def events_of(self, instances: set[int]) -> list[Line]:
+        """Return the type and instance of each event in these instances."""
+        # Equal events share one dict, which keeps the list small.
+        shared: dict[tuple[str, int], Line] = {}
+        with self._changed:
+            return [
+                shared.setdefault(
+                    (line["event"], number), {"event": line["event"], "instance": number}
+                )
+                for line in self.lines.all
+                if (number := line.get("instance", 0)) in instances
+            ]
+
+    def await_learned(self, wanted: Learned, members: Sequence[str], limit_s: float) -> None:
+        """Wait until nodes have learned a value, in this part of the run or an earlier one.
+
+        Raises:
+            TimeoutError: some did not. The message says what each node has learned.
+        """
+        nodes, number = set(wanted.by or members), self.lines.instances[wanted.instance]
+
+        def all_know(_lines: Lines) -> bool | None:
+            known = self.learned.get(number, {})
+            return all(n in known and wanted.value in (None, known[n]) for n in nodes) or None
+
+        if not self.wait_for(all_know, limit_s):
+            known = sorted(dict(self.learned.get(number, {})).items())
+            listed = ", ".join(f"{node} {value}" for node, value in known)
+            raise TimeoutError(
+                f"after {limit_s:g} s not all of {', '.join(sorted(nodes, key=node_key))} "
+                f"had learned {wanted.value or 'a value'}; known: {listed or 'nothing'}"
+            )
+
+    # --- moving to the next part ------------------------------------------------------
+
+    def switch(self, part: Sink) -> tuple[dict[str, At], int]:
+        """Send events to a new part. The old one gets the nodes' events until :meth:`end_part`.
+
+        Returns:
+            Each node's last position and the highest instance, both before the new part.
+        """
+        with self._changed:
+            self._old_part, self._part, self._late = self._part, part, {}
+            self.part_count = 0
+            return self.positions(), self.highest_instance
+
+    def end_part(self, ends: dict[str, At], limit_s: float) -> dict[str, At]:
+        """Wait for the nodes' events up to a consistent cut at or after ``ends``, and return it."""
+        while all(self._await(node, end, limit_s) for node, end in ends.items()):
+            with self._changed:
+                later = ends_together(self._late, ends)
+            if later == ends:
+                break
+            ends = later
+        with self._changed:
+            self._old_part, self._late = None, {}
+        return ends
+
+    def forget_old_events(self) -> None:
+        """Forget the events before the part that just ended, and unnamed instances."""
+        with self._changed:
+            self._packed.drop_before(self._part_began)
+            self._part_began = len(self.lines.all)
+            self.update_instances()
+            named = set(self.lines.instances.values())
+            self.learned = {key: known for key, known in self.learned.items() if key in named}
+
+    def _await(self, node: str, end: At, limit_s: float) -> bool:
+        return bool(self.wait_for(lambda _: self.positions()[node] >= end or None, limit_s))
+
+    # --- called with the lock held ------------------------------------------------------
+
+    def _take(self, lines: list[Line]) -> None:
+        super()._take(lines)
+        if not self._keeps_all:
+            for own in self._by_node.values():
+                del own[:-1]
+
+    def _pass_on(self, lines: list[Line]) -> None:
+        self._part(lines)
+        self.part_count += len(lines)
+        for line in lines:
+            self.highest_instance = max(self.highest_instance, line.get("instance") or 0)
+            if line["node"] == LAB:
+                self._on_own(line)
+            elif line["event"] in {"value_learned", "state_recovered"} and self._packed.keeps(line):
+                self._note_learned(line)
+        if self._old_part is not None:
+            self._pass_to_old_part(self._old_part, lines)
+
+    def _pass_to_old_part(self, part: Sink, lines: Sequence[Line]) -> None:
+        late = [line for line in lines if line["node"] != LAB]
+        part(late)
+        for line in late:
+            short: Line = {name: line[name] for name in _NEEDED_FOR_CUT if name in line}
+            self._late.setdefault(line["node"], []).append(short)
+
+    def _note_learned(self, line: Line) -> None:
+        known = self.learned.setdefault(line["instance"], {})
+        # A learned value is written without a sync, so a restart may have lost it.
+        found = line if line["event"] == "value_learned" else line.get("learned")
+        if found is None:
+            known.pop(line["node"], None)
+        else:
+            known[intern(line["node"])] = intern(_text(found["value"]))

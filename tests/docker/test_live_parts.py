@@ -1,0 +1,36 @@
+"""A live run on containers continues in a new part while faults are active."""
+
+import json
+
+import pytest
+
+from paxos.judging import judge_path
+from tests.support.docker_lab import lab_that_is_up
+from tests.support.web.server import lab_web, live_run
+
+pytestmark = pytest.mark.timeout(600)
+
+
+def test_faults_carry_over_into_the_next_part(tmp_path, monkeypatch):
+    """The link stays cut and the node stays paused until commands undo that."""
+    monkeypatch.setenv("PAXOS_LAB_PART_EVENTS", "400")
+    with (
+        lab_that_is_up(3, tmp_path) as lab,
+        lab_web(lab.home, "--nodes", "3") as (site, _),
+        live_run(site) as first,
+    ):
+        site.command(isolate="n3")
+        site.command(pause="n3")
+        while site.live()["run"] == first:
+            site.command(propose={"at": "n1", "value": "v", "instance": "new"})
+        live = site.live()
+        assert ([one["name"] for one in live["faults"]], live["paused"]) == (["isolate n3"], ["n3"])
+        site.command(resume="n3")
+        assert site.command(heal="all")["live"]["faults"] == []
+        status, result = site.post("live/end", {})
+        assert (status, result["verdict"], result["exit_code"]) == (200, "ok", 0), result
+        folders = [lab.home / "logs" / part["run"] for part in result["parts"]]
+        assert {judge_path(folder).verdict for folder in folders} == {"ok"}
+        rows = (folders[1] / "orchestrator.jsonl").read_bytes().splitlines()
+        applied = [one["fault"] for one in map(json.loads, rows) if one["event"] == "fault_applied"]
+        assert applied == ["isolate", "pause"]
