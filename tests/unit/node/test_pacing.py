@@ -51,7 +51,7 @@ def test_returning_peer_gets_each_learn_once_and_one_window_at_a_time(tmp_path):
         for done in range(0, len(MANY), WINDOW_COUNT):
             wanted = min(done + WINDOW_COUNT, len(MANY))
             await until(lambda wanted=wanted: len(learns(bench)) >= wanted)
-            await bench.driver.rest()
+            await bench.ask(Status(999), 2)  # It waits behind all resends that were scheduled.
             assert len(learns(bench)) == wanted
             for number in learns(bench)[done:]:
                 bench.driver.put(Arrival(Received(3, Learned(number))))
