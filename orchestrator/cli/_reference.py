@@ -71,7 +71,7 @@ _STEP_OPTIONS: Final = ("world", "nodes", "as_json")
 def markdown() -> str:
     """Return the text of the page."""
     assert isinstance(app, _Commands), "the root command knows the groups"
-    root = click.Context(app, info_name="paxos-lab")
+    root = click.Context(app, info_name="paxos-lab", **app.context_settings)
     step = _load(root, "propose", _verbs()["propose"])
     own = {option.name for option in step.command.params}.difference(_STEP_OPTIONS)
     blocks = [_INTRODUCTION, _option_table(step, own)]

@@ -62,10 +62,12 @@ def pages():
 
 def help_texts():
     """Yield the help of every command and of the Makefile."""
-    context = click.Context(app)
+    # click caches each command's help option, so use the real settings, which include `-h`.
+    context = click.Context(app, **app.context_settings)
     yield "--help", app.get_help(context)
     for name in app.list_commands(context):
-        own = app.get_command(context, name).make_context(name, [], resilient_parsing=True)
+        command = app.get_command(context, name)
+        own = command.make_context(name, [], parent=context, resilient_parsing=True)
         yield name, own.get_help()
     yield "make help", " ".join(re.findall(r"##@? (.*)", (ROOT / "Makefile").read_text("utf-8")))
 

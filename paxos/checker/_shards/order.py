@@ -3,7 +3,7 @@
 import heapq
 from bisect import bisect_left
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from operator import itemgetter
 from typing import IO, Any, Final
 
@@ -47,7 +47,7 @@ class ShardedOrder(Order):
         events: the types of event that occur in the whole log.
     """
 
-    _count_up_to = staticmethod(SortedSpool.count_up_to)
+    _count_up_to: Callable[[Any, int], int] = staticmethod(SortedSpool.count_up_to)
 
     def __init__(
         self, writers: dict[str, list[Line]], shards: list[list[int]], file: IO[bytes]

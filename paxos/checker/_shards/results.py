@@ -45,14 +45,17 @@ _Result = TypeVar("_Result", bound=_Combiner)
 
 def _combined(log: ShardedLog, new: Callable[[], _Result], *, tells: bool) -> _Result:
     """Apply the rules to all shards. Treat incarnations without events as ``apply_rules`` does."""
-    for silence_hides in (False, True):
-        result = new()
-        for judged in log.apply_rules(tells=tells, silence_hides=silence_hides):
-            if not silence_hides and judged.history.silent and judged.violations:
-                break
-            result.add(judged)
-        else:
+    result = new()
+    for judged in log.apply_rules(tells=tells, silence_hides=False):
+        if judged.history.silent and judged.violations:
             break
+        result.add(judged)
+    else:
+        return result
+    # An incarnation that logged nothing may explain the violation, so start over and allow for it.
+    result = new()
+    for judged in log.apply_rules(tells=tells, silence_hides=True):
+        result.add(judged)
     return result
 
 
@@ -64,7 +67,9 @@ class _PackedChoices(Mapping[int, Chosen | None]):
 
     def add(self, choices: Mapping[int, Chosen | None]) -> None:
         for number, one in choices.items():
-            self._packed[number] = one and marshal.dumps((one.ballot, one.value, one.acceptances))
+            self._packed[number] = (
+                None if one is None else marshal.dumps((one.ballot, one.value, one.acceptances))
+            )
 
     def __getitem__(self, number: int) -> Chosen | None:
         packed = self._packed[number]
