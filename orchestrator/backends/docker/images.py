@@ -20,10 +20,11 @@ import shutil
 import subprocess
 import sys
 import tempfile
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
+from orchestrator.backends.docker._sources import SOURCES_LABEL, sources_digest
 from orchestrator.utils.errors import LabError
 
 OFFICIAL_IMAGE: Final = "python:3.11-slim-bookworm"
@@ -371,10 +372,10 @@ def empty_wheelhouse(root: Path) -> None:
 
 
 def build_images(root: Path, say: Say, targets: Sequence[str] = ("node",)) -> None:
-    """Build the node images on whichever base image is available.
+    """Build the node images that are missing, or whose sources or base image have changed.
 
-    This runs at every start, because an image that is older than the code would mislead. With
-    the engine's cache it takes about a second if nothing has changed.
+    An image that is up to date is left alone. In the containerd image store even a fully cached
+    build can give it a new ID, and Compose would then replace all containers.
 
     Args:
         root: The project directory, which contains the Dockerfile.
@@ -384,27 +385,52 @@ def build_images(root: Path, say: Say, targets: Sequence[str] = ("node",)) -> No
         ImageError: The base image or the wheels are not available, or the build failed.
     """
     base = base_image(say)
+    digest = sources_digest(root, image_id(base) or base)
+    outdated = [target for target in targets if _built_from(IMAGE_OF_TARGET[target]) != digest]
+    if not outdated:
+        return
     if base != OFFICIAL_IMAGE:
         fill_wheelhouse(root, say)
     elif not _is_filled(root, _engine_machine()):
         # The build would otherwise use the wheels of an older lock file.
         empty_wheelhouse(root)
-    for target in targets:
+    flags, variables = _builder_options()
+    for target in outdated:
         image = IMAGE_OF_TARGET[target]
         before = image_id(image)
         say(f"building {image} on {base}")
-        command = ["docker", "build", "--quiet", "--force-rm", f"--target={target}"]
+        command = ["docker", "build", "--quiet", "--force-rm", f"--target={target}", *flags]
+        command += [f"--label={SOURCES_LABEL}={digest}"]
         command += [f"--build-arg=BASE_IMAGE={base}", f"--tag={image}", str(root)]
-        _build(root, command, say)
+        _build(root, command, variables, say)
         if before is not None and before != image_id(image):
             # This fails while a container uses the old image, which is then removed later.
             _run(["docker", "image", "rm", before], check=False)
 
 
-def _build(root: Path, command: Sequence[str], say: Say) -> None:
+def _built_from(image: str) -> str:
+    """Return the digest of the sources that ``image`` was built from, or "" if it is unknown."""
+    label = f'--format={{{{index .Config.Labels "{SOURCES_LABEL}"}}}}'
+    return _run(["docker", "image", "inspect", label, image], check=False).stdout.strip()
+
+
+def _builder_options() -> tuple[list[str], dict[str, str]]:
+    """Return the flags and environment variables that make a build store a plain image."""
+    components = ["docker", "version", "--format={{json .Server.Components}}"]
+    if "Podman" in _run(components, check=False).stdout:
+        # Use Podman's own builder. buildx would start BuildKit in a container, which needs a
+        # registry and cannot see the engine's base image.
+        return [], {"DOCKER_BUILDKIT": "0"}
+    # Some builders keep the image in their cache without --load. The legacy one rejects the flag.
+    can_load = "--load" in _run(["docker", "build", "--help"], check=False).stdout
+    # An attestation contains the time of the build, so it would change the image's ID.
+    return ["--load"] if can_load else [], {"BUILDX_NO_DEFAULT_ATTESTATIONS": "1"}
+
+
+def _build(root: Path, command: Sequence[str], variables: Mapping[str, str], say: Say) -> None:
     """Run the build. If pip fails inside it, download the wheels on the host and retry."""
     try:
-        _run(command, limit_s=BUILD_LIMIT_S)
+        _run(command, limit_s=BUILD_LIMIT_S, variables=variables)
     except ImageError as error:
         if "pip install" not in str(error) or _is_filled(root, _engine_machine()):
             raise
@@ -413,7 +439,7 @@ def _build(root: Path, command: Sequence[str], say: Say) -> None:
             fill_wheelhouse(root, say)
         except ImageError as second:
             raise ImageError(f"{error}\nFetching them on the host failed too: {second}") from second
-        _run(command, limit_s=BUILD_LIMIT_S)
+        _run(command, limit_s=BUILD_LIMIT_S, variables=variables)
 
 
 def remove_images() -> None:
@@ -457,7 +483,11 @@ def _engine_machine() -> str:
 
 
 def _run(
-    command: Sequence[str], *, limit_s: float = QUERY_LIMIT_S, check: bool = True
+    command: Sequence[str],
+    *,
+    limit_s: float = QUERY_LIMIT_S,
+    check: bool = True,
+    variables: Mapping[str, str] | None = None,
 ) -> subprocess.CompletedProcess[str]:
     """Run a command without input, and capture its output.
 
@@ -469,6 +499,7 @@ def _run(
     try:
         done = subprocess.run(
             command,
+            env={**os.environ, **(variables or {})},
             stdin=subprocess.DEVNULL,
             # Keep the streams apart: docker warns on stderr, and callers parse stdout.
             capture_output=True,

@@ -20,7 +20,8 @@ NO_IMAGE: Final = 'case "$*" in *inspect*) exit 1;; esac'
 @pytest.fixture
 def programs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Programs:
     """Nothing is installed yet, and no image is named."""
-    monkeypatch.delenv(images.BASE_IMAGE_VARIABLE, raising=False)
+    for name in (images.BASE_IMAGE_VARIABLE, "DOCKER_BUILDKIT", "BUILDX_NO_DEFAULT_ATTESTATIONS"):
+        monkeypatch.delenv(name, raising=False)
     return Programs(tmp_path / "bin", monkeypatch)
 
 
@@ -31,6 +32,11 @@ def tree(tmp_path: Path) -> Path:
     (tmp_path / "node").mkdir()
     (tmp_path / "node" / "requirements.txt").write_text("", encoding="utf-8")
     return tmp_path
+
+
+def builds(programs: Programs) -> list[str]:
+    """Return the commands that built an image."""
+    return [call for call in programs.calls if call.startswith("docker build --quiet")]
 
 
 @pytest.mark.parametrize(
@@ -122,11 +128,9 @@ def test_offline_build_uses_wheels_from_the_host(
     told: list[str] = []
     images.build_images(tree, told.append)
     assert "the build could not fetch its packages; fetching them on the host" in told
-    kinds = [call.split()[1] for call in programs.calls]
-    assert kinds.count("build") == 2
+    assert len(builds(programs)) == 2
     images.build_images(tree, told.append)
-    kinds = [call.split()[1] for call in programs.calls]
-    assert kinds.count("build") == 3
+    assert len(builds(programs)) == 3
 
 
 def test_a_build_that_fails_otherwise_is_not_repeated(programs: Programs, tree: Path) -> None:
@@ -134,7 +138,62 @@ def test_a_build_that_fails_otherwise_is_not_repeated(programs: Programs, tree: 
     programs.add("docker", 'case "$*" in build*) echo "no space left" >&2; exit 1;; esac')
     with pytest.raises(ImageError, match="no space left"):
         images.build_images(tree, print)
-    assert [call.split()[1] for call in programs.calls].count("build") == 1
+    assert len(builds(programs)) == 1
+
+
+def test_image_is_built_only_when_its_sources_or_its_base_change(
+    programs: Programs, tree: Path
+) -> None:
+    """Bytecode and files outside the image do not count."""
+    label, base = tree / "label", tree / "base"
+    base.write_text("one")
+    programs.add(
+        "docker",
+        f"""case "$*" in
+        *--label=*) all="$*"; rest=${{all#*sources=}}; echo "${{rest%% *}}" > {label};;
+        *Labels*) /bin/cat {label};;
+        *inspect*python*) /bin/cat {base};;
+        esac""",
+    )
+
+    def is_built_after_writing(name: str) -> bool:
+        (tree / name).parent.mkdir(parents=True, exist_ok=True)
+        (tree / name).write_text("changed")
+        before = len(builds(programs))
+        images.build_images(tree, print)
+        return len(builds(programs)) > before
+
+    for name in ("paxos/new.py", "node/requirements.txt", "Dockerfile", "base"):
+        assert is_built_after_writing(name), name
+    for name in ("paxos/new.py", "paxos/__pycache__/new.pyc", "README.md"):
+        assert not is_built_after_writing(name), name
+
+
+@pytest.mark.parametrize(
+    ("engine", "flags", "loads", "variables"),
+    [
+        ("Engine", "--tag", False, "buildkit= no-attestations=1"),
+        ("Engine", "--load --tag", True, "buildkit= no-attestations=1"),
+        ("Podman Engine", "--load --tag", False, "buildkit=0 no-attestations="),
+    ],
+)
+def test_build_stores_an_image_without_attestations_on_each_builder(
+    programs: Programs, tree: Path, engine: str, flags: str, variables: str, *, loads: bool
+) -> None:
+    """The builders are the legacy one, buildx, and Podman's own."""
+    seen = "buildkit=$DOCKER_BUILDKIT no-attestations=$BUILDX_NO_DEFAULT_ATTESTATIONS"
+    programs.add(
+        "docker",
+        f"""case "$*" in
+        *Components*) echo {engine};;
+        *--help) echo {flags};;
+        build*) echo "{seen}" > {tree}/seen;;
+        esac""",
+    )
+    images.build_images(tree, print)
+    (build,) = builds(programs)
+    assert ("--load" in build.split()) == loads
+    assert (tree / "seen").read_text().strip() == variables
 
 
 def test_others_can_read_the_code_whatever_the_umask_was(root: Path, tmp_path: Path) -> None:
