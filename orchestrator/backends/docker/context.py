@@ -38,10 +38,29 @@ def engine_address() -> str | None:
     name = context_name()
     if name == DEFAULT:
         return os.environ.get("DOCKER_HOST") or _SOCKET
-    digest = hashlib.sha256(name.encode()).hexdigest()
-    meta = object_in(_folder() / "contexts" / "meta" / digest / "meta.json")
-    address = meta.get("Endpoints", {}).get("docker", {}).get("Host")
+    address = _endpoint(name).get("Host")
     return None if address is None else str(address)
+
+
+def _tls_settings(name: str) -> dict[str, Any]:
+    """Return the arguments of the SDK's ``TLSConfig`` for a context; empty if it has no TLS."""
+    folder = _context_folder("tls", name) / "docker"
+    authority, certificate, key = (folder / f"{file}.pem" for file in ("ca", "cert", "key"))
+    found: dict[str, Any] = {}
+    if authority.is_file():
+        found["ca_cert"] = str(authority)
+    if certificate.is_file() and key.is_file():
+        found["client_cert"] = (str(certificate), str(key))
+    return found and found | {"verify": not _endpoint(name).get("SkipTLSVerify")}
+
+
+def _endpoint(name: str) -> dict[str, Any]:
+    meta = object_in(_context_folder("meta", name) / "meta.json")
+    return dict(meta.get("Endpoints", {}).get("docker", {}))
+
+
+def _context_folder(kind: str, name: str) -> Path:
+    return _folder() / "contexts" / kind / hashlib.sha256(name.encode()).hexdigest()
 
 
 def other_machine(address: str | None) -> str | None:

@@ -11,14 +11,15 @@ from typing import Any, Final
 
 import docker
 import requests
-from docker.context import Context
 from docker.errors import APIError, DockerException, NotFound
+from docker.tls import TLSConfig
 from docker.utils import kwargs_from_env
 
 from orchestrator.backends._timeouts import LabTimeout
 from orchestrator.backends.base import Condition, Unsafe
 from orchestrator.backends.docker.context import (
     DEFAULT,
+    _tls_settings,
     context_name,
     engine_address,
     other_machine,
@@ -95,12 +96,14 @@ def _address() -> dict[str, Any]:
     name = context_name()
     if name == DEFAULT:
         return dict(kwargs_from_env())
-    context = Context.load_context(name)
-    if context is None:
+    # The SDK's own reader finds no context unless config.json exists.
+    address = engine_address()
+    if address is None:
         raise LabError(
             f"the Docker context {name!r} does not exist: `docker context ls` lists the contexts"
         )
-    return {"base_url": context.Host, "tls": context.TLSConfig}
+    tls = _tls_settings(name)
+    return {"base_url": address, "tls": TLSConfig(**tls) if tls else False}
 
 
 @contextlib.contextmanager

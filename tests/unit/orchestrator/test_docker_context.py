@@ -12,7 +12,7 @@ import pytest
 from orchestrator.backends.base import Unsafe
 from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.context import engine_address, other_machine
-from orchestrator.backends.docker.engine import connect
+from orchestrator.backends.docker.engine import _address, connect
 from orchestrator.backends.docker.provision import UnsafeDockerCluster, bring_up
 from orchestrator.backends.docker.teardown import take_down
 from orchestrator.backends.selection import clusters_up, engine_answers
@@ -54,6 +54,31 @@ def test_a_context_names_the_engine(config: Path, engine: str) -> None:
     assert engine_answers()
     with contextlib.closing(connect()) as api:
         assert api.ping()
+
+
+def test_context_is_found_without_a_config_file(
+    config: Path, engine: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """`docker context create` does not write that file; only `docker context use` does."""
+    add_context(config, "colima", engine)
+    (config / "config.json").unlink()
+    monkeypatch.setenv("HOME", str(config))
+    monkeypatch.setenv("DOCKER_CONTEXT", "colima")
+    with contextlib.closing(connect()) as api:
+        assert api.ping()
+
+
+def test_certificates_of_a_context_are_used_and_verified(config: Path) -> None:
+    """A context without certificates uses no TLS."""
+    add_context(config, "secure", "tcp://127.0.0.1:2376", is_current=True)
+    assert not _address()["tls"]
+    folder = config / "contexts" / "tls" / hashlib.sha256(b"secure").hexdigest() / "docker"
+    folder.mkdir(parents=True)
+    files = [str(folder / name) for name in ("ca.pem", "cert.pem", "key.pem")]
+    for file in files:
+        Path(file).touch()
+    tls = _address()["tls"]
+    assert ([tls.ca_cert, *tls.cert], tls.verify) == (files, True)
 
 
 def test_the_environment_comes_first(
