@@ -47,15 +47,15 @@ LABEL lab.paxos=1
 ENV PYTHONUNBUFFERED=1 PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=/app
 # The node's user owns the mount points, because a volume inherits its owner
 # from the directory where it is first mounted: /state for a node, /states/nX
-# for the service that formats all state directories. /run/paxos is created
+# and /identity for the service that formats the disks. /run/paxos is created
 # here because runc gives a tmpfs the mode of the directory under it, which
 # would otherwise be root's with mode 0755 from the second start on.
 RUN set -eu; \
     mkdir -p /run/paxos; chmod 1777 /run/paxos; \
     echo 'paxos:x:10001:' >> /etc/group; \
     echo 'paxos:x:10001:10001:Paxos node:/nonexistent:/usr/sbin/nologin' >> /etc/passwd; \
-    for place in /state /states/n1 /states/n2 /states/n3 /states/n4 /states/n5 \
-                 /states/n6 /states/n7 /states/n8 /states/n9; do \
+    for place in /state /identity /states/n1 /states/n2 /states/n3 /states/n4 \
+                 /states/n5 /states/n6 /states/n7 /states/n8 /states/n9; do \
         mkdir -p "$place"; chown paxos:paxos "$place"; chmod 0755 "$place"; \
     done
 COPY --from=packages /packages/ /usr/local/

@@ -10,7 +10,7 @@ import sys
 import traceback
 from argparse import Namespace
 from collections.abc import Callable
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from pathlib import Path
 from typing import Final, TypeVar
 
@@ -26,6 +26,7 @@ from node.config import (
 )
 from node.runtime._signals import stop_signals_deferred
 from node.runtime.shutdown import EXIT_BUG, EXIT_CONFIGURATION, EXIT_STATE_REFUSED
+from node.state._identity_file import read_identity, write_identity
 from node.state.formatting import format_all, format_one, make_ready, read_directory
 from node.state.inspection import survey
 from node.state.recovery import INCARNATION_LIMIT, replace_disk
@@ -97,6 +98,8 @@ def _serve(arguments: list[str]) -> int:
     from node.serve import serve  # noqa: PLC0415 - slow gRPC import; only serve needs it
 
     config = read_config(arguments, os.environ)
+    if config.identity_file and not config.identity:
+        config = replace(config, identity=read_identity(Path(config.identity_file)))
     played = unsafe.played_by(config)
     config = config.with_core(played.settings)
     # Libraries log to standard error, because standard output carries the event log.
@@ -155,10 +158,18 @@ def _format_all(arguments: list[str]) -> int:
         action="store_true",
         help="succeed if a majority of the disks is healthy, and print the survey",
     )
+    parser.add_argument(
+        "--identity-file",
+        default=os.environ.get("PAXOS_IDENTITY_FILE"),
+        help="write the cluster identity to this file; implies --majority (PAXOS_IDENTITY_FILE)",
+    )
     given = parser.parse_args(arguments)
     root, cluster, members = _disks(given)
-    if given.majority:
-        print(json.dumps(asdict(make_ready(root, cluster, members))))
+    if given.majority or given.identity_file:
+        found = make_ready(root, cluster, members)
+        if given.identity_file:
+            write_identity(Path(given.identity_file), found.identity)
+        print(json.dumps(asdict(found)))
     elif format_all(root, cluster, members):
         print(f"formatted {len(members)} nodes of {cluster}")
     else:

@@ -172,6 +172,12 @@ class Config:
         "Expected cluster identity. A state directory with a different one is rejected.",
         default="",
     )
+    identity_file: str = _setting(
+        _text(".+", "a file"),
+        "File with the expected cluster identity, written by `node format-all`. "
+        "It is ignored if it is missing or `--identity` is set.",
+        default="",
+    )
     state_dir: str = _setting(
         _text(".+", "a directory"), "State directory, created by `node format`."
     )

@@ -39,7 +39,7 @@ SUBNET_PREFIX_VARIABLE: Final = "PAXOS_LAB_SUBNET_PREFIX"
 PORT_BASE_VARIABLE: Final = "PAXOS_LAB_PORT_BASE"
 TAKE_OVER_VARIABLE: Final = "PAXOS_LAB_TAKE_OVER"
 IDENTITY_VARIABLE: Final = "PAXOS_LAB_IDENTITY"
-"""The variable that passes the cluster identity of the majority of disks to Compose."""
+"""The Compose variable that overrides the cluster identity that the nodes expect."""
 
 STATES_FOLDER: Final = "/states"
 """The mount point of all volumes in the container that formats and inspects the disks."""

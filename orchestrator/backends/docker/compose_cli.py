@@ -29,6 +29,8 @@ _COMPOSE_SINCE: Final = (1, 29)
 _REPLACES_SINCE: Final = (2, 0)
 _HASH: Final = "com.docker.compose.config-hash"
 """The label in which Compose stores the hash of a container's configuration."""
+_BEING_REPLACED: Final = re.compile("[0-9a-f]{12}_")
+"""The prefix that Compose adds to a container's name while it replaces the container."""
 _PLUGIN: Final = "install Docker's plugin `docker compose`"
 OTHER_PORTS: Final = f"choose other ports: set {PORT_BASE_VARIABLE}=9000 for `make up`"
 # Fragments of Docker's errors, with advice for each. The first match wins.
@@ -112,7 +114,7 @@ def _remove_old(api: docker.APIClient, layout: Layout, wanted: Mapping[str, str]
             Compose 1, which cannot replace a container on newer engines.
     """
     there = containers_of(api, layout)
-    old = [name for name in there if not name.startswith(f"{layout.project}_")]
+    old = [name for name in there if _BEING_REPLACED.match(name)]
     old += [
         name
         for name in wanted

@@ -1,11 +1,7 @@
 x-common: &common
   image: null
-  build:
-    context: null
-    target: null
-    args:
-      # `make up` passes the base image that it found or built.
-      BASE_IMAGE: ${PAXOS_LAB_BASE_IMAGE:-python:3.11-slim-bookworm}
+  # The image is built here. An image of this name in a registry is not ours.
+  pull_policy: never
   # A node that a fault stopped stays down until the orchestrator restarts it.
   restart: "no"
   # PID 1 ignores a SIGKILL that it sends to itself, so the node must not be PID 1.
@@ -45,8 +41,16 @@ x-node: &node
 
 services:
   # Formats all state directories together, once. A node never formats its own.
+  # At each start it also writes the disks' cluster identity to a shared volume,
+  # so that a node with another cluster's disk refuses to start.
   format:
     <<: *common
+    # Only this service builds the image, because parallel builds of one name collide.
+    build:
+      context: null
+      target: null
+      args:
+        BASE_IMAGE: ${PAXOS_LAB_BASE_IMAGE:-python:3.11-slim-bookworm}
     network_mode: none
   n1:
     <<: *node

@@ -206,7 +206,7 @@ def volumes_of(api: docker.APIClient, layout: Layout) -> list[str]:
     """Return the names of a cluster's volumes that hold a disk."""
     with doing(f"listing the volumes of {layout.project}"):
         found = api.volumes(filters={"label": f"{LABEL}=1"})["Volumes"] or []
-    disks = [entry for entry in found if HOME_LABEL not in (entry["Labels"] or {})]
+    disks = [entry for entry in found if not entry["Name"].endswith(("_home", "_identity"))]
     return sorted(entry["Name"] for entry in disks if _is_of(layout, entry["Name"], entry))
 
 

@@ -2,8 +2,9 @@
 
 Everyone has the same default names, so one user could pause, recreate or delete another's
 cluster. `make up` therefore creates an owner record: an empty volume whose labels name the lab
-directory that created the cluster. It lasts as long as the disks. A cluster without a record,
-such as one from release 0.1.0, can be used by anyone.
+directory that created the cluster. It lasts as long as the disks. The Compose file declares
+the volume, so that `docker compose down -v` removes it. A cluster without these labels, such as
+one from `docker compose up` or from release 0.1.0, can be used by anyone.
 """
 
 import contextlib
@@ -15,7 +16,7 @@ import docker
 from docker.errors import NotFound
 
 from orchestrator.backends import topology as names
-from orchestrator.backends.docker.engine import COUNT_LABEL, HOME_LABEL, LABEL, doing
+from orchestrator.backends.docker.engine import COUNT_LABEL, HOME_LABEL, LABEL, containers_of, doing
 from orchestrator.backends.topology import Layout
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE, Places
@@ -63,10 +64,13 @@ def claim(api: docker.APIClient, places: Places, layout: Layout) -> None:
         HOME_LABEL: _identity(places),
         _FOLDER_LABEL: str(places.home),
         _MACHINE_LABEL: socket.gethostname(),
+        # Compose warns about a declared volume that lacks these.
+        "com.docker.compose.project": layout.project,
+        "com.docker.compose.volume": "home",
     }
     need_own(api, places, layout)
     if _read(api, layout) != wanted:
-        # The lab directory may have moved, so replace the record.
+        # Labels cannot be changed. Compose made the volume, or the lab directory has moved.
         release(api, layout)
     with doing(f"recording the owner of {layout.project}"):
         # If two commands race, the engine keeps the first volume and returns it to both.
@@ -78,9 +82,13 @@ def claim(api: docker.APIClient, places: Places, layout: Layout) -> None:
 
 def release(api: docker.APIClient, layout: Layout) -> None:
     """Remove a cluster's owner record."""
-    if has_note(api, layout):
-        with doing(f"removing the owner record of {layout.project}"):
-            api.remove_volume(note_of(layout))
+    with doing(f"removing the owner record of {layout.project}"), contextlib.suppress(NotFound):
+        api.inspect_volume(note_of(layout))
+        # The format container mounts the record. It has exited, and each `up` recreates it.
+        for name in containers_of(api, layout):
+            if name.endswith(f"{layout.project}_format"):
+                api.remove_container(name, force=True)
+        api.remove_volume(note_of(layout))
 
 
 def _read(api: docker.APIClient, layout: Layout) -> dict[str, Any]:

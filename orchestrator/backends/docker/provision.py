@@ -80,8 +80,8 @@ def _start(api: docker.APIClient, places: Places, layout: Layout, say: Say) -> N
         sound, out = disks.having(Health.SOUND), [found.node_id for found in disks.out]
         say(f"starting {len(sound)} nodes, {len(layout.cables)} links and a control network")
         # Start all nodes, because Compose 1 connects a container's networks only when it starts.
-        # Given the cluster identity, a node rejects an unusable disk before it serves.
-        compose_up(api, layout, compose, layout.members, disks.identity)
+        # A node rejects an unusable disk before it serves.
+        compose_up(api, layout, compose, layout.members)
     except BaseException:
         # Also on Ctrl-C: a new cluster that failed to start must not block other users.
         if is_new:
@@ -106,7 +106,8 @@ def make_disks_ready(
     """
     maker = f"{layout.project}_format"
     # An exited container cannot start again on a network that has been recreated.
-    is_pruned = len(engine.networks_of(api, layout)) <= len(layout.cables)
+    needed = {layout.control_network_name, *map(layout.network_name, layout.cables)}
+    is_pruned = not needed <= engine.networks_of(api, layout).keys()
     for name, container in engine.containers_of(api, layout).items():
         if name == maker or (is_pruned and container["State"] == "exited"):
             teardown.remove_container(api, name)

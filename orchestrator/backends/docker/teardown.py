@@ -1,5 +1,6 @@
 """Stopping and removal of container clusters and their data."""
 
+import contextlib
 import shutil
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
@@ -7,12 +8,13 @@ from pathlib import Path
 from typing import Any, Final
 
 import docker
+from docker.errors import NotFound
 
 from orchestrator.backends.docker import engine
 from orchestrator.backends.docker.cluster import disk_folder
 from orchestrator.backends.docker.compose_file import made_path
 from orchestrator.backends.docker.images import IMAGE_OF_TARGET, Say, has_image, remove_images
-from orchestrator.backends.docker.ownership import has_note, note_of, other_owner, release
+from orchestrator.backends.docker.ownership import note_of, other_owner, release
 from orchestrator.backends.docker.trial_resources import abandoned
 from orchestrator.backends.rpc import at_once
 from orchestrator.backends.topology import Layout
@@ -127,7 +129,18 @@ def _take_down(api: docker.APIClient, layout: Layout, say: Say) -> tuple[list[st
     if cables:
         say(f"{layout.project}: removing {len(cables)} networks")
     at_once(lambda name: _remove_network(api, name), cables)
+    # Each `up` writes this volume again.
+    identity = f"{layout.project}_identity"
+    if _has_volume(api, identity):
+        with engine.doing(f"removing the volume {identity}"):
+            api.remove_volume(identity)
     return list(found), list(cables)
+
+
+def _has_volume(api: docker.APIClient, name: str) -> bool:
+    with engine.doing(f"inspecting the volume {name}"), contextlib.suppress(NotFound):
+        return bool(api.inspect_volume(name))
+    return False
 
 
 def remove_with_disks(api: docker.APIClient, layout: Layout) -> None:
@@ -197,7 +210,7 @@ def _on_engine(places: Places, node_counts: Sequence[int], *, images: bool) -> B
             containers=containers,
             networks=(*names(engine.networks_of), *left.networks),
             volumes=(*names(engine.volumes_of), *left.volumes),
-            notes=tuple(note_of(layout) for layout in layouts if has_note(api, layout)),
+            notes=tuple(name for name in map(note_of, layouts) if _has_volume(api, name)),
             images=tuple(filter(has_image, IMAGE_OF_TARGET.values())) if images else (),
             others=tuple(others),
         )

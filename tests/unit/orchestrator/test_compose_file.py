@@ -55,6 +55,20 @@ def test_the_committed_file_is_what_the_generator_writes(root: Path) -> None:
     assert committed == compose_document(5)
 
 
+def test_env_file_names_the_project_of_make_up(root: Path) -> None:
+    """Otherwise Compose names the project after the directory, and sees no cluster."""
+    lines = (root / ".env").read_text(encoding="utf-8").splitlines()
+    assert f"COMPOSE_PROJECT_NAME={Layout(5).project}" in lines
+
+
+def test_each_image_is_built_by_one_service_and_never_pulled(document: dict[str, Any]) -> None:
+    """Parallel builds of one name collide, and a registry's image of that name is not ours."""
+    services = document["services"].values()
+    built = [body["image"] for body in services if "build" in body]
+    assert sorted(built) == sorted({body["image"] for body in services})
+    assert all(body["pull_policy"] in {"never", "build"} for body in services)
+
+
 def test_each_pair_of_nodes_has_its_own_network(layout: Layout, document: dict[str, Any]) -> None:
     """No other node is on that network."""
     ends: dict[str, set[str]] = {}
@@ -151,10 +165,13 @@ def test_control_denies_all_peer_addresses_but_not_the_orchestrator(
 def test_state_is_on_named_volumes_only(document: dict[str, Any]) -> None:
     """The folders that Docker Desktop shares with its host don't lock reliably."""
     for name, body in document["services"].items():
-        mounts = dict(mount.split(":") for mount in body["volumes"])
+        mounts = dict(mount.split(":", 1) for mount in body["volumes"])
         assert mounts.keys() <= document["volumes"].keys()
         if name != "format":
-            assert mounts == {name: body["environment"]["PAXOS_STATE_DIR"]}
+            assert mounts == {
+                name: body["environment"]["PAXOS_STATE_DIR"],
+                "identity": "/identity:ro",
+            }
     # A driver's options could make a shared folder of a named volume.
     assert all(body.keys() == {"name", "labels"} for body in document["volumes"].values())
 
@@ -195,7 +212,8 @@ def test_nodes_wait_until_all_directories_are_made(
     nodes = [f"n{i}" for i in layout.node_ids]
     assert all(document["services"][node]["depends_on"] == condition for node in nodes)
     maker = document["services"]["format"]
-    assert maker["volumes"] == [f"{node}:/states/{node}" for node in nodes]
+    disks = [f"{node}:/states/{node}" for node in nodes]
+    assert maker["volumes"] == [*disks, "identity:/identity", "home:/owner:ro"]
     assert maker["command"][maker["command"].index("--members") + 1] == ",".join(nodes)
 
 
@@ -310,5 +328,5 @@ def test_only_the_default_cluster_has_a_committed_file(tmp_path: Path) -> None:
     assert list(tmp_path.iterdir()) == []
     path = compose_file(tmp_path, Layout(7))
     assert path == tmp_path / "state" / "compose" / "docker-compose.7.yml"
-    context = parse(path.read_text(encoding="utf-8"))["services"]["n7"]["build"]["context"]
+    context = parse(path.read_text(encoding="utf-8"))["services"]["format"]["build"]["context"]
     assert (path.parent / context).resolve() == tmp_path
