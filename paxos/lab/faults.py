@@ -30,7 +30,8 @@ _DISK_EVIDENCE: Final = {
 class Faults:
     """The faults injected into a cluster. Leaving the context undoes all of them.
 
-    A fault that cannot be applied or confirmed raises one of the world's ``errors``.
+    A fault that cannot be applied or confirmed raises one of the world's ``errors``. If the
+    undo then fails too, the error that leaves the context describes both failures.
 
     Attributes:
         cuts, rules: the active cuts and message filter rules, by name.
@@ -48,8 +49,16 @@ class Faults:
     def __enter__(self) -> Self:
         return self
 
-    def __exit__(self, *_: object) -> None:
-        self.undo_all()
+    def __exit__(self, *raised: object) -> None:
+        first = next((one for one in raised if isinstance(one, Exception)), None)
+        try:
+            self.undo_all()
+        except self._error as not_undone:
+            if first is None:
+                raise
+            # An undo often fails only because its fault did, so the first error must be shown.
+            text = str(first) if isinstance(first, self._world.errors) else repr(first)
+            raise self._error(f"{text}; {not_undone}") from first
 
     def undo_all(self) -> None:
         """Undo every fault in reverse order. Restart nodes if the cluster outlives the run."""

@@ -11,6 +11,7 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, Final
+from unittest.mock import Mock
 
 import pytest
 
@@ -22,6 +23,7 @@ from orchestrator.backends.readiness import make_whole
 from orchestrator.backends.rpc import Clients
 from orchestrator.harness.legacy_faults import Faults
 from orchestrator.harness.message_filters import GateTable
+from orchestrator.harness.network import Network
 from orchestrator.harness.runner import Runner
 from orchestrator.results.journal import Journal
 from orchestrator.results.writer import collect
@@ -196,6 +198,18 @@ def test_every_fault_is_undone_when_a_step_raises(
     # The last one first.
     assert undone == ["pause", "kill", "partition", "delay", "hold"]
     assert [problems(line) for line in told.lines] == [[] for _ in told.lines]
+
+
+def test_failed_undo_does_not_hide_the_error_of_its_fault(
+    faults: Faults, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Benchmarks and library users inject faults without a scenario runner."""
+    first = LabError("cut failed")
+    monkeypatch.setattr(Network, "cut", Mock(side_effect=first))
+    monkeypatch.setattr(Network, "mend", Mock(side_effect=LabError("heal failed")))
+    with pytest.raises(LabError, match=r"^cut failed; not .*heal failed") as raised, faults:
+        faults.cut(Cut("cut", "cut", (("n1",), ("n2",))))
+    assert raised.value.__cause__ is first
 
 
 def test_failed_undo_does_not_stop_the_others() -> None:

@@ -5,6 +5,7 @@ import json
 import os
 import signal
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import grpc
 import pytest
@@ -107,6 +108,19 @@ def test_silent_node_aborts_only_its_own_run_and_the_log_is_kept(
     assert "n2 did not answer Info" in printed
     assert json.loads((results[0].folder / "verdict.json").read_text())["verdict"] == "ok"
     assert "Safety held" in printed
+
+
+@pytest.mark.parametrize("error", [LabError("cut failed"), OSError("cut failed")])
+def test_failed_fault_and_failed_undo_are_both_reported_and_the_run_is_kept(
+    series, monkeypatch, error
+):
+    """The first error is one that a backend raises, or an unexpected one."""
+    monkeypatch.setattr(Network, "cut", Mock(side_effect=error))
+    monkeypatch.setattr(Network, "mend", Mock(side_effect=LabError("heal failed")))
+    code, (result,), printed = series(scenario("halfway", {"isolate": "n3"}))
+    assert code == 2
+    for text in (printed, (result.folder / "verdict.json").read_text()):
+        assert text.index("cut failed") < text.index("heal failed")
 
 
 def test_series_continues_after_a_run_that_could_not_start(series, monkeypatch):
