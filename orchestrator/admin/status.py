@@ -40,7 +40,7 @@ _STYLES = {
 
 
 def read_status(places: Places, found: FoundCluster) -> dict[str, Any]:
-    """Return the nodes, links, faults and excluded nodes as JSON data.
+    """Return the nodes, links, faults, ports and excluded nodes as JSON data.
 
     Raises:
         LabError: the Docker engine does not answer.
@@ -82,7 +82,7 @@ def _of_local(places: Places, found: FoundCluster) -> dict[str, Any]:
 
 def _at_rest(nodes: list[dict[str, Any]], roster: Membership) -> dict[str, Any]:
     links: dict[str, list[str]] = {"ready": [], "missing": []}
-    return {"nodes": nodes, "links": links, "faults": [], **_of_roster(roster)}
+    return {"nodes": nodes, "links": links, "faults": [], "ports": {}, **_of_roster(roster)}
 
 
 def _of_roster(roster: Membership) -> dict[str, Any]:
@@ -128,8 +128,15 @@ def _of_running(
             *_of_conditions([node for node in nodes if node["node"] not in roster.out]),
             *_of_gates(infos),
         ],
+        "ports": {node["node"]: _ports(node) for node in nodes},
         **_of_roster(roster),
     }
+
+
+def _ports(node: dict[str, Any]) -> dict[str, int]:
+    """Return the port of each of a node's services that has an address."""
+    keys = {"client": "paxos", "control": "control"}
+    return {name: int(node[key].rpartition(":")[2]) for name, key in keys.items() if node.get(key)}
 
 
 def _outside(cluster: ClusterInspector, node: str) -> dict[str, Any]:
@@ -206,7 +213,8 @@ def rule_in_words(rule: control_pb2.GateRule) -> str:
 
 def show_status(console: Console, status: dict[str, Any]) -> None:
     """Print the nodes, the links and the faults."""
-    table = new_table("", "condition", "incarnation", "highest instance", "links ready", "ports")
+    headings = "condition", "incarnation", "highest\ninstance", "links ready"
+    table = new_table("", *headings, "client\nport", "control\nport")
     out = {absent["node"] for absent in status["out"]}
     for node in status["nodes"]:
         is_up = node["condition"] in {Condition.RUNNING, Condition.PAUSED}
@@ -247,12 +255,13 @@ def _row(node: dict[str, Any]) -> list[Text]:
     if node.get("exit_code") is not None:
         text += f" ({node['exit_code']})"
     links = node.get("links_up")
-    ports = [node[kind].partition(":")[2] for kind in ("paxos", "control") if kind in node]
+    ports = _ports(node)
     cells = [
         str(node.get("incarnation", "-")),
         str(node.get("highest_instance", "-")),
         "-" if links is None else " ".join(links) or "none",
-        " ".join(ports) or "-",
+        str(ports.get("client", "-")),
+        str(ports.get("control", "-")),
     ]
     return [Text(node["node"]), Text(text, _STYLES.get(condition, "")), *map(Text, cells)]
 

@@ -328,7 +328,7 @@ def _confirm_removal() -> bool:
 @NODES
 @JSON
 def status(world: str | None, nodes: str | None, *, as_json: bool) -> None:
-    """Show nodes, links and active faults."""
+    """Show nodes, ports, links and active faults."""
     from orchestrator.admin.discovery import find
     from orchestrator.admin.status import read_status, show_status
     from orchestrator.console.narrator import make_console

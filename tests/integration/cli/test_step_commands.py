@@ -205,6 +205,18 @@ def test_status_and_state_query_the_nodes(up):
     up.done("start")
 
 
+def test_status_says_which_port_serves_clients(up):
+    """Local nodes and containers use the two ranges in opposite ways."""
+    status = up.json("status")
+    client = int(status["nodes"][0]["paxos"].rpartition(":")[2])
+    assert status["ports"] == {
+        f"n{i + 1}": {"client": client + i, "control": client + 100 + i} for i in range(3)
+    }
+    printed = " ".join(up.done("status").split())
+    assert printed.index("client") < printed.index("control")
+    assert f" {client} {client + 100} " in printed
+
+
 def test_scenario_with_active_faults_fails_or_asks_on_a_terminal(up):
     """After confirmation the scenario runs, and the cluster is started again."""
     scenario = "scenario sizes --nodes 3"
