@@ -7,7 +7,8 @@ same bytes as the reference encoder (docs/reference/log-format.md):
 - :meth:`Log.write` writes lifecycle events (start, links, faults, rejections) at once.
   It uses structlog, with the reference encoder as the last processor.
 - :meth:`Log.gather` buffers protocol events, dozens per decision. It encodes them with
-  orjson, and :meth:`Log.flush` writes them together.
+  orjson, or with the slower reference encoder if orjson is not installed.
+  :meth:`Log.flush` writes them together.
 """
 
 import os
@@ -17,17 +18,23 @@ from dataclasses import dataclass
 from functools import lru_cache
 from typing import Any, Final
 
-import orjson
 import structlog
 
 from paxos.events import CATALOGUE, SCHEMA_VERSION, Line, encode
 from paxos.protocol.ballot import NodeId, node_name
 
+try:
+    import orjson
+except ImportError:
+    _HAS_ORJSON = False
+else:
+    _HAS_ORJSON = True
+    _OPTIONS: Final = orjson.OPT_APPEND_NEWLINE | orjson.OPT_PASSTHROUGH_DATACLASS
+
 STANDARD_OUTPUT: Final = 1
 
 _FREE_KINDS: Final = frozenset({"object", "fault", "rules"})
 """Field kinds that may hold a float, which orjson formats differently from the reference."""
-_OPTIONS: Final = orjson.OPT_APPEND_NEWLINE | orjson.OPT_PASSTHROUGH_DATACLASS
 
 
 class LogBroken(Exception):
@@ -121,10 +128,13 @@ class Log:
         or a client.
         """
         assert not self._ended, f"a line behind the last one: {line}"
-        form = _form(line["event"], *line)
+        form = _form(line["event"], *line) if _HAS_ORJSON else {}
         whole = self._head(None, "", form | line)
+        if not form:
+            self._gathered.append(encode(whole))
+            return
         try:
-            data = orjson.dumps(whole, option=_OPTIONS) if form else encode(whole)
+            data = orjson.dumps(whole, option=_OPTIONS)
         except orjson.JSONEncodeError:
             # The reference encoder handles integers over 64 bits, or raises a clear error.
             data = encode(whole)

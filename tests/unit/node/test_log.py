@@ -1,9 +1,13 @@
 """Buffered log events match the reference encoder and are written in order, in one write."""
 
+import runpy
+import sys
+
 import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
+import node.log
 from node.log import Log
 from paxos.events import CATALOGUE, SCHEMA_VERSION, LogFormatError, decode, encode
 
@@ -21,6 +25,16 @@ class Writes(list):
     write = list.append
 
 
+@pytest.fixture(scope="module", params=["as installed", "without orjson"])
+def log_class(request):
+    """The class Log, also from a copy of its module that could not import orjson."""
+    if request.param == "as installed":
+        return Log
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setitem(sys.modules, "orjson", None)
+        return runpy.run_path(node.log.__file__)["Log"]
+
+
 @st.composite
 def lines(draw):
     """Generate an event of any type, with its fields in any order."""
@@ -33,12 +47,12 @@ def lines(draw):
     } | {"event": event}
 
 
-@given(lines())
-@example(READY | {"instance_count": 2**64})
-@example({"event": "node_stopped", "reason": "".join(map(chr, range(0x2030))) + "😀"})
-def test_buffered_event_matches_the_reference_encoder(line):
+@given(line=lines())
+@example(line=READY | {"instance_count": 2**64})
+@example(line={"event": "node_stopped", "reason": "".join(map(chr, range(0x2030))) + "😀"})
+def test_buffered_event_matches_the_reference_encoder(log_class, line):
     """Includes large integers, control characters and floats."""
-    log = Log(2, 3, writes := Writes(), now_ns=lambda: 7)
+    log = log_class(2, 3, writes := Writes(), now_ns=lambda: 7)
     log.gather(line)
     assert str(log.last) == "n2/3/1"
     log.flush()
@@ -60,7 +74,7 @@ def test_buffered_events_are_flushed_before_an_immediate_write():
 @pytest.mark.parametrize(
     "line", [{"event": "none"}, READY | {"more": 1}, {"event": "node_stopped", "reason": "\ud800"}]
 )
-def test_invalid_event_is_not_buffered(line):
+def test_invalid_event_is_not_buffered(log_class, line):
     """An unknown type or field, or a lone surrogate."""
     with pytest.raises(LogFormatError):
-        Log(1, 1, Writes()).gather(line)
+        log_class(1, 1, Writes()).gather(line)
