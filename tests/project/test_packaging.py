@@ -20,6 +20,10 @@ from packaging.requirements import Requirement
 from orchestrator.backends.docker import images
 
 LOCKS = ("node/requirements.txt", "requirements.txt", "requirements-dev.txt")
+OFFLINE = (
+    "WARNING: Retrying after connection broken by 'NewConnectionError()'\n"
+    "ERROR: No matching distribution found for click==1"
+)
 
 
 def pins(lock: Path) -> dict[str, str]:
@@ -69,8 +73,38 @@ class TestLocks:
     ) -> None:
         """A dependency that isn't locked would be missing from .venv."""
         wanted = project["project"]["dependencies"]
-        names = {one.partition(";")[0].replace(".", "-") for one in wanted}
+        names = {Requirement(one).name.replace(".", "-") for one in wanted}
         assert names <= set(pins(root / "requirements.txt"))
+
+    def test_every_dependency_has_a_lower_bound_that_the_lock_satisfies(
+        self, root: Path, project: dict[str, Any]
+    ) -> None:
+        """`.ci/lowest` installs exactly these bounds."""
+        locked = pins(root / "requirements.txt")
+        for one in map(Requirement, project["project"]["dependencies"]):
+            assert [bound.operator for bound in one.specifier] == [">="], one
+            assert locked[one.name.replace(".", "-")] in one.specifier, one
+
+    @pytest.mark.parametrize(
+        ("name", "pattern"),
+        [("grpcio", "GRPC_GENERATED_VERSION = '(.*)'"), ("protobuf", "Python Version: (.*)")],
+    )
+    def test_lower_bounds_are_those_of_the_generated_code(
+        self, root: Path, project: dict[str, Any], name: str, pattern: str
+    ) -> None:
+        """The generated modules refuse to load with an older version."""
+        code = "".join(path.read_text("utf-8") for path in (root / "node/wire").glob("*_pb2*.py"))
+        (version,) = set(re.findall(pattern, code))
+        assert f"{name}>={version}" in project["project"]["dependencies"]
+
+    def test_orjson_is_required_only_where_it_has_wheels(self, project: dict[str, Any]) -> None:
+        """Elsewhere, `pip install` would need a Rust compiler."""
+        (name,) = (one for one in project["project"]["dependencies"] if one.startswith("orjson"))
+        needed = [
+            Requirement(name).marker.evaluate({"python_version": python, "platform_machine": cpu})
+            for python, cpu in [("3.11", "x86_64"), ("3.15", "x86_64"), ("3.11", "riscv64")]
+        ]
+        assert needed == [True, False, False]
 
     def test_numpy_is_required_only_where_it_has_wheels(
         self, root: Path, project: dict[str, Any]
@@ -155,7 +189,12 @@ class TestVirtualEnvironment:
             '  "-m venv .venv") mkdir -p .venv/bin; cp "$0" .venv/bin/python ;;\n'
             "  *--editable*) mkdir -p .venv/lib/python3/site-packages\n"
             "    pwd > .venv/lib/python3/site-packages/_paxos_lab.pth ;;\n"
-            '  *"pip install"*) exit "${PIP_EXIT:-0}" ;;\n'
+            '  *"pip install"*) for list; do :; done\n'
+            '    for name in $NO_WHEEL; do case "$*" in *--only-binary*)\n'
+            '      ! grep -q "^$name==" "$list" ||\n'
+            '        { echo "ERROR: No matching distribution found for $name==1"; exit 1; } ;;\n'
+            "    esac; done\n"
+            '    echo "$PIP_SAYS"; exit "${PIP_EXIT:-0}" ;;\n'
             "esac\n",
             encoding="utf-8",
         )
@@ -196,12 +235,59 @@ class TestVirtualEnvironment:
 
     def test_failed_set_up_is_repeated(self, tree: Path) -> None:
         """An interrupted set-up leaves no stamp, so the next one repairs it."""
-        code, _, said = self.set_up(tree, PIP_EXIT="1")
+        code, _, said = self.set_up(tree, PIP_EXIT="1", PIP_SAYS=OFFLINE)
         assert code == 1
         assert "can reach a package index" in said
         code, asked, _ = self.set_up(tree)
         assert code == 0
         assert "--require-hashes" in asked
+
+    def lock(self, tree: Path, *names: str) -> None:
+        """Write a lock file that pins these packages."""
+        text = "".join(f"{name}==1 \\\n    --hash=a\n" for name in names)
+        (tree / "requirements.txt").write_text(text, encoding="utf-8")
+
+    @pytest.mark.parametrize("missing", ["orjson", "numpy", "numpy orjson"])
+    def test_optional_package_without_a_wheel_is_skipped(self, tree: Path, missing: str) -> None:
+        """Nothing is compiled, and every other package is installed."""
+        names = {"click", "numpy", "orjson", "rich"}
+        self.lock(tree, *sorted(names))
+        code, asked, said = self.set_up(tree, NO_WHEEL=missing)
+        assert code == 0
+        assert re.findall(r"Skipping (\w+), which has no wheel", said) == missing.split()
+        assert "ERROR" not in said
+        assert asked.count("--only-binary :all:") == asked.count("--requirement")
+        assert set(pins(tree / ".venv" / "requirements.txt")) == names - set(missing.split())
+
+    def test_build_of_a_required_package_is_announced_and_shown(self, tree: Path) -> None:
+        """The optional packages are not built along with it."""
+        self.lock(tree, "grpcio", "numpy", "orjson")
+        code, asked, said = self.set_up(tree, NO_WHEEL="grpcio", PIP_SAYS="Building wheel")
+        assert code == 0
+        assert said.index("no wheel of grpcio") < said.index("Building wheel")
+        assert "pip install --require-hashes" in asked
+        assert set(pins(tree / ".venv" / "requirements.txt")) == {"grpcio"}
+
+    @pytest.mark.parametrize(
+        ("output", "advice"),
+        [
+            (OFFLINE, "can reach a package index"),
+            ("OSError: [Errno 28] No space left on device", "the disk is full"),
+            ("ERROR: THESE PACKAGES DO NOT MATCH THE HASHES", "does not have the hash"),
+            ("ERROR: Failed building wheel for grpcio", "could not be built from source"),
+            ("ERROR: No matching distribution found for orjson==1", "no file of orjson"),
+            ("ERROR: something else", "read pip's error above"),
+        ],
+    )
+    def test_failed_installation_names_its_cause(
+        self, tree: Path, output: str, advice: str
+    ) -> None:
+        """The network is blamed only if pip reports a network error."""
+        code, _, said = self.set_up(tree, PIP_EXIT="1", PIP_SAYS=output)
+        assert code == 1
+        assert output in said
+        assert advice in said.splitlines()[-1]
+        assert ("can reach" in said) == (output == OFFLINE)
 
     def test_dev_set_up_includes_the_run_time_set_up(self, tree: Path) -> None:
         """Going from `make test` to `make demo` installs nothing."""
@@ -228,7 +314,7 @@ class TestVirtualEnvironment:
         python = tree.parent / "bin" / "python3"
         text = python.read_text(encoding="utf-8")
         answer = "  *sys.maxsize*) exit 1 ;;\n"
-        python.write_text(text.replace("esac", f"{answer}esac"), encoding="utf-8")
+        python.write_text(text.replace("\nesac", f"\n{answer}esac"), encoding="utf-8")
         assert "--requirement .venv/requirements.txt" in self.set_up(tree)[1]
         left = (tree / ".venv" / "requirements.txt").read_text(encoding="utf-8")
         assert left == "click==1 \\\n    --hash=a\nrich==1 \\\n    --hash=d\n"
@@ -236,7 +322,7 @@ class TestVirtualEnvironment:
     def test_an_old_python_is_refused_in_one_sentence(self, tree: Path) -> None:
         """It says what is needed and how to name another Python."""
         old = tree.parent / "bin"
-        for name in ("python3", "python3.11", "python3.12", "python3.13", "python3.14"):
+        for name in ("python3", *(f"python3.{minor}" for minor in range(11, 16))):
             (old / name).write_text("#!/bin/sh\nexit 1\n", encoding="utf-8")
             (old / name).chmod(0o755)
         code, _, said = self.set_up(tree)
