@@ -7,7 +7,7 @@ from dataclasses import dataclass
 import docker
 
 from node.state.files import RealFiles
-from node.state.inspection import survey
+from node.state.inspection import Survey, survey
 from node.state.recovery import need_replacement, replace_disk
 from orchestrator.admin.discovery import FoundCluster
 from orchestrator.backends.docker.cluster import DockerCluster, disk_folder, own
@@ -15,7 +15,7 @@ from orchestrator.backends.docker.engine import connect, containers_of, doing, l
 from orchestrator.backends.docker.images import Say, build_images
 from orchestrator.backends.docker.provision import make_disks_ready, start_cluster
 from orchestrator.backends.docker.teardown import stop_nodes
-from orchestrator.backends.docker.volumes import replace_volume, survey_volumes
+from orchestrator.backends.docker.volumes import _survey_with, replace_volume, survey_volumes
 from orchestrator.backends.incarnations import highest_in, highest_in_files, logs_of_runs
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.membership import Membership
@@ -59,12 +59,14 @@ def need_cause(places: Places, found: FoundCluster, node: str) -> None:
     """Run the checks of :func:`recover`, so that a live run is not ended for nothing."""
     with _about(found, node):
         if found.world == "local":
-            disks = survey(*LocalCluster(places, found.node_count).disks)
+            disks: Survey | None = survey(*LocalCluster(places, found.node_count).disks)
         else:
             layout = layout_of(found.node_count)
             with connect() as api:
-                disks = survey_volumes(api, layout, layout.image)
-        need_replacement(disks, node_key(node))
+                disks = _survey_with(api, layout, layout.image)
+        # Without an image the disks cannot be read. `recover` builds one and checks them itself.
+        if disks is not None:
+            need_replacement(disks, node_key(node))
 
 
 @contextlib.contextmanager

@@ -250,7 +250,9 @@ def show_status(console: Console, status: dict[str, Any]) -> None:
 def _row(node: dict[str, Any]) -> list[Text]:
     condition = node["condition"]
     text = condition
-    if node.get("health") not in {None, "healthy"} and condition == Condition.RUNNING:
+    # A node that answered has started, even if the engine has not run a health check yet.
+    usual = {None, "", "healthy", "starting" if "links_up" in node else None}
+    if node.get("health") not in usual and condition == Condition.RUNNING:
         text += f", {node['health']}"
     if node.get("exit_code") is not None:
         text += f" ({node['exit_code']})"

@@ -12,6 +12,8 @@ if TYPE_CHECKING:
     from node.state.inspection import Survey
 
 NO_CONTAINER: Final = "no container"
+_NOT_INSPECTED: Final = "its disk was not inspected"
+"""The start of the reason for a disk that nothing could read, and that may be healthy."""
 _REPAIRED_BY_UP: Final = frozenset({NO_CONTAINER, "prepared"})
 """The causes of absence that `make up` repairs without loss of the node's vote."""
 
@@ -142,7 +144,9 @@ class Membership:
     @property
     def _still_to_vote(self) -> set[str]:
         repairable = {
-            node for node, absence in self.out.items() if absence.cause in _REPAIRED_BY_UP
+            node
+            for node, absence in self.out.items()
+            if absence.cause in _REPAIRED_BY_UP or absence.reason.startswith(_NOT_INSPECTED)
         }
         return {*self.voters, *repairable} - set(self.voteless)
 
@@ -169,6 +173,8 @@ class Membership:
             return self._start, "{} finishes formatting it."
         if cause == "unsupported":
             return self._start, "Run {} with the version that wrote it."
+        if self.out[node].reason.startswith(_NOT_INSPECTED):
+            return self._start, "{} builds the image."
         if cause == "unreadable":
             # Do not suggest `recover`: the disk may be intact, and a lost vote never comes back.
             return self._start, "Make the disk readable, then run {}."

@@ -1,6 +1,7 @@
 """Clusters in which a node has lost its container or disk, and access to the Control service."""
 
 import contextlib
+import io
 import shutil
 
 import pytest
@@ -10,6 +11,7 @@ from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.provision import start_majority
 from orchestrator.backends.rpc import Clients
 from orchestrator.backends.state_directory import corrupt_directory
+from orchestrator.backends.topology import Layout
 from orchestrator.utils.paths import HOME_VARIABLE, Places
 from orchestrator.web.live.backend import LabWorld
 from orchestrator.web.live.feed import Bells
@@ -96,6 +98,47 @@ def test_node_with_a_foreign_disk_never_serves_until_its_own_is_restored(lab, tm
     assert lab.api.logs(lab.layout.container_name(3), stderr=False) == lines
     _hurt(lab, "n3", swap)
     assert "n3 was down and was started" in _said(lab, "scenario", "sizes", *HERE)
+
+
+def _delete_the_image_of_the_running_nodes(lab):
+    """Leave the image's name on another ID, as a build in the containerd image store does."""
+    name = lab.layout.image
+    original = lab.api.inspect_image(name)["Id"]
+    dockerfile = io.BytesIO(f"FROM {name}\nLABEL lab.paxos.test=1\n".encode())
+    list(lab.api.build(fileobj=dockerfile, tag=name, rm=True))
+    try:
+        start_majority(Places(lab.home), 3, print)
+    finally:
+        lab.api.tag(original, *name.split(":"))
+    used = lab.inspect(1)["Image"]
+    assert used != original
+    with contextlib.closing(DockerCluster(Places(lab.home), 3)) as cluster:
+        # The classic image store deletes an image only while its containers are stopped.
+        for node in cluster.members:
+            cluster.kill(node)
+        lab.api.remove_image(used, force=True, noprune=True)
+        cluster.start(cluster.members)
+
+
+def test_lost_disk_is_noticed_after_the_image_of_the_nodes_was_deleted(lab, tmp_path):
+    """The disks are read with the image of the same name, or else from copies."""
+    if "Podman" in str(lab.api.version()):
+        pytest.skip("Podman removes an image's containers together with the image")
+    _delete_the_image_of_the_running_nodes(lab)
+
+    def empty(disk):
+        shutil.move(disk, tmp_path / "kept")
+        disk.mkdir()
+
+    _hurt(lab, "n3", empty)
+    assert "n3 is unavailable: its disk is lost" in _said(lab, "scenario", "sizes", *HERE)
+    cluster = DockerCluster(Places(lab.home), 3)
+    with contextlib.closing(cluster), pytest.MonkeyPatch.context() as patch:
+        patch.setattr(Layout, "image", "paxos-test/missing:latest")
+        roster = cluster.muster()
+    assert (roster.voters, roster.out["n3"].cause) == (("n1", "n2"), "lost")
+    _hurt(lab, "n3", lambda disk: shutil.copytree(tmp_path / "kept", disk, dirs_exist_ok=True))
+    assert start_majority(Places(lab.home), 3, print).is_whole
 
 
 def test_damaged_disk_is_set_aside_and_its_node_returns_as_non_voting(lab, tmp_path):

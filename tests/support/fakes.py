@@ -72,12 +72,16 @@ class Engine:
     Attributes:
         address: its address, in the form that a Docker context uses.
         info: its reply to ``docker info``.
+        version: its reply to ``docker version``.
+        health: the result of its containers' health checks.
         things: its containers, networks and volumes, as a listing shows them.
         changes: the modifying requests received, such as ``DELETE volumes/one``.
     """
 
     address: str
     info: dict[str, Any] = field(default_factory=dict)
+    version: dict[str, Any] = field(default_factory=lambda: {"ApiVersion": "1.43"})
+    health: str = "healthy"
     things: dict[str, dict[str, dict[str, Any]]] = field(
         default_factory=lambda: {"containers": {}, "networks": {}, "volumes": {}}
     )
@@ -93,7 +97,7 @@ class Engine:
     def answer(self, method: str, path: str, body: dict[str, Any]) -> Any:
         """Return the reply to a request, or ``None`` if the object does not exist."""
         if path in {"_ping", "version", "info"}:
-            return {"_ping": "OK", "version": {"ApiVersion": "1.43"}, "info": self.info}[path]
+            return {"_ping": "OK", "version": self.version, "info": self.info}[path]
         kind, _, rest = path.partition("/")
         name, _, verb = rest.partition("/")
         things = self.things[kind]
@@ -102,6 +106,9 @@ class Engine:
         if method != "GET":
             self.changes.append(f"{method} {path}")
         if name == "create":
+            if "Image" in body:
+                # This engine has no images.
+                return None
             if body["Name"] not in things:
                 self.add(kind, body["Name"], body["Labels"])
             return things[body["Name"]]
@@ -117,7 +124,7 @@ class Engine:
         if verb in {"logs", "wait"}:
             return things[name]["said" if verb == "logs" else "ended"]
         told = {"Status": state, "Running": state == "running", "Paused": False}
-        told |= {"ExitCode": 0 if state == "running" else 3, "Health": {"Status": "healthy"}}
+        told |= {"ExitCode": 0 if state == "running" else 3, "Health": {"Status": self.health}}
         ports = {f"{port}/tcp": [{"HostIp": "127.0.0.1", "HostPort": "18901"}] for port in _PORTS}
         host = {"PortBindings": ports}
         return things[name] | {"State": told, "Config": {"Tty": True}, "HostConfig": host}

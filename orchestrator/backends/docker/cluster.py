@@ -24,7 +24,7 @@ from orchestrator.backends.docker.context import engine_address, other_machine
 from orchestrator.backends.docker.logs import ContainerFollower
 from orchestrator.backends.docker.networks import DockerCables
 from orchestrator.backends.docker.ownership import need_own
-from orchestrator.backends.docker.volumes import survey_volumes
+from orchestrator.backends.docker.volumes import _image_or_name, _survey_copies, _survey_with
 from orchestrator.backends.membership import Membership
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
 from orchestrator.backends.state_directory import read_state_directory
@@ -143,12 +143,19 @@ class DockerCluster:
         return Membership(self.world, self.members, voteless=voteless)
 
     def _by_volumes(self) -> Membership:
-        # Use the image's ID, because another checkout may have built a new image with the same tag.
-        node = next(node for node in self.members if node not in self._removed)
-        image = engine.inspect(self._api, self._container(node), node)["Image"]
-        return Membership.of(
-            self.world, survey_volumes(self._api, self._layout, image), self._removed
-        )
+        nodes = [node for node in self.members if node not in self._removed]
+
+        def copy(number: int, target: Path) -> None:
+            copy_state(self._api, self._layout.container_name(number), STATE_FOLDER, target)
+
+        disks = _survey_with(self._api, self._layout, self._image(nodes[0]))
+        disks = disks or _survey_copies(self._layout, [*map(node_key, nodes)], copy)
+        return Membership.of(self.world, disks, self._removed)
+
+    def _image(self, node: str) -> str:
+        """Return the image for a helper container that works on a node's volume."""
+        image_id = engine.inspect(self._api, self._container(node), node)["Image"]
+        return _image_or_name(self._api, self._layout, image_id)
 
     def endpoints(self, node: str) -> Endpoints:
         """Return the addresses that a node's container publishes."""
@@ -249,10 +256,9 @@ class DockerCluster:
     def _remove_from_volume(self, node: str, names: Sequence[str]) -> None:
         """Delete files with a helper container, because the engine's API cannot delete files."""
         with engine.doing(f"removing {', '.join(names)} from the volume of {node}"):
-            image = self._api.inspect_container(self._container(node))["Image"]
             volume = self._layout.volume_name(node_key(node))
             made = self._api.create_container(
-                image,
+                self._image(node),
                 entrypoint=["rm", "--"],
                 command=[f"{STATE_FOLDER}/{name}" for name in names],
                 user=f"{NODE_USER}:{NODE_USER}",

@@ -2,7 +2,6 @@
 
 import contextlib
 import socket
-import time
 from collections.abc import Sequence
 from typing import Final
 
@@ -18,14 +17,14 @@ from orchestrator.backends.docker.images import Say, build_images
 from orchestrator.backends.docker.ownership import claim, need_own, other_owner, release
 from orchestrator.backends.docker.volumes import answer_of
 from orchestrator.backends.membership import Membership
-from orchestrator.backends.readiness import make_whole
-from orchestrator.backends.rpc import Clients, at_once
+from orchestrator.backends.readiness import await_serving, make_whole
+from orchestrator.backends.rpc import Clients
 from orchestrator.backends.topology import Layout
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import PROJECT, Places
 
-_HEALTHY_LIMIT_S: Final = 180.0
-_LOOK_EVERY_S: Final = 0.1
+_ANSWER_LIMITS_S: Final = (2.0, 15.0, 160.0)
+"""The successive waits for the nodes. After each, unreachable ports are reported."""
 
 
 # A fragment of the format error that means that only new disks can help.
@@ -48,6 +47,7 @@ def start_majority(places: Places, node_count: int, say: Say) -> Membership:
     """
     layout = engine.layout_of(node_count)
     with own(places, layout), engine.connect() as api:
+        _need_supported_engine(api)
         build_images(PROJECT, say, [layout.target])
         return start_cluster(api, places, layout, say)
 
@@ -89,11 +89,10 @@ def _start(api: docker.APIClient, places: Places, layout: Layout, say: Say) -> N
                 teardown.remove_with_disks(api, layout)
                 release(api, layout)
         raise
-    say("waiting until Docker reports every node healthy")
-    _await_healthy(api, [layout.container_name(number) for number in sound])
+    say("waiting until every node answers")
+    _await_answers(api, places, layout, sound)
     # A node with an unusable disk may still be running on state that it loaded before the damage.
     teardown.stop_nodes(api, layout, out)
-    need_answer(f"n{sound[0]}", f"127.0.0.1:{layout.control_port(sound[0])}")
 
 
 def make_disks_ready(
@@ -119,6 +118,26 @@ def make_disks_ready(
             clean = f"make clean NODES={layout.node_count}"
             raise LabError(f"{error}. `{clean}` deletes all disks") from error
         raise LabError(f"cannot prepare the disks of {layout.project}: {error}") from error
+
+
+def _need_supported_engine(api: docker.APIClient) -> None:
+    """Reject rootless Podman, whose port forwarding does not work for the nodes.
+
+    It forwards a published port to an arbitrary one of a container's addresses. Control listens
+    only on the control network, and a partition removes the other addresses.
+
+    Raises:
+        LabError: the engine is rootless Podman.
+    """
+    with engine.doing("querying the kind of engine"):
+        is_rootless = "name=rootless" in (api.info().get("SecurityOptions") or ())
+        if is_rootless and "Podman" in str(api.version().get("Components")):
+            raise LabError(
+                "rootless Podman is not supported, because it may forward a node's ports to the "
+                "wrong one of its networks: use rootful Podman (`podman machine set --rootful`, "
+                "or on Linux DOCKER_HOST=unix:///run/podman/podman.sock as root), Docker, or "
+                "local processes (WORLD=local)"
+            )
 
 
 def _need_ports(api: docker.APIClient, layout: Layout) -> None:
@@ -163,8 +182,9 @@ class UnsafeDockerCluster(DockerCluster):
         self._places = places
         self._held = own(places, layout)
         try:
-            build_images(PROJECT, say, [layout.target])
             with engine.connect() as api:
+                _need_supported_engine(api)
+                build_images(PROJECT, say, [layout.target])
                 need_own(api, places, layout)
                 teardown.remove_with_disks(api, layout)
                 _start(api, places, layout, say)
@@ -187,25 +207,28 @@ class UnsafeDockerCluster(DockerCluster):
                 release(api, layout)
 
 
-def _await_healthy(api: docker.APIClient, names: Sequence[str]) -> None:
-    deadline = time.monotonic() + _HEALTHY_LIMIT_S
+def _await_answers(
+    api: docker.APIClient, places: Places, layout: Layout, node_ids: Sequence[int]
+) -> None:
+    """Wait until these nodes answer requests.
 
-    def health(name: str) -> str:
-        state = engine.inspect(api, name)["State"]
-        if state["Status"] == "exited":
-            said = api.logs(name, stdout=False, stderr=True, tail=3).decode(errors="replace")
-            raise LabError(f"{name} exited with code {state['ExitCode']}: {said.strip()}")
-        return str(state.get("Health", {}).get("Status", state["Status"]))
+    The engine's health checks are not awaited. Podman runs none without systemd, and Docker 27
+    and later check a starting container only every five seconds.
 
-    while True:
-        found = dict(zip(names, at_once(health, names), strict=True))
-        late = {name: state for name, state in found.items() if state != "healthy"}
-        if not late:
-            return
-        if time.monotonic() > deadline:
-            states = ", ".join(f"{name} is {state}" for name, state in late.items())
-            raise LabTimeout(f"after {_HEALTHY_LIMIT_S:g} s not every node is healthy: {states}")
-        time.sleep(_LOOK_EVERY_S)
+    Raises:
+        LabError: a node exited, its ports cannot be reached, or it did not answer in time.
+    """
+    nodes = {f"n{number}": layout.container_name(number) for number in node_ids}
+    cluster = DockerCluster(places, layout.node_count, only_look=True, layout=layout)
+    with contextlib.closing(cluster), contextlib.closing(Clients(cluster)) as clients:
+        *first_limits_s, last_limit_s = _ANSWER_LIMITS_S
+        for limit_s in first_limits_s:
+            with contextlib.suppress(LabTimeout):
+                return await_serving(cluster, clients, nodes, limit_s)
+            for node, name in nodes.items():
+                if engine.inspect(api, name)["State"].get("Health", {}).get("Status") == "healthy":
+                    need_answer(node, cluster.endpoints(node).control)
+        return await_serving(cluster, clients, nodes, last_limit_s)
 
 
 def take_down(node_counts: Sequence[int], say: Say) -> teardown.Belongings:

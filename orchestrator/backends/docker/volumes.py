@@ -3,23 +3,28 @@
 Only such a container sees the same file permissions and locks as a node.
 """
 
+import contextlib
 import json
 import secrets
-from collections.abc import Sequence
+import tempfile
+from collections.abc import Callable, Collection, Sequence
+from pathlib import Path
 from typing import Any, Final
 
 import docker
-from docker.errors import ImageNotFound
+from docker.errors import NotFound
 from docker.types import LogConfig
 
 from node.runtime.shutdown import EXIT_CONFIGURATION
-from node.state.inspection import Finding, Health, Survey
+from node.state.inspection import Finding, Health, Survey, survey
 from node.state.recovery import Replacement
 from orchestrator.backends.docker.engine import COUNT_LABEL, LABEL, doing, volumes_of
+from orchestrator.backends.membership import _NOT_INSPECTED
 from orchestrator.backends.topology import STATES_FOLDER, Layout
 from orchestrator.utils.errors import LabError
 
 _LIMIT_S: Final = 300
+_COPY_COUNT: Final = 3
 
 
 class _NoSuchCommand(LabError):
@@ -29,16 +34,63 @@ class _NoSuchCommand(LabError):
 def survey_volumes(api: docker.APIClient, layout: Layout, image: str) -> Survey:
     """Report the health of all disks, without changing them.
 
-    If the image has no ``survey`` command, each volume is assumed to be usable until its node
-    rejects it. Nodes of release 0.1.0 reject any disk that has a cluster identity.
+    If the image is missing or has no ``survey`` command, every disk is reported as unreadable.
 
     Raises:
         LabError: the engine refused.
     """
-    try:
+    found = _survey_with(api, layout, image)
+    return found or Survey("", tuple(_not_inspected(layout, n) for n in layout.node_ids))
+
+
+def _survey_with(api: docker.APIClient, layout: Layout, image: str) -> Survey | None:
+    """Survey the disks in a container; return ``None`` if the image cannot do that."""
+    with contextlib.suppress(_NoSuchCommand):
         return Survey.from_json(_run(api, layout, image, ["survey"]))
-    except _NoSuchCommand:
-        return Survey("", tuple(Finding(n, Health.SOUND, votes=True) for n in layout.node_ids))
+    return None
+
+
+def _survey_copies(
+    layout: Layout, node_ids: Collection[int], copy: Callable[[int, Path], None]
+) -> Survey:
+    """Survey copies of the disks, which needs no image but cannot detect a full disk.
+
+    Args:
+        node_ids: the nodes whose disks can be copied. The others are reported as unreadable.
+        copy: copies a node's disk to a directory.
+    """
+    with tempfile.TemporaryDirectory(prefix="paxos-lab-") as folder:
+        wanted = node_ids
+        for _ in range(_COPY_COUNT):
+            for number in wanted:
+                copy(number, Path(folder, f"n{number}"))
+            found = survey(Path(folder), layout.project, tuple(layout.node_ids))
+            # A copy that was made while the node was writing can look damaged.
+            wanted = found.having(Health.DAMAGED)
+            if not wanted:
+                break
+    findings = (
+        one if one.node_id in node_ids else _not_inspected(layout, one.node_id)
+        for one in found.findings
+    )
+    return Survey(found.identity, tuple(findings))
+
+
+def _not_inspected(layout: Layout, node_id: int) -> Finding:
+    reason = f"{_NOT_INSPECTED}, because the image {layout.image} is missing or too old"
+    return Finding(node_id, Health.UNREADABLE, reason)
+
+
+def _image_or_name(api: docker.APIClient, layout: Layout, image_id: str) -> str:
+    """Return the ID of a container's image, or the image's name if that ID no longer exists.
+
+    The ID is preferred, because another checkout may have built other code under the same name.
+    The containerd image store deletes a replaced image even while containers use it.
+    """
+    with doing(f"inspecting the image of {layout.project}"), contextlib.suppress(NotFound):
+        api.inspect_image(image_id)
+        return image_id
+    return layout.image
 
 
 def replace_volume(api: docker.APIClient, layout: Layout, node_id: int, above: int) -> Replacement:
@@ -95,7 +147,7 @@ def _run(api: docker.APIClient, layout: Layout, image: str, words: Sequence[str]
                     log_config=LogConfig(type="json-file"),
                 ),
             )
-        except ImageNotFound as error:
+        except NotFound as error:
             raise _NoSuchCommand(f"there is no image {image}: `make up` builds it") from error
         try:
             api.start(name)

@@ -18,6 +18,9 @@ from orchestrator.backends.docker.engine import connect, layout_of
 from orchestrator.backends.docker.ownership import claim
 from orchestrator.backends.docker.provision import bring_up
 from orchestrator.backends.docker.teardown import everything, remove, take_down
+from orchestrator.backends.docker.volumes import survey_volumes
+from orchestrator.backends.membership import Membership
+from orchestrator.backends.rpc import Clients
 from orchestrator.backends.selection import choose_world
 from orchestrator.backends.topology import TAKE_OVER_VARIABLE
 from orchestrator.cli.commands.cluster import _Progress
@@ -246,6 +249,60 @@ def test_unreachable_healthy_nodes_are_reported(
         DockerCluster(Places(tmp_path), 3)
     # To look is allowed.
     DockerCluster(Places(tmp_path), 3, only_look=True).close()
+
+
+@pytest.mark.usefixtures("sound_disks")
+def test_start_waits_for_answers_and_not_for_health_checks(
+    tmp_path: Path, engine: Engine, programs: Programs, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Podman without systemd reports a container as starting for ever."""
+    add_compose(programs, "exit 0")
+    engine.health = "starting"
+    for name in NAMES:
+        engine.add("containers", f"{NAME}_{name}", labels())
+    monkeypatch.setattr(provision, "_ANSWER_LIMITS_S", (0.0, 0.0))
+    monkeypatch.setattr(provision, "make_whole", lambda *_: [])
+    assert "n1 did not start answering requests" in refusal(tmp_path)
+    for call in ("info", "connect"):
+        monkeypatch.setattr(Clients, call, lambda *_: None)
+    assert bring_up(Places(tmp_path), 3, print).project == NAME
+
+
+@pytest.mark.parametrize(
+    ("component", "options", "is_refused"),
+    [
+        ("Podman Engine", ["name=seccomp", "name=rootless"], True),
+        ("Podman Engine", ["name=seccomp"], False),
+        ("Engine", ["name=rootless"], False),
+    ],
+)
+def test_only_rootless_podman_is_refused(
+    tmp_path: Path,
+    engine: Engine,
+    programs: Programs,
+    component: str,
+    options: list[str],
+    *,
+    is_refused: bool,
+) -> None:
+    """Rootful Podman and rootless Docker get as far as Compose."""
+    add_compose(programs, "exit 1")
+    engine.version["Components"] = [{"Name": component}]
+    engine.info = {"SecurityOptions": options}
+    assert ("rootless Podman is not supported" in refusal(tmp_path)) == is_refused
+    assert (programs.calls == []) == is_refused
+
+
+def test_disks_that_no_image_can_read_are_not_called_healthy(engine: Engine) -> None:
+    """They are not called lost either, so the advice is to build the image."""
+    for name in NAMES[1:]:
+        engine.add("volumes", f"{NAME}_{name}", labels())
+    layout = layout_of(3)
+    with contextlib.closing(connect()) as api:
+        roster = Membership.of("docker", survey_volumes(api, layout, layout.image))
+    assert roster.present == ()
+    assert roster.told("n1").endswith("is missing or too old. `make up NODES=3` builds the image.")
+    assert "clean" not in roster.way_to_whole()
 
 
 @pytest.fixture
