@@ -233,6 +233,36 @@ services:
       cable-n3-n5: {ipv4_address: 10.213.50.67}
       cable-n4-n5: {ipv4_address: 10.213.50.75}
 
+  # The orchestrator. `docker compose --profile lab up` serves the web UI, and
+  # `docker compose run --rm lab COMMAND` runs a paxos-lab command.
+  lab:
+    # Opt-in, because the engine's socket is as powerful as root on the host. There is no
+    # depends_on, because `docker compose run` would then restart the nodes that you killed.
+    profiles: [lab]
+    image: paxos-lab/lab:latest
+    pull_policy: never
+    build:
+      context: .
+      dockerfile: Dockerfile.lab
+      args:
+        BASE_IMAGE: ${PAXOS_LAB_BASE_IMAGE:-python:3.11-slim-bookworm}
+    restart: "no"
+    init: true
+    # SELinux would deny access to the socket and the clone.
+    security_opt: ["no-new-privileges:true", "label=disable"]
+    ports: ["127.0.0.1:${PAXOS_LAB_WEB_PORT:-8642}:8642"]
+    # No node is on this network, so no node can connect to the web UI.
+    networks: [lab]
+    labels: {lab.paxos.lab: paxos-lab-5}
+    environment:
+      PAXOS_LAB_PROJECT: paxos-lab
+      PAXOS_LAB_SUBNET_PREFIX: "10.213"
+      PAXOS_LAB_PORT_BASE: ""
+    volumes:
+      - {type: bind, source: ".", target: /code}
+      - {type: bind, source: "${PAXOS_LAB_HOME:-.}", target: /lab}
+      - {type: bind, source: "${PAXOS_LAB_SOCKET:-/var/run/docker.sock}", target: /var/run/docker.sock}
+
 networks:
   control:
     # This network publishes ports, so it cannot be internal. Without masquerading,
@@ -303,6 +333,11 @@ networks:
     ipam: {config: [subnet: 10.213.50.72/29]}
     labels: {lab.paxos: "1", lab.paxos.nodes: "5", lab.paxos.cable: n4-n5}
     internal: true
+  lab:
+    name: paxos-lab-5_lab
+    driver: bridge
+    ipam: {config: [subnet: 10.213.58.0/28]}
+    labels: {lab.paxos.lab: paxos-lab-5}
 
 volumes:
   n1:

@@ -22,6 +22,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from orchestrator.utils import interpreter
+from orchestrator.utils._container import IN_CONTAINER
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import lock, writing
 from orchestrator.utils.paths import HOME_VARIABLE, Places
@@ -29,9 +30,18 @@ from orchestrator.utils.paths import HOME_VARIABLE, Places
 TOKEN_HEADER: Final = "X-Paxos-Lab-Token"  # noqa: S105 - the name of a header
 READY: Final = "ready"
 """The daemon's message to its parent after a successful start. Any other text is an error."""
+_OF_CONTAINER: Final = ".container"
+"""The suffix of a discovery file that was written in a container; see ``_container_client``."""
 _GREETING_LIMIT_S: Final = 20.0
 _COMMAND_LIMIT_BYTES: Final = 7 * 65_536
 """Room for the largest value, in which JSON may write a byte as six, and for the other fields."""
+_ON_THE_HOST: Final = (
+    "the live run was started on the host, and a container cannot reach its process; run this "
+    "command on the host, or end that run there with `.venv/bin/paxos-lab down`"
+)
+
+# The client for containers is imported only if it is needed, because the Docker SDK loads slowly.
+# ruff: noqa: PLC0415
 
 
 @dataclass(frozen=True, slots=True)
@@ -118,20 +128,28 @@ class LiveClient:
 
     def _exchange(self, request: bytes, limit_s: float | None) -> dict[str, Any]:
         try:
-            with socket.create_connection(("127.0.0.1", self.port), limit_s) as connection:
+            with self._connect(limit_s) as connection:
                 connection.sendall(request)
                 with connection.makefile("rb") as answer:
                     return dict(json.loads(answer.read().partition(b"\r\n\r\n")[2]))
         except TimeoutError:
-            raise LabError(
-                f"process {self.process}, which controls the live run, does not answer, so nothing "
-                f"was done; resume it with `kill -CONT {self.process}`, "
-                f"or end it with `kill -9 {self.process}`"
-            ) from None
+            raise LabError(self._silence()) from None
         except (OSError, ValueError) as error:
             raise LabError(
                 f"the live run {self.run} ended before it answered; check with `make status`"
             ) from error
+
+    def _connect(self, limit_s: float | None) -> socket.socket:
+        if IN_CONTAINER:
+            raise LabError(_ON_THE_HOST)
+        return socket.create_connection(("127.0.0.1", self.port), limit_s)
+
+    def _silence(self) -> str:
+        return (
+            f"process {self.process}, which controls the live run, does not answer, so nothing "
+            f"was done; resume it with `kill -CONT {self.process}`, "
+            f"or end it with `kill -9 {self.process}`"
+        )
 
 
 def _folder(places: Places) -> Path:
@@ -141,7 +159,11 @@ def _folder(places: Places) -> Path:
 @contextlib.contextmanager
 def noted(places: Places, holder: LiveClient) -> Iterator[Path]:
     """Publish this process's discovery file for the duration of the block, and yield its path."""
-    folder = _folder(places)
+    folder, suffix = _folder(places), ".json"
+    if IN_CONTAINER:
+        from orchestrator.admin._container_client import ContainerClient
+
+        holder, suffix = ContainerClient.of_this_process(holder), _OF_CONTAINER
     folder.mkdir(parents=True, exist_ok=True)
     # The file is private to this user, and is complete and locked before it gets its final name.
     handle, draft = tempfile.mkstemp(dir=folder, prefix=f"{holder.run}-")
@@ -149,7 +171,7 @@ def noted(places: Places, holder: LiveClient) -> Iterator[Path]:
     try:
         lock(handle, fcntl.LOCK_EX)
         os.write(handle, json.dumps(asdict(holder)).encode())
-        path = path.rename(f"{draft}.json")
+        path = path.rename(f"{draft}{suffix}")
         yield path
     finally:
         path.unlink(missing_ok=True)
@@ -168,17 +190,13 @@ def holders(
         LabError: a discovery file belongs to another user.
     """
     found = []
-    for path in sorted(_folder(places).glob("*.json")):
-        text = b""
+    for path in sorted(_folder(places).glob("*")):
         try:
-            with path.open("rb") as note:
-                text = note.read()
-                lock(note, fcntl.LOCK_SH | fcntl.LOCK_NB)
-            if tidies:
-                path.unlink()
-                _report_dead_process(places, text)
-        except BlockingIOError:
-            found.append(LiveClient(**json.loads(text)))
+            if path.suffix == ".json":
+                # A container may not see the host's locks, so it leaves the host's files alone.
+                found += _read_locked(places, path, tidies=tidies and not IN_CONTAINER)
+            elif path.suffix == _OF_CONTAINER:
+                found += _read_of_container(places, path, tidies=tidies)
         except FileNotFoundError:
             continue
         except PermissionError:
@@ -189,15 +207,48 @@ def holders(
     return [h for h in found if world in {None, h.world} and node_count in {None, h.node_count}]
 
 
+def _read_locked(places: Places, path: Path, *, tidies: bool) -> list[LiveClient]:
+    """Return the client in a discovery file, if its process still holds the lock."""
+    with path.open("rb") as note:
+        text = note.read()
+        try:
+            lock(note, fcntl.LOCK_SH | fcntl.LOCK_NB)
+        except BlockingIOError:
+            return [LiveClient(**json.loads(text))]
+    if tidies:
+        path.unlink()
+        _report_dead_process(places, text, LiveClient)
+    return []
+
+
+def _read_of_container(places: Places, path: Path, *, tidies: bool) -> list[LiveClient]:
+    """Return the client in a discovery file, if its container is still running."""
+    from orchestrator.admin._container_client import ContainerClient
+
+    text = path.read_bytes()
+    try:
+        # After a power loss the file may be incomplete.
+        with contextlib.suppress(ValueError, TypeError):
+            if (client := ContainerClient(**json.loads(text))).is_alive():
+                return [client]
+    except LabError:
+        # The engine does not answer. Local processes can still be used.
+        return []
+    if tidies:
+        path.unlink()
+        _report_dead_process(places, text, ContainerClient)
+    return []
+
+
 def keeper_of(places: Places, world: str | None, node_count: int | None) -> LiveClient | None:
     """Return the client for the daemon of a matching cluster, if there is one."""
     return next((one for one in holders(places, world, node_count) if one.is_keeper), None)
 
 
-def _report_dead_process(places: Places, note: bytes) -> None:
+def _report_dead_process(places: Places, note: bytes, kind: type[LiveClient]) -> None:
     # After a power loss the file may be incomplete.
     with contextlib.suppress(ValueError, TypeError):
-        gone = LiveClient(**json.loads(note))
+        gone = kind(**json.loads(note))
         drop_empty(complaints_of(places, gone))
         left = "ended with it" if gone.world == "local" else "will be repaired by the next run"
         print(
@@ -244,6 +295,25 @@ def complaints_of(places: Places, plan: KeeperPlan | LiveClient) -> Path:
 
 
 def _start(places: Places, plan: KeeperPlan) -> None:
+    said = None
+    if plan.world == "docker" and not plan.unsafe:
+        from orchestrator.admin._container_client import start_daemon
+
+        # While the `lab` service is up, the host also starts the daemon in a container, because
+        # the service could not reach a process on the host.
+        said = start_daemon(places, plan)
+    if said is None:
+        said = _start_process(places, plan)
+    if said != READY:
+        stderr_path = complaints_of(places, plan)
+        drop_empty(stderr_path)
+        raise LabError(
+            said or f"the daemon crashed while starting; see {Places.shown(stderr_path)}"
+        )
+
+
+def _start_process(places: Places, plan: KeeperPlan) -> str:
+    """Start the daemon as a process, and return what it reports."""
     stderr_path = complaints_of(places, plan)
     with stderr_path.open("wb") as errors:
         process = subprocess.Popen(
@@ -268,9 +338,6 @@ def _start(places: Places, plan: KeeperPlan) -> None:
             if said != READY:
                 process.wait()
                 drop_empty(stderr_path)
-    if said != READY:
-        raise LabError(
-            said or f"the daemon crashed while starting; see {Places.shown(stderr_path)}"
-        )
     # Reap the daemon when it exits, or a long-running web UI server would collect zombies.
     threading.Thread(target=process.wait, daemon=True).start()
+    return said

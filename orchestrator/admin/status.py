@@ -154,7 +154,11 @@ def _ask(cluster: Cluster, nodes: list[dict[str, Any]]) -> dict[str, control_pb2
 
         def ask(node: dict[str, Any]) -> None:
             name = node["node"]
-            places_of = cluster.endpoints(name)
+            # In the lab container, show the host's ports instead of the addresses used here.
+            if isinstance(cluster, DockerCluster):
+                places_of = cluster._published[name]
+            else:
+                places_of = cluster.endpoints(name)
             node["paxos"], node["control"] = places_of.paxos, places_of.control
             if node["condition"] != Condition.RUNNING:
                 return

@@ -18,6 +18,7 @@ from orchestrator.trial.report import Result
 from orchestrator.trial.runner import Part, Trial
 from orchestrator.trial.targets.base import MEMBERS, TimeIsUp, connected
 from orchestrator.trial.targets.container import WITHOUT_RELAYS, Container
+from orchestrator.utils._container import need_host
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import undisturbed
 
@@ -91,6 +92,11 @@ def opened(name: str, words: Sequence[str] = ()) -> Iterator[Image]:
     Raises:
         LabError: this machine has no Docker engine, or the engine has no such image.
     """
+    need_host(
+        "`try --image`",
+        "it uses ports of the host",
+        "install Paxos Lab on the host, or test a program with `paxos-lab try -- COMMAND`",
+    )
     try:
         engine.need_near_engine()
         api = engine.connect()

@@ -1,11 +1,13 @@
 """Rewriting of commands in messages: `make up` in a clone, `paxos-lab up` when installed.
 
-Messages in the source use the `make` form, or `paxos-lab …` if there is no make target.
+Messages in the source use the `make` form, or `paxos-lab …` if there is no make target. In the
+``lab`` container they become Compose commands.
 """
 
 import re
 from typing import Final
 
+from orchestrator.utils import _container
 from orchestrator.utils.resources import IS_INSTALLED
 
 _VALUE: Final = r"(?:'[^']*'|[^` ')])+"
@@ -17,6 +19,14 @@ _SWITCHES: Final = ("DISK_FAULTS", "FORCE")
 """Make variables whose flag takes no value."""
 _ARGUMENTS: Final = ("NODE", "RUN")
 """Make variables that become positional arguments."""
+_IN_COMPOSE: Final = {
+    "`make up`": f"`{_container.START_NODES}`",
+    "`make web`": f"`{_container.START_WEB}`",
+    "`make clean`": f"`{_container.REMOVE_ALL}`",
+}
+_HOST_ONLY: Final = frozenset({"up", "web", "clean", "recover", "base-image", "pyodide"})
+"""Make targets that `docker compose run` cannot replace."""
+_DEFAULT_SETTINGS: Final = re.compile(r"(`make (?:up|web|clean))(?: WORLD=docker| NODES=5)+`")
 
 
 def typed(text: str, *, installed: bool = IS_INSTALLED) -> str:
@@ -26,6 +36,8 @@ def typed(text: str, *, installed: bool = IS_INSTALLED) -> str:
         text: a message with commands in backquotes, written for a clone.
         installed: whether this is an installed package, which has no Makefile.
     """
+    if _container.IN_CONTAINER:
+        return _for_container(text)
     if installed:
         return _ALONE.sub(_flag, _MAKE.sub(_of_package, text))
     # In a clone, paxos-lab is usually not on PATH.
@@ -35,6 +47,18 @@ def typed(text: str, *, installed: bool = IS_INSTALLED) -> str:
 def command(text: str) -> str:
     """Rewrite a single command that has no backquotes, like :func:`typed`."""
     return typed(f"`{text}`").strip("`")
+
+
+def _for_container(text: str) -> str:
+    def rewrite(found: re.Match[str]) -> str:
+        if found[1] in _HOST_ONLY:
+            return _IN_COMPOSE.get(found[0], found[0])
+        return _of_package(found)
+
+    text = _MAKE.sub(rewrite, _DEFAULT_SETTINGS.sub(r"\1`", text))
+    # Odd pieces are commands. One that still needs make keeps its variables.
+    pieces = text.replace("`paxos-lab ", f"`{_container.RUN} ").split("`")
+    return "`".join(it if at % 2 else _ALONE.sub(_flag, it) for at, it in enumerate(pieces))
 
 
 def _of_package(found: re.Match[str]) -> str:

@@ -7,6 +7,7 @@ import contextlib
 import json
 import os
 import sys
+from collections.abc import Callable
 from concurrent.futures import Future
 from typing import Any
 
@@ -23,6 +24,10 @@ from orchestrator.web.serve import serve
 
 def main(plan: KeeperPlan) -> None:
     """Hold a live run until it ends or SIGTERM arrives; report start-up on standard output."""
+    _hold(plan, lambda _shared: None)
+
+
+def _hold(plan: KeeperPlan, prepare: Callable[[SharedWorld], None]) -> None:
     # PYTHONPATH was set for this process. Compose 1 is Python too, and breaks on our libraries.
     os.environ.pop("PYTHONPATH", None)
     places = Places.from_environment()
@@ -34,6 +39,7 @@ def main(plan: KeeperPlan) -> None:
         places, plan.world, plan.node_count, port_base=plan.port_base, unsafe=plan.unsafe
     )
     shared = SharedWorld(places, world, plan)
+    prepare(shared)
 
     def begun(answer: "Future[dict[str, Any]]") -> None:
         refusal = answer.exception()

@@ -32,6 +32,7 @@ def serve(
     *,
     shared: SharedWorld | None = None,
     relay: Relay | None = None,
+    _published: tuple[str, int] | None = None,
 ) -> None:
     """Print the URL, and serve the web UI on 127.0.0.1 until Ctrl-C.
 
@@ -41,6 +42,8 @@ def serve(
     Args:
         port: the port to listen on; 0 lets the system choose.
         tell: prints the URL, which contains the token.
+        _published: in the ``lab`` container, the address to listen on, and the port of the
+            host's 127.0.0.1 that the engine forwards to it.
 
     Raises:
         PageError: the port is unavailable, or the web UI's files are missing.
@@ -51,7 +54,8 @@ def serve(
     desk = app.state.desk
     # Ctrl-C is the normal way to stop the server, so it is not an error.
     ctrl_c = contextlib.suppress(KeyboardInterrupt)
-    with listening(port) as (listener, address), ctrl_c, undisturbed():
+    listen = listening(port) if _published is None else _listening(port, *_published)
+    with listen as (listener, address), ctrl_c, undisturbed():
         if shared is not None:
             shared.address = listener.getsockname()[1], token
         server = Server(configuration(app))
@@ -87,21 +91,26 @@ def listening(port: int) -> Iterator[tuple[socket.socket, str]]:
     Raises:
         PageError: the port is unavailable.
     """
+    with _listening(port, "127.0.0.1") as found:
+        yield found
+
+
+@contextlib.contextmanager
+def _listening(port: int, host: str, url_port: int = 0) -> Iterator[tuple[socket.socket, str]]:
     # asyncio sets TCP_NODELAY only if the protocol is given explicitly. Without it, each small
     # response waits 40 ms for the previous one to be acknowledged.
     listener = socket.socket(socket.AF_INET, socket.SOCK_STREAM, socket.IPPROTO_TCP)
     with listener:
         listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         try:
-            listener.bind(("127.0.0.1", port))
+            listener.bind((host, port))
             listener.listen()
         except (OSError, OverflowError) as error:
             raise PageError(
-                f"cannot listen on 127.0.0.1:{port} ({error}): choose another port with --port, "
+                f"cannot listen on {host}:{port} ({error}): choose another port with --port, "
                 f"or --port 0 to let the system choose"
             ) from error
-        host, bound = listener.getsockname()
-        yield listener, f"http://{host}:{bound}/"
+        yield listener, f"http://127.0.0.1:{url_port or listener.getsockname()[1]}/"
 
 
 class Server(uvicorn.Server):

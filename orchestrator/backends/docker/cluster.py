@@ -19,7 +19,7 @@ from docker.errors import APIError
 from node.state.files import LOCK
 from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
 from orchestrator.backends.base import Cables, Condition, Endpoints, Sink
-from orchestrator.backends.docker import engine
+from orchestrator.backends.docker import _lab_service, engine
 from orchestrator.backends.docker.context import engine_address, other_machine
 from orchestrator.backends.docker.logs import ContainerFollower
 from orchestrator.backends.docker.networks import DockerCables
@@ -29,6 +29,7 @@ from orchestrator.backends.membership import Membership
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
 from orchestrator.backends.state_directory import read_state_directory
 from orchestrator.backends.topology import CONTROL_PORT, DEFAULT_PROJECT, PAXOS_PORT, Layout
+from orchestrator.utils._container import IN_CONTAINER
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import own_folder
 from orchestrator.utils.paths import Places
@@ -110,6 +111,9 @@ class DockerCluster:
             self._api = engine.connect()
             self._removed = self._find_removed()
             self._endpoints = {node: self._endpoints_of(node) for node in self.members}
+            self._published = self._endpoints
+            if IN_CONTAINER:
+                self._endpoints = self._join_control()
             if not only_look:
                 self._need_answer()
         except LabError:
@@ -158,7 +162,7 @@ class DockerCluster:
         return _image_or_name(self._api, self._layout, image_id)
 
     def endpoints(self, node: str) -> Endpoints:
-        """Return the addresses that a node's container publishes."""
+        """Return the addresses at which this process reaches a node."""
         return self._endpoints[node]
 
     def condition(self, node: str) -> Condition:
@@ -338,6 +342,16 @@ class DockerCluster:
             if serves and engine.condition_of(state) is Condition.RUNNING:
                 need_answer(node, self._endpoints[node].control)
                 return
+
+    def _join_control(self) -> dict[str, Endpoints]:
+        """Connect the ``lab`` container to the control network; return the nodes' addresses."""
+        subnet = _lab_service.join_control(self._api, self._layout)
+        # The bridge has the first address, and the nodes follow in order.
+        hosts = {node: subnet[1 + node_key(node)] for node in self.members}
+        return {
+            node: Endpoints(f"{host}:{PAXOS_PORT}", f"{host}:{CONTROL_PORT}")
+            for node, host in hosts.items()
+        }
 
     def _endpoints_of(self, node: str) -> Endpoints:
         if node in self._removed:

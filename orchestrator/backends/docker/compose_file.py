@@ -16,6 +16,7 @@ from ruamel.yaml.scalarstring import DoubleQuotedScalarString as Quoted
 
 from orchestrator.backends import topology as names
 from orchestrator.backends.topology import DEFAULT_SETTINGS, ComposeSettings, Layout
+from orchestrator.utils.paths import HOME_VARIABLE
 
 _FRAME: Final = Path(__file__).with_name("compose_frame.yml")
 LIMITS: Final = {"pids_limit": 256, "mem_limit": "512m", "cpus": 1.0}
@@ -33,6 +34,9 @@ _COMMITTED_USAGE: Final = """\
 _GENERATED_USAGE: Final = """\
 # `make up NODES={count}` builds the image and starts the cluster. To use Compose
 # directly, name the project: `docker compose -p {project} -f THIS_FILE ps`."""
+_LAB_USAGE: Final = """\
+The orchestrator. `docker compose --profile lab up` serves the web UI, and
+`docker compose run --rm lab COMMAND` runs a paxos-lab command."""
 _IDENTITY_FOLDER: Final = "/identity"
 _IDENTITY_FILE: Final = f"{_IDENTITY_FOLDER}/cluster"
 
@@ -65,6 +69,7 @@ def document_of(layout: Layout, context: str = ".", without: Collection[str] = (
         if limit not in without:
             common.insert(list(common).index("logging"), limit, most)
     _fill(document, layout)
+    _fill_lab(document, layout, context)
     text = io.StringIO()
     yaml.dump(document, text)
     usage = _COMMITTED_USAGE if context == "." else _GENERATED_USAGE
@@ -123,7 +128,7 @@ def _fill(document: CommentedMap, layout: Layout) -> None:
             "home:/owner:ro",
         ],
     )
-    for spare in set(services) - {"format", *nodes}:
+    for spare in set(services) - {"format", "lab", *nodes}:
         del services[spare]
     for node, node_id in nodes.items():
         services[node].update(_node_service(layout, node_id))
@@ -144,6 +149,38 @@ def _fill(document: CommentedMap, layout: Layout) -> None:
     }
     for section in ("networks", "volumes"):
         document.yaml_set_comment_before_after_key(section, before="\n")
+
+
+def _fill_lab(document: CommentedMap, layout: Layout, context: str) -> None:
+    """Complete the service that runs the orchestrator. An unsafe cluster does not have it."""
+    services, settings = document["services"], layout.settings
+    if layout.unsafe:
+        del services["lab"]
+        return
+    # Without the nodes' labels, `make up` and `make down` do not mistake it for one of them.
+    label = {names._LAB_LABEL: layout.project}
+    mounts = {
+        "/code": context,
+        "/lab": f"${{{HOME_VARIABLE}:-{context}}}",
+        "/var/run/docker.sock": "${PAXOS_LAB_SOCKET:-/var/run/docker.sock}",
+    }
+    services["lab"]["build"]["context"] = context
+    services["lab"].update(
+        labels=_in_a_line(label),
+        environment={
+            names.PROJECT_VARIABLE: settings.project,
+            names.SUBNET_PREFIX_VARIABLE: Quoted(settings.subnet_prefix),
+            names.PORT_BASE_VARIABLE: Quoted(str(settings.port_base or "")),
+        },
+        # With the short syntax, the engine would create a missing source as a directory of root's.
+        volumes=[
+            _in_a_line({"type": "bind", "source": Quoted(source), "target": target})
+            for target, source in mounts.items()
+        ],
+    )
+    services.yaml_set_comment_before_after_key("lab", before=f"\n{_LAB_USAGE}", indent=2)
+    network = _network(layout._lab_network_name, layout._lab_subnet, _in_a_line(label))
+    document["networks"]["lab"] = network
 
 
 def _node_service(layout: Layout, node_id: int) -> dict[str, Any]:

@@ -70,6 +70,24 @@ services:
     <<: *node
   n9:
     <<: *node
+  lab:
+    # Opt-in, because the engine's socket is as powerful as root on the host. There is no
+    # depends_on, because `docker compose run` would then restart the nodes that you killed.
+    profiles: [lab]
+    image: paxos-lab/lab:latest
+    pull_policy: never
+    build:
+      context: null
+      dockerfile: Dockerfile.lab
+      args:
+        BASE_IMAGE: ${PAXOS_LAB_BASE_IMAGE:-python:3.11-slim-bookworm}
+    restart: "no"
+    init: true
+    # SELinux would deny access to the socket and the clone.
+    security_opt: ["no-new-privileges:true", "label=disable"]
+    ports: ["127.0.0.1:${PAXOS_LAB_WEB_PORT:-8642}:8642"]
+    # No node is on this network, so no node can connect to the web UI.
+    networks: [lab]
 networks:
   control:
     # This network publishes ports, so it cannot be internal. Without masquerading,

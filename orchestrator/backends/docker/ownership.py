@@ -16,8 +16,10 @@ import docker
 from docker.errors import NotFound
 
 from orchestrator.backends import topology as names
+from orchestrator.backends.docker._lab_service import own_home_on_host
 from orchestrator.backends.docker.engine import COUNT_LABEL, HOME_LABEL, LABEL, containers_of, doing
 from orchestrator.backends.topology import Layout
+from orchestrator.utils._container import IN_CONTAINER
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE, Places
 
@@ -106,6 +108,9 @@ def _conflict_message(places: Places, layout: Layout, labels: dict[str, Any]) ->
     # Match the path, in case `state/` was deleted, or the ID, in case the directory moved.
     here = (folder, machine) == (str(places.home), socket.gethostname())
     if not labels or here or labels.get(HOME_LABEL) == _identity(places):
+        return None
+    # The lab container has its own host name, and mounts the directory at another path.
+    if IN_CONTAINER and folder == own_home_on_host():
         return None
     return (
         f"the cluster {layout.project} belongs to the lab in {folder} on {machine}, so it was not "

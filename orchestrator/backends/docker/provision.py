@@ -20,6 +20,7 @@ from orchestrator.backends.membership import Membership
 from orchestrator.backends.readiness import await_serving, make_whole
 from orchestrator.backends.rpc import Clients
 from orchestrator.backends.topology import Layout
+from orchestrator.utils._container import need_host
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import PROJECT, Places
 
@@ -178,6 +179,11 @@ class UnsafeDockerCluster(DockerCluster):
     outlives_run = False
 
     def __init__(self, places: Places, node_count: int, unsafe: Unsafe, say: Say) -> None:
+        need_host(
+            "a cluster of throwaway containers",
+            "it needs Compose and an image build",
+            "add `--world local` to use local processes",
+        )
         layout = engine.unsafe_layout_of(node_count, unsafe)
         self._places = places
         self._held = own(places, layout)

@@ -10,7 +10,7 @@ from typing import Any, Final
 import docker
 from docker.errors import NotFound
 
-from orchestrator.backends.docker import engine
+from orchestrator.backends.docker import _lab_service, engine
 from orchestrator.backends.docker.cluster import disk_folder
 from orchestrator.backends.docker.compose_file import made_path
 from orchestrator.backends.docker.images import IMAGE_OF_TARGET, Say, has_image, remove_images
@@ -125,6 +125,7 @@ def _take_down(api: docker.APIClient, layout: Layout, say: Say) -> tuple[list[st
     if found:
         say(f"{layout.project}: stopping and removing {len(found)} containers")
     at_once(lambda name: remove_container(api, name), found)
+    _lab_service.release_networks(api, layout)
     cables = engine.networks_of(api, layout)
     if cables:
         say(f"{layout.project}: removing {len(cables)} networks")

@@ -14,6 +14,7 @@ from orchestrator.backends.docker.context import engine_address
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, Layout
 from orchestrator.cli.options import FORCE, JSON, NODES, REAL_WORLD, last_option
 from orchestrator.console.spinner import waiting
+from orchestrator.utils._container import REMOVE_ALL, START_NODES, need_host
 from orchestrator.utils.command_hints import command, typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
@@ -86,6 +87,7 @@ def up(
     from orchestrator.backends.docker import provision, teardown
     from orchestrator.backends.docker.engine import layout_of
 
+    need_host("`up`", "Compose runs on the host", f"run `{START_NODES}` there")
     count = int(nodes or DEFAULT_NODE_COUNT)
     places = Places.from_environment()
     if manual or disk_faults:
@@ -193,6 +195,11 @@ def recover(node: str, world: str | None, nodes: str | None) -> None:
     from orchestrator.admin import recovery
     from orchestrator.admin.discovery import find
 
+    need_host(
+        "`recover`",
+        "it needs Compose",
+        f"run `make recover NODE={node}` on the host, or delete all disks with `{REMOVE_ALL}`",
+    )
     places = Places.from_environment()
     found = find(places, world, _count(nodes))
     print(typed(found.why))
@@ -277,6 +284,7 @@ def clean(nodes: str | None, *, take_over: bool, force: bool) -> None:
     from orchestrator.backends.docker import teardown
     from orchestrator.backends.selection import engine_answers
 
+    need_host("`clean`", "it removes images", f"run `{REMOVE_ALL}` on the host")
     places = Places.from_environment()
     engine = engine_answers()
     if not engine:
@@ -406,6 +414,7 @@ def base_image() -> None:
     """Build the base image from Debian packages, without a registry."""
     from orchestrator.backends.docker.images import make_base_image
 
+    need_host("`base-image`", "it builds an image", "run `make base-image` on the host")
     with _Progress() as progress:
         make_base_image(progress.say)
 

@@ -6,7 +6,9 @@ from typing import Final
 
 import click
 
+from orchestrator.admin.live_client import LiveClient
 from orchestrator.results.staging import clear_leftovers
+from orchestrator.utils._container import IN_CONTAINER
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
@@ -42,6 +44,13 @@ def run_web(
         LabError: the last live run did not end cleanly, or left a fault active.
     """
     names = [host_name(name) for name in host_names]
+    published = None
+    if IN_CONTAINER:
+        from orchestrator.backends.docker import _lab_service  # noqa: PLC0415 - slow to load
+
+        published = _lab_service.web_address(port)
+        # Print the URL after the nodes' first log events, which would push it off the screen.
+        _lab_service.await_nodes()
     clear_leftovers(places.logs)
     if IS_INSTALLED:
         # In a clone, `make web` fetches Pyodide. A failure shows in the "Sandbox" line below.
@@ -54,15 +63,25 @@ def run_web(
         click.echo(f"The web UI is at {address}")
         keeper = relay.keeper()
         leaves = "leaves the live run as it is" if keeper else "undoes the faults of any live run"
+        stops = f"Ctrl-C stops the server and {leaves}."
         for head, sentence in (
             ("Runs", _runs(places.logs)),
-            ("Live", (keeper or desk).state()["why"]),
+            ("Live", _live(keeper or desk)),
             ("Sandbox", str(sandbox_state()["why"])),
-            ("", f"Ctrl-C stops the server and {leaves}."),
+            ("", "Ctrl-C stops the server and the nodes." if IN_CONTAINER else stops),
         ):
             click.echo(_row(head, sentence))
 
-    serve(places.logs, port, desk, print_status, names, shared=shared, relay=relay)
+    serve(
+        places.logs,
+        port,
+        desk,
+        print_status,
+        names,
+        shared=shared,
+        relay=relay,
+        _published=published,
+    )
     if relay.last_words:
         click.echo(_row("", relay.last_words))
     ended = desk.live
@@ -70,6 +89,14 @@ def run_web(
         if "verdict" not in ended.ended or not ended.ended.get("is_undone", True):
             raise LabError(str(ended.ended["sentence"]))
         click.echo(_row("", str(ended.ended["sentence"])))
+
+
+def _live(source: LiveClient | LiveController) -> str:
+    try:
+        return str(source.state()["why"])
+    except LabError as error:
+        # Recorded runs and the sandbox work without the live run.
+        return typed(f"Not available: {error}.")
 
 
 def _runs(logs: Path) -> str:

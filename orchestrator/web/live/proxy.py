@@ -16,6 +16,7 @@ from starlette.responses import Response, StreamingResponse
 
 from orchestrator.admin.live_client import KeeperPlan, LiveClient, holders, keep
 from orchestrator.admin.live_session import as_seen_here
+from orchestrator.utils._container import IN_CONTAINER
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.web.live.feed import BATCH_BYTES
@@ -52,6 +53,10 @@ class Relay:
             query["after"] = cursor
         try:
             return await self._forward(keeper, keeper.request(f"{path}?{urlencode(query)}", data))
+        except LabError as error:
+            if data is None:
+                return None
+            raise Refusal(503, sentence(f"Nothing was done: {error}")) from error
         except (OSError, EOFError) as error:
             if data is None:
                 return None
@@ -63,15 +68,15 @@ class Relay:
         Raises:
             LabError: the run could not be ended cleanly.
         """
-        if self._begun is not None and self._begun in self._daemons():
+        # A daemon in a container does not end with this server; see ``_container_client``.
+        if type(self._begun) is LiveClient and self._begun in self._daemons():
             reply = self._begun.ask("/terminal/let-go")
             self.last_words = as_seen_here(self._shared.places, self._begun, reply)
             if not reply["ok"] or not reply.get("is_undone", True):
                 raise LabError(self.last_words)
         elif keeper := self.keeper():
-            self.last_words = typed(
-                f"The live run on {keeper.cluster} stays active until `make down`."
-            )
+            until = "the nodes are stopped" if IN_CONTAINER else "`make down`"
+            self.last_words = typed(f"The live run on {keeper.cluster} stays active until {until}.")
 
     def _daemons(self) -> list[LiveClient]:
         try:
@@ -93,7 +98,9 @@ class Relay:
         return said(200, sentence=f"The live run {run} has started.", run=run, live=state)
 
     async def _forward(self, keeper: LiveClient, request: bytes) -> Response:
-        reader, writer = await asyncio.open_connection("127.0.0.1", keeper.port)
+        reader, writer = await asyncio.open_connection(
+            sock=await run_in_threadpool(keeper._connect, None)
+        )
         with contextlib.ExitStack() as opened:
             opened.callback(writer.close)
             writer.write(request)

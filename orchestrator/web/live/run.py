@@ -82,6 +82,7 @@ class LiveRun(Runner):
         self._armed: set[str] = set()
         self._known: dict[str, Condition] = {}
         self._part_state: dict[str, Any] = {}
+        self._is_cluster_stopped = False
         with contextlib.ExitStack() as opened:
             opened.callback(cluster.close)
             opened.callback(clients.close)
@@ -209,7 +210,12 @@ class LiveRun(Runner):
             except Exception:  # A bug in the export must not keep the faults from being undone.
                 traceback.print_exc(file=sys.stderr)
             down, disks, played = self._faults.down, self._recorder.faults.disk_faults, self._played
-            played.failure = undo_faults(self._faults, self._conditions, disks)
+            if not self._is_cluster_stopped:
+                played.failure = undo_faults(self._faults, self._conditions, disks)
+            elif self._cluster.cables is not None:
+                # Every other fault has ended with the nodes' processes.
+                with contextlib.suppress(LabError):
+                    self._cluster.cables.replug()
             played.left = faults_left(self._conditions, disks)
             # On a cluster that ends with its run, the exported scenario must start them itself.
             started = [node for node in down if node not in self._faults.down]

@@ -54,6 +54,7 @@ class SharedWorld:
         """The server's port and token."""
         self._noting = contextlib.ExitStack()
         self._owner_pid = plan.lender if plan else 0
+        self._is_cluster_stopped = False
 
     # --- called by the controller ---------------------------------------------
 
@@ -105,6 +106,7 @@ class SharedWorld:
         """Undo every fault, and write the run directory."""
         if self.plan:
             self.desk.stop()
+        self._run._is_cluster_stopped = self._is_cluster_stopped
         with self._noting:
             return self._run.end()
 
@@ -113,6 +115,11 @@ class SharedWorld:
     def answers(self) -> dict[str, Callable[[Mapping[str, Any]], Answer]]:
         """Return the handlers for POSTs under ``terminal/``. Each may raise :class:`Refusal`."""
         return {"order": self._order_in_part, "look": self._look_inside, "let-go": self._let_go}
+
+    def _end_with_cluster(self) -> None:
+        """End the run without starting any node, because the user has stopped the cluster."""
+        self._is_cluster_stopped = True
+        self.desk.stop()
 
     def _look_inside(self, _data: Mapping[str, Any]) -> Answer:
         return self.desk.do(

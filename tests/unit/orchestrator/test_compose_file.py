@@ -46,7 +46,10 @@ def document(layout: Layout) -> dict[str, Any]:
 @cache
 def read_once(node_count: int) -> dict[str, Any]:
     """To read the file takes longer than any question to it; each test has a copy."""
-    return parse(compose_document(node_count))
+    document = parse(compose_document(node_count))
+    # These tests are about the cluster. The opt-in service has its own, in test_lab_service.py.
+    del document["services"]["lab"], document["networks"]["lab"]
+    return document
 
 
 def test_the_committed_file_is_what_the_generator_writes(root: Path) -> None:

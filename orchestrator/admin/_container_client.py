@@ -1,0 +1,138 @@
+"""Client for a live run that is controlled from a container of the Compose service ``lab``.
+
+`docker compose run --rm lab kill n3` removes its container when the command returns, and a daemon
+in it would die too. So the daemon gets a container of its own, which is removed when the run ends.
+
+Whether such a process is alive is asked of the engine, because Docker Desktop does not reliably
+share file locks between containers and the host.
+"""
+
+import contextlib
+import json
+import secrets
+import socket
+from dataclasses import asdict, dataclass
+from pathlib import Path
+from typing import Any, Final
+
+import docker
+from docker.errors import APIError, NotFound
+from docker.types import LogConfig
+
+from orchestrator.admin.live_client import KeeperPlan, LiveClient
+from orchestrator.backends.docker import _exec_socket, _lab_service, engine
+from orchestrator.backends.topology import _LAB_LABEL
+from orchestrator.utils._container import IN_CONTAINER
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import Places
+
+_DAEMON_FLAG: Final = "--daemon"
+
+
+@dataclass(frozen=True, slots=True)
+class ContainerClient(LiveClient):
+    """A :class:`LiveClient` whose process listens at ``host`` inside a container.
+
+    Attributes:
+        started: when the container was started. A restarted container keeps its ID.
+    """
+
+    container: str = ""
+    started: str = ""
+    host: str = "127.0.0.1"
+
+    @classmethod
+    def of_this_process(cls, holder: LiveClient) -> "ContainerClient":
+        """Return the client by which other containers and the host reach this process."""
+        container = _lab_service.own_id()
+        with engine.connect() as api:
+            started = engine.inspect(api, container, "the lab container")["State"]["StartedAt"]
+        host = "127.0.0.1" if holder.is_keeper else _lab_service.web_address(holder.port)[0]
+        return cls(**asdict(holder), container=container, started=started, host=host)
+
+    def is_alive(self) -> bool:
+        """Return whether the process's container has been running since it wrote its file.
+
+        Raises:
+            LabError: the engine does not answer.
+        """
+        with engine.connect() as api, engine.doing(f"inspecting the container {self.container}"):
+            try:
+                state = api.inspect_container(self.container)["State"]
+            except NotFound:
+                return False
+        return bool(state["Running"] and state["StartedAt"] == self.started)
+
+    def _connect(self, limit_s: float | None) -> socket.socket:
+        try:
+            connection = _exec_socket.connect(self.container, self.host, self.port)
+        except LabError as error:
+            raise ConnectionError(str(error)) from error
+        connection.settimeout(limit_s)
+        return connection
+
+    def _silence(self) -> str:
+        return (
+            f"the container {self.container}, which controls the live run, does not answer, so "
+            f"nothing was done; end it with `docker kill {self.container}`"
+        )
+
+
+def start_daemon(places: Places, plan: KeeperPlan) -> str | None:
+    """Start the daemon in a copy of a ``lab`` container, and return what it reports.
+
+    Returns:
+        ``None`` if this is the host and no ``lab`` container of this lab directory is running.
+
+    Raises:
+        LabError: the engine refused.
+    """
+    layout = engine.layout_of(plan.node_count)
+    with engine.connect() as api:
+        model = _model(api, places.home)
+        if model is None:
+            return None
+        # The daemon does not end with the web UI's server. Compose stops that server together with
+        # the nodes, and undoing the faults would start them again.
+        words = [_DAEMON_FLAG, json.dumps(asdict(KeeperPlan(plan.world, plan.node_count)))]
+        with engine.doing("starting the container that controls the live run"):
+            made = api.create_container(
+                model["Image"],
+                words,
+                name=f"{layout.project}-live-{secrets.token_hex(4)}",
+                environment=model["Config"]["Env"],
+                # An image that Compose built names its project, which this is not a part of.
+                labels={_LAB_LABEL: layout.project, "com.docker.compose.project": ""},
+                host_config=api.create_host_config(
+                    volumes_from=[model["Id"]],
+                    security_opt=model["HostConfig"]["SecurityOpt"],
+                    log_config=LogConfig(type="json-file"),
+                    auto_remove=True,
+                    init=True,
+                ),
+            )
+            return _start(api, made["Id"])
+
+
+def _start(api: docker.APIClient, container: str) -> str:
+    """Start a container and return the first output that it writes, or nothing if it exits."""
+    try:
+        output = api.attach(container, stdout=True, stderr=False, stream=True)
+        with contextlib.closing(output):
+            api.start(container)
+            return bytes(next(output, b"")).decode(errors="replace")
+    except BaseException:
+        # Also on Ctrl-C. The next run repairs what the daemon may have left.
+        with contextlib.suppress(APIError):
+            api.remove_container(container, force=True)
+        raise
+
+
+def _model(api: docker.APIClient, home: Path) -> dict[str, Any] | None:
+    """Return the container whose image, mounts and settings the daemon gets."""
+    if IN_CONTAINER:
+        return engine.inspect(api, _lab_service.own_id(), "the lab container")
+    with engine.doing("listing the lab containers"):
+        running = api.containers(filters={"label": _LAB_LABEL})
+    ours = [one for one in running if Path(_lab_service.home_on_host(one)).resolve() == home]
+    return engine.inspect(api, ours[0]["Id"], "the lab container") if ours else None

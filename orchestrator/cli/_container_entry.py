@@ -1,0 +1,41 @@
+"""The entry point of the ``lab`` container: give up root, then run ``paxos-lab``.
+
+Compose cannot tell a container which user started it. So the container starts as root, and this
+script switches to the owner of the mounted lab directory, who then owns every file that a command
+writes. It imports nothing from the project, because that would write bytecode files as root.
+"""
+
+import contextlib
+import os
+import stat
+import sys
+from pathlib import Path
+from typing import Final
+
+_SOCKET: Final = Path("/var/run/docker.sock")
+_DAEMON_FLAG: Final = "--daemon"
+
+
+def main(words: list[str]) -> None:
+    """Replace this process with the command line, or with the daemon of a live run."""
+    if os.geteuid() == 0:
+        _become_owner(Path(os.environ["PAXOS_LAB_HOME"]))
+    module = "orchestrator"
+    if words[:1] == [_DAEMON_FLAG]:
+        module, words = "orchestrator.web._container_daemon", words[1:]
+    os.execv(sys.executable, [sys.executable, "-P", "-m", module, *words])  # noqa: S606
+
+
+def _become_owner(home: Path) -> None:
+    """Switch to the directory's owner, and join the group that may use the engine's socket."""
+    owner, groups = home.stat(), []
+    with contextlib.suppress(FileNotFoundError):
+        found = _SOCKET.stat()
+        groups = [found.st_gid] if stat.S_ISSOCK(found.st_mode) else []
+    os.setgroups(groups)
+    os.setgid(owner.st_gid)
+    os.setuid(owner.st_uid)
+
+
+if __name__ == "__main__":
+    main(sys.argv[1:])

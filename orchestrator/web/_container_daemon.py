@@ -1,0 +1,71 @@
+"""The daemon in a container of its own; see :mod:`orchestrator.admin._container_client`.
+
+Compose does not know this container, so the daemon watches for `docker compose stop` and `down`.
+"""
+
+import contextlib
+import json
+import os
+import sys
+import threading
+from collections.abc import Iterable
+from typing import Any, Final
+
+import docker
+
+from orchestrator.admin.live_client import KeeperPlan, complaints_of
+from orchestrator.backends.docker import _exec_socket, _lab_service, engine
+from orchestrator.backends.topology import Layout
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import Places
+from orchestrator.web import daemon
+from orchestrator.web.live.terminal_api import SharedWorld
+
+_FROM_OUTSIDE: Final = frozenset({"stop", "destroy", "remove"})
+"""Engine events that no fault causes. Podman calls ``destroy`` ``remove``."""
+
+
+def main(plan: KeeperPlan) -> None:
+    """Hold a live run until it is ended, or until the cluster is stopped from outside."""
+    with complaints_of(Places.from_environment(), plan).open("wb") as errors:
+        os.dup2(errors.fileno(), sys.stderr.fileno())
+    layout, api = engine.layout_of(plan.node_count), engine.connect()
+    events = api.events(decode=True, filters={"type": "container", "label": engine.COUNT_LABEL})
+
+    def watch(shared: SharedWorld) -> None:
+        threading.Thread(target=_watch, args=(api, layout, events, shared), daemon=True).start()
+
+    daemon._hold(plan, watch)
+    # The container's other processes die with this one, and one may still hold the last reply.
+    _exec_socket.await_forwarders()
+
+
+def _watch(
+    api: docker.APIClient, layout: Layout, events: Iterable[dict[str, Any]], shared: SharedWorld
+) -> None:
+    """Stay on the control network only while a node runs, and end the run with the cluster.
+
+    `docker compose down` cannot remove a network that has a container on it.
+    """
+    names = {layout.container_name(number) for number in layout.node_ids}
+    for event in events:
+        action = event["Action"]
+        if event["Actor"]["Attributes"].get("name") not in names:
+            continue
+        with contextlib.suppress(LabError):
+            if action == "start":
+                _lab_service.join_control(api, layout)
+            elif (action == "die" or action in _FROM_OUTSIDE) and not _runs(api, layout, names):
+                _lab_service.leave_control(api, layout, _lab_service.own_id())
+                if action in _FROM_OUTSIDE:
+                    shared._end_with_cluster()
+                    return
+
+
+def _runs(api: docker.APIClient, layout: Layout, names: set[str]) -> bool:
+    found = engine.containers_of(api, layout)
+    return any(found[name]["State"] in {"running", "paused"} for name in names & found.keys())
+
+
+if __name__ == "__main__":
+    main(KeeperPlan(**json.loads(sys.argv[1])))

@@ -1,0 +1,136 @@
+"""The Compose service `lab`, without an engine: its definition, its hints and its refusals."""
+
+import os
+import subprocess
+import sys
+from contextlib import nullcontext
+from ipaddress import IPv4Network
+from types import SimpleNamespace
+
+import pytest
+from ruamel.yaml import YAML
+
+from orchestrator.admin import live_client
+from orchestrator.backends.docker import _lab_service, engine
+from orchestrator.backends.docker.compose_file import document_of
+from orchestrator.backends.topology import NODE_COUNTS, Layout
+from orchestrator.utils import _container
+from orchestrator.utils.command_hints import typed
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import Places
+
+
+def parsed(layout):
+    return YAML(typ="safe", pure=True).load(document_of(layout))
+
+
+def test_only_the_opt_in_service_has_the_socket_and_it_shares_no_network():
+    services = parsed(Layout(5))["services"]
+    lab = services.pop("lab")
+    assert lab["profiles"] == ["lab"]
+    assert "docker.sock" in str(lab)
+    assert "docker.sock" not in str(services)
+    assert lab["networks"] == ["lab"]
+    assert not any("lab" in body.get("networks", ()) for body in services.values())
+    assert [port.startswith("127.0.0.1:") for port in lab["ports"]] == [True]
+
+
+def test_run_can_start_a_second_container_and_restarts_no_node():
+    assert not {"container_name", "depends_on"} & parsed(Layout(5))["services"]["lab"].keys()
+
+
+def test_unsafe_cluster_has_no_lab_service():
+    document = parsed(Layout(5, unsafe=(("PAXOS_UNSAFE_MANUAL", "yes"),)))
+    assert "lab" not in {*document["services"], *document["networks"]}
+
+
+def test_lab_network_overlaps_no_other_network():
+    networks = [body for n in NODE_COUNTS for body in parsed(Layout(n))["networks"].values()]
+    subnets = [IPv4Network(body["ipam"]["config"][0]["subnet"]) for body in networks]
+    for count in NODE_COUNTS:
+        assert sum(Layout(count)._lab_subnet.overlaps(other) for other in subnets) == 1
+
+
+@pytest.mark.parametrize(
+    ("written", "shown"),
+    [
+        ("run `make web`", "run `docker compose --profile lab up`"),
+        ("`make up NODES=5`", "`docker compose up -d`"),
+        ("`make scenario-basic WORLD=sim`", "`RUN scenario basic --world sim`"),
+        ("`paxos-lab heal` or `make down`", "`RUN heal` or `RUN down`"),
+        ("`make up WORLD=local` (WORLD=local)", "`make up WORLD=local` (--world local)"),
+        ("`make recover NODE=n3`", "`make recover NODE=n3`"),
+    ],
+)
+def test_hints_in_the_container_name_compose_commands(monkeypatch, written, shown):
+    monkeypatch.setattr(_container, "IN_CONTAINER", True)
+    shown = shown.replace("RUN", "docker compose run --rm lab")
+    assert typed(written) == typed(shown) == shown
+
+
+@pytest.mark.parametrize(
+    ("words", "alternative"),
+    [
+        ("up", "`docker compose up -d`"),
+        ("clean --force", "`docker compose --profile lab down -v`"),
+        ("recover n3", "`make recover NODE=n3` on the host"),
+        ("base-image", "`make base-image` on the host"),
+        ("try --image mine", "`docker compose run --rm lab try -- COMMAND`"),
+        ("fuzz --world docker", "`--world local`"),
+    ],
+)
+def test_command_that_needs_the_host_names_the_alternative(tmp_path, words, alternative):
+    variables = {
+        "PAXOS_LAB_IN_CONTAINER": "1",
+        "PAXOS_LAB_HOME": str(tmp_path),
+        # If the refusal were missing, the command must not find an engine to change.
+        "DOCKER_HOST": f"unix://{tmp_path}/none",
+    }
+    done = subprocess.run(
+        [sys.executable, "-m", "orchestrator", *words.split()],
+        env=os.environ | variables,
+        capture_output=True,
+        text=True,
+        timeout=120,
+        check=False,
+    )
+    said = " ".join(done.stderr.split())
+    assert done.returncode == 2
+    assert "does not work in the lab container" in said
+    assert alternative in said
+
+
+def published_on(monkeypatch, bindings):
+    settings = {"Ports": {"8642/tcp": bindings}, "Networks": {"lab": {"IPAddress": "10.213.58.2"}}}
+    api = SimpleNamespace(inspect_container=lambda _name: {"NetworkSettings": settings})
+    monkeypatch.setattr(engine, "connect", lambda: nullcontext(api))
+
+
+def test_server_listens_on_its_own_network_and_prints_the_host_port(monkeypatch):
+    published_on(monkeypatch, [{"HostIp": "127.0.0.1", "HostPort": "9000"}])
+    assert _lab_service.web_address(8642) == ("10.213.58.2", 9000)
+
+
+@pytest.mark.parametrize(
+    ("bindings", "advice"),
+    [(None, "--profile lab up"), ([{"HostIp": "", "HostPort": "8642"}], "on 127.0.0.1 only")],
+)
+def test_server_refuses_a_port_that_is_not_published_on_loopback(monkeypatch, bindings, advice):
+    published_on(monkeypatch, bindings)
+    with pytest.raises(LabError, match=advice):
+        _lab_service.web_address(8642)
+
+
+def test_container_keeps_a_discovery_file_of_the_host_whose_lock_it_cannot_see(
+    monkeypatch, tmp_path
+):
+    """Deleting the file would end the host's live run."""
+    note = tmp_path / "state" / "live" / "run.json"
+    note.parent.mkdir(parents=True)
+    note.write_text("{}")
+    with monkeypatch.context() as patch:
+        patch.setattr(live_client, "IN_CONTAINER", True)
+        assert live_client.holders(Places(tmp_path)) == []
+    assert note.exists()
+    assert live_client.holders(Places(tmp_path)) == []
+    assert not note.exists()
