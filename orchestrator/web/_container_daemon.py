@@ -35,7 +35,11 @@ def main(plan: KeeperPlan) -> None:
     def watch(shared: SharedWorld) -> None:
         threading.Thread(target=_watch, args=(api, layout, events, shared), daemon=True).start()
 
-    daemon._hold(plan, watch)
+    try:
+        daemon._hold(plan, watch)
+    except LabError as error:
+        # `docker compose down` may remove the nodes before their disks have been read.
+        print(error, file=sys.stderr)
     # The container's other processes die with this one, and one may still hold the last reply.
     _exec_socket.await_forwarders()
 

@@ -201,7 +201,8 @@ def _is_cross_site(headers: Headers, method: str) -> bool:
     return site not in {"same-origin", "none"} and not followed
 
 
-@dataclass(frozen=True, slots=True)
+# Not frozen, because a context manager sets the traceback of an exception that passes through it.
+@dataclass(slots=True, unsafe_hash=True)
 class Refusal(Exception):
     """A rejected request: the HTTP status and a message for the user."""
 

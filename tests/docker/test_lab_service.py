@@ -35,6 +35,7 @@ class Service:
     file: Path
 
     def compose(self, *words, code=0):
+        """Run Compose, and return its output. After a failure, that is both streams on one line."""
         program, _ = find_compose()
         done = subprocess.run(
             [*program, "-p", self.lab.layout.project, "-f", str(self.file), *words],
@@ -49,18 +50,22 @@ class Service:
         return done.stdout if code == 0 else " ".join((done.stdout + done.stderr).split())
 
     def run(self, *words, code=0):
+        """Run a paxos-lab command in a new container."""
         return self.compose("run", "--rm", "-T", "lab", *words, code=code)
 
     def containers(self, part):
+        """Return the service's containers whose command contains this text."""
         found = _lab_service.containers(self.lab.api, self.lab.layout)
         return [one for one in found if part in one["Command"]]
 
     def await_daemon_exit(self):
+        """Wait until the daemon's container, if there is one, is gone."""
         for daemon in self.containers("--daemon"):
             with contextlib.suppress(NotFound):
                 self.lab.api.wait(daemon["Id"], condition="removed")
 
     def remove_containers(self):
+        """Kill and remove all of the service's containers."""
         for one in self.containers(""):
             with contextlib.suppress(NotFound):
                 self.lab.api.remove_container(one["Id"], force=True)
@@ -109,11 +114,14 @@ def web(service):
 
 
 def post(url, path, token, data):
+    """Send a command as the web UI does."""
     headers = {"Origin": url[:-1], "X-Paxos-Lab-Token": token, "Content-Type": "application/json"}
-    return fetch(urllib.request.Request(url + path, json.dumps(data).encode(), headers))
+    body = json.dumps(data).encode()
+    return fetch(urllib.request.Request(url + path, body, headers))  # noqa: S310 - our server
 
 
 def fetch(request):
+    """Return the JSON of a response, whatever its status."""
     direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     try:
         with direct.open(request, timeout=120) as response:
@@ -124,6 +132,7 @@ def fetch(request):
 
 
 def test_faults_outlive_their_command_and_files_belong_to_the_user(service):
+    """Each command has its own container, and the web UI is not up."""
     lab = service.lab
     before = lab.addresses()
     service.run("kill", "n1")
@@ -144,13 +153,16 @@ def test_faults_outlive_their_command_and_files_belong_to_the_user(service):
     assert {path.stat().st_uid for path in written} == {OWNER}
 
 
-def test_container_owns_the_cluster_after_the_state_directory_lost_its_id(service):
+def test_container_owns_the_cluster_by_its_path_and_a_killed_daemon_is_reported(service):
+    """The owner record was written on the host, and the ID in state/ is lost."""
     (service.lab.home / "state" / "home-id").unlink()
     assert "'apple' is chosen" in service.run("propose", "n1", "apple", "--instance", "new")
-    service.run("scenario", "sizes", "--quiet")
+    service.remove_containers()
+    assert "controlled the live run was killed" in service.lab.run("status").stderr
 
 
 def test_web_ui_host_and_container_control_one_live_run(service, web):
+    """The host starts the run, and the other two continue it."""
     url, token = web
     assert url == f"http://127.0.0.1:{WEB_PORT}/"
     service.lab.done("kill", "n3")
@@ -165,6 +177,7 @@ def test_web_ui_host_and_container_control_one_live_run(service, web):
 
 
 def test_node_has_no_socket_and_cannot_connect_to_the_server_or_the_daemon(service, web):
+    """The same probe does connect to a peer, and from inside each of the two containers."""
     api = service.lab.api
     service.await_daemon_exit()
     assert post(web[0], "live/begin", web[1], {})["ok"]
@@ -189,7 +202,9 @@ def test_node_has_no_socket_and_cannot_connect_to_the_server_or_the_daemon(servi
         assert {connects(node, address, port) for address in addresses(container)} == {False}
 
 
-def test_compose_stop_ends_the_live_run_and_down_leaves_nothing(service, web):
+@pytest.mark.usefixtures("web")
+def test_compose_stop_ends_the_live_run_and_down_leaves_nothing(service):
+    """The daemon starts no node again, and does not block the removal of a network."""
     lab = service.lab
     before = lab.addresses()
     service.run("propose", "n1", "pear", "--instance", "new")

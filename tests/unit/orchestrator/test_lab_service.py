@@ -18,13 +18,16 @@ from orchestrator.utils import _container
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
+from orchestrator.web.live.controller import Live, LiveController
 
 
 def parsed(layout):
+    """Return a layout's Compose file as plain data."""
     return YAML(typ="safe", pure=True).load(document_of(layout))
 
 
 def test_only_the_opt_in_service_has_the_socket_and_it_shares_no_network():
+    """The socket is as powerful as root."""
     services = parsed(Layout(5))["services"]
     lab = services.pop("lab")
     assert lab["profiles"] == ["lab"]
@@ -36,15 +39,18 @@ def test_only_the_opt_in_service_has_the_socket_and_it_shares_no_network():
 
 
 def test_run_can_start_a_second_container_and_restarts_no_node():
+    """A fixed name would collide, and Compose starts what a service depends on."""
     assert not {"container_name", "depends_on"} & parsed(Layout(5))["services"]["lab"].keys()
 
 
 def test_unsafe_cluster_has_no_lab_service():
+    """It exists for one run only."""
     document = parsed(Layout(5, unsafe=(("PAXOS_UNSAFE_MANUAL", "yes"),)))
     assert "lab" not in {*document["services"], *document["networks"]}
 
 
 def test_lab_network_overlaps_no_other_network():
+    """Each overlaps only itself, so clusters of every size can be up at once."""
     networks = [body for n in NODE_COUNTS for body in parsed(Layout(n))["networks"].values()]
     subnets = [IPv4Network(body["ipam"]["config"][0]["subnet"]) for body in networks]
     for count in NODE_COUNTS:
@@ -63,6 +69,7 @@ def test_lab_network_overlaps_no_other_network():
     ],
 )
 def test_hints_in_the_container_name_compose_commands(monkeypatch, written, shown):
+    """A hint that has been rewritten does not change again."""
     monkeypatch.setattr(_container, "IN_CONTAINER", True)
     shown = shown.replace("RUN", "docker compose run --rm lab")
     assert typed(written) == typed(shown) == shown
@@ -80,6 +87,7 @@ def test_hints_in_the_container_name_compose_commands(monkeypatch, written, show
     ],
 )
 def test_command_that_needs_the_host_names_the_alternative(tmp_path, words, alternative):
+    """It fails before it changes anything."""
     variables = {
         "PAXOS_LAB_IN_CONTAINER": "1",
         "PAXOS_LAB_HOME": str(tmp_path),
@@ -100,13 +108,31 @@ def test_command_that_needs_the_host_names_the_alternative(tmp_path, words, alte
     assert alternative in said
 
 
+def test_run_whose_containers_were_removed_ends_with_the_reason_and_not_as_a_bug():
+    """`docker compose down` removes the containers while the daemon is ending its run."""
+
+    def end():
+        raise LabError("no such container")
+
+    live = Live("run", SimpleNamespace(close=lambda: None, count=0, epoch="e"))
+    run = SimpleNamespace(live=live, state=dict, end=end)
+    controller = LiveController(SimpleNamespace(begin=lambda _bells: run))
+    controller.ask("begin", {})
+    controller.stop()
+    controller.work()
+    with pytest.raises(LabError, match="The run was aborted: no such container"):
+        controller.close()
+
+
 def published_on(monkeypatch, bindings):
+    """Make the engine report these bindings for the port of the web UI."""
     settings = {"Ports": {"8642/tcp": bindings}, "Networks": {"lab": {"IPAddress": "10.213.58.2"}}}
     api = SimpleNamespace(inspect_container=lambda _name: {"NetworkSettings": settings})
     monkeypatch.setattr(engine, "connect", lambda: nullcontext(api))
 
 
 def test_server_listens_on_its_own_network_and_prints_the_host_port(monkeypatch):
+    """PAXOS_LAB_WEB_PORT changes only the host's port."""
     published_on(monkeypatch, [{"HostIp": "127.0.0.1", "HostPort": "9000"}])
     assert _lab_service.web_address(8642) == ("10.213.58.2", 9000)
 
@@ -116,6 +142,7 @@ def test_server_listens_on_its_own_network_and_prints_the_host_port(monkeypatch)
     [(None, "--profile lab up"), ([{"HostIp": "", "HostPort": "8642"}], "on 127.0.0.1 only")],
 )
 def test_server_refuses_a_port_that_is_not_published_on_loopback(monkeypatch, bindings, advice):
+    """`docker compose run` publishes no port, and an edited file may publish it to everyone."""
     published_on(monkeypatch, bindings)
     with pytest.raises(LabError, match=advice):
         _lab_service.web_address(8642)
@@ -134,3 +161,10 @@ def test_container_keeps_a_discovery_file_of_the_host_whose_lock_it_cannot_see(
     assert note.exists()
     assert live_client.holders(Places(tmp_path)) == []
     assert not note.exists()
+
+
+def test_container_says_that_it_cannot_reach_a_daemon_on_the_host(monkeypatch):
+    """The host's loopback interface is not the container's."""
+    monkeypatch.setattr(live_client, "IN_CONTAINER", True)
+    with pytest.raises(LabError, match="run this command on the host"):
+        live_client.LiveClient("run", "docker", 5, None, True, 1, 0, "token").state()
