@@ -60,15 +60,17 @@ def _survey_copies(
         copy: copies a node's disk to a directory.
     """
     with tempfile.TemporaryDirectory(prefix="paxos-lab-") as folder:
-        wanted = node_ids
-        for _ in range(_COPY_COUNT):
-            for number in wanted:
+
+        def survey_after_copying(numbers: Collection[int]) -> Survey:
+            for number in numbers:
                 copy(number, Path(folder, f"n{number}"))
-            found = survey(Path(folder), layout.project, tuple(layout.node_ids))
+            return survey(Path(folder), layout.project, tuple(layout.node_ids))
+
+        found = survey_after_copying(node_ids)
+        for _ in range(_COPY_COUNT - 1):
             # A copy that was made while the node was writing can look damaged.
-            wanted = found.having(Health.DAMAGED)
-            if not wanted:
-                break
+            if damaged := found.having(Health.DAMAGED):
+                found = survey_after_copying(damaged)
     findings = (
         one if one.node_id in node_ids else _not_inspected(layout, one.node_id)
         for one in found.findings
@@ -88,7 +90,7 @@ def _image_or_name(api: docker.APIClient, layout: Layout, image_id: str) -> str:
     The containerd image store deletes a replaced image even while containers use it.
     """
     with doing(f"inspecting the image of {layout.project}"), contextlib.suppress(NotFound):
-        api.inspect_image(image_id)
+        api.inspect_image(image_id)  # type: ignore[no-untyped-call]
         return image_id
     return layout.image
 

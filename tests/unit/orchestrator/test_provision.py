@@ -2,6 +2,7 @@
 
 import contextlib
 import gc
+import shutil
 import socket
 import time
 from collections.abc import Iterator
@@ -10,6 +11,7 @@ from typing import Any, Final
 
 import pytest
 
+from node.state.formatting import make_ready
 from node.state.inspection import Finding, Health, Survey
 from orchestrator.__main__ import app
 from orchestrator.backends.docker import compose_cli, provision, teardown
@@ -18,7 +20,7 @@ from orchestrator.backends.docker.engine import connect, layout_of
 from orchestrator.backends.docker.ownership import claim
 from orchestrator.backends.docker.provision import bring_up
 from orchestrator.backends.docker.teardown import everything, remove, take_down
-from orchestrator.backends.docker.volumes import survey_volumes
+from orchestrator.backends.docker.volumes import _survey_copies, survey_volumes
 from orchestrator.backends.membership import Membership
 from orchestrator.backends.rpc import Clients
 from orchestrator.backends.selection import choose_world
@@ -303,6 +305,23 @@ def test_disks_that_no_image_can_read_are_not_called_healthy(engine: Engine) -> 
     assert roster.present == ()
     assert roster.told("n1").endswith("is missing or too old. `make up NODES=3` builds the image.")
     assert "clean" not in roster.way_to_whole()
+
+
+def test_copy_that_looks_damaged_is_made_again(tmp_path: Path) -> None:
+    """A running node may have been writing. A disk that cannot be copied is unreadable."""
+    layout = layout_of(3)
+    make_ready(tmp_path, layout.project, (1, 2, 3))
+    copied = []
+
+    def copy(number: int, target: Path) -> None:
+        copied.append(number)
+        shutil.copytree(tmp_path / f"n{number}", target, dirs_exist_ok=True)
+        if copied == [1, 2]:
+            max(target.glob("segment-*")).write_bytes(b"half written")
+
+    found = _survey_copies(layout, (1, 2), copy)
+    assert copied == [1, 2, 2]
+    assert [one.health for one in found.findings] == ["sound", "sound", "unreadable"]
 
 
 @pytest.fixture
