@@ -10,10 +10,10 @@ from node.state.files import RealFiles
 from node.state.inspection import Survey, survey
 from node.state.recovery import need_replacement, replace_disk
 from orchestrator.admin.discovery import FoundCluster
-from orchestrator.backends.docker.cluster import DockerCluster, disk_folder, own
+from orchestrator.backends.docker.cluster import DockerCluster, disk_folder
 from orchestrator.backends.docker.engine import connect, containers_of, doing, layout_of
 from orchestrator.backends.docker.images import Say, build_images
-from orchestrator.backends.docker.provision import make_disks_ready, start_cluster
+from orchestrator.backends.docker.provision import _own_for_start, make_disks_ready, start_cluster
 from orchestrator.backends.docker.teardown import stop_nodes
 from orchestrator.backends.docker.volumes import _survey_with, replace_volume, survey_volumes
 from orchestrator.backends.incarnations import highest_in, highest_in_files, logs_of_runs
@@ -96,7 +96,7 @@ def _of_local(places: Places, count: int, node: str, say: Say) -> Recovery:
 
 def _of_docker(places: Places, count: int, node: str, say: Say) -> Recovery:
     layout, number = layout_of(count), node_key(node)
-    with own(places, layout), connect() as api:
+    with _own_for_start(places, layout, say), connect() as api:
         build_images(PROJECT, say, [layout.target])
         need_replacement(survey_volumes(api, layout, layout.image), number)
         # The node may still be running on state that it read before the damage.

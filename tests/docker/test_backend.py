@@ -14,15 +14,17 @@ import pytest
 
 from node.wire import paxos_pb2, paxos_pb2_grpc
 from orchestrator.backends.base import Condition
-from orchestrator.backends.docker.cluster import DockerCluster, clusters_up
+from orchestrator.backends.docker._lock import locked
+from orchestrator.backends.docker.cluster import DockerCluster, clusters_up, disk_folder
 from orchestrator.backends.docker.provision import bring_up
 from orchestrator.backends.readiness import make_whole
-from orchestrator.backends.rpc import Clients
+from orchestrator.backends.rpc import Clients, at_once
 from orchestrator.harness.legacy_faults import Faults
 from orchestrator.harness.session import Session
 from orchestrator.results.journal import Journal
 from orchestrator.scenarios.files import FOLDER, read_scenario, scenario_names
 from orchestrator.utils.errors import LabError
+from orchestrator.utils.locks import LAB_LOCK
 from orchestrator.utils.paths import Places
 from paxos.checker import OK
 from paxos.events import Line
@@ -344,6 +346,41 @@ def begin_waiting(lab: Lab) -> "subprocess.Popen[str]":
             return process
     _, complaint = process.communicate(timeout=LIMIT_S)
     pytest.fail(f"the lab ended early: {complaint}")
+
+
+def test_lock_on_the_engine_names_its_holder_and_ends_with_it(lab: Lab) -> None:
+    """It does not depend on the lock file, which Docker Desktop may not honour."""
+    places = Places(lab.home)
+    process = begin_waiting(lab)
+    try:
+        (disk_folder(places, lab.layout) / LAB_LOCK).unlink()
+        holder = rf"another run uses .*`paxos-lab scenario`; process {process.pid} on .*{lab.home}"
+        with pytest.raises(LabError, match=holder):
+            DockerCluster(places, 5)
+        refusal = lab.run("clean", "--force", "--nodes", "5").stderr
+        assert f"process {process.pid} " in " ".join(refusal.split())
+    finally:
+        process.kill()
+        process.communicate(timeout=LIMIT_S)
+    with contextlib.closing(DockerCluster(places, 5)) as cluster:
+        assert lab.api.inspect_container("paxos-test-5_lock")["State"]["Running"]
+        with contextlib.closing(Clients(cluster)) as clients:
+            make_whole(cluster, clients)
+    assert lab.api.containers(all=True, filters={"name": "paxos-test-5_lock"}) == []
+
+
+def test_one_of_several_simultaneous_runs_gets_the_lock(lab: Lab) -> None:
+    """They also find a lock container whose creator was killed before it could start it."""
+    lab.api.create_container(lab.layout.image, name="paxos-test-5_lock")
+    with contextlib.ExitStack() as held:
+
+        def gets_lock(number: int) -> bool:
+            with contextlib.suppress(LabError):
+                held.enter_context(locked(Places(lab.home / str(number)), lab.layout))
+                return True
+            return False
+
+        assert sorted(at_once(gets_lock, range(4))) == [False, False, False, True]
 
 
 def test_interrupt_undoes_every_fault(lab: Lab) -> None:

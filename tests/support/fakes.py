@@ -16,6 +16,8 @@ from typing import Any, Final
 
 import pytest
 
+from orchestrator.backends.docker import _lock
+
 
 def pretend_disk_of_windows(patch: pytest.MonkeyPatch) -> None:
     """Make renaming fail for a path that is or contains an open file, as under WSL."""
@@ -167,7 +169,12 @@ def pretended_engine() -> Iterator[Engine]:
         path = f"{folder}/engine.sock"
         engine = Engine(f"unix://{path}")
         handler = type("Handler", (_Handler,), {"engine": engine})
-        with socketserver.ThreadingUnixStreamServer(path, handler) as server:
+        with (
+            socketserver.ThreadingUnixStreamServer(path, handler) as server,
+            pytest.MonkeyPatch.context() as patch,
+        ):
+            # The lock is a running container, which this engine cannot provide.
+            patch.setattr(_lock, "locked", lambda *_: contextlib.nullcontext())
             thread = threading.Thread(target=server.serve_forever, args=(0.01,))
             thread.start()
             try:

@@ -10,7 +10,7 @@ import tempfile
 from collections.abc import Callable, Sequence
 from datetime import datetime
 from pathlib import Path
-from typing import IO, Any, Final
+from typing import Any, Final
 
 import docker
 import requests
@@ -19,7 +19,7 @@ from docker.errors import APIError
 from node.state.files import LOCK
 from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
 from orchestrator.backends.base import Cables, Condition, Endpoints, Sink
-from orchestrator.backends.docker import _lab_service, engine
+from orchestrator.backends.docker import _lab_service, _lock, engine
 from orchestrator.backends.docker.context import engine_address, other_machine
 from orchestrator.backends.docker.logs import ContainerFollower
 from orchestrator.backends.docker.networks import DockerCables
@@ -78,9 +78,9 @@ class DockerCluster:
     """The containers of one cluster that `make up` created. Implements ``Cluster``.
 
     Args:
-        places: the lab directory. It contains the lock file that keeps two runs from using one
-            cluster.
-        only_look: do not take that lock. Use this if you only inspect the cluster.
+        places: the lab directory.
+        only_look: do not take the lock that keeps two runs from using one cluster. Use this if
+            you only inspect the cluster.
         layout: the names and addresses; by default those of `make up`.
 
     Raises:
@@ -398,8 +398,8 @@ def disk_folder(places: Places, layout: Layout) -> Path:
     return places.state / "docker" / (str(layout.node_count) if default else layout.project)
 
 
-def own(places: Places, layout: Layout) -> IO[bytes]:
-    """Lock a cluster until the returned file is closed.
+def own(places: Places, layout: Layout) -> contextlib.ExitStack:
+    """Lock a cluster until the returned object is closed.
 
     Raises:
         LabError: another run is using the cluster, another lab directory owns the cluster, or
@@ -408,7 +408,12 @@ def own(places: Places, layout: Layout) -> IO[bytes]:
     engine.need_near_engine()
     with engine.connect() as api:
         need_own(api, places, layout)
-    return own_folder(places, disk_folder(places, layout), f"the cluster {layout.project}")
+    with contextlib.ExitStack() as held:
+        held.enter_context(_lock.locked(places, layout))
+        # Older releases know only this file lock. It also protects the copies of the disks.
+        what = f"the cluster {layout.project}"
+        held.enter_context(own_folder(places, disk_folder(places, layout), what))
+        return held.pop_all()
 
 
 def copy_state(api: docker.APIClient, container: str, folder: str, target: Path) -> None:

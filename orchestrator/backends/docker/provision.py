@@ -11,6 +11,7 @@ from node.state.inspection import Health, Survey
 from orchestrator.backends._timeouts import LabTimeout
 from orchestrator.backends.base import Unsafe
 from orchestrator.backends.docker import engine, teardown
+from orchestrator.backends.docker._lock import NoImageForLock
 from orchestrator.backends.docker.cluster import DockerCluster, need_answer, own
 from orchestrator.backends.docker.compose_cli import OTHER_PORTS, Compose, compose_up, find_compose
 from orchestrator.backends.docker.images import Say, build_images
@@ -47,10 +48,18 @@ def start_majority(places: Places, node_count: int, say: Say) -> Membership:
             cluster that did not exist before.
     """
     layout = engine.layout_of(node_count)
-    with own(places, layout), engine.connect() as api:
+    with _own_for_start(places, layout, say), engine.connect() as api:
         _need_supported_engine(api)
         build_images(PROJECT, say, [layout.target])
         return start_cluster(api, places, layout, say)
+
+
+def _own_for_start(places: Places, layout: Layout, say: Say) -> contextlib.ExitStack:
+    """Lock a cluster. The lock is a container, so on a new engine build the image first."""
+    with contextlib.suppress(NoImageForLock):
+        return own(places, layout)
+    build_images(PROJECT, say, [layout.target])
+    return own(places, layout)
 
 
 def start_cluster(api: docker.APIClient, places: Places, layout: Layout, say: Say) -> Membership:
@@ -186,7 +195,7 @@ class UnsafeDockerCluster(DockerCluster):
         )
         layout = engine.unsafe_layout_of(node_count, unsafe)
         self._places = places
-        self._held = own(places, layout)
+        self._held = _own_for_start(places, layout, say)
         try:
             with engine.connect() as api:
                 _need_supported_engine(api)

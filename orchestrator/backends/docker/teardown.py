@@ -11,6 +11,7 @@ import docker
 from docker.errors import NotFound
 
 from orchestrator.backends.docker import _lab_service, engine
+from orchestrator.backends.docker._lock import need_unlocked
 from orchestrator.backends.docker.cluster import disk_folder
 from orchestrator.backends.docker.compose_file import made_path
 from orchestrator.backends.docker.images import IMAGE_OF_TARGET, Say, has_image, remove_images
@@ -240,12 +241,15 @@ def remove(places: Places, node_counts: Sequence[int], found: Belongings, say: S
     """Remove what :func:`everything` found.
 
     Raises:
-        LabError: a run uses a local disk, or something could not be removed.
+        LabError: a run uses a cluster, or something could not be removed.
     """
     for folder in found.folders:
         if in_use(folder):
             raise LabError(f"a run uses {Places.shown(folder)}: {WAIT_FOR_IT}")
     if found.containers or found.networks or found.volumes or found.notes:
+        with engine.connect() as api:
+            for layout in _own_layouts(api, places, node_counts)[0]:
+                need_unlocked(api, layout)
         take_down(places, node_counts, say)
         say(f"removing {len(found.volumes)} volumes")
         with engine.connect() as api:

@@ -8,6 +8,7 @@ import time
 import grpc
 import pytest
 
+from node.__main__ import main
 from node.codec import IDENTITY_KEY
 from node.config import read_config
 from node.rpc.peer_client import channel_options
@@ -50,6 +51,24 @@ def test_node_with_a_configured_identity_rejects_a_foreign_disk(mixed):
     assert n3.ended() == EXIT_STATE_REFUSED
     assert "another cluster of the same name" in n3.errors
     assert read_directory(n3.state_dir)["incarnation"] == 0
+
+
+def test_node_rejects_a_disk_that_differs_from_the_identity_file(mixed, tmp_path):
+    """`format-all` writes the file. A configured identity takes precedence over it."""
+    file, root = tmp_path / "identity", mixed["n1"].state_dir.parent
+    words = ["format-all", "--cluster=test", "--members=n1,n2,n3", f"--root={root}"]
+    assert main([*words, f"--identity-file={file}"]) == 0
+    n3 = mixed["n3"].start(ready=False, PAXOS_IDENTITY_FILE=str(file))
+    assert n3.ended() == EXIT_STATE_REFUSED
+    assert "another cluster of the same name" in n3.errors
+    assert read_directory(n3.state_dir)["incarnation"] == 0
+    mixed["n1"].start(PAXOS_IDENTITY_FILE=str(file))
+    identity = file.read_text().strip()
+    file.write_text("damaged")
+    n2 = mixed["n2"].start(ready=False, PAXOS_IDENTITY_FILE=str(file))
+    assert n2.ended() == EXIT_STATE_REFUSED
+    assert "Run `node format-all` to write it again" in n2.errors
+    n2.start(PAXOS_IDENTITY_FILE=str(file), PAXOS_IDENTITY=identity)
 
 
 def test_guest_may_omit_the_identity_but_not_send_a_wrong_one(mixed):

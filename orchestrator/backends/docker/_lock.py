@@ -1,0 +1,167 @@
+"""The lock that keeps two runs from using one container cluster at the same time.
+
+The lock is on the engine, so it works across lab directories and from inside a container. It is
+a running container with a fixed name, and the engine allows only one container per name. That
+container runs ``cat`` on a connection to the holder. If the holder is killed, the connection
+closes, ``cat`` exits and the engine removes the container.
+"""
+
+import contextlib
+import os
+import socket
+import sys
+from collections.abc import Iterator
+from http import HTTPStatus
+from pathlib import Path
+from typing import Any, Final
+
+import docker
+import requests
+from docker.errors import APIError, NotFound
+from docker.types import LogConfig
+
+from orchestrator.backends.docker import engine
+from orchestrator.backends.docker.images import BASE_IMAGE, IMAGE_OF_TARGET, OFFICIAL_IMAGE
+from orchestrator.backends.topology import Layout
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.locks import WAIT_FOR_IT
+from orchestrator.utils.paths import Places
+
+_HOLDER_LABEL: Final = "lab.paxos.holder"
+_ATTEMPT_COUNT: Final = 5
+_EXIT_LIMIT_S: Final = 3
+"""How long the engine may take to notice that a holder was killed."""
+_GONE_OR_BUSY: Final = (HTTPStatus.NOT_FOUND, HTTPStatus.CONFLICT)
+
+
+class NoImageForLock(LabError):
+    """The engine has no image from which to start the lock container."""
+
+
+@contextlib.contextmanager
+def locked(places: Places, layout: Layout) -> Iterator[None]:
+    """Hold a cluster's lock for the duration of the block.
+
+    Raises:
+        LabError: another run holds the lock, or the engine refused.
+    """
+    with engine.connect() as api, contextlib.ExitStack() as held:
+        with engine.doing(f"locking the cluster {layout.project}"):
+            for _ in range(_ATTEMPT_COUNT):
+                if _try_lock(api, places, layout, held):
+                    break
+                need_unlocked(api, layout)
+            else:
+                raise LabError(_busy_message(layout, {}))
+        yield
+
+
+def need_unlocked(api: docker.APIClient, layout: Layout) -> None:
+    """Check that no run holds a cluster's lock, and remove what a killed holder left.
+
+    Raises:
+        LabError: a run holds the lock.
+    """
+    with engine.doing(f"checking the lock of {layout.project}"), _ignoring_races():
+        found = api.inspect_container(_name(layout))
+        if found["State"]["Running"]:
+            # A timeout, which requests reports as either exception, means that the holder lives.
+            try:
+                api.wait(found["Id"], timeout=_EXIT_LIMIT_S)
+            except (requests.ReadTimeout, requests.ConnectionError):
+                raise LabError(_busy_message(layout, found["Config"]["Labels"])) from None
+        # Without `force`, this fails if the container's creator has started it meanwhile.
+        # If it succeeds, that creator cannot start it. Either way there is only one holder.
+        with _ignoring_races():
+            api.remove_container(found["Id"])
+        with contextlib.suppress(requests.ReadTimeout, requests.ConnectionError):
+            api.wait(found["Id"], timeout=_EXIT_LIMIT_S, condition="removed")
+
+
+def _try_lock(
+    api: docker.APIClient, places: Places, layout: Layout, held: contextlib.ExitStack
+) -> bool:
+    """Start the lock container and add its release to ``held``. Return false on a conflict."""
+    with _ignoring_races(), contextlib.ExitStack() as attempt:
+        container = _create(api, places, layout)
+        attempt.callback(_remove, api, container)
+        connection = api.attach_socket(container, {"stdin": 1, "stream": 1})
+        # The SDK's response owns the socket, and fails in its finalizer if that is closed first.
+        attempt.callback(getattr(connection, "_response", connection).close)
+        api.start(container)
+        held.push(attempt.pop_all())
+        return True
+    return False
+
+
+def _create(api: docker.APIClient, places: Places, layout: Layout) -> str:
+    labels = {
+        _HOLDER_LABEL: _describe_process(places),
+        # An image that Compose built has this label, which would add the lock to the project.
+        "com.docker.compose.project": "",
+    }
+    host = api.create_host_config(
+        auto_remove=True,
+        network_mode="none",
+        read_only=True,
+        cap_drop=["ALL"],
+        security_opt=["no-new-privileges:true"],
+        log_config=LogConfig(type="none"),
+    )
+    for image in _images(api, layout):
+        with contextlib.suppress(NotFound):
+            made = api.create_container(
+                image,
+                name=_name(layout),
+                entrypoint=["cat"],
+                user="10001:10001",
+                # The SDK also sets StdinOnce, so the input ends when our connection closes.
+                stdin_open=True,
+                network_disabled=True,
+                labels=labels,
+                host_config=host,
+            )
+            return str(made["Id"])
+    raise NoImageForLock(f"there is no image {layout.image}: `make up` builds it")
+
+
+def _images(api: docker.APIClient, layout: Layout) -> Iterator[str]:
+    """Yield images that contain ``cat`` and may exist, most likely first."""
+    yield from (layout.image, *IMAGE_OF_TARGET.values(), OFFICIAL_IMAGE, BASE_IMAGE)
+    yield from {entry["ImageID"] for entry in engine.containers_of(api, layout).values()}
+
+
+def _remove(api: docker.APIClient, container: str) -> None:
+    # If this fails, the container still removes itself, because its input has ended.
+    with contextlib.suppress(APIError, requests.RequestException):
+        with _ignoring_races():
+            api.remove_container(container, force=True)
+        api.wait(container, timeout=_EXIT_LIMIT_S, condition="removed")
+
+
+@contextlib.contextmanager
+def _ignoring_races() -> Iterator[None]:
+    """Leave the block if another process has taken the name, or has removed the container."""
+    try:
+        yield
+    except APIError as error:
+        # Podman reports a name conflict as an internal error.
+        if error.status_code not in _GONE_OR_BUSY and "already in use" not in str(error):
+            raise
+
+
+def _name(layout: Layout) -> str:
+    return f"{layout.project}_lock"
+
+
+def _describe_process(places: Places) -> str:
+    if Path(sys.argv[0]).stem == "daemon":
+        what = "a live run, which `paxos-lab down` ends"
+    else:
+        what = f"`{' '.join(['paxos-lab', *sys.argv[1:2]])}`"
+    return f"{what}; process {os.getpid()} on {socket.gethostname()}, in {places.home}"
+
+
+def _busy_message(layout: Layout, labels: dict[str, Any]) -> str:
+    holder = f" ({labels[_HOLDER_LABEL]})" if _HOLDER_LABEL in labels else ""
+    return f"another run uses the cluster {layout.project}{holder}: {WAIT_FOR_IT}"
