@@ -42,6 +42,18 @@ RUN set -eu; \
     if [ -d /code/paxos/variants ]; then mv /code/paxos/variants /variants/; fi; \
     chmod -R a+rX /code /variants
 
+# List the sources, so that `make up` can tell whether an image that Compose
+# built is up to date. Building it again would replace all containers.
+FROM ${BASE_IMAGE} AS sources
+LABEL lab.paxos=1
+ARG BASE_IMAGE
+COPY Dockerfile .dockerignore /sources/
+COPY paxos/ /sources/paxos/
+COPY node/ /sources/node/
+RUN set -eu; \
+    cd /sources; \
+    { echo "$BASE_IMAGE"; find . -type f -exec sha256sum {} + | sort; } > /sources.sha256
+
 FROM ${BASE_IMAGE} AS base
 LABEL lab.paxos=1
 ENV PYTHONUNBUFFERED=1 PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=/app
@@ -60,6 +72,7 @@ RUN set -eu; \
     done
 COPY --from=packages /packages/ /usr/local/
 COPY --from=code /code/ /app/
+COPY --from=sources /sources.sha256 /
 WORKDIR /app
 # Neither base image includes a compiled standard library, and a running node
 # cannot write one, so it would compile about a hundred modules at every start.

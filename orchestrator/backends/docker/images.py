@@ -24,7 +24,12 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
-from orchestrator.backends.docker._sources import SOURCES_LABEL, sources_digest
+from orchestrator.backends.docker._sources import (
+    CHECKSUMS_FILE,
+    SOURCES_LABEL,
+    matches_checksums,
+    sources_digest,
+)
 from orchestrator.utils.errors import LabError
 
 OFFICIAL_IMAGE: Final = "python:3.11-slim-bookworm"
@@ -384,6 +389,9 @@ def build_images(root: Path, say: Say, targets: Sequence[str] = ("node",)) -> No
     Raises:
         ImageError: The base image or the wheels are not available, or the build failed.
     """
+    targets = [one for one in targets if not _is_current_compose_build(root, IMAGE_OF_TARGET[one])]
+    if not targets:
+        return
     base = base_image(say)
     digest = sources_digest(root, image_id(base) or base)
     outdated = [target for target in targets if _built_from(IMAGE_OF_TARGET[target]) != digest]
@@ -412,6 +420,15 @@ def _built_from(image: str) -> str:
     """Return the digest of the sources that ``image`` was built from, or "" if it is unknown."""
     label = f'--format={{{{index .Config.Labels "{SOURCES_LABEL}"}}}}'
     return _run(["docker", "image", "inspect", label, image], check=False).stdout.strip()
+
+
+def _is_current_compose_build(root: Path, image: str) -> bool:
+    """Return whether ``image`` has no digest, as after a build by Compose, but is up to date."""
+    if _built_from(image) or not has_image(image):
+        return False
+    read = ["docker", "run", "--rm", "--network=none", "--entrypoint=cat", image, CHECKSUMS_FILE]
+    named_base = os.environ.get(BASE_IMAGE_VARIABLE) or None
+    return matches_checksums(root, _run(read, check=False).stdout, named_base)
 
 
 def _builder_options() -> tuple[list[str], dict[str, str]]:

@@ -1,7 +1,9 @@
 """Building the node images on restricted machines and networks, with a fake ``docker``."""
 
 import importlib.util
+import os
 import re
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -167,6 +169,29 @@ def test_image_is_built_only_when_its_sources_or_its_base_change(
         assert is_built_after_writing(name), name
     for name in ("paxos/new.py", "paxos/__pycache__/new.pyc", "README.md"):
         assert not is_built_after_writing(name), name
+
+
+@pytest.mark.skipif(not shutil.which("sha256sum", path=os.defpath), reason="no sha256sum")
+def test_image_that_compose_built_is_kept_while_its_checksums_match(
+    programs: Programs, tree: Path, root: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """It has no label. The list in it is made by the Dockerfile's own command."""
+    listed = tree / "listed"
+    command = re.search(r"\{ echo .*; \}", (root / "Dockerfile").read_text(encoding="utf-8"))[0]
+    words = ["/bin/sh", "-c", command.replace("find .", "find ./node")]
+    variables = {"BASE_IMAGE": "base", "PATH": os.defpath}
+    listed.write_bytes(subprocess.check_output(words, cwd=tree, env=variables))
+    programs.add("docker", f'case "$*" in run*) /bin/cat {listed};; *Id*) echo id;; esac')
+    images.build_images(tree, print)
+    assert builds(programs) == []
+    monkeypatch.setattr(images, "fill_wheelhouse", lambda *_: None)
+    monkeypatch.setenv(images.BASE_IMAGE_VARIABLE, "another")
+    images.build_images(tree, print)
+    assert len(builds(programs)) == 1
+    monkeypatch.setenv(images.BASE_IMAGE_VARIABLE, "base")
+    (tree / "node" / "new.py").touch()
+    images.build_images(tree, print)
+    assert len(builds(programs)) == 2
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,172 @@
+"""Plain `docker compose` commands and `make up` work on one cluster, also one from a release."""
+
+import contextlib
+import io
+import shutil
+import subprocess
+import sys
+import tarfile
+
+import grpc
+import pytest
+
+from node.runtime.shutdown import EXIT_STATE_REFUSED
+from node.state.formatting import make_ready
+from node.wire import paxos_pb2, paxos_pb2_grpc
+from orchestrator.backends.docker import images
+from orchestrator.backends.docker.cluster import DockerCluster
+from orchestrator.backends.docker.compose_cli import find_compose
+from orchestrator.backends.docker.compose_file import document_of
+from orchestrator.backends.docker.engine import missing_limits
+from orchestrator.utils.paths import PROJECT, Places
+from tests.support.docker_lab import COMMAND_LIMIT_S, lab_of
+from tests.support.thorough import THOROUGH
+
+pytestmark = [pytest.mark.timeout(600), pytest.mark.slow]
+
+RELEASES = {"0.1.0": "c0fd5dd", "0.2.0": "46acfed"}
+UP = ("up", "--nodes", "3")
+
+
+@pytest.fixture
+def lab(tmp_path, monkeypatch):
+    """A lab without a cluster, whose directory has a Compose file and `.env`, like a clone."""
+    base = images.base_image(print)
+    if base != images.OFFICIAL_IMAGE:
+        images.fill_wheelhouse(PROJECT, print)
+    monkeypatch.setenv(images.BASE_IMAGE_VARIABLE, base)
+    (tmp_path / "clone").mkdir()
+    with lab_of(3, tmp_path / "clone") as found:
+        text = document_of(found.layout, str(PROJECT), missing_limits(found.api))
+        (found.home / "docker-compose.yml").write_text(text)
+        settings = (PROJECT / ".env").read_text().replace("paxos-lab-5", found.layout.project)
+        (found.home / ".env").write_text(settings)
+        yield found
+
+
+def run(words, folder):
+    """Run a command that must succeed, and return its output."""
+    done = subprocess.run(
+        words,
+        cwd=folder,
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        timeout=COMMAND_LIMIT_S,
+        check=False,
+    )
+    assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout
+
+
+def compose(lab, *words):
+    """Run Compose in the lab directory, without naming a project or a file."""
+    return run([*find_compose()[0], *words], lab.home)
+
+
+def starts(lab):
+    """Return what changes if a node is replaced or restarted."""
+    return [(one["Id"], one["State"]["StartedAt"]) for one in map(lab.inspect, (1, 2, 3))]
+
+
+def propose(lab, value):
+    """Propose a value for instance 1, and return the chosen value."""
+    address = f"127.0.0.1:{lab.layout.paxos_port(1)}"
+    with grpc.insecure_channel(address, [("grpc.enable_http_proxy", 0)]) as channel:
+        request = paxos_pb2.ProposeRequest(instance=1, value=value.encode(), timeout_ms=60_000)
+        stub = paxos_pb2_grpc.PaxosStub(channel)
+        return stub.Propose(request, timeout=120, wait_for_ready=True).value.decode()
+
+
+def leftovers(lab):
+    """Return the names of the cluster's containers, networks and volumes."""
+    names = [one["Names"][0] for one in lab.api.containers(all=True)]
+    names += [one["Name"] for one in (*lab.api.networks(), *(lab.api.volumes()["Volumes"] or ()))]
+    return [name for name in names if lab.layout.project in name]
+
+
+def test_compose_commands_work_on_the_cluster_of_make_up(lab, tmp_path, monkeypatch):
+    """They replace no node, refuse a foreign disk, and leave nothing after `down -v`."""
+    lab.done(*UP)
+    before = starts(lab)
+    compose(lab, "up", "--detach")
+    assert starts(lab) == before
+    assert propose(lab, "apple") == "apple"
+    with contextlib.closing(DockerCluster(Places(lab.home), 3)):
+        listed = compose(lab, "ps", "--all")
+    assert "paxos-test-3_n3" in listed
+    assert "_lock" not in listed
+    assert "node_started" in compose(lab, "logs", "n2")
+    compose(lab, "restart")
+    assert propose(lab, "pear") == "apple"
+
+    # n3 gets another cluster's disk, and must refuse it before it logs an event.
+    compose(lab, "kill", "n3")
+    lab.api.wait(lab.layout.container_name(3))
+    make_ready(tmp_path / "other", lab.layout.project, (1, 2, 3))
+
+    def swap(disk):
+        shutil.rmtree(disk)
+        shutil.move(tmp_path / "other" / "n3", disk)
+
+    with contextlib.closing(DockerCluster(Places(lab.home), 3)) as cluster:
+        cluster.hurt_disk("n3", swap)
+    compose(lab, "down")
+    compose(lab, "up", "--detach")
+    assert lab.api.wait(lab.layout.container_name(3))["StatusCode"] == EXIT_STATE_REFUSED
+    assert b"node_started" not in lab.api.logs(lab.layout.container_name(3))
+    assert propose(lab, "pear") == "apple"
+
+    # The released way names the project, and may name the identity.
+    compose(lab, "stop")
+    monkeypatch.setenv("PAXOS_LAB_IDENTITY", "0" * 16)
+    compose(lab, "-p", lab.layout.project, "up", "--detach", "n1")
+    assert lab.api.wait(lab.layout.container_name(1))["StatusCode"] == EXIT_STATE_REFUSED
+    compose(lab, "down", "-v")
+    assert leftovers(lab) == []
+
+
+def test_make_up_keeps_the_containers_and_the_image_of_compose(lab):
+    """The image is missing at first, so Compose must build it instead of pulling it."""
+    if images.has_image(lab.layout.image):
+        lab.api.remove_image(lab.layout.image, force=True, noprune=True)
+    compose(lab, "up", "--detach")
+    before = starts(lab)
+    lab.done(*UP)
+    assert starts(lab) == before
+    compose(lab, "up", "--detach")
+    assert starts(lab) == before
+    lab.done("clean", "--force", "--nodes", "3")
+    assert leftovers(lab) == []
+
+
+@pytest.mark.parametrize(
+    ("release", "way"),
+    [("0.1.0", "compose"), ("0.2.0", "make")]
+    + ([("0.1.0", "make"), ("0.2.0", "compose")] if THOROUGH else []),
+)
+def test_running_cluster_of_a_release_is_taken_over_with_its_values(lab, tmp_path, release, way):
+    """Plain `docker compose up` finds the release's image, and uses it until `--build`."""
+    words = ["git", "archive", RELEASES[release]]
+    archive = shutil.which("git") and subprocess.run(
+        words, cwd=PROJECT, capture_output=True, check=False
+    )
+    if not archive or archive.returncode != 0:
+        pytest.skip("the git history with the releases is not available")
+    old = tmp_path / "release"
+    with tarfile.open(fileobj=io.BytesIO(archive.stdout)) as files:
+        files.extractall(old)  # noqa: S202 - our own history
+    shutil.copytree(PROJECT / "wheelhouse", old / "wheelhouse", dirs_exist_ok=True)
+    run([sys.executable, "-m", "orchestrator", *UP], old)
+    assert propose(lab, "apple") == "apple"
+    old_image = lab.inspect(1)["Image"]
+    if way == "make":
+        lab.done(*UP)
+    else:
+        compose(lab, "up", "--detach")
+        assert propose(lab, "pear") == "apple"
+        compose(lab, "up", "--detach", "--build")
+    assert lab.inspect(1)["Image"] != old_image
+    assert propose(lab, "pear") == "apple"
+    compose(lab, "down", "-v")
+    assert leftovers(lab) == []
