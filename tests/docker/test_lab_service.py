@@ -178,16 +178,14 @@ def test_web_ui_host_and_container_control_one_live_run(service, web):
 
 def test_node_has_no_socket_and_cannot_connect_to_the_server_or_the_daemon(service, web):
     """The same probe does connect to a peer, and from inside each of the two containers."""
-    api = service.lab.api
     service.await_daemon_exit()
     assert post(web[0], "live/begin", web[1], {})["ok"]
     (note,) = service.lab.home.glob("state/live/*.container")
     node = service.lab.inspect(1)
 
     def connects(container, address, port):
-        process = api.exec_create(container["Id"], ["python", "-c", CONNECT, address, str(port)])
-        api.exec_start(process)
-        return api.exec_inspect(process)["ExitCode"] == 0
+        probe = ["docker", "exec", container["Id"], "python", "-c", CONNECT, address, str(port)]
+        return subprocess.run(probe, capture_output=True, timeout=120, check=False).returncode == 0
 
     def addresses(container):
         return [one["IPAddress"] for one in container["NetworkSettings"]["Networks"].values()]

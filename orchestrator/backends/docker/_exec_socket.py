@@ -52,7 +52,9 @@ def connect(container: str, host: str, port: int) -> socket.socket:
         remote: socket.socket = getattr(stream, "_sock", stream)
     remote.settimeout(None)
     ours, theirs = socket.socketpair()
-    threading.Thread(target=_forward, args=(ours, remote, stream), daemon=True).start()
+    # The SDK's response owns the file object, and fails in its finalizer if that is closed first.
+    owner = getattr(stream, "_response", stream)
+    threading.Thread(target=_forward, args=(ours, remote, owner), daemon=True).start()
     return theirs
 
 
@@ -70,9 +72,9 @@ def _is_forwarder(process: Path) -> bool:
         return False
 
 
-def _forward(local: socket.socket, remote: socket.socket, stream: socket.SocketIO) -> None:
+def _forward(local: socket.socket, remote: socket.socket, owner: Any) -> None:
     sender = threading.Thread(target=_send, args=(local, remote), daemon=True)
-    with local, remote, stream, remote.makefile("rb") as frames:
+    with local, remote, contextlib.closing(owner), remote.makefile("rb") as frames:
         sender.start()
         with contextlib.suppress(OSError):
             while len(header := frames.read(_FRAME_HEADER.size)) == _FRAME_HEADER.size:

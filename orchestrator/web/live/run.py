@@ -212,11 +212,11 @@ class LiveRun(Runner):
             down, disks, played = self._faults.down, self._recorder.faults.disk_faults, self._played
             if not self._is_cluster_stopped:
                 played.failure = undo_faults(self._faults, self._conditions, disks)
+                played.left = faults_left(self._conditions, disks)
             elif self._cluster.cables is not None:
                 # Every other fault has ended with the nodes' processes.
                 with contextlib.suppress(LabError):
                     self._cluster.cables.replug()
-            played.left = faults_left(self._conditions, disks)
             # On a cluster that ends with its run, the exported scenario must start them itself.
             started = [node for node in down if node not in self._faults.down]
             if started:
