@@ -6,6 +6,7 @@ Compose does not know this container, so the daemon watches for `docker compose 
 import contextlib
 import json
 import os
+import signal
 import sys
 import threading
 from collections.abc import Iterable
@@ -21,6 +22,8 @@ from orchestrator.utils.paths import Places
 from orchestrator.web import daemon
 from orchestrator.web.live.terminal_api import SharedWorld
 
+_ALIVE: Final = frozenset({"running", "paused"})
+_FATAL: Final = frozenset({str(signal.SIGTERM.value), str(signal.SIGKILL.value)})
 _FROM_OUTSIDE: Final = frozenset({"stop", "destroy", "remove"})
 """Engine events that no fault causes. Podman calls ``destroy`` ``remove``."""
 
@@ -49,26 +52,33 @@ def _watch(
 ) -> None:
     """Stay on the control network only while a node runs, and end the run with the cluster.
 
-    `docker compose down` cannot remove a network that has a container on it.
+    `docker compose down` cannot remove a network that has a container on it. To leave in time,
+    this reacts to the last node's signal instead of its exit, and sends no queries meanwhile.
     """
     names = {layout.container_name(number) for number in layout.node_ids}
+    found = engine.containers_of(api, layout)
+    alive = {name for name in names & found.keys() if found[name]["State"] in _ALIVE}
+    serving, is_stopped = set(alive), False
     for event in events:
-        action = event["Action"]
-        if event["Actor"]["Attributes"].get("name") not in names:
+        action, about = event["Action"], event["Actor"]["Attributes"]
+        if (name := about.get("name")) not in names:
             continue
         with contextlib.suppress(LabError):
             if action == "start":
+                alive.add(name)
+                serving.add(name)
+                is_stopped = False
                 _lab_service.join_control(api, layout)
-            elif (action == "die" or action in _FROM_OUTSIDE) and not _runs(api, layout, names):
-                _lab_service.leave_control(api, layout, _lab_service.own_id())
-                if action in _FROM_OUTSIDE:
-                    shared._end_with_cluster()
-                    return
-
-
-def _runs(api: docker.APIClient, layout: Layout, names: set[str]) -> bool:
-    found = engine.containers_of(api, layout)
-    return any(found[name]["State"] in {"running", "paused"} for name in names & found.keys())
+            elif action == "die" or (action == "kill" and about.get("signal") in _FATAL):
+                if action == "die":
+                    alive.discard(name)
+                if serving == {name}:
+                    _lab_service.leave_control(api, layout, _lab_service.own_id())
+                serving.discard(name)
+        is_stopped |= action in _FROM_OUTSIDE and not serving
+        if is_stopped and not alive:
+            shared._end_with_cluster()
+            return
 
 
 if __name__ == "__main__":
