@@ -117,8 +117,9 @@ def start_daemon(places: Places, plan: KeeperPlan) -> str | None:
 def _start(api: docker.APIClient, container: str) -> str:
     """Start a container and return the first output that it writes, or nothing if it exits."""
     try:
-        output = api.attach(container, stdout=True, stderr=False, stream=True)
-        with contextlib.closing(output):
+        output: Any = api.attach(container, stdout=True, stderr=False, stream=True)
+        # The stream's own close() leaks its socket.
+        with output._response:
             api.start(container)
             return bytes(next(output, b"")).decode(errors="replace")
     except BaseException:

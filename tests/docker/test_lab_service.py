@@ -105,7 +105,9 @@ def web(service):
     service.compose("--profile", "lab", "up", "--detach", "lab")
     (server,) = service.containers("web")
     said = ""
-    with contextlib.closing(service.lab.api.logs(server["Id"], stream=True, follow=True)) as log:
+    log = service.lab.api.logs(server["Id"], stream=True, follow=True)
+    # The stream's own close() leaks its socket.
+    with log._response:
         for piece in log:
             said += piece.decode()
             if found := re.search(r"The web UI is at (\S+)#token=(\S+)\n", said):
