@@ -136,6 +136,13 @@ def test_make_up_keeps_the_containers_and_the_image_of_compose(lab):
     assert starts(lab) == before
     compose(lab, "up", "--detach")
     assert starts(lab) == before
+    # A scenario ends the live run, which holds the lock, and then takes the lock itself.
+    here = ("--world", "docker", "--nodes", "3")
+    lab.done("propose", "n1", "apple", *here)
+    holder = lab.api.inspect_container(f"{lab.layout.project}_lock")["Config"]["Labels"]
+    assert holder["lab.paxos.holder"].startswith("a live run")
+    assert "_lock" not in compose(lab, "ps", "--all")
+    lab.done("scenario", "sizes", *here)
     lab.done("clean", "--force", "--nodes", "3")
     assert leftovers(lab) == []
 

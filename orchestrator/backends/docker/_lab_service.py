@@ -96,7 +96,7 @@ def _is_on(api: docker.APIClient, network: str) -> bool:
 def release_networks(api: docker.APIClient, layout: Layout) -> None:
     """Free the control network for removal, and remove the service's own network if it is unused.
 
-    The service itself keeps running, as `make web` does.
+    The service's containers are left running.
     """
     found = containers(api, layout)
     for container in found:

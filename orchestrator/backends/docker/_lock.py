@@ -82,6 +82,7 @@ def _try_lock(
     api: docker.APIClient, places: Places, layout: Layout, held: contextlib.ExitStack
 ) -> bool:
     """Start the lock container and add its release to ``held``. Return false on a conflict."""
+    is_locked = False
     with _ignoring_races(), contextlib.ExitStack() as attempt:
         container = _create(api, places, layout)
         attempt.callback(_remove, api, container)
@@ -90,8 +91,8 @@ def _try_lock(
         attempt.callback(getattr(connection, "_response", connection).close)
         api.start(container)
         held.push(attempt.pop_all())
-        return True
-    return False
+        is_locked = True
+    return is_locked
 
 
 def _create(api: docker.APIClient, places: Places, layout: Layout) -> str:

@@ -40,6 +40,8 @@ UNSAFE_IMAGE: Final = "paxos-lab/node:unsafe"
 IMAGE_OF_TARGET: Final = {"node": NODE_IMAGE, "unsafe": UNSAFE_IMAGE}
 """The image name for each build target of the Dockerfile."""
 
+_BUILT_IMAGES: Final = (*IMAGE_OF_TARGET.values(), "paxos-lab/lab:latest")
+
 BASE_IMAGE_VARIABLE: Final = "PAXOS_LAB_BASE_IMAGE"
 """The environment variable that names another image to build on."""
 
@@ -460,11 +462,11 @@ def _build(root: Path, command: Sequence[str], variables: Mapping[str, str], say
 
 
 def remove_images() -> None:
-    """Remove the node images and their build leftovers.
+    """Remove the images of the nodes and of the ``lab`` service, and their build leftovers.
 
     The base image is kept, because it is slow to build and holds no data from runs.
     """
-    for image in IMAGE_OF_TARGET.values():
+    for image in _BUILT_IMAGES:
         if has_image(image):
             _run(["docker", "image", "rm", image], check=False)
     prune = ["docker", "image", "prune", "--force", "--filter=label=lab.paxos=1"]

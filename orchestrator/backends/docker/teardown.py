@@ -8,22 +8,24 @@ from pathlib import Path
 from typing import Any, Final
 
 import docker
-from docker.errors import NotFound
+from docker.errors import APIError, NotFound
 
 from orchestrator.backends.docker import _lab_service, engine
-from orchestrator.backends.docker._lock import need_unlocked
+from orchestrator.backends.docker._lock import _GONE_OR_BUSY, need_unlocked
 from orchestrator.backends.docker.cluster import disk_folder
 from orchestrator.backends.docker.compose_file import made_path
-from orchestrator.backends.docker.images import IMAGE_OF_TARGET, Say, has_image, remove_images
+from orchestrator.backends.docker.images import _BUILT_IMAGES, Say, has_image, remove_images
 from orchestrator.backends.docker.ownership import note_of, other_owner, release
 from orchestrator.backends.docker.trial_resources import abandoned
 from orchestrator.backends.rpc import at_once
-from orchestrator.backends.topology import Layout
+from orchestrator.backends.topology import _LAB_LABEL, Layout
+from orchestrator.utils._container import IN_CONTAINER
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import WAIT_FOR_IT, in_use
 from orchestrator.utils.paths import PROJECT, Places
 
 _STOP_LIMIT_S: Final = 5
+_REMOVAL_LIMIT_S: Final = 60
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,7 +33,7 @@ class Belongings:
     """The Docker objects and local files that the orchestrator has created.
 
     Attributes:
-        containers: the containers of nodes and of the format service.
+        containers: the containers of the nodes, and of the services ``format`` and ``lab``.
         notes: the volumes that record a cluster's owner.
         folders: paths under ``state/``.
         others: a message for each cluster that another lab directory owns. The objects of
@@ -96,6 +98,9 @@ def take_down(places: Places, node_counts: Sequence[int], say: Say) -> Belonging
     with engine.connect() as api:
         layouts, others = _own_layouts(api, places, node_counts)
         for layout in layouts:
+            # A `down` that runs in the service leaves it up, because it would end itself.
+            if not IN_CONTAINER:
+                containers += _remove_lab_containers(api, layout, say)
             found, cables = _take_down(api, layout, say)
             containers += found
             networks += cables
@@ -137,6 +142,33 @@ def _take_down(api: docker.APIClient, layout: Layout, say: Say) -> tuple[list[st
         with engine.doing(f"removing the volume {identity}"):
             api.remove_volume(identity)
     return list(found), list(cables)
+
+
+def _lab_containers(api: docker.APIClient, layout: Layout) -> list[str]:
+    return [one["Names"][0].removeprefix("/") for one in _lab_service.containers(api, layout)]
+
+
+def _lab_networks(api: docker.APIClient, layout: Layout) -> list[str]:
+    with engine.doing(f"listing the networks of {layout.project}"):
+        found = api.networks(filters={"label": _LAB_LABEL})
+    return [one["Name"] for one in found if one["Labels"].get(_LAB_LABEL) == layout.project]
+
+
+def _remove_lab_containers(api: docker.APIClient, layout: Layout, say: Say) -> list[str]:
+    """Remove the containers of the Compose service ``lab``, and return their names."""
+    names = _lab_containers(api, layout)
+    for name in names:
+        say(f"{layout.project}: stopping and removing {name}")
+        try:
+            remove_container(api, name)
+        except LabError as error:
+            # A container of `docker compose run --rm` removes itself when it stops.
+            cause = error.__cause__
+            if not isinstance(cause, APIError) or cause.status_code not in _GONE_OR_BUSY:
+                raise
+            with engine.doing(f"removing {name}"), contextlib.suppress(NotFound):
+                api.wait(name, timeout=_REMOVAL_LIMIT_S, condition="removed")
+    return names
 
 
 def _has_volume(api: docker.APIClient, name: str) -> bool:
@@ -206,14 +238,14 @@ def _on_engine(places: Places, node_counts: Sequence[int], *, images: bool) -> B
         def names(of: Callable[[docker.APIClient, Layout], Iterable[str]]) -> list[str]:
             return [name for layout in layouts for name in sorted(of(api, layout))]
 
-        containers = (*names(engine.containers_of), *left.containers)
+        containers = (*names(engine.containers_of), *names(_lab_containers), *left.containers)
         images = images and not _others_live(api, containers)
         return Belongings(
             containers=containers,
-            networks=(*names(engine.networks_of), *left.networks),
+            networks=(*names(engine.networks_of), *names(_lab_networks), *left.networks),
             volumes=(*names(engine.volumes_of), *left.volumes),
             notes=tuple(name for name in map(note_of, layouts) if _has_volume(api, name)),
-            images=tuple(filter(has_image, IMAGE_OF_TARGET.values())) if images else (),
+            images=tuple(filter(has_image, _BUILT_IMAGES)) if images else (),
             others=tuple(others),
         )
 

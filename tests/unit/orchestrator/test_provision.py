@@ -133,6 +133,24 @@ def test_renamed_container_is_taken_down(tmp_path: Path, engine: Engine) -> None
     assert removed.containers == (f"0123456789ab_{NAME}_n2",)
 
 
+@pytest.mark.parametrize("command", ["down", "clean", "down in the service"])
+def test_down_and_clean_on_the_host_remove_the_lab_service(
+    tmp_path: Path, engine: Engine, monkeypatch: pytest.MonkeyPatch, command: str
+) -> None:
+    """The service of another cluster is left alone."""
+    for project in (NAME, "other-3"):
+        for kind in ("containers", "networks"):
+            engine.add(kind, f"{project}_lab", {"lab.paxos.lab": project})
+    is_inside, places = command == "down in the service", Places(tmp_path)
+    monkeypatch.setattr(teardown, "IN_CONTAINER", is_inside)
+    if command == "clean":
+        remove(places, [3], everything(places, [3], engine=True, images=False), print)
+    else:
+        take_down(places, [3], print)
+    kept = {"other-3_lab", f"{NAME}_lab"} if is_inside else {"other-3_lab"}
+    assert set(engine.things["containers"]) == set(engine.things["networks"]) == kept
+
+
 def test_hung_engine_times_out_quickly(
     engine: Engine, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
