@@ -55,6 +55,9 @@ def run(words, folder):
         timeout=COMMAND_LIMIT_S,
         check=False,
     )
+    if "compose build requires buildx" in done.stderr:
+        # This includes conda-forge's buildx, which does not report its version.
+        pytest.skip("Compose refuses to build with this buildx")
     assert done.returncode == 0, done.stdout + done.stderr
     return done.stdout
 

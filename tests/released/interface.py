@@ -209,7 +209,7 @@ def _containers() -> Found:
     for kind in ("services", "networks", "volumes"):
         for name, body in document[kind].items():
             place = f"{kind.removesuffix('s')} {name}"
-            yield place, body.get("container_name") or body["name"]
+            yield place, body.get("container_name") or body.get("name", "")
             yield f"{place} labels", [f"{label}={text}" for label, text in body["labels"].items()]
             for key in ("environment", "ports", "volumes"):
                 if key in body:
