@@ -156,7 +156,7 @@ def _name(layout: Layout) -> str:
 
 
 def _describe_process(places: Places) -> str:
-    if Path(sys.argv[0]).stem == "daemon":
+    if Path(sys.argv[0]).stem.endswith("daemon"):
         what = "a live run, which `paxos-lab down` ends"
     else:
         what = f"`{' '.join(['paxos-lab', *sys.argv[1:2]])}`"
