@@ -92,7 +92,7 @@ def _try_lock(
         api.start(container)
         held.push(attempt.pop_all())
         is_locked = True
-    return is_locked
+    return is_locked  # noqa: RET504 - a conflict leaves the block before the assignment
 
 
 def _create(api: docker.APIClient, places: Places, layout: Layout) -> str:
