@@ -1,4 +1,4 @@
-"""Client for the process that controls a live run, which is a daemon or a web UI server.
+"""Discovery of the process that controls a live run, which is a daemon or a web UI server.
 
 That process writes its port and token to a discovery file in ``state/live/`` that only its user
 can read. It holds a lock on the file while it lives. So the file of a killed process is never
@@ -11,145 +11,31 @@ import contextlib
 import fcntl
 import json
 import os
-import socket
 import subprocess
 import sys
 import tempfile
 import threading
-from collections.abc import Iterator, Mapping
-from dataclasses import asdict, dataclass, field
+from collections.abc import Iterator
+from dataclasses import asdict
 from pathlib import Path
-from typing import Any, Final
+from typing import Final
 
+from orchestrator.admin._http_client import TOKEN_HEADER as TOKEN_HEADER
+from orchestrator.admin._http_client import KeeperPlan as KeeperPlan
+from orchestrator.admin._http_client import LiveClient as LiveClient
 from orchestrator.utils import interpreter
 from orchestrator.utils._container import IN_CONTAINER
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import lock, writing
 from orchestrator.utils.paths import HOME_VARIABLE, Places
 
-TOKEN_HEADER: Final = "X-Paxos-Lab-Token"  # noqa: S105 - the name of a header
 READY: Final = "ready"
 """The daemon's message to its parent after a successful start. Any other text is an error."""
 _OF_CONTAINER: Final = ".container"
 """The suffix of a discovery file that was written in a container; see ``_container_client``."""
-_GREETING_LIMIT_S: Final = 20.0
-_COMMAND_LIMIT_BYTES: Final = 7 * 65_536
-"""Room for the largest value, in which JSON may write a byte as six, and for the other fields."""
-_ON_THE_HOST: Final = (
-    "the live run was started on the host, and a container cannot reach its process; run this "
-    "command on the host, or end that run there with `.venv/bin/paxos-lab down`"
-)
 
 # The client for containers is imported only if it is needed, because the Docker SDK loads slowly.
-# ruff: noqa: PLC0415
-
-
-@dataclass(frozen=True, slots=True)
-class KeeperPlan:
-    """The cluster that a daemon should control.
-
-    Attributes:
-        port_base: the port above which local nodes listen.
-        lender: the process ID of the web UI server that started the daemon, or 0. The daemon
-            exits with that server, unless it has received a command from a terminal.
-        unsafe: ``disk-faults`` or ``manual``. Nodes and disks are then created for this run only.
-    """
-
-    world: str
-    node_count: int
-    port_base: int | None = None
-    lender: int = 0
-    unsafe: str = ""
-
-
-@dataclass(frozen=True, slots=True)
-class LiveClient:
-    """The contents of a discovery file, and a client for the process that wrote it.
-
-    ``port`` is that process's own port, and ``port_base`` comes from its :class:`KeeperPlan`.
-    """
-
-    run: str
-    world: str
-    node_count: int
-    port_base: int | None
-    is_keeper: bool
-    process: int
-    port: int
-    token: str = field(repr=False)
-    unsafe: str = ""
-
-    @property
-    def cluster(self) -> str:
-        """A description of the cluster, such as ``5 containers``."""
-        return f"{self.node_count} {'containers' if self.world == 'docker' else 'local processes'}"
-
-    def request(self, path: str, data: Mapping[str, Any] | None = None) -> bytes:
-        """Build a GET, or a POST if there is data. In HTTP/1.0 a reply ends with the connection."""
-        host = f"127.0.0.1:{self.port}"
-        if data is None:
-            return f"GET {path} HTTP/1.0\r\nHost: {host}\r\n\r\n".encode()
-        body = json.dumps(data, ensure_ascii=False, separators=(",", ":"))
-        content = body.encode(errors="backslashreplace")
-        return (
-            f"POST {path} HTTP/1.0\r\nHost: {host}\r\nOrigin: http://{host}\r\n"
-            f"{TOKEN_HEADER}: {self.token}\r\nContent-Type: application/json\r\n"
-            f"Content-Length: {len(content)}\r\n\r\n"
-        ).encode() + content
-
-    def ask(self, path: str, data: Mapping[str, Any] | None = None) -> dict[str, Any]:
-        """Send a command and wait without a timeout. The reply has ``ok``, ``sentence`` and more.
-
-        Raises:
-            LabError: the command is too large, or the process is unresponsive or has exited.
-        """
-        request = self.request(path, data or {})
-        # The server would close the connection early, which looks as if it had exited.
-        if (size := len(request.partition(b"\r\n\r\n")[2])) > _COMMAND_LIMIT_BYTES:
-            raise LabError(
-                f"the command has {size:,} bytes as JSON, but the limit is "
-                f"{_COMMAND_LIMIT_BYTES:,}, so nothing was done; use a shorter value"
-            )
-        # Check first that the process responds. If it is suspended, it would otherwise run the
-        # command on resuming, after the user has given up on it.
-        self.state()
-        return self._exchange(request, None)
-
-    def state(self) -> dict[str, Any]:
-        """Fetch the process's ``live.json``."""
-        return self._exchange(self.request("/live.json"), _GREETING_LIMIT_S)
-
-    def look(self) -> dict[str, Any]:
-        """Fetch the nodes' ``conditions`` and ``exit_codes``, and active faults (``standing``)."""
-        found = self.ask("/terminal/look")
-        if not found["ok"]:
-            raise LabError(found["sentence"])
-        return found
-
-    def _exchange(self, request: bytes, limit_s: float | None) -> dict[str, Any]:
-        try:
-            with self._connect(limit_s) as connection:
-                connection.sendall(request)
-                with connection.makefile("rb") as answer:
-                    return dict(json.loads(answer.read().partition(b"\r\n\r\n")[2]))
-        except TimeoutError:
-            raise LabError(self._silence()) from None
-        except (OSError, ValueError) as error:
-            raise LabError(
-                f"the live run {self.run} ended before it answered; check with `make status`"
-            ) from error
-
-    def _connect(self, limit_s: float | None) -> socket.socket:
-        if IN_CONTAINER:
-            raise LabError(_ON_THE_HOST)
-        return socket.create_connection(("127.0.0.1", self.port), limit_s)
-
-    def _silence(self) -> str:
-        return (
-            f"process {self.process}, which controls the live run, does not answer, so nothing "
-            f"was done; resume it with `kill -CONT {self.process}`, "
-            f"or end it with `kill -9 {self.process}`"
-        )
+# ruff: noqa: PLC0415, PLC0414
 
 
 def _folder(places: Places) -> Path:

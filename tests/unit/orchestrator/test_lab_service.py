@@ -165,6 +165,6 @@ def test_container_keeps_a_discovery_file_of_the_host_whose_lock_it_cannot_see(
 
 def test_container_says_that_it_cannot_reach_a_daemon_on_the_host(monkeypatch):
     """The host's loopback interface is not the container's."""
-    monkeypatch.setattr(live_client, "IN_CONTAINER", True)
+    monkeypatch.setattr("orchestrator.admin._http_client.IN_CONTAINER", True)
     with pytest.raises(LabError, match="run this command on the host"):
         live_client.LiveClient("run", "docker", 5, None, True, 1, 0, "token").state()
