@@ -25,6 +25,7 @@ _Got = TypeVar("_Got")
 
 CALL_TIMEOUT_S: Final = 5.0
 _WIRE_GRACE_S: Final = 3.0
+_MANUAL_LIMIT_S: Final = 24 * 3600.0
 
 _REPEATABLE: Final = frozenset({"Info", "Held", "Probe", "DisarmFailpoints"})
 """The Control methods that are safe to retry. The others get one attempt of ``WAIT_LIMIT_S``."""
@@ -198,12 +199,21 @@ class Clients:
         return reply
 
     def propose(
-        self, node: str, instance: int, value: str, timeout_ms: int, line: tuple[int, int] | None
+        self,
+        node: str,
+        instance: int,
+        value: str,
+        timeout_ms: int,
+        line: tuple[int, int] | None,
+        *,
+        _is_manual: bool = False,
     ) -> ClientAnswer:
         """Propose a value at a node, and wait for the reply.
 
         Args:
             line: the incarnation and ``seq`` of the event that logged this request, if any.
+            _is_manual: the node's timers are fired by the user, who may take much longer than
+                ``timeout_ms`` to deliver the messages.
         """
         request = paxos_pb2.ProposeRequest(
             instance=instance,
@@ -212,8 +222,9 @@ class Clients:
             line=None if line is None else paxos_pb2.LogLine(incarnation=line[0], seq=line[1]),
         )
         call = self._paxos_stub(node).Propose
+        limit_s = _MANUAL_LIMIT_S if _is_manual else timeout_ms / 1000 + _WIRE_GRACE_S
         try:
-            reply: paxos_pb2.ProposeReply = call(request, timeout=timeout_ms / 1000 + _WIRE_GRACE_S)
+            reply: paxos_pb2.ProposeReply = call(request, timeout=limit_s)
         except grpc.RpcError as error:
             return _answer_from_error(error)
         outcomes = paxos_pb2.ProposeReply

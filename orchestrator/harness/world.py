@@ -200,7 +200,9 @@ class RealWorld(WatchedWorld):
         instance, line = self.instances[wish.instance], (int(incarnation), int(seq))
 
         def call() -> None:
-            told = self._clients.propose(wish.at, instance, wish.value, wish.timeout_ms, line)
+            told = self._clients.propose(
+                wish.at, instance, wish.value, wish.timeout_ms, line, _is_manual=self.manual
+            )
             self._tell_client(answer, told)
 
         def is_taken(lines: Lines) -> bool:

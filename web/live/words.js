@@ -25,7 +25,7 @@ export const live = {
   startHow: "Real nodes run Paxos over gRPC, and you see each event as it happens. Propose values, crash nodes, partition the network, and rewind while the run continues. When you end the run, it is checked and saved.",
   waiting: "The run has started. Waiting for its first events…",
   noToken: "This tab is read-only. To control the cluster, open the URL that the server printed when it started. It ends in #token=…",
-  noAnswer: "The server is not responding. Is “make web” still running?",
+  noAnswer: "The server is not responding. Check that it is still running.",
   unavailable: "This server has no live cluster.",
   /** @param {string} run */
   ended: (run) => `The run has ended and is saved as ${run}.`,
