@@ -130,8 +130,9 @@ class SandboxWorld(World):
         if not self.is_cut:
             return False
         # Do not interrupt if a node has logged an event at this timestamp, because the user may
-        # have picked that event. The log lists the orchestrator's events first, so the user saw
-        # both kills before it and expects both nodes to be down.
+        # have picked that event. Within one timestamp, the log lists the orchestrator's events
+        # first. So in `kill n1 n2`, both kills appear above the picked event, and the user expects
+        # both nodes to be down.
         now = takewhile(lambda line: line["at_ns"] == self.now_ns, reversed(self.lines))
         return all(line["node"] == "orchestrator" for line in now)
 

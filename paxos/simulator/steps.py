@@ -34,9 +34,8 @@ class Given:
     Attributes:
         kind: the kind of input, such as ``prepare``. Failpoints select inputs by this name.
         source: the sender, or 0 if the input is not a message.
-        is_reply: whether the input is a reply to a request. This decides which node injects faults
-            such as drop and delay: the node that sends a request does so for both the request
-            and its reply.
+        is_reply: whether the input is a reply to a request. The node that sends a request
+            injects faults, such as drop and delay, into both the request and its reply.
         timer: the timer that fired, if the input is a timeout.
     """
 

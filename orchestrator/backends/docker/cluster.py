@@ -208,7 +208,7 @@ class DockerCluster:
                 # requests reports a read timeout as either of these exceptions.
                 if "timed out" not in str(error):
                     raise
-                # A slow engine may miss a short limit although the container has exited.
+                # A slow engine may not reply in time even though the container has exited.
                 state = self._state(node)
                 if state.get("Status") != "exited":
                     return None
