@@ -40,10 +40,7 @@ The limit stops a run that keeps taking steps without logging anything.
 _SETTLE_S: Final = 15.0
 
 BY_HAND: Final = "by hand"
-"""The ``rule`` field of the event that is logged when the user acts on a single message.
-
-If an injected fault acts on the message, the field has the fault's name instead.
-"""
+"""The name that is logged as the fault's name when the user drops or delays one message."""
 
 
 class ScenarioCut(Exception):

@@ -34,8 +34,8 @@ class Given:
     Attributes:
         kind: the kind of input, such as ``prepare``. Failpoints select inputs by this name.
         source: the sender, or 0 if the input is not a message.
-        is_reply: whether the input is a reply to a request. The node that sends a request
-            injects faults, such as drop and delay, into both the request and its reply.
+        is_reply: whether the input is a reply to a request. Faults such as drop and delay are
+            applied when a request is sent, but when a reply is received.
         timer: the timer that fired, if the input is a timeout.
     """
 

@@ -373,7 +373,7 @@ class DockerCluster:
 def need_answer(node: str, address: str) -> None:
     """Check that a node's published port can be reached from this machine.
 
-    The port is unreachable if the orchestrator runs in a container and uses the host's engine.
+    The port is unreachable if the orchestrator runs in a container other than the ``lab`` service.
 
     Args:
         node: a node that Docker reports as healthy.
