@@ -90,6 +90,10 @@ class Pacing:
     def on_link_up(self, peer: NodeId, unsettled: Iterable[int]) -> None:
         """Start resending the Learns that a peer has not acknowledged."""
         missed = [one for one in unsettled if peer in self._instances[one].learner.unanswered]
+        if not self._enabled:
+            for number in sorted(missed):
+                self._enqueue(Arrival(LinkUp(number, peer)))
+            return
         # Newest first, because the peer fetches its missing values oldest first.
         self._resends.on_link_up(peer, sorted(missed, reverse=True))
 

@@ -62,6 +62,20 @@ def test_returning_peer_gets_each_learn_once_and_one_window_at_a_time(tmp_path):
     drive(tmp_path, play, settings=NO_TIMEOUTS)
 
 
+def test_manual_delivery_resends_every_learn_before_the_driver_rests(tmp_path):
+    """No timer runs there, so a window that lost its Learns would never open again."""
+
+    async def play(bench):
+        bench.driver._pacing._enabled = False
+        await decide(bench)
+        bench.notes.sent.clear()
+        bench.driver.link_up(3)
+        await bench.driver.rest()
+        assert learns(bench) == list(MANY)
+
+    drive(tmp_path, play, settings=NO_TIMEOUTS)
+
+
 def test_silent_peer_does_not_get_every_learn_in_every_interval(tmp_path):
     """The peer is paused, so its link stays up. All 300 timers expire at once."""
 
