@@ -23,7 +23,7 @@ from orchestrator.results.writer import _write_verdict
 from orchestrator.scenarios.files import schema_comment
 from orchestrator.utils import json_io
 from orchestrator.web.live.scenario_export import as_yaml
-from paxos.checker import OK, VIOLATED, Verdict
+from paxos.checker import OK, UNKNOWN, VIOLATED, Verdict
 from paxos.events import Line, encode
 
 _NICE: Final = 5
@@ -66,6 +66,8 @@ def close_part(job_file: Path, staging: Path) -> list[dict[str, Any]]:
             f"{len(lost):,} of its instances were not checked again, because they started "
             f"more than {_LOOK_BACK_COUNT} parts earlier or in a part that is not available"
         )
+        if outcome["verdict"] == OK:
+            outcome |= {"verdict": UNKNOWN, "exit_code": outcome["exit_code"] or 3}
     if not continued:
         return [outcome]
     sources = [(one, folder.parent / one["run"]) for one in reversed(joined)]

@@ -1,6 +1,7 @@
 """A long live run is split into parts, each of which is a complete run directory."""
 
 import json
+import shutil
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -145,6 +146,18 @@ def test_violation_across_parts_is_the_verdict_of_the_run(run, tmp_path):
     [joined] = [part["run"] for part in result["parts"] if part["verdict"] == "violated"]
     assert joined.endswith("-joined")
     assert judge_path(tmp_path / "logs" / joined).rules["R2"].verdict == "violated"
+
+
+def test_instance_whose_first_part_was_deleted_makes_the_verdict_unknown(run, tmp_path):
+    """Without the first part, a second chosen value would go unnoticed."""
+    decide(run, "pear", "fruit")
+    first = tmp_path / "logs" / run.live.run
+    next_part(run)
+    run._recorder._closer._thread.submit(shutil.rmtree, first).result()
+    assert decide(run, "plum", "fruit")["value"] == "pear"
+    result = run.end()
+    assert (result["verdict"], result["exit_code"]) == ("unknown", 3)
+    assert "were not checked again" in result["sentence"]
 
 
 def test_old_automatic_names_are_forgotten_and_not_reused(run, monkeypatch):
