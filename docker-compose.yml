@@ -258,6 +258,8 @@ services:
       PAXOS_LAB_PROJECT: paxos-lab
       PAXOS_LAB_SUBNET_PREFIX: "10.213"
       PAXOS_LAB_PORT_BASE: ""
+      PAXOS_LAB_LIMIT_FACTOR: ${PAXOS_LAB_LIMIT_FACTOR:-}
+      PAXOS_LAB_PART_EVENTS: ${PAXOS_LAB_PART_EVENTS:-}
     volumes:
       - {type: bind, source: ".", target: /code}
       - {type: bind, source: "${PAXOS_LAB_HOME:-.}", target: /lab}

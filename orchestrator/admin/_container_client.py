@@ -9,6 +9,7 @@ share file locks between containers and the host.
 
 import contextlib
 import json
+import os
 import secrets
 import socket
 from dataclasses import asdict, dataclass
@@ -21,8 +22,8 @@ from docker.types import LogConfig
 
 from orchestrator.admin._http_client import KeeperPlan, LiveClient
 from orchestrator.backends.docker import _exec_socket, _lab_service, engine
-from orchestrator.backends.topology import _LAB_LABEL
-from orchestrator.utils._container import IN_CONTAINER
+from orchestrator.backends.topology import _LAB_LABEL, Layout
+from orchestrator.utils._container import IN_CONTAINER, PASSED_SETTINGS
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 
@@ -89,7 +90,7 @@ def start_daemon(places: Places, plan: KeeperPlan) -> str | None:
     """
     layout = engine.layout_of(plan.node_count)
     with engine.connect() as api:
-        model = _model(api, places.home)
+        model = _model(api, layout, places.home)
         if model is None:
             return None
         # The daemon does not end with the web UI's server. Compose stops that server together with
@@ -100,7 +101,7 @@ def start_daemon(places: Places, plan: KeeperPlan) -> str | None:
                 model["Image"],
                 words,
                 name=f"{layout.project}-live-{secrets.token_hex(4)}",
-                environment=model["Config"]["Env"],
+                environment=_environment(model),
                 # An image that Compose built names its project, which this is not a part of.
                 labels={_LAB_LABEL: layout.project, "com.docker.compose.project": ""},
                 host_config=api.create_host_config(
@@ -112,6 +113,12 @@ def start_daemon(places: Places, plan: KeeperPlan) -> str | None:
                 ),
             )
             return _start(api, made["Id"])
+
+
+def _environment(model: dict[str, Any]) -> dict[str, str]:
+    """Return a container's environment, with the caller's own settings for the run."""
+    found = dict(entry.partition("=")[::2] for entry in model["Config"]["Env"])
+    return found | {name: os.environ[name] for name in PASSED_SETTINGS if os.environ.get(name)}
 
 
 def _start(api: docker.APIClient, container: str) -> str:
@@ -129,11 +136,11 @@ def _start(api: docker.APIClient, container: str) -> str:
         raise
 
 
-def _model(api: docker.APIClient, home: Path) -> dict[str, Any] | None:
+def _model(api: docker.APIClient, layout: Layout, home: Path) -> dict[str, Any] | None:
     """Return the container whose image, mounts and settings the daemon gets."""
     if IN_CONTAINER:
         return engine.inspect(api, _lab_service.own_id(), "the lab container")
-    with engine.doing("listing the lab containers"):
-        running = api.containers(filters={"label": _LAB_LABEL})
+    # A container of another project has that project's settings, and would control its nodes.
+    running = [one for one in _lab_service.containers(api, layout) if one["State"] == "running"]
     ours = [one for one in running if Path(_lab_service.home_on_host(one)).resolve() == home]
     return engine.inspect(api, ours[0]["Id"], "the lab container") if ours else None

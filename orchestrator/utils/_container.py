@@ -7,6 +7,9 @@ from orchestrator.utils.errors import LabError
 
 IN_CONTAINER: Final = bool(os.environ.get("PAXOS_LAB_IN_CONTAINER"))
 
+PASSED_SETTINGS: Final = ("PAXOS_LAB_LIMIT_FACTOR", "PAXOS_LAB_PART_EVENTS")
+"""The environment variables that a container takes from the user who starts it."""
+
 RUN: Final = "docker compose run --rm lab"
 """The command that takes the place of ``paxos-lab``."""
 START_NODES: Final = "docker compose up -d"

@@ -16,6 +16,7 @@ from ruamel.yaml.scalarstring import DoubleQuotedScalarString as Quoted
 
 from orchestrator.backends import topology as names
 from orchestrator.backends.topology import DEFAULT_SETTINGS, ComposeSettings, Layout
+from orchestrator.utils._container import PASSED_SETTINGS
 from orchestrator.utils.paths import HOME_VARIABLE
 
 _FRAME: Final = Path(__file__).with_name("compose_frame.yml")
@@ -171,6 +172,7 @@ def _fill_lab(document: CommentedMap, layout: Layout, context: str) -> None:
             names.PROJECT_VARIABLE: settings.project,
             names.SUBNET_PREFIX_VARIABLE: Quoted(settings.subnet_prefix),
             names.PORT_BASE_VARIABLE: Quoted(str(settings.port_base or "")),
+            **{name: f"${{{name}:-}}" for name in PASSED_SETTINGS},
         },
         # With the short syntax, the engine would create a missing source as a directory of root's.
         volumes=[

@@ -10,10 +10,10 @@ from types import SimpleNamespace
 import pytest
 from ruamel.yaml import YAML
 
-from orchestrator.admin import live_client
+from orchestrator.admin import _container_client, live_client
 from orchestrator.backends.docker import _lab_service, engine
 from orchestrator.backends.docker.compose_file import document_of
-from orchestrator.backends.topology import NODE_COUNTS, Layout
+from orchestrator.backends.topology import _LAB_LABEL, NODE_COUNTS, ComposeSettings, Layout
 from orchestrator.utils import _container
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
@@ -161,6 +161,29 @@ def test_container_keeps_a_discovery_file_of_the_host_whose_lock_it_cannot_see(
     assert note.exists()
     assert live_client.holders(Places(tmp_path)) == []
     assert not note.exists()
+
+
+def test_host_does_not_start_its_daemon_from_the_service_of_another_project(tmp_path):
+    """That daemon would inherit the other project's name, and kill the other project's nodes."""
+    server = {
+        "Id": "a",
+        "State": "running",
+        "Labels": {_LAB_LABEL: "paxos-lab-5"},
+        "Mounts": [{"Destination": "/lab", "Source": str(tmp_path)}],
+    }
+    api = SimpleNamespace(containers=lambda **_: [server], inspect_container=lambda _: server)
+    mine = Layout(5, ComposeSettings(project="mine"))
+    assert _container_client._model(api, Layout(5), tmp_path) == server
+    assert _container_client._model(api, mine, tmp_path) is None
+
+
+def test_settings_of_the_caller_reach_the_service_and_the_daemon(monkeypatch):
+    """An error may tell the user to set one of them."""
+    name = "PAXOS_LAB_PART_EVENTS"
+    assert parsed(Layout(5))["services"]["lab"]["environment"][name] == f"${{{name}:-}}"
+    monkeypatch.setenv(name, "500")
+    model = {"Config": {"Env": [f"{name}=", "A=b=c"]}}
+    assert _container_client._environment(model) == {name: "500", "A": "b=c"}
 
 
 def test_container_says_that_it_cannot_reach_a_daemon_on_the_host(monkeypatch):
