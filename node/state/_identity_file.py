@@ -4,12 +4,12 @@ A node sees only its own disk, so it cannot tell whether that disk belongs to th
 ``format-all`` sees all disks, and writes their most common identity to this file.
 """
 
-import os
 import secrets
 from pathlib import Path
 
 from node.config import BadConfiguration, parse_identity
 from node.state.files import sync_folder
+from node.state.fsync import sync_content
 from paxos.storage import StorageFailed
 
 
@@ -24,7 +24,7 @@ def write_identity(path: Path, identity: str) -> None:
         with draft.open("w", encoding="utf-8") as file:
             file.write(f"{identity}\n")
             file.flush()
-            os.fsync(file.fileno())
+            sync_content(file.fileno())
         draft.replace(path)
         sync_folder(path.parent)
     except OSError as error:

@@ -55,7 +55,7 @@ class Recorder:
         self._closer = Closer()
         self._number = 1
         self._bounds: dict[str, Any] = {}
-        self._sight = Sight()
+        self._sight = Sight(_only_proposed=True)
         self._first_request = 1
         self._carried: list[Operation] = []
         self._holds: list[None] = []
@@ -201,7 +201,7 @@ class Recorder:
         situation, requests = self._situation, self.played.operations.all
         self._carried = [one for one in requests if not one.outcome]
         self._first_request = requests[-1].number + 1 if requests else 1
-        self._sight = Sight()
+        self._sight = Sight(_only_proposed=True)
         self._sight._skip(self.watch.lines)
         self.notes = Notes(situation.members, manual=situation.manual)
         self.notes.steps += map(dict, self.faults.steps(settings))

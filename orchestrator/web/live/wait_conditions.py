@@ -53,9 +53,15 @@ class Seen:
 
 
 class Sight:
-    """An incremental reader of a live run's log, which processes each event once."""
+    """An incremental reader of a live run's log, which processes each event once.
 
-    def __init__(self) -> None:
+    Args:
+        _only_proposed: ignore the instances in which no operation proposes. A replay of the run
+            makes no progress in them.
+    """
+
+    def __init__(self, *, _only_proposed: bool = False) -> None:
+        self._only_proposed = _only_proposed
         self._line_count = 0
         self._received: Counter[Place] = Counter()
         self._tries: Counter[Place] = Counter()
@@ -71,9 +77,10 @@ class Sight:
         has_rules: bool,
     ) -> Seen:
         """Return the current progress. ``lines`` must belong to the same run in every call."""
-        # A replay makes progress only in the instances in which it proposes.
-        proposed = {one.instance for one in operations}
-        names = {number: name for name, number in lines.instances.items() if number in proposed}
+        names = {number: name for name, number in lines.instances.items()}
+        if self._only_proposed:
+            proposed = {one.instance for one in operations}
+            names = {number: name for number, name in names.items() if number in proposed}
         for place in range(self._line_count, len(lines.all)):
             line = lines.all[place]
             if line.get("instance") in names or line["event"] == "message_held":

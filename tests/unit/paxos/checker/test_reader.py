@@ -109,7 +109,7 @@ class TestNoLogs:
             ('{"event": "timer_set"}\n', "lacks node"),
             ("\0\0\0\0\n", "not JSON"),
             ("\xff\n", "not JSON"),
-            ("[" * 100_000 + "\n", "not JSON"),
+            ("[" * 100_000 + "\n", "nested too deeply"),
             ('{"event": "step_started", "say": "\\ud800"}\n', "lone surrogate"),
         ],
     )
