@@ -58,6 +58,7 @@ class Result:
             it prints them. In a step that has a request and a reply, a tab separates the two.
         run: the run directory, for the web UI and for ``check``.
         output: the program's last lines of output, if they may explain the failure.
+        hint: what the user could do next.
     """
 
     outcome: Outcome
@@ -67,6 +68,7 @@ class Result:
     story: Sequence[str] = ()
     run: Path | None = None
     output: str = ""
+    hint: str = ""
 
     def row(self, name: str, width: int) -> str:
         """Format the part's row in the table of parts."""
@@ -82,6 +84,7 @@ class Result:
         for number, (step, tab, answer) in enumerate(steps, 1):
             head = f"{number:>3}. " + (f"{step:<{column}}   " if tab else "")
             rows += wrapped(answer or step, width, head, " " * len(head))
+        rows += wrapped(self.hint, width)
         if self.output:
             rows += ["Last output of the program:", *(f"  | {r}" for r in self.output.split("\n"))]
         if self.run and rows:
@@ -101,11 +104,13 @@ class Report:
             ``nothing`` if the program never answered.
         results: the result of each part, by name. Grading scripts may rely on these names.
         required: the parts that must pass for the trial to pass.
+        restarts: false if ``--no-restarts`` was given, so that durability was not checked.
     """
 
     judged_as: str
     results: dict[str, Result]
     required: frozenset[str] = frozenset()
+    restarts: bool = True
 
     @property
     def missed(self) -> list[str]:
@@ -138,6 +143,8 @@ class Report:
             last += f"; {left} not checked." if left else "."
         elif self.outcome is Outcome.NOT_JUDGED and self.missed:
             last = f"No verdict: required parts were not checked: {', '.join(self.missed)}."
+        if not self.restarts:
+            last += " Durability was not checked, because of --no-restarts."
         return "\n".join(["", *(rows and [*rows, ""]), *wrapped(last, width)])
 
     def as_json(self) -> dict[str, Any]:
@@ -155,6 +162,7 @@ class Report:
             "judged_as": self.judged_as,
             "outcome": self.outcome,
             "exit_code": self.exit_code,
+            "restarts": self.restarts,
             "parts": parts,
         }
 
@@ -168,6 +176,7 @@ class Report:
         suite = ET.Element("testsuite", name="paxos-lab try", tests=str(len(self.results)))
         about = ET.SubElement(suite, "properties")
         ET.SubElement(about, "property", name="judged_as", value=self.judged_as)
+        ET.SubElement(about, "property", name="restarts", value=str(self.restarts).lower())
         tags = {Outcome.BROKEN: "failure", Outcome.NOT_JUDGED: "skipped"}
         for name, result in self.results.items():
             case = ET.SubElement(suite, "testcase", classname=name.partition(".")[0], name=name)

@@ -24,12 +24,15 @@ class Trial:
         share_ends: the end of this part's share of the time. No optional work starts after it.
         deadline: the end of the trial. Required work that is unfinished by then has timed out.
         serves: which of Prepare, Accept, Propose and Learn the program implements.
+        restarts: whether a node may be restarted. If not, a part leaves out every case that
+            expects a node to remember something after it was ended.
     """
 
     program: Program
     share_ends: float
     deadline: float
     serves: frozenset[str] = frozenset()
+    restarts: bool = True
 
     def has_time(self) -> bool:
         """Return whether some of the part's share of the time remains."""
@@ -55,12 +58,21 @@ class Part:
         play: runs the part. It may raise :class:`Trouble` or :class:`TimeIsUp`.
         share_s: the part's share of the time, which ``--time`` scales.
         needs: the RPCs that the program must implement for this part to be checked.
+        needs_restarts: whether the part tests only durability.
     """
 
     name: str
     play: Callable[[Trial], Result]
     share_s: float
     needs: frozenset[str] = frozenset()
+    needs_restarts: bool = False
+
+
+def _why_skipped(part: Part, serves: frozenset[str], *, restarts: bool) -> str:
+    """Return why a part cannot run, or an empty string if it can."""
+    if lacking := sorted(part.needs - serves):
+        return f"needs {' and '.join(lacking)}"
+    return "skipped by --no-restarts" if part.needs_restarts and not restarts else ""
 
 
 def served(program: Program, deadline: float) -> frozenset[str]:
@@ -93,23 +105,27 @@ def served(program: Program, deadline: float) -> frozenset[str]:
 
 
 def play(
-    program: Program, parts: Sequence[Part], serves: frozenset[str], deadline: float
+    program: Program,
+    parts: Sequence[Part],
+    serves: frozenset[str],
+    deadline: float,
+    *,
+    restarts: bool = True,
 ) -> Iterator[tuple[str, Result]]:
     """Run the parts until one fails. Time that a part does not use goes to the later parts."""
     spare_s = (deadline - time.monotonic()) * _SPARE
-    shares_s = sum(part.share_s for part in parts if part.needs <= serves)
+    skipped = {part.name: _why_skipped(part, serves, restarts=restarts) for part in parts}
+    shares_s = sum(part.share_s for part in parts if not skipped[part.name])
     stopped = ""
     for part in parts:
-        if lacking := sorted(part.needs - serves):
-            result = Result(Outcome.NOT_JUDGED, f"needs {' and '.join(lacking)}")
-        elif stopped:
-            result = Result(Outcome.NOT_JUDGED, stopped)
+        if why := skipped[part.name] or stopped:
+            result = Result(Outcome.NOT_JUDGED, why)
         else:
             now = time.monotonic()
             share_ends = now + (deadline - spare_s - now) * part.share_s / shares_s
             shares_s -= part.share_s
             try:
-                result = part.play(Trial(program, share_ends, deadline, serves))
+                result = part.play(Trial(program, share_ends, deadline, serves, restarts))
             except Trouble as trouble:
                 result = troubled(trouble)
             if result.outcome in (Outcome.BROKEN, Outcome.UNUSABLE):

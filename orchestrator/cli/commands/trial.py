@@ -74,6 +74,11 @@ class _DashAwareCommand(click.Command):
     "program, the result is 'no verdict' instead of 'passed'.",
 )
 @click.option(
+    "--no-restarts",
+    is_flag=True,
+    help="Never restart the program, for one that has no disk. Durability is then not checked.",
+)
+@click.option(
     "--junit",
     type=click.Path(dir_okay=False, writable=True, path_type=Path),
     help="Write a JUnit report with one test case per part to this file.",
@@ -101,6 +106,7 @@ def try_command(
     skeleton: tuple[str, Path] | None,
     *,
     as_json: bool,
+    no_restarts: bool = False,
 ) -> None:
     """Test your own acceptor or node, in any language.
 
@@ -119,7 +125,7 @@ def try_command(
                 3 no verdict, for example after a timeout
     """  # noqa: D301 - \b tells click not to rewrap a paragraph
     if skeleton:
-        if any((words, time_s, only, require, junit, image, as_json)):
+        if any((words, time_s, only, require, junit, image, as_json, no_restarts)):
             raise click.UsageError("--skeleton only writes files; remove the other arguments.")
         click.echo(write_skeleton(*skeleton), nl=False)
         return
@@ -138,6 +144,10 @@ def try_command(
         # and an interrupted run does not leave an old report that looks like its result.
         junit.write_bytes(b"")
     file = None if image else _file_of_classes(words)
+    if file and no_restarts:
+        raise click.UsageError(
+            "--no-restarts is for commands and images: classes use the disks of Paxos Lab's nodes."
+        )
     names = classes.PARTS if file else [part.name for part in PARTS]
     required = frozenset(_select_parts(names, require))
     selected = _select_parts(names, (*only, *require)) if only else names
@@ -152,8 +162,8 @@ def try_command(
             if image:
                 program = held.enter_context(opened(image, words))
                 parts = [program.guarded(part) for part in parts]
-            judged_as, rows = _test_program(program, parts, time_s, say)
-        report = Report(judged_as, {}, required)
+            judged_as, rows = _test_program(program, parts, time_s, say, restarts=not no_restarts)
+        report = Report(judged_as, {}, required, restarts=not no_restarts)
         for name, result in rows:
             report.results[name] = result
             say(result.row(name, text_width()))
@@ -182,7 +192,12 @@ def _select_parts(parts: Sequence[str], asked: Sequence[str]) -> list[str]:
 
 
 def _test_program(
-    program: Program, parts: Sequence[runner.Part], time_s: int | None, say: Callable[[str], None]
+    program: Program,
+    parts: Sequence[runner.Part],
+    time_s: int | None,
+    say: Callable[[str], None],
+    *,
+    restarts: bool = True,
 ) -> tuple[str, Rows]:
     """Return the role in which the program is tested, and an iterator that runs the parts."""
     began, factor = time.monotonic(), _TIME_FACTORS[program.world]
@@ -199,4 +214,5 @@ def _test_program(
     )
     shares_s = sum(part.share_s for part in parts if part.needs <= serves)
     deadline = began + (time_s or factor * max(_START_LIMIT_S, shares_s))
-    return "node" if is_node else "acceptor", runner.play(program, parts, serves, deadline)
+    rows = runner.play(program, parts, serves, deadline, restarts=restarts)
+    return "node" if is_node else "acceptor", rows

@@ -29,8 +29,9 @@ def short_sequences(trial: Trial) -> Result:
     for batch in (sequences.every(1) + sequences.every(2), sequences.every(3)):
         if failed := _test_batch(trial, batch):
             return failed
-        count += len(batch)
-    return Result(Outcome.KEPT, f"all {count} sequences of up to 3 requests")
+        count += len(_allowed(trial, batch))
+    kills = "" if trial.restarts else " without kills"
+    return Result(Outcome.KEPT, f"all {count} sequences of up to 3 requests{kills}")
 
 
 def killed_at_reply(trial: Trial) -> Result:
@@ -90,7 +91,7 @@ def killed_at_write(trial: Trial) -> Result:
 
 def longer_sequences(trial: Trial) -> Result:
     """Test as many sequences of four requests as time allows, always in the same order."""
-    every = sequences.every(4)
+    every = _allowed(trial, sequences.every(4))
     random.Random(0).shuffle(every)  # noqa: S311 - no secret
     every.sort(key=lambda steps: max(1, sequences.fault_count(steps)))
     count, took_s = 0, 0.0
@@ -111,9 +112,9 @@ def longer_sequences(trial: Trial) -> Result:
 
 PARTS: Final = (
     Part("acceptor.sequences", short_sequences, 8),
-    Part("acceptor.killed", killed_at_reply, 6),
-    Part("acceptor.power", power_lost, 5),
-    Part("acceptor.overwrite", killed_at_write, 4),
+    Part("acceptor.killed", killed_at_reply, 6, needs_restarts=True),
+    Part("acceptor.power", power_lost, 5, needs_restarts=True),
+    Part("acceptor.overwrite", killed_at_write, 4, needs_restarts=True),
     Part("acceptor.longer", longer_sequences, 5),
 )
 
@@ -133,7 +134,13 @@ def _failure(trial: Trial, played: Transcript) -> Failure | None:
     return failure
 
 
+def _allowed(trial: Trial, batch: Sequence[Questions]) -> list[Questions]:
+    """Leave out the sequences with a restart, if the trial allows none."""
+    return [steps for steps in batch if trial.restarts or not sequences.fault_count(steps)]
+
+
 def _test_batch(trial: Trial, batch: Sequence[Questions]) -> Result | None:
+    batch = _allowed(trial, batch)
     failure = _failure(trial, _run_batch(trial, batch, TRICKY))
     if failure and failure.rule == failures.CONTRACT:
         # A program may reject calls while it is busy, so retry with one caller.
@@ -179,4 +186,5 @@ def _broken(failure: Failure, detail: str, note: str) -> Result:
         failure.story,
         played.recording.keep(Places.from_environment(), failure.sentence),
         played.output if failure.rule in (failures.CONTRACT, failures.RESTART) else "",
+        hint=failure.hint,
     )

@@ -68,6 +68,13 @@ class Failure:
         return f"{what}."
 
     @property
+    def hint(self) -> str:
+        """What the user could do next, if the description does not say it."""
+        if self.rule in _AFTER_FAULT and {step.then for step in self.steps} == {Crash.KILL, None}:
+            return "If your program has no disk, use --no-restarts to check everything else."
+        return ""
+
+    @property
     def story(self) -> list[str]:
         """One line for each request and each fault."""
         rows = []

@@ -11,7 +11,7 @@ from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.writer import keep_log, new_run_name
 from orchestrator.scenarios import catalog
 from orchestrator.scenarios.files import read_scenario
-from orchestrator.trial.cluster import schedules
+from orchestrator.trial.cluster import _no_restarts, schedules
 from orchestrator.trial.cluster.world import RelayedWorld, relayed
 from orchestrator.trial.proposer.failures import sentence_of
 from orchestrator.trial.report import Outcome, Result
@@ -80,7 +80,8 @@ def random_faults(trial: Trial) -> Result:
             elif left_s > _RESERVE_S and time.monotonic() < ends:
                 yield replace(play, is_extra=left_s < _LONG_ROUND_S)
 
-    return judge(trial, "rounds", len(schedules.RANDOM_MEMBERS), rounds())
+    played = rounds() if trial.restarts else map(_no_restarts.with_pauses, rounds())
+    return judge(trial, "rounds", len(schedules.RANDOM_MEMBERS), played)
 
 
 _NEEDS: Final = frozenset({"Prepare", "Accept", "Propose"})
@@ -93,6 +94,8 @@ PARTS: Final = (
 
 def judge(trial: Trial, what: str, node_count: int, played: Iterable[schedules.Play]) -> Result:
     """Run schedules on one cluster and check the log. ``what`` is a plural noun for them."""
+    if not trial.restarts:
+        played = filter(_no_restarts.keeps_nodes_alive, played)
     run = _played(trial, what, node_count, played)
     verdict = run.verdict()
     if verdict.violations:

@@ -46,6 +46,7 @@ def play(trial: Trial, cases: Sequence[Case] = CASES) -> Result:
     Raises:
         Trouble: no case failed, but not all cases could be run.
     """
+    cases = [case for case in cases if trial.restarts or not case.is_killed]
     session = _Session(trial, cases)
     verdict = session.play().verdict()
     if verdict.violations:

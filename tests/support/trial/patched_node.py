@@ -46,6 +46,7 @@ HABITS = {
             "        try:\n            async with"
         ),
     ),
+    "no disk": ("json.dumps([instance, change])", "json.dumps([instance, {}])"),
     "no Learn": ("async def Learn(", "async def unused("),
     "tells nobody": ('self.call_all("Learn", self.learned[instance])', "pass"),
     "answers itself inside": (
