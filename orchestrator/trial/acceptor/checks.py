@@ -4,9 +4,15 @@ import random
 import time
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import Final
+from typing import Any, Final
 
-from orchestrator.trial.acceptor import failures, kill_at_write, power_loss, sequences
+from orchestrator.trial.acceptor import (
+    _traced_power,
+    failures,
+    kill_at_write,
+    power_loss,
+    sequences,
+)
 from orchestrator.trial.acceptor.driver import AcceptorDriver, Silence, Transcript
 from orchestrator.trial.acceptor.failures import Failure
 from orchestrator.trial.acceptor.sequences import PLAIN, TRICKY, Crash, Questions
@@ -54,20 +60,34 @@ def killed_at_reply(trial: Trial) -> Result:
 
 
 def power_lost(trial: Trial) -> Result:
-    """Simulate a power loss right after a reply.
+    """Simulate a power loss right after a reply, on a new disk for each sequence.
 
-    Each sequence gets a new disk, because ext4 hides a missing sync when a file replaces another.
+    If the system calls do not show the writes, the page cache may still prove a missing sync. It
+    cannot show that every write was synced, so the part is then either failed or not checked.
     """
-    with trial.program.node() as node:
-        if node.state_dir is None:
-            return Result(Outcome.NOT_JUDGED, "needs direct access to the state directory")
-        if not power_loss.can_be_lost(node.state_dir):
-            return Result(Outcome.NOT_JUDGED, "needs Linux 6.5, and TMPDIR on a real disk")
+    if not isinstance(trial.program, LocalProgram):
+        return Result(Outcome.NOT_JUDGED, "needs direct access to the state directory")
     kinds = sequences.around(Crash.POWER)
+    reason = "" if _traced_power.works() else "needs strace, and permission to trace"
     for steps in kinds:
+        if reason:
+            break
+        with trial.program.node() as node:
+            played = AcceptorDriver(trial, node, PLAIN, follows_calls=True).play([steps])
+            if _stopped_before_power_loss(played):
+                reason = _traced_power.why_it_stopped(node.state_dir)
+                break
+        if failure := _failure(trial, played):
+            return _reproduce(trial, failure, [PLAIN], follows_calls=True)
+        reason = played.unobserved
+    if not reason:
+        return Result(Outcome.KEPT, f"power loss right after a reply, {len(kinds)} times")
+    with trial.program.node() as node:
+        has_fallback = power_loss.can_be_lost(node.state_dir)
+    for steps in kinds if has_fallback else ():
         if failure := _failure(trial, _run_batch(trial, [steps], PLAIN)):
             return _reproduce(trial, failure, [PLAIN])
-    return Result(Outcome.KEPT, f"power loss right after a reply, {len(kinds)} times")
+    return Result(Outcome.NOT_JUDGED, reason)
 
 
 def killed_at_write(trial: Trial) -> Result:
@@ -120,7 +140,7 @@ PARTS: Final = (
 
 
 def _run_batch(
-    trial: Trial, batch: Sequence[Questions], ballots: Sequence[Ballot], **how: int
+    trial: Trial, batch: Sequence[Questions], ballots: Sequence[Ballot], **how: Any
 ) -> Transcript:
     with trial.program.node() as node:
         return AcceptorDriver(trial, node, ballots, **how).play(batch)
@@ -139,6 +159,12 @@ def _allowed(trial: Trial, batch: Sequence[Questions]) -> list[Questions]:
     return [steps for steps in batch if trial.restarts or not sequences.fault_count(steps)]
 
 
+def _stopped_before_power_loss(played: Transcript) -> bool:
+    (exchanges,) = played.exchanges.values()
+    is_lost = any(one.reply and one.step.then is Crash.POWER for one in exchanges)
+    return not is_lost and not isinstance(played.trouble, TimeIsUp)
+
+
 def _test_batch(trial: Trial, batch: Sequence[Questions]) -> Result | None:
     batch = _allowed(trial, batch)
     failure = _failure(trial, _run_batch(trial, batch, TRICKY))
@@ -149,7 +175,7 @@ def _test_batch(trial: Trial, batch: Sequence[Questions]) -> Result | None:
 
 
 def _reproduce(
-    trial: Trial, seen: Failure, tries: Sequence[Sequence[Ballot]], **how: int
+    trial: Trial, seen: Failure, tries: Sequence[Sequence[Ballot]], **how: Any
 ) -> Result:
     """Try to reproduce a failure on a new disk with each set of ballots, and return the result."""
     note = "This happened once and could not be reproduced."

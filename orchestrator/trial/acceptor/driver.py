@@ -15,7 +15,8 @@ import grpc
 
 from node.codec import WireError
 from node.wire.paxos_pb2_grpc import PaxosStub
-from orchestrator.trial.acceptor import kill_at_reply, kill_at_write, power_loss
+from orchestrator.trial.acceptor import _traced_power, kill_at_reply, kill_at_write, power_loss
+from orchestrator.trial.acceptor._file_system import Unobservable
 from orchestrator.trial.acceptor.sequences import Crash, Question, Questions
 from orchestrator.trial.capture import codec
 from orchestrator.trial.capture.recording import Recording
@@ -59,6 +60,7 @@ class Transcript:
         unanswered: the instances whose last request should have got a reply but did not.
         trouble: the reason why no further requests could be sent.
         refuses_disk: whether that reason is that the program cannot restart from its own disk.
+        unobserved: the reason why a power loss could not undo the program's unsynced changes.
     """
 
     recording: Recording
@@ -67,6 +69,7 @@ class Transcript:
     trouble: base.Trouble | None = None
     refuses_disk: bool = False
     output: str = ""
+    unobserved: str = ""
 
 
 @dataclass
@@ -76,6 +79,8 @@ class AcceptorDriver:
     Attributes:
         caller_count: the number of instances that receive requests concurrently.
         nth_write: the write at which :attr:`Crash.AT_WRITE` kills the program.
+        follows_calls: whether :attr:`Crash.POWER` is simulated from the program's system calls.
+            It must then be the first fault.
     """
 
     trial: Trial
@@ -83,6 +88,7 @@ class AcceptorDriver:
     ballots: Sequence[protocol.Ballot]
     caller_count: int = 4
     nth_write: int = 1
+    follows_calls: bool = False
     _instance_count: int = field(default=0, init=False)
     _is_new: bool = field(default=True, init=False)
 
@@ -101,12 +107,14 @@ class AcceptorDriver:
         try:
             if self._is_new:
                 self._is_new = False
-                self._start()
+                self._start_first()
             self._instance_count += len(plans)
             while plans := self._until_faults(played, plans):
                 instance, steps = next(iter(plans.items()))
                 done = len(played.exchanges[instance])
                 self.node.kill()
+                if self.follows_calls and steps[done - 1].then is Crash.POWER:
+                    self._lose_power(played, played.exchanges[instance][-1])
                 recording.killed("power_loss" if steps[done - 1].then is Crash.POWER else "kill")
                 if _is_traced(steps[done:]):
                     self._start_traced()
@@ -121,6 +129,20 @@ class AcceptorDriver:
     def _start(self) -> None:
         self.node.start()
         self.node.await_ready(self.trial.deadline)
+
+    def _start_first(self) -> None:
+        if self.follows_calls and isinstance(self.node, Processes):
+            self.node.start(before=_traced_power.tracing(self.node.state_dir))
+            self.node.await_ready(self.trial.deadline)
+        else:
+            self._start()
+
+    def _lose_power(self, played: Transcript, last: Exchange) -> None:
+        assert self.node.state_dir, "only a process of this machine is traced"
+        try:
+            last.lost = _traced_power.lose(self.node.state_dir)
+        except Unobservable as reason:
+            played.unobserved = str(reason)
 
     def _start_again(self, played: Transcript) -> None:
         try:
@@ -218,6 +240,7 @@ class AcceptorDriver:
     def _call_and_kill(self, exchange: Exchange) -> protocol.Message:
         with contextlib.ExitStack() as held:
             disk = self.node.state_dir if exchange.step.then is Crash.POWER else None
+            disk = None if self.follows_calls else disk
             supply = held.enter_context(power_loss.Power(disk)) if disk else None
             address = held.enter_context(kill_at_reply.relay(self.node.address, self.node.kill))
             stub = held.enter_context(base.connected(address))

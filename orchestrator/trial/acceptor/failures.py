@@ -30,7 +30,9 @@ _AFTER_FAULT: Final = {
 _WHEN: Final = {
     Crash.KILL: "when it is killed.",
     Crash.AT_REPLY: "when it is killed right after a reply. Save first, then reply.",
-    Crash.POWER: "after a power loss. Call fsync before you reply.",
+    Crash.POWER: (
+        "after a power loss. Before you reply, fsync the file, and after a rename its directory."
+    ),
     Crash.AT_WRITE: (
         "when it is killed while saving. Write a temporary file and rename it, or append."
     ),
@@ -84,7 +86,7 @@ class Failure:
             rows.append(f"{type(request).__name__}({request.ballot}{value})\t{_answer(exchange)}")
             if step.then:
                 lost = ", ".join(map(repr, exchange.lost[:3]))
-                unsynced = lost and f" (unsynced files: {lost})"
+                unsynced = lost and f" (unsynced: {lost})"
                 rows.append(f"{_FAULT_STEPS[step.then]}{unsynced}, then restarted")
         return [*rows, str(self.played.trouble)] if self.rule == RESTART else rows
 

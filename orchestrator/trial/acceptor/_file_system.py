@@ -1,0 +1,158 @@
+"""A model of a file system that knows which changes survive a power loss. It does no I/O.
+
+- A file's content is durable once the file is synced.
+- A new name (from a creation, a link or a rename) is durable once its directory is synced, or
+  the file is synced under that name. POSIX guarantees only the first, but ext4, XFS and Btrfs
+  provide both, and many correct programs rely on that.
+- A deletion is durable at once, because SQLite's default mode commits by deleting its journal
+  and does not sync the directory afterwards.
+"""
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+from typing import Final
+
+FILE_LIMIT_BYTES: Final = 128 << 20
+
+
+class Unobservable(Exception):
+    """The reason why the effect of a power loss cannot be determined."""
+
+
+@dataclass(eq=False)
+class Inode:
+    """A file or a directory.
+
+    Attributes:
+        synced: the content at the last sync, or ``None`` if it was never synced.
+        is_mapped: whether it has had a shared, writable mapping. Writes to one are invisible.
+        is_synced_unseen: whether it was synced after that, so that ``synced`` may be incomplete.
+    """
+
+    is_directory: bool = False
+    content: bytearray = field(default_factory=bytearray)
+    synced: bytes | None = None
+    is_mapped: bool = False
+    is_synced_unseen: bool = False
+
+    def write(self, offset: int, data: bytes) -> None:
+        """Write at an offset. A gap before it reads as zeros."""
+        self.resize(max(len(self.content), offset + len(data)))
+        self.content[offset : offset + len(data)] = data
+
+    def resize(self, size_bytes: int) -> None:
+        """Truncate the file, or extend it with zeros."""
+        if size_bytes > FILE_LIMIT_BYTES:
+            raise Unobservable(f"the program writes a file of over {FILE_LIMIT_BYTES >> 20} MiB")
+        del self.content[size_bytes:]
+        self.content += bytes(size_bytes - len(self.content))
+
+
+_Entry = tuple[Inode, str]
+"""A directory and a name in it."""
+
+Image = dict[str, bytes | None]
+"""The content of each file below a directory, by relative path. ``None`` is a directory."""
+
+
+class FileSystem:
+    """The files that a program has used, by absolute path.
+
+    A path that the program uses without creating it is assumed to have been there, durably.
+    """
+
+    def __init__(self) -> None:
+        self._root = Inode(is_directory=True)
+        self._entries: dict[_Entry, Inode | None] = {}
+        # For each entry with an unsynced change, the inode that it still refers to on disk.
+        self._on_disk: dict[_Entry, Inode | None] = {}
+
+    def find(self, path: str) -> Inode:
+        """Return the file or directory at a path."""
+        if path == "/":
+            return self._root
+        entry = self._entry(path)
+        inode = self._entries[entry] = self._entries.get(entry) or Inode()
+        return inode
+
+    def create(self, path: str, *, is_directory: bool = False) -> Inode:
+        """Return the file or directory at a path, and create it if there is none."""
+        return self._entries.get(self._entry(path)) or self.link(Inode(is_directory), path)
+
+    def link(self, inode: Inode, path: str) -> Inode:
+        """Give an inode a name, and return the inode."""
+        self._set(self._entry(path), inode)
+        return inode
+
+    def rename(self, old: str, new: str, *, exchange: bool = False) -> None:
+        """Move a file or directory, or swap two."""
+        moved, replaced = self.find(old), self._entries.get(self._entry(new))
+        if moved is not replaced:
+            self._set(self._entry(old), replaced if exchange else None)
+            self.link(moved, new)
+
+    def delete(self, path: str) -> None:
+        """Remove a name, durably."""
+        entry = self._entry(path)
+        inode = self._entries.pop(entry, None)
+        self._on_disk.pop(entry, None)
+        if inode not in self._entries.values():
+            # The file must not come back under a name that it had before an unsynced rename.
+            self._on_disk |= {one: None for one, old in self._on_disk.items() if old is inode}
+
+    def sync(self, inode: Inode) -> None:
+        """Make an inode's content and names durable, and for a directory also its entries."""
+        inode.synced = bytes(inode.content)
+        inode.is_synced_unseen = inode.is_mapped
+        for entry in [entry for entry in self._on_disk if entry[0] is inode]:
+            self._keep(entry)
+        self._keep_names(inode)
+
+    def sync_all(self) -> None:
+        """Make everything durable."""
+        self._on_disk.clear()
+        for inode in filter(None, self._entries.values()):
+            inode.synced = bytes(inode.content)
+            inode.is_synced_unseen = inode.is_mapped
+
+    def below(self, folder: str) -> dict[str, Inode]:
+        """Return the inodes below a directory as the program sees them, by relative path."""
+        return dict(_walk(self._entries, self.find(folder)))
+
+    def after_power_loss(self, folder: str) -> Image:
+        """Return what is left below a directory if every unsynced change is lost."""
+        found = _walk(self._entries | self._on_disk, self.find(folder))
+        return {path: None if one.is_directory else one.synced or b"" for path, one in found}
+
+    def _entry(self, path: str) -> _Entry:
+        parent, _, name = path.rpartition("/")
+        directory = self.find(parent or "/")
+        directory.is_directory = True
+        return directory, name
+
+    def _set(self, entry: _Entry, inode: Inode | None) -> None:
+        self._on_disk.setdefault(entry, self._entries.get(entry))
+        self._entries[entry] = inode
+
+    def _keep(self, entry: _Entry) -> None:
+        """Make an entry durable. A rename is atomic, so its other entry becomes durable too."""
+        if entry in self._on_disk:
+            for inode in filter(None, (self._on_disk.pop(entry), self._entries[entry])):
+                self._keep_names(inode)
+
+    def _keep_names(self, inode: Inode) -> None:
+        for entry in [entry for entry, old in self._on_disk.items() if old is inode]:
+            self._keep(entry)
+        for entry in [entry for entry, now in self._entries.items() if now is inode]:
+            self._keep(entry)
+            self._keep_names(entry[0])
+
+
+def _walk(
+    entries: Mapping[_Entry, Inode | None], directory: Inode, prefix: str = ""
+) -> Iterator[tuple[str, Inode]]:
+    for (parent, name), inode in entries.items():
+        if parent is directory and inode:
+            yield prefix + name, inode
+            if inode.is_directory:
+                yield from _walk(entries, inode, f"{prefix}{name}/")

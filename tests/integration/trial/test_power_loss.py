@@ -1,0 +1,98 @@
+"""``acceptor.power`` passes storage designs that sync, and no others."""
+
+import ctypes
+import os
+
+import pytest
+
+from orchestrator.trial.acceptor import _traced_power, checks, power_loss, sequences
+from orchestrator.trial.report import Outcome
+from tests.support.thorough import THOROUGH
+from tests.support.trial.programs import HERE, python, trial
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture(autouse=True)
+def _setting(tmp_path, monkeypatch):
+    monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
+    if not _traced_power.works():
+        pytest.skip("needs strace")
+    if not THOROUGH:
+        # The last sequence has two writes, so it both creates and changes the state.
+        last = sequences.around(sequences.Crash.POWER)[-1]
+        monkeypatch.setattr(sequences, "around", lambda _: [last])
+
+
+def _result(design):
+    return checks.power_lost(trial(python(HERE / "storing_acceptor.py", *design.split())))
+
+
+@pytest.mark.parametrize(
+    "design",
+    [
+        "sqlite",
+        "sqlite journal_mode=wal synchronous=full",
+        "append O_SYNC",
+        "append O_DSYNC",
+        "append fdatasync debug-log tries-io_uring",
+        "append reopened",
+        "append thread",
+        "append child",
+        "append sync",
+        "append syncfs",
+        "rename file directory from-tmpdir",
+    ],
+)
+def test_design_that_syncs_passes(design):
+    """It does not matter which call, descriptor, thread or process syncs."""
+    result = _result(design)
+    assert result.outcome is Outcome.KEPT, result
+
+
+@pytest.mark.parametrize(
+    "design",
+    [
+        "rename",
+        "rename file",
+        "rename directory",
+        "append only-directory",
+        "sqlite synchronous=off",
+        "sqlite journal_mode=wal synchronous=normal",
+        "mmap",
+    ],
+)
+def test_design_with_a_missing_sync_fails_and_names_the_file(design):
+    """The first attempt fails, even where the real file system would hide the mistake."""
+    result = _result(design)
+    assert (result.outcome, result.detail) == (Outcome.BROKEN, "reproduced"), result
+    assert result.rule in ("R1", "R2")
+    assert "(unsynced: 'state" in "\n".join(result.story)
+
+
+def test_mmap_with_msync_is_not_checked():
+    """The trace does not show which writes came before the sync."""
+    result = _result("mmap msync")
+    assert result.outcome is Outcome.NOT_JUDGED, result
+    assert "'state' is written through mmap" in result.detail
+
+
+def test_program_that_needs_io_uring_is_not_checked():
+    """It cannot start while io_uring is disabled, which is not its mistake."""
+    if (ring := ctypes.CDLL(None).syscall(425, 1, ctypes.create_string_buffer(120))) < 0:
+        pytest.skip("this system has no io_uring")
+    os.close(ring)
+    result = _result("append fdatasync needs-io_uring")
+    assert result.outcome is Outcome.NOT_JUDGED, result
+    assert "io_uring" in result.detail
+
+
+def test_without_strace_a_program_can_fail_but_not_pass(monkeypatch, tmp_path):
+    """The page cache can prove that a sync is missing, but not that none is."""
+    monkeypatch.setenv("PATH", "/nowhere")
+    result = _result("append fdatasync")
+    assert result.outcome is Outcome.NOT_JUDGED, result
+    assert "needs strace" in result.detail
+    if power_loss.can_be_lost(tmp_path):
+        # A sync by any other process spoils an attempt.
+        assert any(_result("append").outcome is Outcome.BROKEN for _ in range(10))
