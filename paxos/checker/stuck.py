@@ -7,7 +7,7 @@ replied, where each message is, and which nodes are down, paused or cut off.
 
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Final
 
 from paxos.checker.history import History, order_of
@@ -129,11 +129,20 @@ class _StuckExplainer:
 
     def run(self) -> Iterator[Stuck]:
         for line in self._timed_out:
-            yield self._lacking(
-                line, self._place(line), line["node"], line["ballot"], line["phase"]
+            place = self._place(line)
+            yield self._qualified(
+                self._lacking(line, place, line["node"], line["ballot"], line["phase"])
             )
         for line in self._open:
-            yield self._unanswered(line)
+            yield self._qualified(self._unanswered(line))
+
+    def _qualified(self, stuck: Stuck) -> Stuck:
+        """Add a warning if missing events could contradict the explanation."""
+        partial = [node for node in self._members if not self._history.nodes[node].is_whole]
+        if not partial:
+            return stuck
+        warning = f"as far as the log shows: it lacks events of {show('nodes', partial)}"
+        return replace(stuck, sentence=f"{stuck.sentence} ({warning})")
 
     def _follow(self, instances: set[int]) -> _Trail:
         trail = _Trail()
@@ -208,12 +217,14 @@ class _StuckExplainer:
         heard = {
             found["source"]: found
             for found in self._up_to(place, instance, f"{reply}_received", node, ballot)
-            if "ignored" not in found
+            if "ignored" not in found and found["incarnation"] == line["incarnation"]
         }
         have = [member for member in self._members if member in heard]
         word = "promises" if phase == "preparing" else "acceptances"
         quorum = self._history.quorum
         count = f"{len(have)} of the {quorum} {word} that {ballot} needs"
+        if len(have) > quorum:
+            count = f"more than the {quorum} {word} that {ballot} needs"
         sentence = f"{node} has {count}" + (f" ({show('have', have)})" if have else "")
         events = list(heard.values())
         if len(have) < quorum:
@@ -236,7 +247,13 @@ class _StuckExplainer:
     ) -> tuple[str, list[Line]]:
         """Return why one acceptor's reply is missing, and the events that show it."""
         for nack in self._up_to(place, instance, "nack_sent", member, ballot):
-            if nack["to"] == node and order_of(nack["promised"]) >= order_of(ballot):
+            # A Nack for the other phase matters only if it rules out the whole ballot.
+            is_for_phase = f"{nack.get('request')}_sent" == _REQUESTS[phase]
+            is_outbid = order_of(nack["promised"]) > order_of(ballot)
+            if nack["to"] == node and (is_outbid or is_for_phase or "request" not in nack):
+                is_lower = order_of(nack["promised"]) < order_of(ballot)
+                if is_lower or member in self._history.held_to_the_paper:
+                    return f"{member} rejected it", [nack]
                 return f"{member} rejected it, having promised {nack['promised']}", [nack]
         reply = f"{_REPLIES[phase]}_sent"
         for line in self._up_to(place, instance, reply, member, ballot):
@@ -253,6 +270,8 @@ class _StuckExplainer:
             for line in self._up_to(place, instance, _REQUESTS[phase], node, ballot)
             if line["to"] == member
         ]
+        if not asked and member == node and node in self._history.witnessed:
+            return f"the traffic does not show whether {node} asked its own acceptor", []
         if not asked:
             return f"no {_REQUEST_NAMES[phase]} was sent to {member}", []
         received = self._trail.received.get(line_id(asked[0]))
@@ -263,8 +282,11 @@ class _StuckExplainer:
         return self._locate_message(place, asked[0], what)
 
     def _locate_message(self, place: int, message: Line, what: str) -> tuple[str, list[Line]]:
-        """Explain why a message has not arrived."""
+        """Explain why a message has not arrived, or has not been counted."""
         name, source, to = line_id(message), message["node"], message["to"]
+        received = self._trail.received.get(name)
+        if received is not None and self._place(received) <= place:
+            return f"{what} arrived but was not counted", [message, received]
         gated = [line for line in self._trail.gated.get(name, ()) if self._place(line) <= place]
         if gated and gated[-1]["event"] == "message_dropped":
             return f"{what} was dropped", [message, gated[-1]]
@@ -274,6 +296,10 @@ class _StuckExplainer:
             how = _ENDS.get(view.get("ended_by"), "down")
             return f"{to} is down ({how})" if how != "down" else f"{to} is down", [message]
         if gated and gated[-1]["event"] == "message_held":
+            holder = world["nodes"].get(gated[-1]["node"], {})
+            has_restarted = holder.get("incarnation", 1) > gated[-1]["incarnation"]
+            if has_restarted or holder.get("status") == "down":
+                return f"{what} was held until {gated[-1]['node']} went down", [message, gated[-1]]
             return f"{what} is held by a message filter", [message, gated[-1]]
         if f"{source}>{to}" in world["cuts"]:
             return f"{to} is cut off from {source}", [message]

@@ -184,14 +184,28 @@ def _check_chosen(found: Findings, instance: InstanceHistory, line: Line) -> _Wr
     if in_doubt is not None:
         found.doubts += in_doubt.doubts
         return None
-    who = f"only {show('acceptors', list(known))}" if known else "no acceptor"
     sentence = (
         f"{line['node']} replied to its client that {quoted(line['value'])} is chosen "
-        f"({line_id(line)}), but no quorum had accepted it by then"
+        f"({line_id(line)}), but {_missing_quorum(history, instance, line)}"
     )
-    if len(known) < history.quorum:
-        sentence += f": {who} ever did"
     return _Wrong(line, sentence, known.values())
+
+
+def _missing_quorum(history: History, instance: InstanceHistory, reply: Line) -> str:
+    """Describe how the acceptances of a value fall short of a reply that calls it chosen."""
+    place, wanted = history.order.place, value_key(reply["value"])
+    ballots = [by_node for pair, by_node in instance.acceptances.items() if pair[1] == wanted]
+    for by_node in ballots:
+        if sum(place(line) < place(reply) for line in by_node.values()) >= history.quorum:
+            return "it could not yet know that a quorum had accepted it"
+    text = "no quorum had accepted it by then"
+    nodes = list(dict.fromkeys(node for by_node in ballots for node in by_node))
+    if len(nodes) >= history.quorum:
+        is_chosen = max(map(len, ballots)) >= history.quorum
+        return text if is_chosen else "no quorum had accepted it at a single ballot by then"
+    who = f"only {show('acceptors', nodes)}" if nodes else "no acceptor"
+    is_certain = history.all_whole and not history.witnessed
+    return f"{text}: {who} {'ever did' if is_certain else 'did so in this log'}"
 
 
 def _named_pair(line: Line) -> Pair:

@@ -167,14 +167,13 @@ def _check_origin(found: Findings, instance: InstanceHistory, key: ValueKey) -> 
     if found.lacks_what_led_to(instance, first, () if is_order_known else history.nodes):
         return
     known = f"an acceptor knew of it ({line_id(first)})"
-    found.broken(
-        instance,
-        first,
-        f"{value} is chosen, but no client had proposed it when {known}"
-        if wishes
-        else f"{value} is chosen and no client proposed it; {known}",
-        [first, *wishes[:1]],
-    )
+    if not wishes:
+        sentence = f"{value} is chosen and no client proposed it; {known}"
+    elif any(order.place(line) < order.place(first) for line in wishes):
+        sentence = f"{value} is chosen, but {known} before a client's request could reach it"
+    else:
+        sentence = f"{value} is chosen, but no client had proposed it when {known}"
+    found.broken(instance, first, sentence, [first, *wishes[:1]])
 
 
 def _choice(ballot: str, value: str | Line, acceptances: Mapping[str, Line]) -> str:
