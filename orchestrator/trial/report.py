@@ -2,7 +2,7 @@
 
 import enum
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Final
 from xml.etree import ElementTree as ET
@@ -57,8 +57,9 @@ class Result:
         story: the steps that led to the failure, one string each. The report numbers them when
             it prints them. In a step that has a request and a reply, a tab separates the two.
         run: the run directory, for the web UI and for ``check``.
-        output: the program's last lines of output, if they may explain the failure.
+        output: an excerpt of the program's output, if it may explain the failure.
         hint: what the user could do next.
+        output_file: the file with the program's complete output.
     """
 
     outcome: Outcome
@@ -69,12 +70,12 @@ class Result:
     run: Path | None = None
     output: str = ""
     hint: str = ""
+    output_file: Path | None = None
 
     def row(self, name: str, width: int) -> str:
         """Format the part's row in the table of parts."""
-        detail = ": ".join(filter(None, (rule_label(self.rule or ""), self.detail)))
         head = f" {name:<20} {_WORDS[self.outcome]:<13}"
-        return "\n".join(wrapped(detail, width, head, " " * len(head))) or head.rstrip()
+        return "\n".join(wrapped(_reason(self), width, head, " " * len(head))) or head.rstrip()
 
     def told(self, width: int) -> list[str]:
         """Return the lines that explain what went wrong."""
@@ -86,13 +87,19 @@ class Result:
             rows += wrapped(answer or step, width, head, " " * len(head))
         rows += wrapped(self.hint, width)
         if self.output:
-            rows += ["Last output of the program:", *(f"  | {r}" for r in self.output.split("\n"))]
+            rows += ["Output of the program:", *(f"  | {r}" for r in self.output.split("\n"))]
+        if self.output_file:
+            rows += ["Complete output:", f"  {Places.shown(self.output_file)}"]
         if self.run and rows:
             rows += [
                 "Run directory, for `paxos-lab web` and `paxos-lab check`:",
                 f"  {Places.shown(self.run)}",
             ]
         return rows
+
+
+def _reason(result: Result) -> str:
+    return ": ".join(filter(None, (rule_label(result.rule or ""), result.detail)))
 
 
 @dataclass(frozen=True)
@@ -105,12 +112,14 @@ class Report:
         results: the result of each part, by name. Grading scripts may rely on these names.
         required: the parts that must pass for the trial to pass.
         restarts: false if ``--no-restarts`` was given, so that durability was not checked.
+        times_s: how long each part took, by name.
     """
 
     judged_as: str
     results: dict[str, Result]
     required: frozenset[str] = frozenset()
     restarts: bool = True
+    times_s: dict[str, float] = field(default_factory=dict)
 
     @property
     def missed(self) -> list[str]:
@@ -134,6 +143,8 @@ class Report:
     def ending(self, width: int) -> str:
         """Format the text below the table: the steps to the first failure, and the verdict."""
         alike = [result for result in self.results.values() if result.outcome is self.outcome]
+        if self.judged_as == "nothing" and alike and not alike[0].output:
+            return f"Error: {alike[0].sentence}"
         rows = next(filter(None, (result.told(width) for result in alike)), [])
         last = _ENDS[self.outcome][1]
         if self.outcome is Outcome.KEPT:
@@ -145,7 +156,21 @@ class Report:
             last = f"No verdict: required parts were not checked: {', '.join(self.missed)}."
         if not self.restarts:
             last += " Durability was not checked, because of --no-restarts."
-        return "\n".join(["", *(rows and [*rows, ""]), *wrapped(last, width)])
+        summary = [row for text in (*self._gaps(), last) for row in wrapped(text, width)]
+        return "\n".join(["", *(rows and [*rows, ""]), *summary])
+
+    def _gaps(self) -> list[str]:
+        """Name the parts without a verdict, unless a failure or an error stopped the trial."""
+        if self.outcome in (Outcome.BROKEN, Outcome.UNUSABLE):
+            return []
+        groups: dict[str, list[str]] = {}
+        for name, result in self.results.items():
+            if result.outcome is Outcome.OUT_OF_TIME:
+                groups.setdefault("Timed out", []).append(name)
+            elif result.outcome is Outcome.NOT_JUDGED:
+                why = " for lack of time (raise --time)" if result.detail == "no time left" else ""
+                groups.setdefault(f"Not checked{why}", []).append(name)
+        return [f"{heading}: {', '.join(names)}." for heading, names in groups.items()]
 
     def as_json(self) -> dict[str, Any]:
         """Return the report as JSON data. Every part has every field."""
@@ -155,6 +180,7 @@ class Report:
                 **vars(result),
                 "story": [step.replace("\t", ": ") for step in result.story],
                 "run": result.run and str(result.run),
+                "output_file": result.output_file and str(result.output_file),
             }
             for name, result in self.results.items()
         ]
@@ -174,12 +200,14 @@ class Report:
         ``error`` element otherwise.
         """
         suite = ET.Element("testsuite", name="paxos-lab try", tests=str(len(self.results)))
+        suite.set("time", f"{sum(self.times_s.values()):.3f}")
         about = ET.SubElement(suite, "properties")
         ET.SubElement(about, "property", name="judged_as", value=self.judged_as)
         ET.SubElement(about, "property", name="restarts", value=str(self.restarts).lower())
         tags = {Outcome.BROKEN: "failure", Outcome.NOT_JUDGED: "skipped"}
         for name, result in self.results.items():
             case = ET.SubElement(suite, "testcase", classname=name.partition(".")[0], name=name)
+            case.set("time", f"{self.times_s.get(name, 0):.3f}")
             if result.outcome is not Outcome.KEPT:
                 tag = tags.get(result.outcome, "error")
                 # Many grading tools count a skipped test as passed, so report an error instead.
@@ -187,8 +215,10 @@ class Report:
                     tag = "error"
                 why = ET.SubElement(case, tag)
                 why.set("type", result.rule or result.outcome.value)
-                why.set("message", printable(result.sentence or result.detail))
-                why.text = printable("\n".join(result.told(width)))
+                heading = ": ".join(filter(None, (_WORDS[result.outcome], _reason(result))))
+                why.set("message", printable(result.sentence or result.detail or heading))
+                # GitLab shows only the body, so it repeats the rule and is never empty.
+                why.text = printable("\n".join([heading, *result.told(width)]))
         for count, tag in {"failures": "failure", "errors": "error", "skipped": "skipped"}.items():
             suite.set(count, str(len(suite.findall(f"testcase/{tag}"))))
         ET.indent(suite)

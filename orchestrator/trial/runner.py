@@ -124,11 +124,12 @@ def play(
             now = time.monotonic()
             share_ends = now + (deadline - spare_s - now) * part.share_s / shares_s
             shares_s -= part.share_s
+            ends_trial = False
             try:
                 result = part.play(Trial(program, share_ends, deadline, serves, restarts))
             except Trouble as trouble:
-                result = troubled(trouble)
-            if result.outcome in (Outcome.BROKEN, Outcome.UNUSABLE):
+                result, ends_trial = troubled(trouble), trouble.ends_trial
+            if ends_trial or result.outcome in (Outcome.BROKEN, Outcome.UNUSABLE):
                 stopped = "an earlier part did not pass"
             elif result.outcome is Outcome.OUT_OF_TIME and time.monotonic() > deadline:
                 stopped = "no time left"

@@ -6,13 +6,15 @@ import shutil
 import sys
 import time
 from collections.abc import Callable, Iterable, Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
 import click
 
 from orchestrator.cli.options import JSON
-from orchestrator.trial import runner
+from orchestrator.trial import _crashes, _output, runner
+from orchestrator.trial.acceptor import _silence
 from orchestrator.trial.acceptor import checks as acceptor
 from orchestrator.trial.classes import launcher as classes
 from orchestrator.trial.cluster import checks
@@ -157,20 +159,42 @@ def try_command(
         if file:
             judged_as, rows = "class", classes.play(file, selected, time_s, say)
         else:
-            parts = [part for part in PARTS if part.name in selected]
+            parts = _silence.guarded([part for part in PARTS if part.name in selected])
             program: Program = LocalProgram(words)
             if image:
                 program = held.enter_context(opened(image, words))
                 parts = [program.guarded(part) for part in parts]
             judged_as, rows = _test_program(program, parts, time_s, say, restarts=not no_restarts)
         report = Report(judged_as, {}, required, restarts=not no_restarts)
-        for name, result in rows:
-            report.results[name] = result
-            say(result.row(name, text_width()))
+        _collect(report, rows, say)
     if junit:
         junit.write_bytes(report.as_junit(WIDTH))
     click.echo(json.dumps(report.as_json(), indent=2) if as_json else report.ending(text_width()))
     sys.exit(report.exit_code)
+
+
+def _collect(report: Report, rows: Rows, say: Callable[[str], None]) -> None:
+    """Run the parts, add their results and times to the report, and print their rows."""
+    began = time.monotonic()
+    for name, result in rows:
+        report.times_s[name] = time.monotonic() - began
+        file = result.output_file or _output.save(result.output)
+        report.results[name] = replace(result, output_file=file)
+        # If the program did not start, no part ran, and the rows would all be the same.
+        if report.judged_as != "nothing":
+            say(result.row(name, text_width()))
+        began = time.monotonic()
+
+
+def _not_started(program: Program, trouble: Trouble) -> Result:
+    """Return the result that every part gets if the program did not start."""
+    words = program.words if isinstance(program, LocalProgram) else ()
+    if file := _crashes.missing_file(words, trouble.output):
+        sentence = f"The file {file!r} does not exist. Check the path in the command."
+        return Result(Outcome.UNUSABLE, sentence=sentence)
+    return replace(
+        runner.troubled(trouble), outcome=Outcome.UNUSABLE, output_file=_output.save(trouble.output)
+    )
 
 
 def _file_of_classes(words: Sequence[str]) -> Path | None:
@@ -204,7 +228,7 @@ def _test_program(
     try:
         serves = runner.served(program, began + (time_s or factor * _START_LIMIT_S))
     except Trouble as trouble:
-        failed = Result(Outcome.UNUSABLE, sentence=str(trouble), output=trouble.output)
+        failed = _not_started(program, trouble)
         return "nothing", [(part.name, failed) for part in parts]
     is_node = "Propose" in serves
     say(

@@ -27,6 +27,10 @@ _KILL_LIMIT_COUNT: Final = 20
 _WRITE_LEAST_COUNT: Final = 3
 _WRITE_LIMIT_COUNT: Final = 12
 _BATCH_COUNT: Final = 300
+_MULTI_PAXOS: Final = (
+    "Does one promise cover all instances, as in Multi-Paxos? That is safe, but this test needs a "
+    "separate promise per instance. Create one acceptor for each instance."
+)
 
 
 def short_sequences(trial: Trial) -> Result:
@@ -167,7 +171,12 @@ def _stopped_before_power_loss(played: Transcript) -> bool:
 
 def _test_batch(trial: Trial, batch: Sequence[Questions]) -> Result | None:
     batch = _allowed(trial, batch)
-    failure = _failure(trial, _run_batch(trial, batch, TRICKY))
+    played = _run_batch(trial, batch, TRICKY)
+    if played.trouble and len(played.unanswered) > 1:
+        # The program crashed with several requests open. One caller shows which was the cause.
+        alone = _run_batch(trial, batch, TRICKY, caller_count=1)
+        played = alone if alone.trouble and alone.unanswered else played
+    failure = _failure(trial, played)
     if failure and failure.rule == failures.CONTRACT:
         # A program may reject calls while it is busy, so retry with one caller.
         failure = _failure(trial, _run_batch(trial, batch, TRICKY, caller_count=1))
@@ -195,6 +204,8 @@ def _reproduce(
             hint = "Ballots are ordered by round, as a number, and then by node ID."
             return _broken(again, "reproduced", hint if ballots is TRICKY else "")
     result = _broken(seen, "seen once", note)
+    if seen.rule == failures.USELESS and len(seen.played.exchanges) > 1:
+        result = replace(result, hint=_MULTI_PAXOS)
     # Two contradictory replies are proof. Any other failure may have been caused by the machine.
     if seen.rule in ("R1", "R2"):
         return result

@@ -15,6 +15,7 @@ import grpc
 
 from node.codec import WireError
 from node.wire.paxos_pb2_grpc import PaxosStub
+from orchestrator.trial import _crashes
 from orchestrator.trial.acceptor import _traced_power, kill_at_reply, kill_at_write, power_loss
 from orchestrator.trial.acceptor._file_system import Unobservable
 from orchestrator.trial.acceptor.sequences import Crash, Question, Questions
@@ -215,7 +216,11 @@ class AcceptorDriver:
         why = self.node.await_end(_END_WAIT_S if is_cut else 0)
         if why or is_cut:
             why = why or "became unreachable"
-            raise base.Trouble(f"The program {why} during a request.", self.node.output())
+            lost = [_crashes.describe(played.exchanges[n][-1].request) for n in played.unanswered]
+            raise base.Trouble(
+                f"The program {why} during a request.{_crashes.unanswered(lost)}",
+                self.node.output(),
+            )
 
     def _exchange(self, recording: Recording, stub: PaxosStub, exchange: Exchange) -> None:
         request, witness = exchange.request, recording.witness

@@ -19,6 +19,7 @@ from google.protobuf.message import DecodeError
 from node.codec import WireError
 from node.rpc.message_filter import Gate
 from node.wire import paxos_pb2 as wire
+from orchestrator.trial import _crashes
 from orchestrator.trial.capture import codec
 from orchestrator.trial.capture.recorder import Flight, TrafficRecorder
 from orchestrator.trial.targets.base import CHANNEL_OPTIONS
@@ -41,6 +42,7 @@ _CALL_LIMIT_COUNT: Final = 5_000
 _LOSS_S: Final = 0.05
 """The delay before a call fails, so that a node that retries immediately does not spin."""
 _CLIENT_GRACE_S: Final = 1.0
+_UNANSWERED_LIMIT_COUNT: Final = 20
 
 
 @dataclass(eq=False)
@@ -91,6 +93,7 @@ class Relays:
         gates: the message filter for each node's outgoing calls.
         nonsense: for each node, the error from its first message that no event can represent.
             Such messages are not forwarded.
+        unanswered: for each node, the first requests that failed since its last reply.
         bug: an exception raised inside a proxy. If there is one, the log proves nothing.
     """
 
@@ -101,6 +104,7 @@ class Relays:
             for node in witness.members
         }
         self.nonsense: dict[str, str] = {}
+        self.unanswered: dict[str, list[str]] = {}
         self.bug: BaseException | None = None
         self._incarnations = {node: _Incarnation(node) for node in witness.members}
         self._tasks: set[asyncio.Task[None]] = set()
@@ -108,6 +112,7 @@ class Relays:
     async def open(self, node: str) -> dict[str, str]:
         """Start the proxies of a node that is about to start. Return an address for each member."""
         incarnation = self._incarnations[node] = _Incarnation(node)
+        self.unanswered.pop(node, None)
         addresses = {}
         for to in self._recorder.members:
             handler = _EveryMethod(partial(self._take, incarnation, to))
@@ -257,13 +262,30 @@ class Relays:
             data: bytes = await method(call.data, metadata=call.metadata, timeout=limit_s)
         except grpc.aio.AioRpcError as error:
             call.error = error.code(), error.details() or ""
+            if error.code() is grpc.StatusCode.UNAVAILABLE and not incarnation.is_over:
+                self._note_unanswered(call)
             return None
         except asyncio.CancelledError:
             # This is how gRPC ends the calls on a closed channel.
             if incarnation.is_over:
                 return None
             raise
+        self.unanswered.pop(call.to, None)
         return None if incarnation.is_over else data
+
+    def _note_unanswered(self, call: _Call) -> None:
+        names = self.unanswered.setdefault(call.to, [])
+        if len(names) >= _UNANSWERED_LIMIT_COUNT:
+            return
+        if call.method in _RECORDED:
+            request = _RECORDED[call.method][0].FromString(call.data)
+            names.append(_crashes.describe(codec.request_of(request)))
+        elif call.method == _PROPOSE:
+            with contextlib.suppress(DecodeError):
+                asked = wire.ProposeRequest.FromString(call.data)
+                names.append(_crashes.describe_propose(asked.instance, codec.text_of(asked.value)))
+        else:
+            names.append("Status")
 
     def _record_request(
         self, to: str, wish: wire.ProposeRequest, cause: str | None = None

@@ -13,6 +13,7 @@ from node.wire import paxos_pb2 as wire
 from orchestrator.backends.rpc import at_once
 from orchestrator.harness.log_watcher import Start, Watch
 from orchestrator.harness.world import WatchedWorld
+from orchestrator.trial import _crashes
 from orchestrator.trial.capture.proxies import Relays
 from orchestrator.trial.capture.recorder import TrafficRecorder
 from orchestrator.trial.targets.base import MECHANISMS, Program, ProgramNode, Trouble
@@ -90,7 +91,9 @@ class RelayedWorld(WatchedWorld):
         """Raise ``Trouble`` if a node has exited unexpectedly or has sent an invalid message."""
         for name, node in self._nodes.items():
             if self._conditions[name] != DOWN and (why := node.ended()):
-                raise Trouble(f"{name} {why} in a cluster of {len(self.members)}.", node.output())
+                lost = _crashes.unanswered(self._relays.unanswered.get(name, []))
+                sentence = f"{name} {why} in a cluster of {len(self.members)}.{lost}"
+                raise Trouble(sentence, node.output())
             if why := self._relays.nonsense.get(name):
                 raise Trouble(f"{name} sent a message that cannot be read: {why}.")
 

@@ -10,6 +10,7 @@ import grpc
 
 from node.codec import WireError
 from node.wire import paxos_pb2 as wire
+from orchestrator.trial import _crashes
 from orchestrator.trial.capture import codec
 from orchestrator.trial.capture.recording import Recording
 from orchestrator.trial.proposer.cases import CASES, STRANGER, Case
@@ -94,6 +95,8 @@ class _Session:
         self._trial = trial
         self._recorder = self.recording.witness
         self._wire_errors: list[str] = []
+        self._unanswered: list[str] = []
+        """The requests that failed since the node's last reply, to explain a crash."""
         own = self._ask_own if {"Prepare", "Accept"} <= trial.serves else None
         self._cases = {
             number: Acceptors(case, number, self._recorder, own)
@@ -155,7 +158,8 @@ class _Session:
             if self._wire_errors:
                 raise Trouble(f"{STRANGER} sent an invalid message: {self._wire_errors[0]}.")
             if why := node.ended():
-                raise Trouble(f"{STRANGER} {why} during a proposal.", node.output())
+                lost = _crashes.unanswered(self._unanswered)
+                raise Trouble(f"{STRANGER} {why} during a proposal.{lost}", node.output())
             request_count += bool(acceptors.ballots)
             is_through = (
                 len(acceptors.ballots) > len(case.reached) or request_count >= _REQUEST_COUNT
@@ -187,7 +191,10 @@ class _Session:
         try:
             answer = codec.answer_of(self._stub.Propose(request, timeout=limit_s))
         except grpc.RpcError as error:
+            if error.code() is grpc.StatusCode.UNAVAILABLE:
+                self._unanswered.append(_crashes.describe_propose(instance, value))
             return ClientAnswer("unknown", reason=f"{error.code().name}: {error.details()}")
+        self._unanswered.clear()
         self._recorder.answered(received, answer)
         return answer
 
@@ -197,6 +204,9 @@ class _Session:
             return codec.ask(self._stub, request, self._trial.left_s())
         except WireError as error:
             self._wire_errors[:] = [str(error)]
-        except (grpc.RpcError, TimeIsUp):
+        except grpc.RpcError as error:
+            if error.code() is grpc.StatusCode.UNAVAILABLE:
+                self._unanswered.append(_crashes.describe(request))
+        except TimeIsUp:
             pass
         return None

@@ -31,7 +31,13 @@ _SILENCE: Final = (
 
 
 class Trouble(LabError):
-    """An error that stops the trial, with the program's last lines of output."""
+    """An error that stops the trial, with an excerpt of the program's output.
+
+    Attributes:
+        ends_trial: whether the remaining parts are skipped even if this is only a timeout.
+    """
+
+    ends_trial = False
 
     def __init__(self, sentence: str, output: str = "") -> None:
         super().__init__(sentence)
@@ -77,7 +83,7 @@ class ProgramNode(Protocol):
         """Return why the node is not running, such as ``ended with exit code 1``, or ``None``."""
 
     def output(self) -> str:
-        """Return the node's last lines of output, made safe for a terminal."""
+        """Return the first and last lines of the node's output, made safe for a terminal."""
 
     def await_ready(self, deadline: float) -> None:
         """Wait until a call gets any answer. An open port is not enough.

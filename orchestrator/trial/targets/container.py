@@ -17,16 +17,16 @@ from orchestrator.backends.docker import engine
 from orchestrator.backends.docker.compose_file import LIMITS
 from orchestrator.backends.docker.trial_resources import Remains, TrialResources
 from orchestrator.backends.topology import PAXOS_PORT
+from orchestrator.trial._output import Buffer, Excerpt
 from orchestrator.trial.targets.base import MEMBERS, ProgramNode, Trouble, contract
 from orchestrator.trial.targets.forwarder import Forwarder
-from orchestrator.trial.targets.process import LocalProgram, last_rows
+from orchestrator.trial.targets.process import LocalProgram
 from orchestrator.utils.signals import undisturbed
 
 WITHOUT_RELAYS: Final = "Try the program without --image, or its acceptor with --only acceptor."
 
 _VOLUME: Final = "/paxos-lab"
 _STATE: Final = "state"
-_TAIL_ROW_COUNT: Final = 20
 
 
 class Container(ProgramNode):
@@ -126,7 +126,9 @@ class Container(ProgramNode):
         with self._doing("reading the output of"):
             if self._made_for is None:
                 return ""
-            return last_rows(self._api.logs(self.container_name, tail=_TAIL_ROW_COUNT))
+            kept = Buffer()
+            kept.add(self._api.logs(self.container_name))
+            return Excerpt.of(kept.read())
 
     def close(self) -> None:
         """Remove the container and its volume."""

@@ -3,7 +3,6 @@
 import contextlib
 import json
 import os
-import re
 import select
 import signal
 import subprocess
@@ -16,16 +15,14 @@ from pathlib import Path
 from typing import Final
 
 from orchestrator.backends.local.cluster import free_ports
+from orchestrator.trial._output import Buffer, Excerpt, lines_of
 from orchestrator.trial.report import printable
 from orchestrator.trial.targets import supervisor
 from orchestrator.trial.targets.base import MEMBERS, ProgramNode, Trouble, contract
 from orchestrator.utils.signals import undisturbed
 
-_TAIL_BYTES: Final = 4096
 _TAIL_ROW_COUNT: Final = 8
-_ROW_LIMIT_COUNT: Final = 200
 _DRAIN_PAUSE_S: Final = 0.005
-_COLOUR: Final = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]")
 
 
 @dataclass(frozen=True)
@@ -64,13 +61,13 @@ class Processes(ProgramNode):
         self._temporary.mkdir()
         self._group = 0
         self._lock = threading.Lock()
-        self._tail = _Tail()
+        self._pipe = _OutputPipe()
         limits = str(command.disk_limit_bytes), str(command.process_limit_count)
         self._supervisor = subprocess.Popen(
             [sys.executable, "-I", "-S", supervisor.__file__, str(folder), *limits],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
-            stderr=self._tail.inlet,
+            stderr=self._pipe.inlet,
             start_new_session=True,
         )
 
@@ -110,14 +107,14 @@ class Processes(ProgramNode):
         return self._request("look")
 
     def output(self) -> str:
-        return last_rows(self._tail.read())
+        return Excerpt.of(self._pipe.read())
 
     def close(self) -> None:
         """Kill the node and remove its state directory."""
         with undisturbed(), self._lock:
             self._group = 0
             self._supervisor.communicate()
-            self._tail.close()
+            self._pipe.close()
 
     def _request(self, *words: object) -> str | None:
         requests, answers = self._supervisor.stdin, self._supervisor.stdout
@@ -138,35 +135,37 @@ class Processes(ProgramNode):
 
 def last_rows(printed: bytes) -> str:
     """Return the last lines of a program's output, without terminal control characters."""
-    text = _COLOUR.sub("", printed.decode(errors="replace")).expandtabs(4)
-    rows = [row[:_ROW_LIMIT_COUNT] for row in text.splitlines() if row.strip()]
-    return printable("\n".join(rows[-_TAIL_ROW_COUNT:]))
+    return printable("\n".join(lines_of(printed)[-_TAIL_ROW_COUNT:]))
 
 
-class _Tail:
-    """A pipe that keeps only the last bytes written to it."""
+class _OutputPipe:
+    """A pipe that keeps the first and the last bytes written to it."""
 
     def __init__(self) -> None:
         self._outlet, self.inlet = os.pipe()
         os.set_blocking(self._outlet, False)
-        self._kept = b""
+        self._kept = Buffer()
         self._lock = threading.Lock()
         self._closed = threading.Event()
         self._thread = threading.Thread(target=self._drain, daemon=True)
         self._thread.start()
 
     def read(self) -> bytes:
-        with self._lock, contextlib.suppress(BlockingIOError):
-            if not self._closed.is_set():
-                self._kept = (self._kept + os.read(self._outlet, 1 << 20))[-_TAIL_BYTES:]
-        return self._kept
+        self._collect()
+        with self._lock:
+            return self._kept.read()
 
     def close(self) -> None:
-        self.read()
+        self._collect()
         self._closed.set()
         os.close(self.inlet)
         self._thread.join()
         os.close(self._outlet)
+
+    def _collect(self) -> None:
+        with self._lock, contextlib.suppress(BlockingIOError):
+            if not self._closed.is_set():
+                self._kept.add(os.read(self._outlet, 1 << 20))
 
     def _drain(self) -> None:
         looked = select.poll()
@@ -174,4 +173,4 @@ class _Tail:
         # Pause between reads, so that endless output cannot use up this process's CPU time.
         while not self._closed.wait(_DRAIN_PAUSE_S):
             looked.poll(1000)
-            self.read()
+            self._collect()

@@ -60,7 +60,7 @@ def _children(junit):
         (["no-such-program"], "could not be run (no-such-program: No such file"),
         (
             ["sh", "-c", "echo typo >&2; exit 4"],
-            "exit code 4 before it answered a call.\nLast output of the program:\n  | typo",
+            "exit code 4 before it answered a call.\nOutput of the program:\n  | typo",
         ),
         ([*ACCEPTOR, "crashes"], "  | out of luck"),
         ([*ACCEPTOR, "serves-nothing"], "does not implement Accept and Prepare"),
@@ -117,7 +117,8 @@ def test_noisy_forking_program_is_tested_normally(tmp_path):
         node.kill()
         _assert_all_gone(tmp_path)
     assert checks._failure(trial(noisy), played) is None
-    assert played.output.split("\n")[:-1] == ["chatter?\ufffd"] * 7
+    lines = played.output.split("\n")
+    assert lines[:-1] == [*["chatter?\ufffd"] * 8, "[...]", *["chatter?\ufffd"] * 7]
 
 
 @pytest.mark.parametrize(("number", "code"), [(signal.SIGINT, 130), (signal.SIGKILL, -9)])
@@ -162,7 +163,9 @@ def test_an_acceptor_does_not_pass_for_a_whole_node():
     whole = Part("cluster.b", kept.play, 1, frozenset({"Propose"}))
     results = dict(play(LocalProgram([]), [kept, whole], frozenset(), time.monotonic() + 170))
     report = Report("acceptor", results)
-    assert report.ending(80) == "\nPassed, as an acceptor only: 1 of 2 parts; 1 not checked."
+    assert report.ending(80) == (
+        "\nNot checked: cluster.b.\nPassed, as an acceptor only: 1 of 2 parts; 1 not checked."
+    )
     assert _children(report.as_junit(80)) == {"acceptor.a": [], "cluster.b": ["skipped"]}
     strict = Report("acceptor", results, frozenset({"cluster.b"}))
     assert (report.exit_code, strict.exit_code) == (0, 3)

@@ -90,8 +90,23 @@ def _misbehave(request):
     if "crashes" in ON:
         print("out of luck")  # noqa: T201
         os._exit(7)
+    if "panics" in ON and isinstance(request, pb.AcceptRequest) and request.ballot.round == 10:
+        lines = [*(f"log {n}" for n in range(50)), "panic: nil map"]
+        print(*lines, *(f"frame {n}" for n in range(50)), sep="\n")  # noqa: T201
+        os._exit(2)
     if "raises" in ON:
         raise KeyError("no such ballot")
+
+
+def _delay(*, is_nack):
+    """Hold back a reply, with the lock held. A stall happens once in all processes together."""
+    if "slow" in ON:
+        NEVER.wait(2.5 if is_nack else 0.2)
+    if is_nack and "silent" in ON:
+        NEVER.wait(170)
+    if is_nack and "stalls-once" in ON and not (mark := Path(os.environ["STALL_MARK"])).exists():
+        mark.touch()
+        NEVER.wait(170)
 
 
 class _Acceptor(rpc.PaxosServicer):
@@ -114,7 +129,11 @@ class _Acceptor(rpc.PaxosServicer):
         with lock:
             before = self.states.get(instance, [[0, 0], []])
             state = self.states[instance] = list(before)
-            yield state, [request.ballot.round, request.ballot.node_id]
+            ballot = [request.ballot.round, request.ballot.node_id]
+            if "one-promise" in ON:
+                state[0] = max(promised for promised, _ in self.states.values())
+            _delay(is_nack=ballot < state[0])
+            yield state, ballot
             if "saves-late" in ON:
                 threading.Timer(5, self.disk.save, (instance, state)).start()
             elif state != before:

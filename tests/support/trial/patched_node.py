@@ -22,6 +22,10 @@ MISTAKES = {
     "tells its own value": ("told = chosen.value", "told = request.value"),
     "calls unknown failed": ('outcome="UNKNOWN"', 'outcome="FAILED"'),
     "ends at a Learn": ("self.learned[request.instance] = request", "os._exit(7)"),
+    "ends at a Propose": (
+        "        try:\n            async with",
+        "        os._exit(7)\n        try:\n            async with",
+    ),
     "replies nothing": ("return pb.PrepareReply(promise=", "return pb.PrepareReply() or dict(x="),
     "never decides": ("if not promises:", "if True:"),
 }

@@ -1,7 +1,7 @@
 // Skeleton of a Paxos acceptor. So far it grants every request and remembers nothing.
 // Complete the places marked FILL in order, and test after each one. README.md has the command.
 
-import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;

@@ -1,0 +1,99 @@
+"""The output of a program under test: an excerpt for the report, and a file with all of it."""
+
+import re
+import tempfile
+import time
+from pathlib import Path
+from typing import Final, Self
+
+from orchestrator.utils.paths import Places
+
+_END_BYTES: Final = 1 << 19
+"""How much is kept of the start of the output, and how much of its end."""
+_FIRST_LINE_COUNT: Final = 4
+_BLOCK_LINE_COUNT: Final = 8
+_LINE_LIMIT_COUNT: Final = 200
+_COLOUR: Final = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]")
+_CRASH: Final = re.compile(r"panic: |fatal error: |Exception in thread |thread .* panicked at ")
+"""The first line of a crash report of Go, Java or Rust. These print the cause before the stack."""
+
+
+class Buffer:
+    """The start and the end of a stream of bytes, within a fixed limit."""
+
+    def __init__(self) -> None:
+        self._start = self._end = b""
+        self._total_bytes = 0
+
+    def add(self, data: bytes) -> None:
+        """Append data to the stream."""
+        room_bytes = _END_BYTES - len(self._start)
+        self._start += data[:room_bytes]
+        self._end = (self._end + data[room_bytes:])[-_END_BYTES:]
+        self._total_bytes += len(data)
+
+    def read(self) -> bytes:
+        """Return the stream, with a line in place of any bytes that were dropped."""
+        dropped_bytes = self._total_bytes - len(self._start) - len(self._end)
+        gap = f"\n[{dropped_bytes:,} bytes omitted]\n" if dropped_bytes else ""
+        return self._start + gap.encode() + self._end
+
+
+class Excerpt(str):
+    """The first and last lines of a program's output, and the start of any crash report in it.
+
+    It is a string, safe for a terminal, because the public ``output`` attributes are strings.
+
+    Attributes:
+        complete: the output from which the lines were taken.
+    """
+
+    __slots__ = ("complete",)
+    complete: bytes
+
+    @classmethod
+    def of(cls, complete: bytes) -> Self:
+        """Select the lines to show, and mark each gap between them."""
+        lines = lines_of(complete)
+        crash = max((at for at, line in enumerate(lines) if _CRASH.match(line)), default=0)
+        wanted = {
+            *range(_FIRST_LINE_COUNT),
+            *range(crash, crash + _BLOCK_LINE_COUNT),
+            *range(len(lines) - _BLOCK_LINE_COUNT, len(lines)),
+        }
+        shown, previous = [], -1
+        for at in sorted(at for at in wanted if 0 <= at < len(lines)):
+            if at > previous + 1:
+                shown.append("[...]")
+            shown.append("".join(sign if sign.isprintable() else "?" for sign in lines[at]))
+            previous = at
+        excerpt = cls("\n".join(shown))
+        excerpt.complete = complete
+        return excerpt
+
+
+def lines_of(printed: bytes) -> list[str]:
+    """Split output into its non-blank lines, each without colours and cut to a maximum length."""
+    text = _COLOUR.sub("", printed.decode(errors="replace")).expandtabs(4)
+    return [line[:_LINE_LIMIT_COUNT] for line in text.splitlines() if line.strip()]
+
+
+def save(output: str) -> Path | None:
+    """Write the complete output behind an excerpt to a new file in ``logs/``, and return its path.
+
+    Return ``None`` if there is no such output or it cannot be written. The report is then printed
+    without the file.
+    """
+    if not output or not isinstance(output, Excerpt):
+        return None
+    logs = Places.from_environment().logs
+    prefix = time.strftime("%Y%m%d-%H%M%S-try-output-", time.gmtime())
+    try:
+        logs.mkdir(parents=True, exist_ok=True)
+        with tempfile.NamedTemporaryFile(
+            prefix=prefix, suffix=".txt", dir=logs, delete=False
+        ) as file:
+            file.write(output.complete)
+    except OSError:
+        return None
+    return Path(file.name)
