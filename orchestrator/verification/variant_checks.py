@@ -163,7 +163,11 @@ def replayed(variant: str | None, found: Explored) -> str | None:
 
 
 def fuzz(variant: Variant | None, seeds: int) -> Outcome | None:
-    """Run seeds 1 to ``seeds``, and return the first failure."""
+    """Run the seeds up to ``seeds``, and return the first failure.
+
+    They start at 1, or later for a variant that the fuzzer rarely finds.
+    """
+    first = 1 if variant is None or seeds < variant._first_seed else variant._first_seed
     return find(
-        filter(go_on, range(1, seeds + 1)), parts_of(None if variant is None else variant.name)
+        filter(go_on, range(first, seeds + 1)), parts_of(None if variant is None else variant.name)
     )

@@ -126,11 +126,11 @@ def _explored(variant: Variant, parts: Parts) -> dict[str, Any] | None:
 
 
 def _fuzzed(variant: Variant, parts: Parts) -> dict[str, Any]:
-    count = variant.seeds
+    seeds = range(variant._first_seed, variant.seeds + 1)
     tally = Tally()
-    outcome = find(range(1, count + 1), parts, tally=tally)
+    outcome = find(seeds, parts, tally=tally)
     return {
-        "count": count,
+        "count": len(seeds),
         "found": None if outcome is None else outcome.rule,
         "seed": None if outcome is None else outcome.plan.seed,
         "chosen": tally.seen[_CHOSEN],

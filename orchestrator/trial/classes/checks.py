@@ -20,6 +20,8 @@ from orchestrator.console.summary import digest
 from orchestrator.harness import simulation
 from orchestrator.harness.runner import Runner
 from orchestrator.results import writer
+from orchestrator.trial._contract import explained
+from orchestrator.trial.classes import _five_members
 from orchestrator.trial.classes.purity import Guard
 from orchestrator.trial.report import Outcome, Result
 from orchestrator.trial.targets.process import last_rows
@@ -51,7 +53,7 @@ _STATE_LIMIT_COUNT: Final = 100_000
 A limit is needed because a class that counts its calls has infinitely many states.
 """
 _SEED_COUNT: Final = 200
-"""The fuzzer finds every built-in broken variant within this many seeds."""
+"""Enough for every built-in broken variant but ``most-reported``, which scripted runs expose."""
 _SHRINK_LINE_COUNT: Final = 50_000
 """The approximate budget of events for shrinking a run. A run that never decides is long."""
 _STORY_ROW_COUNT: Final = 12
@@ -128,14 +130,17 @@ class Judges:
         return Result(Outcome.KEPT, _extent(searched))
 
     def fuzz(self) -> Result:
-        """Simulate runs with random faults. After the faults end, a value must be learned."""
+        """Simulate runs with random faults. After the faults end, a value must be learned.
+
+        Then run the scripted cases with five members.
+        """
         tally = fuzz.Tally()
         found = fuzz.find(range(1, _SEED_COUNT + 1), self._parts, tally=tally)
         if found is None:
             inconclusive = (
                 f", {tally.unknown_count} of them inconclusive" if tally.unknown_count else ""
             )
-            return Result(Outcome.KEPT, f"{tally.seed_count} runs with random faults{inconclusive}")
+            return self._scripted(f"{tally.seed_count} runs with random faults{inconclusive}")
         run_limit = _SHRINK_LINE_COUNT // len(found.lines)
         least = shrink.shrink(found, self._parts, run_limit=run_limit).outcome
         played = shrink.replayed(least, self._parts)
@@ -191,6 +196,18 @@ class Judges:
             return Result(Outcome.OUT_OF_TIME, sentence=sentence, run=run.folder)
         return Result(Outcome.KEPT, scenario.title, run=run.folder)
 
+    def _scripted(self, fuzzed: str) -> Result:
+        """Run the cases with five members. ``fuzzed`` describes the runs that passed before."""
+        complete_count, node_count = 0, len(_five_members.MEMBERS)
+        for scenario in _five_members.scenarios():
+            # A class may send other messages than the script delivers, which only ends the case.
+            played = play(scenario, node_count, 1, self._parts)
+            if check_lines(played.world.lines).violations:
+                run = self._saved(simulation.Place(played.members), played.record)
+                return _broken(run, f"{scenario.title}, {node_count} nodes", _story(played.record))
+            complete_count += played.failure is None
+        return Result(Outcome.KEPT, f"{fuzzed}; {complete_count} scripted runs on 5 nodes")
+
     def _searched(self, model: explorer.Model, rules: Sequence[str]) -> explorer.Explored:
         if model is not _LATE:
             return explorer.explore(model, self._accused, until=rules, limit=_STATE_LIMIT_COUNT)
@@ -224,7 +241,7 @@ class Judges:
 
 def _broken(run: writer.Result, detail: str, story: Sequence[str]) -> Result:
     first = run.verdict.violations[0]
-    return Result(Outcome.BROKEN, detail, first.rule, f"{first.sentence}.", story, run.folder)
+    return Result(Outcome.BROKEN, detail, first.rule, f"{explained(first)}.", story, run.folder)
 
 
 def _story(played: RunRecord) -> list[str]:

@@ -31,7 +31,7 @@ BY_CRASHES = {
     "sync-lies": "acceptor.power",
     "written-in-place": "acceptor.overwrite",
 }
-BY_CASES = {"ignore-accepted": "R4", "lowest-report": "R4"}
+BY_CASES = {"ignore-accepted": "R4", "lowest-report": "R4", "most-reported": "R4"}
 BY_TRAPS = {
     "across-ballots": ("one acceptance at each ballot", "R5 R7"),
     "answer-when-promised": ("too few acceptances", "R7"),

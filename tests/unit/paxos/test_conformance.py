@@ -11,6 +11,7 @@ from typing import Any
 
 import pytest
 
+from orchestrator.scenarios.files import BROKEN, read_scenario
 from paxos.conformance import (
     DEPARTED,
     OK,
@@ -23,9 +24,11 @@ from paxos.conformance import (
     conform_in_any_order,
 )
 from paxos.events import Line, line_id, messages
+from paxos.parts import parts_of
 from paxos.protocol import ROLES, Roles
 from paxos.simulator import Conditions, World
 from paxos.simulator.fuzz import run_seed
+from paxos.simulator.player import play
 from paxos.variants import VARIANTS
 from tests.support.core.random_faults import rough_world
 
@@ -388,7 +391,9 @@ def slow_world(seed: int, roles: Roles) -> World:
 
 LATE = {"stale-nack", "stale-promises", "unknown-as-failed"}
 """These are about replies to an older ballot, or to a client that has given up."""
-BY_ROLES = [name for name, variant in VARIANTS.items() if variant.roles != ROLES]
+RARE = {"most-reported"}
+"""Random runs almost never differ from the correct protocol, so these use their scenario."""
+BY_ROLES = [name for name, one in VARIANTS.items() if one.roles != ROLES and name not in RARE]
 
 
 class TestBrokenVariants:
@@ -398,6 +403,13 @@ class TestBrokenVariants:
         make = slow_world if name in LATE else rough_world
         roles = VARIANTS[name].roles
         assert any(conform(make(seed, roles).lines).departures for seed in range(60))
+
+    @pytest.mark.parametrize("name", sorted(RARE))
+    def test_a_rarely_broken_role_departs_in_its_scenario(self, name: str) -> None:
+        """The log of a named variant is skipped, but its departures are counted."""
+        scenario = read_scenario(BROKEN / f"{name}-by-hand.yaml")
+        played = play(scenario, scenario.node_counts[0], 1, parts_of(name))
+        assert "differs from the protocol core" in conform(played.world.lines).sentence()
 
     def test_late_replies_are_not_a_departure(self) -> None:
         """The departures come from the role, not from the timing."""

@@ -18,7 +18,7 @@ CHANGED: Final = {
     " ranges-starve",
     "1b": "promise-omits-accepted promised-as-accepted promise-forgotten",
     "2a": "ignore-accepted lowest-report one-promise stale-promises promise-counted-twice"
-    " late-promise",
+    " late-promise most-reported",
     "2b": "accept-below-promise promise-not-raised strict-accept accepts-once accepted-forgotten",
     "learn": "small-quorum accepted-counted-twice across-ballots answer-when-promised"
     " unknown-as-failed own-value-told",

@@ -26,7 +26,7 @@ FIG = {"propose": {"at": "n1", "value": "fig"}}
 KIWI = {"propose": {"at": "n3", "value": "kiwi"}}
 NOT_IN_A_TAB = {
     # Its violation is many steps away, and needs more states than these questions allow.
-    *("lowest-report", "half-quorum", "stale-nack", "across-ballots"),
+    *("lowest-report", "most-reported", "half-quorum", "stale-nack", "across-ballots"),
     # They break no rule: a cluster only does not come to an end.
     *("strict-accept", "accepts-once", "never-retries", "no-backoff", "ranges-starve"),
 }

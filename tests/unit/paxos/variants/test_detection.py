@@ -35,7 +35,7 @@ REDUCIBLE = [
     # Without a crash it is the correct protocol.
     and (name, bound) != ("number-reused", "crashes")
 ]
-FOUND_LATE = {"accepted-counted-twice": 113, "stale-nack": 88}
+FOUND_LATE = {"accepted-counted-twice": 113, "stale-nack": 88, "most-reported": 4173}
 """The seeds that show those first that hardly any does: they are tried before all others."""
 
 
@@ -159,6 +159,12 @@ class TestCommands:
         assert result.output.count("caught\n") == 2
         assert "2 of 2 caught" in result.output
         assert max(map(len, result.output.splitlines())) <= 80
+
+    def test_rare_variant_is_caught_without_running_all_earlier_seeds(self) -> None:
+        """Thousands of seeds would take minutes, also for a repair in the web UI."""
+        variant = VARIANTS["most-reported"]
+        assert variant.seeds - variant._first_seed < 200
+        assert trials.try_variant(variant).caught
 
     def test_surviving_variant_exits_1(self, monkeypatch: pytest.MonkeyPatch) -> None:
         """This detects a weakened check as well as an accidentally fixed variant."""

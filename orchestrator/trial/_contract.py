@@ -1,0 +1,32 @@
+"""Explanations for two shortcuts that look safe to their authors, but are against the contract."""
+
+from typing import Final
+
+from paxos.checker import Violation
+
+_SKIPS_PHASE_1: Final = (
+    "The contract says that phase 1 is never skipped, not even in a first ballot: round 0 is "
+    "legal, so 1.n1 is not the lowest ballot"
+)
+_REUSES_BALLOT: Final = (
+    "The contract forbids reusing a ballot. That is safe only among acceptors that promise only "
+    "strictly higher ballots, and other acceptors may promise the same ballot again. Store each "
+    "round before you use it"
+)
+
+
+def explained(violation: Violation) -> str:
+    """Return a violation's sentence and any explanation of the contract, without a full stop."""
+    at, lines = violation.at, violation.lines
+    # The evidence for R4 includes every Promise of the ballot that the proposer had received.
+    if violation.rule == "R4" and at["event"] == "accept_sent" and len(lines) == 1:
+        return f"{violation.sentence}. {_SKIPS_PHASE_1}"
+    is_restart = any(
+        line["node"] == at["node"]
+        and line["incarnation"] < at["incarnation"]
+        and line.get("ballot") == at.get("ballot")
+        for line in lines
+    )
+    if violation.rule == "R3" and is_restart:
+        return f"{violation.sentence}. {_REUSES_BALLOT}"
+    return violation.sentence

@@ -1,0 +1,70 @@
+"""Scripted runs in which a quorum of three reports two different values.
+
+With three members a quorum holds two reports, so a proposer that takes the most often reported
+value goes unnoticed. Random faults rarely produce such a quorum.
+"""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from itertools import product
+from typing import Any, Final
+
+from paxos.events.rules import OWN_CLASSES
+from paxos.scenario import Scenario, Step, parse
+from paxos.scenario.model import Deliver
+
+MEMBERS: Final = ("n1", "n2", "n3", "n4", "n5")
+_QUORUM: Final = MEMBERS[:3]
+
+
+def scenarios() -> Iterator[Scenario]:
+    """Yield a scenario for each way in which n1, n2 and n3 can report both apple and pear."""
+    for held in product(("apple", "pear", None), repeat=len(_QUORUM)):
+        low, high = (
+            [node for node, own in zip(_QUORUM, held, strict=True) if own == value]
+            for value in ("apple", "pear")
+        )
+        if not (low and high):
+            continue
+        unaware = [node for node in MEMBERS if node not in low][: len(_QUORUM)]
+        data = {
+            "version": 1,
+            "title": "a quorum reports two values",
+            "predict": "Does n5 propose pear, the value with the higher ballot?",
+            "manual": True,
+            "nodes": len(MEMBERS),
+            "instances": ["fruit"],
+            "steps": [
+                *_ballot("n1", "apple", _QUORUM, low),
+                *_ballot("n2", "pear", unaware, high),
+                *_ballot("n5", "kiwi", _QUORUM, ()),
+            ],
+            "expectations": [],
+            "must_happen": [
+                {"fact": "n5 proposed a value", "lines": {"event": "accept_sent", "node": "n5"}}
+            ],
+            "notice": "Only the ballots of the reports matter, not their number or their order.",
+        }
+        scenario = parse(OWN_CLASSES, data)
+        steps = tuple(map(_at_any_ballot, scenario.steps))
+        yield replace(scenario, steps=steps, variant=OWN_CLASSES)
+
+
+def _at_any_ballot(step: Step) -> Step:
+    """Drop the ballot that the format requires, because a class may number its ballots itself."""
+    action = step.action
+    return replace(step, action=replace(action, ballot=None)) if type(action) is Deliver else step
+
+
+def _ballot(
+    proposer: str, value: str, promising: Sequence[str], accepting: Sequence[str]
+) -> Iterator[dict[str, Any]]:
+    def deliver(kind: str, source: str, to: str) -> dict[str, Any]:
+        return {"deliver": {"kind": kind, "from": source, "to": to, "ballot": f"1.{proposer}"}}
+
+    yield {"propose": {"name": value, "at": proposer, "value": value}}
+    for node in promising:
+        yield deliver("prepare", proposer, node)
+        yield deliver("promise", node, proposer)
+    for node in accepting:
+        yield deliver("accept", proposer, node)
