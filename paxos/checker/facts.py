@@ -70,6 +70,21 @@ class Justified:
 
 
 @dataclass(frozen=True, slots=True)
+class _Remembered:
+    """R4, at another implementation's Accept whose value only an earlier proposal justifies.
+
+    Attributes:
+        ballot: the ballot of that proposal.
+        proposed: the Accept that carried it, or the Promise that reported it.
+        promises: the Promises of the Accept's ballot that report nothing above ``ballot``.
+    """
+
+    ballot: str
+    proposed: Line
+    promises: Sequence[Line]
+
+
+@dataclass(frozen=True, slots=True)
 class Learnt:
     """R5, at a ``value_learned`` or ``state_recovered``: the quorum's acceptances.
 
@@ -131,6 +146,7 @@ Found = (
     | Begun
     | Outbid
     | Justified
+    | _Remembered
     | Learnt
     | OnDisk
     | Recovered

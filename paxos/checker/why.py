@@ -84,6 +84,7 @@ _KIND_OF_FACT: Final = {
     facts.Begun: "ballot",
     facts.Outbid: "nack",
     facts.Justified: "accept",
+    facts._Remembered: "accept",
     facts.Learnt: "learned",
     facts.OnDisk: "durable",
     facts.Recovered: "recovered",
@@ -319,6 +320,13 @@ def _explain_fact(evidence: Evidence, fact: facts.Fact) -> tuple[str, Iterable[L
             return _explain_nack(evidence, line, begun)
         case facts.Justified():
             return _explain_accept(evidence.history, line, found)
+        case facts._Remembered(ballot, proposed, promises):
+            who = show("nodes", list(dict.fromkeys(map(_sender, promises))))
+            return (
+                f"{line['node']} may propose {quoted(line['value'])}: it was proposed at "
+                f"{ballot} ({line_id(proposed)}), and {who} promised {line['ballot']} and "
+                f"reported nothing above {ballot}"
+            ), [proposed, *promises]
         case facts.Learnt(known, acceptances):
             return _explain_learned(evidence, line, known, acceptances)
         case facts.OnDisk(record):

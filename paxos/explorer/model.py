@@ -137,7 +137,8 @@ class Accused:
     Attributes:
         only_promises_bind: require only what "Paxos Made Simple" requires of an acceptor. It may
             then answer ballots below one that it accepted, and a Promise need only report
-            proposals below its own ballot.
+            proposals below its own ballot. It may also repeat an Accepted after a higher promise,
+            and a proposer may use a report that it remembers from an earlier ballot.
     """
 
     roles: Roles = ROLES

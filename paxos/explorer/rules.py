@@ -38,15 +38,30 @@ _NEEDS_A_VOTE: Final[dict[type, str]] = {
 }
 """Messages that a non-voting node must not send, because it forgot its promises and ballots."""
 
+_Premise = tuple[protocol.Ballot, protocol.Ballot, str]
+"""The condition that justifies an Accept: ``(least, ballot, value)`` holds if some node proposed
+``value`` at ``least`` or higher, and below ``ballot``."""
+
 
 @dataclass(frozen=True, slots=True)
 class Outbox:
-    """A summary of the messages that a node has sent, as the rules need it."""
+    """A summary of the messages that a node has sent, as the rules need it.
+
+    The private fields stay empty unless ``only_promises_bind`` is set.
+
+    Attributes:
+        _reported: the pairs that it reported in its first Promise above their ballot.
+        _proposed: the same as ``accepts``.
+        _premises: one for each Accept whose value the Promises of its ballot do not justify.
+    """
 
     replied: protocol.Ballot = protocol.Ballot.ZERO
     prepares: frozenset[tuple[protocol.NodeId, protocol.Ballot]] = frozenset()
     accepts: frozenset[Pair] = frozenset()
     accepted: frozenset[Pair] = frozenset()
+    _reported: frozenset[Pair] = frozenset()
+    _proposed: frozenset[Pair] = frozenset()
+    _premises: frozenset[_Premise] = frozenset()
 
     def plus(
         self, to: protocol.NodeId, message: protocol.Message, *, only_promises_bind: bool = False
@@ -55,10 +70,15 @@ class Outbox:
         match message:
             case protocol.Prepare(_, ballot):
                 return replace(self, prepares=self.prepares | {(to, ballot)})
-            case protocol.Promise(_, ballot):
-                return replace(self, replied=max(self.replied, ballot))
+            case protocol.Promise(_, ballot, report):
+                reported = self._reported
+                if only_promises_bind and self.replied <= _number(report):
+                    reported |= pairs_of(report) - self.accepted
+                return replace(self, replied=max(self.replied, ballot), _reported=reported)
             case protocol.Accept(_, ballot, value):
-                return replace(self, accepts=self.accepts | {(ballot, value)})
+                accepts = self.accepts | {(ballot, value)}
+                proposed = accepts if only_promises_bind else self._proposed
+                return replace(self, accepts=accepts, _proposed=proposed)
             case protocol.Accepted(_, ballot, value):
                 accepted = self.accepted | {(ballot, value)}
                 replied = self.replied if only_promises_bind else max(self.replied, ballot)
@@ -94,7 +114,8 @@ def broken_by_sending(
             if not _is_durable(local, ballot, accepted):
                 broken.append("R6")
         case protocol.Accepted(_, ballot, value):
-            if ballot < outbox.replied:
+            is_again = only_promises_bind and (ballot, value) in outbox.accepted | outbox._reported
+            if ballot < outbox.replied and not is_again:
                 broken.append("R1")
             elif (ballot, value) not in accepted_on_disk(local) and not (
                 only_promises_bind and ballot < _number(local.disk.durable.accepted)
@@ -108,7 +129,9 @@ def broken_by_sending(
             asked = {other for at, other in outbox.accepts if at == ballot}
             if ballot.node_id != node_id or asked - {value}:
                 broken.append("R3")
-            if not asked:
+            if not asked and not (
+                only_promises_bind and _premise_of(local, outbox, send.message, len(members))
+            ):
                 broken += _broken_by_first_accept(local, value, len(members))
         case _:
             pass
@@ -180,6 +203,26 @@ def _broken_by_first_accept(local: Local, value: str, members: int) -> list[str]
     return broken if dictated or (free and requested) else ["R4", *broken]
 
 
+def _premise_of(
+    local: Local, outbox: Outbox, message: protocol.Message, members: int
+) -> _Premise | None:
+    """Return the premise of a first Accept that has a quorum, but not the value it dictates.
+
+    A user's proposer may remember the value from an earlier ballot. Whether the value was
+    proposed there depends on other nodes, so :func:`judge` decides.
+    """
+    if not isinstance(message, protocol.Accept) or message.ballot in dict(outbox.accepts):
+        return None
+    lowest: dict[protocol.NodeId, protocol.Ballot] = {}
+    for report in heard(local):
+        ballot = _number(report.accepted)
+        lowest[report.node] = min(ballot, lowest.get(report.node, ballot))
+    quorum = protocol.majority(members)
+    if len(lowest) < quorum or not _broken_by_first_accept(local, message.value, members):
+        return None
+    return sorted(lowest.values())[quorum - 1], message.ballot, message.value
+
+
 def _number(proposal: protocol.Proposal | None) -> protocol.Ballot:
     return protocol.Ballot.ZERO if proposal is None else proposal.ballot
 
@@ -195,6 +238,7 @@ class Facts:
         told_chosen: pairs that it reported to clients as chosen without having learned them.
         told_failed: pairs that it proposed only for a client and then reported as failed.
         votes: false once it has been recovered as a non-voting node.
+        _proposed, _premises: see :class:`Outbox`.
     """
 
     accepted: frozenset[Pair]
@@ -203,6 +247,8 @@ class Facts:
     told_chosen: frozenset[Pair] = frozenset()
     told_failed: frozenset[Pair] = frozenset()
     votes: bool = True
+    _proposed: frozenset[Pair] = frozenset()
+    _premises: frozenset[_Premise] = frozenset()
 
     @classmethod
     def of(cls, local: Local) -> "Facts":
@@ -225,8 +271,13 @@ class Facts:
         )
 
     def told(self, outbox: Outbox) -> "Facts":
-        """Return a copy that includes the ``Accepted`` messages that the node has sent."""
-        return replace(self, accepted=self.accepted | outbox.accepted)
+        """Return a copy that includes the messages that the node has sent."""
+        return replace(
+            self,
+            accepted=self.accepted | outbox.accepted,
+            _proposed=outbox._proposed,
+            _premises=outbox._premises,
+        )
 
 
 def chosen_pairs(facts: Sequence[Facts]) -> set[Pair]:
@@ -234,6 +285,15 @@ def chosen_pairs(facts: Sequence[Facts]) -> set[Pair]:
     quorum = protocol.majority(len(facts))
     counts = Counter(pair for one in facts for pair in one.accepted)
     return {pair for pair, count in counts.items() if count >= quorum}
+
+
+def _holds(premise: _Premise, facts: Sequence[Facts]) -> bool:
+    least, ballot, value = premise
+    return any(
+        least <= at < ballot and proposed == value
+        for one in facts
+        for at, proposed in one._proposed
+    )
 
 
 def judge(facts: Sequence[Facts], wishes: Sequence[str]) -> tuple[tuple[str, ...], tuple[str, ...]]:
@@ -249,6 +309,8 @@ def judge(facts: Sequence[Facts], wishes: Sequence[str]) -> tuple[tuple[str, ...
     learned = {pair for one in facts for pair in one.learned}
     values = {value for _, value in learned}
     broken = []
+    if not all(_holds(premise, facts) for one in facts for premise in one._premises):
+        broken.append("R4")
     if learned - pairs:
         broken.append("R5")
     if any(one.told_chosen - pairs or one.told_failed & pairs for one in facts):

@@ -19,8 +19,8 @@ from typing import Final, Generic, NamedTuple, TypeVar
 
 from paxos.explorer import node as nodes
 from paxos.explorer.model import Accused, Model
-from paxos.explorer.node import Local, Pair
-from paxos.explorer.rules import Facts, Outbox, broken_by_sending, broken_by_starting
+from paxos.explorer.node import Local
+from paxos.explorer.rules import Facts, Outbox, _premise_of, broken_by_sending, broken_by_starting
 from paxos.protocol import Message, NodeId, Persist, Send, Stored
 from paxos.storage import LostDisk
 
@@ -249,7 +249,7 @@ class Tables:
         self.accused = accused
         self.actions: Interned[Action] = Interned()
         self.facts: Interned[Facts] = Interned()
-        self._facts_with_sent: dict[tuple[int, frozenset[Pair]], int] = {}
+        self._facts_with_sent: dict[Hashable, int] = {}
         self.nodes = [NodeTable(member) for member in model.members]
         self.broken_at_start = 0
         for table, start in zip(self.nodes, starts or new_starts(model, accused), strict=False):
@@ -453,6 +453,10 @@ class Tables:
                 bits | 1 << bit, outbox.plus(send.to, send.message, only_promises_bind=lenient)
             )
             leaves = table.more_sent[sent, bit] = table.sents.number(more)
+        if lenient and (premise := _premise_of(local, outbox, send.message, self.model.nodes)):
+            bits, outbox = table.sents.items[leaves]
+            outbox = replace(outbox, _premises=outbox._premises | {premise})
+            leaves = table.sents.number(Sent(bits, outbox))
         return after, leaves, _bits(broken) if broken else 0
 
     def _effected(self, table: NodeTable, number: int) -> Effected:
@@ -511,7 +515,7 @@ class Tables:
         if own is None:
             own = self.facts.number(Facts.of(table.locals.items[number]))
             table.own_facts[number] = own
-        key = own, outbox.accepted
+        key = own, outbox.accepted, outbox._proposed, outbox._premises
         found = self._facts_with_sent.get(key)
         if found is None:
             found = self._facts_with_sent[key] = self.facts.number(

@@ -4,6 +4,7 @@ import re
 from collections.abc import Iterable
 from typing import Final
 
+from orchestrator.trial._contract import explained
 from orchestrator.trial.proposer.cases import STRANGER
 from paxos.checker import Violation
 from paxos.events import Line, line_id, show
@@ -13,7 +14,7 @@ _MOST_STEPS: Final = 10
 
 def sentence_of(violation: Violation) -> str:
     """Return the checker's description of a violation without its event IDs."""
-    return re.sub(r" \((?:\w+/\d+/\d+(?:, )?)+\)", "", violation.sentence)
+    return re.sub(r" \((?:\w+/\d+/\d+(?:, )?)+\)", "", explained(violation))
 
 
 def story_of(lines: Iterable[Line], violation: Violation) -> list[str]:

@@ -18,6 +18,7 @@ from paxos.checker.history import (
     shown_value,
     value_key,
 )
+from paxos.checker.rules._relaxations import is_acknowledged_again
 from paxos.checker.rules.findings import (
     NO_BALLOT,
     Findings,
@@ -43,7 +44,8 @@ def promise_kept(history: History, tell: Tell | None = None) -> Findings:
 
     A node that lost its disk may have promised anything, so any vote by it violates R1.
 
-    Another implementation is held only to "Paxos Made Simple": only a Promise binds it.
+    Another implementation is held only to "Paxos Made Simple": only a Promise binds it. It may
+    also repeat the Accepted for a pair that it had accepted before it promised a higher ballot.
     """
     found = Findings("R1", history, tell)
     for instance, node, steps in acceptors_of(history):
@@ -74,6 +76,9 @@ def promise_kept(history: History, tell: Tell | None = None) -> Findings:
             if highest is None or order_of(line["ballot"]) >= order_of(highest["ballot"]):
                 if not is_external or line["event"] == "promise_sent":
                     highest = line
+                continue
+            is_accepted = line["event"] == "accepted_sent"
+            if is_external and is_accepted and is_acknowledged_again(history, steps, line):
                 continue
             found.broken(
                 instance,

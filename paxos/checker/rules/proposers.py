@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from operator import itemgetter
 from typing import Final
 
-from paxos.checker.facts import Begun, Justified, Outbid, Tell
+from paxos.checker.facts import Begun, Justified, Outbid, Tell, _Remembered
 from paxos.checker.history import (
     BallotKey,
     History,
@@ -19,6 +19,7 @@ from paxos.checker.history import (
     value_key,
 )
 from paxos.checker.order import named
+from paxos.checker.rules._relaxations import earlier_proposal
 from paxos.checker.rules.findings import NO_BALLOT, Findings, judges, lines_of
 from paxos.events import Line, line_id, node_key, show
 
@@ -190,6 +191,9 @@ def justified_accept(history: History, tell: Tell | None = None) -> Findings:
 
     If the proposer has no event for a ballot (it is a guest, or its log is missing), the ballot
     is checked against the Promises that acceptors sent to it, regardless of order.
+
+    Another implementation may also use a value that was proposed at a lower ballot, if a quorum
+    of the Promises reports nothing above that ballot. So it may remember an earlier report.
     """
     found = Findings("R4", history, tell)
     if not history.quorum:
@@ -222,12 +226,16 @@ def _check_accept(
         if line["source"] in history.members:
             reports.setdefault(line["source"], []).append(line["accepted"])
     wrong = _unjustified(history, instance, accept["value"], reports)
+    if wrong is not None and (earlier := _earlier(history, instance, accept, reports)):
+        if found.tell is not None:
+            ballot = earlier[0]["ballot"]
+            below = [one for one in genuine if _ballot_of(one["accepted"]) <= order_of(ballot)]
+            found.told(instance, accept, _Remembered(ballot, earlier[1], below))
+        return
     if wrong is not None and (node, "prepare_sent") in history.asks_inside:
-        wrongs = [
-            _unjustified(history, instance, accept["value"], {**reports, node: [report]})
-            for report in _unseen_reports(instance, node, accept)
-        ]
-        if None in wrongs:
+        assumed = [{**reports, node: [one]} for one in _unseen_reports(instance, node, accept)]
+        wrongs = [_unjustified(history, instance, accept["value"], one) for one in assumed]
+        if None in wrongs or any(_earlier(history, instance, accept, one) for one in assumed):
             return
         wrong = f"{wrongs[0]} (assuming that it also promised itself)"
     # A missing event may hold a Promise.
@@ -248,6 +256,31 @@ def _check_accept(
         f"({line_id(accept)}), but {wrong}",
         [*witness, *received, *history.causes_of(received)],
     )
+
+
+def _ballot_of(report: Line | None) -> BallotKey:
+    return NO_BALLOT if report is None else order_of(report["ballot"])
+
+
+def _earlier(
+    history: History,
+    instance: InstanceHistory,
+    accept: Line,
+    reports: Mapping[str, Sequence[Line | None]],
+) -> tuple[Line, Line] | None:
+    """Return the earlier proposal that justifies another implementation's Accept, and its event."""
+    node = accept["node"]
+    if node not in history.held_to_the_paper or len(reports) < history.quorum:
+        return None
+    lowest = sorted(min(map(_ballot_of, answers)) for answers in reports.values())
+    # A report also shows a proposal that a node passed only to its own acceptor, internally.
+    proposals = [
+        (line["accepted"], line)
+        for line in lines_of(instance.proposers[node], "promise_received")
+        if line["accepted"] is not None and _is_genuine(history, instance, line)
+    ]
+    proposals += [(line, line) for line in _requests_by_value(instance)]
+    return earlier_proposal(history, accept, lowest[history.quorum - 1], proposals)
 
 
 def _unseen_reports(instance: InstanceHistory, node: str, accept: Line) -> list[Line | None]:

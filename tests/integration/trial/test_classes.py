@@ -13,6 +13,7 @@ from node import custom_roles
 from orchestrator.trial.classes.checks import _ON_PROCESSES, Judges
 from orchestrator.trial.classes.purity import Guard
 from paxos import explorer
+from paxos.checker import check_path
 from paxos.protocol import ROLES, Roles
 from paxos.scenario import parse
 from paxos.simulator.parts import Parts
@@ -215,6 +216,49 @@ def test_a_broken_variant_is_caught_as_a_file(judges, monkeypatch, name):
     rule = "R2" if name == "promise-not-raised" else variant.breaks
     assert (result.outcome, result.rule) == ("broken", rule)
     assert result.story
+
+
+RELAXED = """
+class Again(Acceptor):
+    def on_accept(self, source, message):
+        if self.accepted == Proposal(message.ballot, message.value):
+            return self, [Send(source, Accepted(self.instance, message.ballot, message.value))]
+        return super().on_accept(source, message)
+@dataclass(frozen=True)
+class Remembers(Proposer):
+    kept: Report | None = None
+    def begin(self):
+        return Proposer.begin(replace(self, kept=self.highest_report()))
+    def highest_report(self):
+        known = filter(None, (self.kept, super().highest_report()))
+        return max(known, key=lambda report: report.accepted.ballot, default=None)
+"""
+
+
+def test_classes_that_use_both_relaxed_rules_pass(judges, monkeypatch):
+    """They also complete every scripted run, so none of those passes by ending early."""
+    monkeypatch.setattr("orchestrator.trial.classes.checks._STATE_LIMIT_COUNT", 3_000)
+    mine = judges(HEAD + RELAXED)
+    results = [part() for part in (mine.explore, mine.fuzz, mine.processes)]
+    assert [result.outcome for result in results] == ["kept"] * 3, results
+    assert results[1].detail.endswith("; 12 scripted runs on 5 nodes")
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "part", "rule"),
+    [
+        ("self, [Send", "replace(self, promised=message.ballot), [Send", "explore", "R1"),
+        ("return max(known", "return self.kept or max(known", "fuzz", "R4"),
+    ],
+    ids=["lowers its promise", "prefers the remembered report"],
+)
+def test_unsafe_neighbour_of_a_relaxed_rule_fails(judges, monkeypatch, old, new, part, rule):
+    """Its run directory gets the same verdict."""
+    monkeypatch.setattr("orchestrator.trial.classes.checks._STATE_LIMIT_COUNT", 30_000)
+    monkeypatch.setattr("orchestrator.trial.classes.checks._SHRINK_LINE_COUNT", 2_000)
+    result = getattr(judges(HEAD + RELAXED.replace(old, new)), part)()
+    assert (result.outcome, result.rule) == ("broken", rule)
+    assert check_path(result.run).violations[0].rule == rule
 
 
 def test_class_that_prevents_any_choice_does_not_pass(judges):
