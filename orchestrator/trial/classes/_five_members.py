@@ -9,6 +9,8 @@ from dataclasses import replace
 from itertools import product
 from typing import Any, Final
 
+from paxos.checker import Violation
+from paxos.events import Line, line_id
 from paxos.events.rules import OWN_CLASSES
 from paxos.scenario import Scenario, Step, parse
 from paxos.scenario.model import Deliver
@@ -48,6 +50,19 @@ def scenarios() -> Iterator[Scenario]:
         scenario = parse(OWN_CLASSES, data)
         steps = tuple(map(_at_any_ballot, scenario.steps))
         yield replace(scenario, steps=steps, variant=OWN_CLASSES)
+
+
+def story(lines: Sequence[Line], violation: Violation) -> list[str]:
+    """List the acceptances and the Promises to n5, up to the violation."""
+    rows = []
+    for line in lines:
+        if line_id(line) == line_id(violation.at):
+            break
+        if line["event"] == "accepted_sent" or (
+            line["event"] == "promise_sent" and line["to"] == MEMBERS[-1]
+        ):
+            rows.append(violation.tell(line))
+    return [*rows, violation.tell(violation.at)]
 
 
 def _at_any_ballot(step: Step) -> Step:

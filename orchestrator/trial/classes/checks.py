@@ -28,6 +28,8 @@ from orchestrator.trial.targets.process import last_rows
 from orchestrator.utils.paths import Places
 from paxos import explorer
 from paxos.checker import check_lines
+from paxos.checker.rules.findings import _REASON
+from paxos.events import Line
 from paxos.events.rules import OWN_CLASSES, rule_label
 from paxos.explorer import schedule
 from paxos.explorer.latecomer import LatecomerSearch
@@ -147,7 +149,7 @@ class Judges:
         run = self._saved(simulation.Place(played.members), played.record)
         detail = f"seed {least.plan.seed}, {least.plan.node_count} nodes"
         if run.verdict.violations:
-            return _broken(run, detail, _story(played.record))
+            return _broken(run, detail, _story(played.record, run))
         if least.rule != fuzz.LIVENESS or played.failure is None:
             sentence = f"The fuzzer reported {rule_label(str(least.rule))}, but a replay did not."
             return Result(Outcome.UNUSABLE, detail, sentence=sentence, run=run.folder)
@@ -156,7 +158,7 @@ class Judges:
             "not every node learns the value" if is_chosen else "no value is chosen in an instance"
         )
         sentence = f"All faults have ended and a majority is up, but {lack}."
-        story = _story(played.record)
+        story = _story(played.record, run)
         return Result(Outcome.BROKEN, detail, least.rule, sentence, story, run.folder)
 
     def processes(self) -> Result:
@@ -180,7 +182,7 @@ class Judges:
             ]
             complaint = cluster.complaint(failed[0]) if failed else ""
         if run.verdict.violations:
-            return _broken(run, scenario.title, _story(played))
+            return _broken(run, scenario.title, _story(played, run))
         if complaint:
             sentence = "A node process exited unexpectedly."
             return Result(
@@ -204,7 +206,8 @@ class Judges:
             played = play(scenario, node_count, 1, self._parts)
             if check_lines(played.world.lines).violations:
                 run = self._saved(simulation.Place(played.members), played.record)
-                return _broken(run, f"{scenario.title}, {node_count} nodes", _story(played.record))
+                story = _five_members.story(played.lines, run.verdict.violations[0])
+                return _broken(run, f"{scenario.title}, {node_count} nodes", story)
             complete_count += played.failure is None
         return Result(Outcome.KEPT, f"{fuzzed}; {complete_count} scripted runs on 5 nodes")
 
@@ -244,8 +247,19 @@ def _broken(run: writer.Result, detail: str, story: Sequence[str]) -> Result:
     return Result(Outcome.BROKEN, detail, first.rule, f"{explained(first)}.", story, run.folder)
 
 
-def _story(played: RunRecord) -> list[str]:
-    lines = [line for own in played.world.logs().values() for line in own]
+def _story(played: RunRecord, run: writer.Result) -> list[str]:
+    def request_of(line: Line) -> tuple[object, ...]:
+        return tuple(map(line.get, ("event", "node", "instance", "ballot", "value")))
+
+    # An Accept carries its node's reason for the value, which is false if it violates a rule.
+    wrong = {request_of(violation.at) for violation in run.verdict.violations}
+    lines = [
+        {name: field for name, field in line.items() if name not in _REASON}
+        if line["event"] == "accept_sent" and request_of(line) in wrong
+        else line
+        for own in played.world.logs().values()
+        for line in own
+    ]
     summary = digest(lines, list(played.instances.values()), _STORY_ROW_COUNT, _ONE_ROW)
     return [row.strip() for row, is_heading in summary.rows if not is_heading]
 

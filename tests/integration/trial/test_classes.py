@@ -216,6 +216,9 @@ def test_a_broken_variant_is_caught_as_a_file(judges, monkeypatch, name):
     rule = "R2" if name == "promise-not-raised" else variant.breaks
     assert (result.outcome, result.rule) == ("broken", rule)
     assert result.story
+    if name == "most-reported":
+        assert "Accept(1.n5, 'apple')" in result.story[-1]
+        assert "must propose" not in result.story[-1]
 
 
 RELAXED = """
