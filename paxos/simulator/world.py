@@ -7,6 +7,7 @@ from typing import Any, Final
 from paxos.chance import Chance
 from paxos.checker import Verdict, check_lines
 from paxos.events import SCHEMA_VERSION, Line, bundled, encode, level_of
+from paxos.events.rules import OWN_CLASSES
 from paxos.protocol import (
     ROLES,
     Answer,
@@ -257,7 +258,8 @@ class World:
     def verdict(self) -> Verdict:
         """Check the run so far, including the disks of nodes that are down.
 
-        This leaves the log unchanged, so calling it does not affect the run.
+        This leaves the log unchanged, so calling it does not affect the run. A user's own role
+        classes get the same rules as in ``paxos-lab try``.
         """
         if not self.keeps_log:
             raise ValueError("there is no log to check: create the World with keeps_log=True")
@@ -266,10 +268,20 @@ class World:
         count, seq = len(self.lines), self._seq
         try:
             self.read_disks()
-            return check_lines(self.lines)
+            return check_lines(self._marked_lines())
         finally:
             del self.lines[count:]
             self._seq = seq
+
+    def _marked_lines(self) -> list[Line]:
+        """Return the log, marked as a run of a user's classes if a role is defined elsewhere."""
+        classes = self.roles.acceptor, self.roles.proposer, self.roles.learner
+        if self.variant or all(one.__module__.startswith("paxos.") for one in classes):
+            return self.lines
+        return [
+            {**line, "variant": OWN_CLASSES} if line["event"] == "node_started" else line
+            for line in self.lines
+        ]
 
     def running(self) -> list[Node]:
         """Return the nodes that are up and not paused, in order."""

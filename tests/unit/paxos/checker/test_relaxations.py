@@ -16,8 +16,10 @@ from paxos.explorer.plain import PlainSearch
 from paxos.parts import accused_of
 from paxos.protocol import Accept, Accepted, Ballot, Prepare, Promise, Proposal, Roles, Send
 from paxos.scenario import parse
+from paxos.simulator import Conditions, World
 from paxos.simulator.parts import Parts
 from paxos.simulator.player import play
+from paxos.variants import VARIANTS
 from tests.support.core.sentence_audit import false_sentences
 from tests.support.trial.traffic import acceptor
 
@@ -181,6 +183,32 @@ class PrefersRemembered(Remembers):
     def highest_report(self):
         """Prefer the kept report to a higher one, which is unsafe."""
         return self.kept or super().highest_report()
+
+
+def duel(seed, roles, variant=None):
+    """Simulate two proposers on a slow network that duplicates messages."""
+    conditions = Conditions(latency_least_us=1_000, latency_most_us=50_000, duplicate_percent=50)
+    world = World(seed, 3, conditions=conditions, roles=roles, variant=variant)
+    world.propose(0, 1, "apple")
+    world.propose(60, 3, "pear")
+    world.run(2_000)
+    return world
+
+
+def test_verdict_of_a_world_relaxes_the_rules_for_a_users_class():
+    """The log itself stays as it was, unless the world is given the variant's name."""
+    roles = Roles(acceptor=AcknowledgesAgain)
+    seed = next(seed for seed in range(50) if not duel(seed, roles, "one-of-ours").verdict().ok)
+    world = duel(seed, roles)
+    assert world.verdict().ok
+    assert rules_of(check_lines(world.lines))[0] == "R1"
+    assert check_lines(duel(seed, roles, OWN_CLASSES).lines).ok
+
+
+def test_verdict_of_a_world_keeps_the_strict_rules_for_a_variants_class():
+    """The paper allows this variant's first mistake, so only the strict R1 reports it."""
+    roles = VARIANTS["promise-not-raised"].roles
+    assert any("R1" in rules_of(duel(seed, roles).verdict()) for seed in range(50))
 
 
 class Scripted(PlainSearch):
