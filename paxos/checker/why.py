@@ -320,13 +320,8 @@ def _explain_fact(evidence: Evidence, fact: facts.Fact) -> tuple[str, Iterable[L
             return _explain_nack(evidence, line, begun)
         case facts.Justified():
             return _explain_accept(evidence.history, line, found)
-        case facts._Remembered(ballot, proposed, promises):
-            who = show("nodes", list(dict.fromkeys(map(_sender, promises))))
-            return (
-                f"{line['node']} may propose {quoted(line['value'])}: it was proposed at "
-                f"{ballot} ({line_id(proposed)}), and {who} promised {line['ballot']} and "
-                f"reported nothing above {ballot}"
-            ), [proposed, *promises]
+        case facts._Remembered():
+            return _explain_remembered(evidence, line, found)
         case facts.Learnt(known, acceptances):
             return _explain_learned(evidence, line, known, acceptances)
         case facts.OnDisk(record):
@@ -497,6 +492,19 @@ def _explain_accept(
     prefix = f"{node} {'must' if is_only and len(allowed_values) == 1 else 'may'} propose"
     ordered = [*reported, *lines]
     return f"{prefix} {sentence}", [*ordered, *history.causes_of(ordered)]
+
+
+def _explain_remembered(
+    evidence: Evidence, accept: Line, found: facts._Remembered
+) -> tuple[str, Iterable[Line]]:
+    node, value, ballot = accept["node"], quoted(accept["value"]), found.ballot
+    who = show("nodes", list(dict.fromkeys(map(_sender, found.promises))))
+    quorum = f"{who} promised {accept['ballot']} and reported nothing above {ballot}"
+    if not evidence.precedes(found.proposed, accept):
+        doubt = f"the log shows its proposal at {ballot} only later"
+        return f"{node} proposes {value}: {doubt}, and {quorum}", found.promises
+    earlier = f"it was proposed at {ballot} ({line_id(found.proposed)})"
+    return f"{node} may propose {value}: {earlier}, and {quorum}", [found.proposed, *found.promises]
 
 
 def _sender(promise: Line) -> str:

@@ -392,13 +392,15 @@ def _bound(case, node, verb, value, who, ballot, highest, quorum, forbidden, oth
 
 
 @_form(
-    r"<node> may propose <value>: it was proposed at <ballot> \(<id>\), and <nodes> promised "
-    "<ballot> and reported nothing above <ballot>"
+    r"<node> (?:may propose|proposes) <value>: (?:it was proposed|the log shows its proposal) at "
+    r"<ballot> (?:\(<id>\)|only later), and <nodes> promised <ballot> and reported nothing above "
+    "<ballot>"
 )
 def _remembered(case, node, value, earlier, name, who, ballot, limit):
-    proposal = case.event(name)
+    events = case.find("accept_sent", "accept_received", "promise_received", ever=not name)
+    shown = {one["id"] for one in events if _pair(one.get("accepted", one)) == (earlier, value)}
+    assert name in shown if name else shown
     assert _pair(case.line) == (ballot, value)
-    assert _pair(proposal.get("accepted", proposal)) == (earlier, value)
     assert ballot_key(limit) == ballot_key(earlier) < ballot_key(ballot)
     lower = {one for one, pair in case.reports(node) if _rank(pair) <= ballot_key(limit)}
     assert set(_names(who)) <= lower

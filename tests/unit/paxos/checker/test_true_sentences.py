@@ -3,6 +3,7 @@
 import json
 import random
 import re
+import zipfile
 
 import pytest
 
@@ -56,6 +57,12 @@ def test_stored_log(path):
     """Real nodes wrote these logs, or the traffic recorder did."""
     lines = [decode(raw) for raw in path.read_bytes().splitlines()]
     assert false_sentences(lines, explain_path(path)["whys"]) == []
+
+
+def test_stored_trial_of_a_complete_node():
+    """The traffic recorder wrote it for five real processes."""
+    with zipfile.ZipFile(DATA.parent / "released/0.2.0/runs/try-program-passed.zip") as archive:
+        assert audited([decode(raw) for raw in archive.read("events.jsonl").splitlines()])
 
 
 @pytest.mark.parametrize("name", VARIANTS)
@@ -248,6 +255,21 @@ def test_class_that_follows_the_paper_is_not_said_to_have_accepted_nothing():
         if line["event"] == "node_started":
             line["variant"] = OWN_CLASSES
     assert "n3 reports nothing: it was seen to accept nothing below 1.n1" in audited(lines)
+
+
+@pytest.mark.parametrize("is_earlier", [True, False])
+def test_remembered_proposal_is_cited_only_if_it_came_first(is_earlier):
+    """The Promises report 'apple', but n3 proposes the value of a ballot in between."""
+    between = "n2 accept 2.n2 pear to n2\n"
+    lines = build(
+        f"{START}phase2 1.n1 apple by n1\nclient n2 pear\nphase1 2.n2 by n2 n3\n"
+        f"phase1 3.n3 by n1 n3\n{between * is_earlier}n3 accept 3.n3 pear to n3\n{between}"
+    )
+    for line in lines:
+        if line["event"] == "node_started":
+            line["variant"] = OWN_CLASSES
+    said = "it was proposed at 2.n2" if is_earlier else "its proposal at 2.n2 only later"
+    assert said in audited(lines)
 
 
 def test_reply_that_arrived_too_late_is_not_said_to_be_in_flight():
