@@ -6,7 +6,9 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any, Final
 
+from orchestrator.trial import _values
 from orchestrator.trial.acceptor import (
+    _extra_sequences,
     _traced_power,
     failures,
     kill_at_write,
@@ -34,14 +36,20 @@ _MULTI_PAXOS: Final = (
 
 
 def short_sequences(trial: Trial) -> Result:
-    """Test all sequences of up to three requests, with and without kills between them."""
+    """Test all sequences of up to three requests, with and without kills between them.
+
+    Then test unusual values, and concurrent requests for one instance.
+    """
     count = 0
     for batch in (sequences.every(1) + sequences.every(2), sequences.every(3)):
         if failed := _test_batch(trial, batch):
             return failed
         count += len(_allowed(trial, batch))
+    if failed := _test_values(trial) or _test_races(trial):
+        return failed
     kills = "" if trial.restarts else " without kills"
-    return Result(Outcome.KEPT, f"all {count} sequences of up to 3 requests{kills}")
+    more = "unusual values; concurrent requests"
+    return Result(Outcome.KEPT, f"all {count} sequences of up to 3 requests{kills}; {more}")
 
 
 def killed_at_reply(trial: Trial) -> Result:
@@ -181,6 +189,24 @@ def _test_batch(trial: Trial, batch: Sequence[Questions]) -> Result | None:
         # A program may reject calls while it is busy, so retry with one caller.
         failure = _failure(trial, _run_batch(trial, batch, TRICKY, caller_count=1))
     return _reproduce(trial, failure, [PLAIN, TRICKY]) if failure else None
+
+
+def _test_values(trial: Trial) -> Result | None:
+    batches = [_extra_sequences.with_value(value) for value in _values.UNUSUAL]
+    together = _allowed(trial, [steps for batch in batches for steps in batch])
+    if not _failure(trial, _run_batch(trial, together, PLAIN, caller_count=1)):
+        return None
+    # One value can damage a file that all instances share, so find it by testing each alone.
+    return next(filter(None, (_test_batch(trial, one) for one in (*batches, together))), None)
+
+
+def _test_races(trial: Trial) -> Result | None:
+    races = _allowed(trial, _extra_sequences.races())
+    failure = _failure(trial, _run_batch(trial, races, PLAIN, caller_count=1))
+    if failure and failure.rule in ("R1", "R2"):
+        # A race may not recur, and the replies are proof enough.
+        return _broken(failure, f"in instance {failure.exchanges[0].request.instance}", "")
+    return _reproduce(trial, failure, [PLAIN] * 3) if failure else None
 
 
 def _reproduce(

@@ -5,6 +5,7 @@ Each sequence uses its own instance, so many sequences can share the same kills.
 
 import contextlib
 import shutil
+import threading
 import time
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -182,9 +183,17 @@ class AcceptorDriver:
         def advance(instance: int) -> None:
             done = played.exchanges[instance]
             left = plans[instance][len(done) :]
-            for step in left:
+            for step, after in zip(left, (*left[1:], None), strict=True):
                 if played.unanswered:
                     return
+                if after and after.overlaps:
+                    done += self._race(played.recording, stub, instance, (step, after))
+                    if done[-1].step is not after:
+                        plans[instance] = tuple(one.step for one in done)
+                    if done[-1].step is not after or after.then:
+                        return
+                if step.overlaps or (after and after.overlaps):
+                    continue
                 exchange = Exchange(step, step.request(instance, self.ballots))
                 self._exchange(played.recording, stub, exchange)
                 done.append(exchange)
@@ -241,6 +250,40 @@ class AcceptorDriver:
         else:
             back = witness.replied(entered, exchange.reply)
             exchange.line = back.line if back else None
+
+    def _race(
+        self, recording: Recording, stub: PaxosStub, instance: int, steps: Questions
+    ) -> list[Exchange]:
+        """Send two requests at once. Return their exchanges if both were granted, else nothing.
+
+        Two granted requests are logged in the order of their ballots, because no other order can
+        be legal where that one is not. A Nack or an error proves nothing here, because a program
+        may reject a request while it is busy.
+        """
+        pair = [Exchange(step, step.request(instance, self.ballots)) for step in steps]
+        is_sending = threading.Event()
+
+        def call(exchange: Exchange) -> None:
+            is_sending.set()
+            with contextlib.suppress(grpc.RpcError, WireError):
+                exchange.reply = self._call(stub, exchange.request)
+
+        # Some races need the lower ballot to arrive first, and others the higher one.
+        first, second = pair if instance % 2 else reversed(pair)
+        with ThreadPoolExecutor(1) as pool:
+            sent = pool.submit(call, first)
+            is_sending.wait()
+            call(second)
+            sent.result()
+        if not all(isinstance(one.reply, protocol.Promise | protocol.Accepted) for one in pair):
+            return []
+        for one in pair:
+            sender, witness = protocol.node_name(one.request.ballot.node_id), recording.witness
+            flight = witness.sent(sender, self.node.name, one.request)
+            entered = flight and witness.delivered(flight)
+            back = entered and one.reply and witness.replied(entered, one.reply)
+            one.line = back.line if back else None
+        return pair
 
     def _call_and_kill(self, exchange: Exchange) -> protocol.Message:
         with contextlib.ExitStack() as held:

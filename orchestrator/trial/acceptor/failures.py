@@ -4,6 +4,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
+from orchestrator.trial import _values
 from orchestrator.trial.acceptor.driver import Exchange, Transcript
 from orchestrator.trial.acceptor.sequences import Crash, Question, Questions, fault_count
 from paxos.events import line_id
@@ -65,6 +66,8 @@ class Failure:
     def sentence(self) -> str:
         """A description of the mistake."""
         what = _WITHOUT_FAULT[self.rule]
+        if self.rule in _AFTER_FAULT and any(step.overlaps for step in self.steps):
+            return "The acceptor grants two concurrent requests, but its replies fit neither order."
         if faults := [step.then for step in self.steps if step.then]:
             return f"{_AFTER_FAULT.get(self.rule, what)} {_WHEN[faults[-1]]}"
         return f"{what}."
@@ -72,6 +75,10 @@ class Failure:
     @property
     def hint(self) -> str:
         """What the user could do next, if the description does not say it."""
+        if any(step.overlaps for step in self.steps):
+            return "Hold a lock from the check of the ballot until the new state is saved."
+        if any(step.value is not None for step in self.steps):
+            return _values.HINT
         if self.rule in _AFTER_FAULT and {step.then for step in self.steps} == {Crash.KILL, None}:
             return "If your program has no disk, use --no-restarts to check everything else."
         return ""
@@ -82,8 +89,10 @@ class Failure:
         rows = []
         for exchange, step in zip(self.exchanges, self.steps, strict=False):
             request = exchange.request
-            value = f", {request.value!r}" if isinstance(request, Accept) else ""
-            rows.append(f"{type(request).__name__}({request.ballot}{value})\t{_answer(exchange)}")
+            value = f", {_values.shown(request.value)}" if isinstance(request, Accept) else ""
+            when = f", sent with step {len(rows)}" if step.overlaps else ""
+            sent = f"{type(request).__name__}({request.ballot}{value}){when}"
+            rows.append(f"{sent}\t{_answer(exchange)}")
             if step.then:
                 lost = ", ".join(map(repr, exchange.lost[:3]))
                 unsynced = lost and f" (unsynced: {lost})"
@@ -145,7 +154,7 @@ def _answer(exchange: Exchange) -> str:
         case Promise(accepted=None):
             return "Promise, nothing accepted yet"
         case Promise(accepted=Proposal(ballot=ballot, value=value)):
-            return f"Promise, reports ({ballot}, {value[:40]!r})"
+            return f"Promise, reports ({ballot}, {_values.shown(value)})"
         case Accepted():
             return "Accepted"
         case Nack():

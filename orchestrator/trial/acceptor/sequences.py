@@ -25,17 +25,26 @@ class Crash(enum.StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Question:
-    """One step: a request at one of three ballots (``rank`` 0 to 2), and the fault that follows."""
+    """One step: a request at one of three ballots (``rank`` 0 to 2), and the fault that follows.
+
+    Attributes:
+        value: the value of an Accept, if it is not the usual one for its ballot.
+        overlaps: whether the request is sent at the same time as the one before it, which must
+            have a lower ballot and no fault.
+    """
 
     call: type[Prepare | Accept]
     rank: int
     then: Crash | None = None
+    value: str | None = None
+    overlaps: bool = False
 
     def request(self, instance: int, ballots: Sequence[Ballot]) -> Prepare | Accept:
         """Build the request. Each ballot has one value, as it would with correct proposers."""
         if self.call is Prepare:
             return Prepare(instance, ballots[self.rank])
-        return Accept(instance, ballots[self.rank], _VALUES[self.rank])
+        value = _VALUES[self.rank] if self.value is None else self.value
+        return Accept(instance, ballots[self.rank], value)
 
 
 Questions = tuple[Question, ...]

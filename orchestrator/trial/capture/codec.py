@@ -13,6 +13,7 @@ from node.codec import NUMBER_LIMIT, Codec, WireError
 from node.log import LineName
 from node.wire import paxos_pb2 as wire
 from node.wire.paxos_pb2_grpc import PaxosStub
+from orchestrator.trial._values import shown
 from paxos import protocol
 from paxos.lab.world import ClientAnswer
 
@@ -44,7 +45,7 @@ def learn_of(instance: int, known: wire.LearnRequest | wire.LearnedValue) -> pro
 def reply_of(
     asked: Request, reply: wire.PrepareReply | wire.AcceptReply | wire.LearnReply
 ) -> protocol.Message:
-    """Decode a reply. Its instance and ballot come from the request, whatever the reply says."""
+    """Decode a reply. It may omit the request's ballot and value, but not name different ones."""
     instance, ballot = asked.instance, asked.ballot
     if isinstance(reply, wire.LearnReply):
         return protocol.Learned(instance)
@@ -56,10 +57,20 @@ def reply_of(
         return protocol.Nack(instance, ballot, _ballot(reply.nack.promised))
     if isinstance(reply, wire.AcceptReply):
         assert isinstance(asked, protocol.Accept), "an AcceptReply answers an Accept"
+        _check_ballot("Accepted", reply.accepted.ballot, ballot)
+        if reply.accepted.value not in (b"", asked.value.encode()):
+            said, sent = shown(text_of(reply.accepted.value)), shown(asked.value)
+            raise WireError("other value", f"the Accepted names the value {said}, not {sent}")
         return protocol.Accepted(instance, ballot, asked.value)
+    _check_ballot("Promise", reply.promise.ballot, ballot)
     report = reply.promise.accepted
     pair = protocol.Proposal(_ballot(report.ballot), text_of(report.value))
     return protocol.Promise(instance, ballot, None if pair.ballot == protocol.Ballot.ZERO else pair)
+
+
+def _check_ballot(kind: str, repeated: wire.Ballot, asked: protocol.Ballot) -> None:
+    if (said := _ballot(repeated)) not in (protocol.Ballot.ZERO, asked):
+        raise WireError("other ballot", f"the {kind} names the ballot {said}, not {asked}")
 
 
 def answer_of(reply: wire.ProposeReply) -> ClientAnswer:

@@ -3,7 +3,7 @@
 A cluster that the scenario player drives needs only :class:`TrafficRecorder` and ``keep_log``.
 """
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from functools import cached_property
 from pathlib import Path
 from typing import Final
@@ -20,7 +20,7 @@ from paxos.events import Line, closing_fields, narrate
 
 
 class Recording:
-    """A run with one node under test, already started, and two members that Paxos Lab simulates.
+    """A run with one node under test, already started, and members that Paxos Lab simulates.
 
     Args:
         name: takes the place of a scenario name, also in the name of the run directory.
@@ -36,13 +36,14 @@ class Recording:
         *,
         acceptors_only: bool = False,
         world: str = "local",
+        members: Sequence[str] = MEMBERS,
     ) -> None:
         self._node = node
         self._watch = Watch(instances)
-        self._watch.begin({member: Start(1, 1) for member in MEMBERS})
+        self._watch.begin({member: Start(1, 1) for member in members})
         self._journal = Journal(self._watch.put)
         self.witness: Final = TrafficRecorder(
-            MEMBERS, self._put, played=set(MEMBERS) - {node}, acceptors_only=acceptors_only
+            members, self._put, played=set(members) - {node}, acceptors_only=acceptors_only
         )
         self._step_count = 0
         # The web UI's playback does not stop at a guest's call, so log each call as its own step.
@@ -53,14 +54,14 @@ class Recording:
             scenario=name,
             title=title,
             world=world,
-            members=list(MEMBERS),
+            members=list(members),
             instances=dict(instances),
             predict="",
-            begins={member: f"{member}/1/1" for member in MEMBERS},
+            begins={member: f"{member}/1/1" for member in members},
             settings={},
             fresh=True,
         )
-        for member in MEMBERS:
+        for member in members:
             self.witness.started(member)
 
     def say(self, heading: str) -> None:
@@ -109,7 +110,8 @@ class Recording:
     def _logs(self) -> dict[str, list[Line]]:
         self.witness.close()
         self._journal.write("run_finished", completed=True, reason="")
-        lines = [line for member in MEMBERS for line in self._watch.of_node(member)]
-        starts = dict.fromkeys(MEMBERS, (1, 1))
+        members = self.witness.members
+        lines = [line for member in members for line in self._watch.of_node(member)]
+        starts = dict.fromkeys(members, (1, 1))
         self._journal.write(**closing_fields(lines, starts, self._first["instances"]))
-        return {node: self._watch.of_node(node) for node in (*MEMBERS, LAB)}
+        return {node: self._watch.of_node(node) for node in (*members, LAB)}

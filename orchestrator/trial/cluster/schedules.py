@@ -120,6 +120,15 @@ def traps(patience_s: float) -> list[Play]:
             apple,
             _wait_for("accepted_received", source="n2"),
         ],
+        # The log must prove that an early answer came before a majority accepted. Every later
+        # quorum includes n1 or n2, so its acceptances follow the answer of one of them.
+        "only half accept": [
+            do.GateRule("cut", "half", to=("n3", "n4"), kinds=("accept",)),
+            apple,
+            _wait_for("accepted_received", source="n2"),
+            _propose("n2", "pear"),
+            _wait_for("accept_sent", node="n2", to="n4"),
+        ],
         "chosen, and nobody knows": [
             _hold("accepted"),
             replace(apple, background=False, timeout_ms=2 * moment_ms),

@@ -1,17 +1,18 @@
 """The test cases for a proposer, simplest first."""
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from itertools import product
 from typing import Final
 
+from orchestrator.trial._values import UNUSUAL
 from orchestrator.trial.targets.base import MEMBERS
 from paxos.protocol import Ballot
 
 STRANGER: Final = "n3"
 """The node under test.
 
-It has the highest ID, so its first ballot is above those of the earlier proposers, and the
+Its ID is above n1 and n2, so its first ballot is above those of the earlier proposers, and the
 acceptors' Promises report their proposals to it.
 """
 
@@ -31,6 +32,9 @@ class Case:
         loses_accepted: every Accepted reply is lost.
         is_killed: the node is then killed, restarted and asked to propose another value.
         must_choose: the case is complete only when a value is chosen.
+        members: the nodes of the cluster.
+        values: the values of the lower and the higher ``earlier`` ballot.
+        wanted: the client's value, if it is an unusual one. The node may refuse to propose it.
     """
 
     low: tuple[str, ...] = ()
@@ -42,6 +46,9 @@ class Case:
     loses_accepted: bool = False
     is_killed: bool = False
     must_choose: bool = False
+    members: tuple[str, ...] = MEMBERS
+    values: tuple[str, str] = ("apple", "banana")
+    wanted: str | None = None
 
 
 def _reports_and_silence() -> list[Case]:
@@ -62,10 +69,34 @@ def _reports_and_silence() -> list[Case]:
     return sorted(cases, key=lambda case: (len(case.low + case.high), len(case.reached[0][0])))
 
 
+def _five_members() -> list[Case]:
+    """List cases with a quorum of three, in which the highest report can be in the minority."""
+    five, heard = (*MEMBERS, "n4", "n5"), ("n1", "n3", "n5")
+    everyone, quorum = " ".join(five), " ".join(heard)
+    cases = [
+        Case(
+            low=tuple(node for node, state in zip(heard, states, strict=True) if state == "low"),
+            high=tuple(node for node, state in zip(heard, states, strict=True) if state == "high"),
+            reached=((quorum, quorum),),
+            must_choose=True,
+            members=five,
+        )
+        for states in product(("nothing", "low", "high"), repeat=len(heard))
+        if "high" in states
+    ]
+    return [
+        *sorted(cases, key=lambda case: len(case.low + case.high)),
+        # Two of five are not a quorum in either phase.
+        Case(reached=((_TWO, everyone),), members=five),
+        Case(reached=((everyone, _TWO),), members=five),
+    ]
+
+
 _ALL: Final = " ".join(MEMBERS)
 _TWO: Final = "n1 n3"
 # These ballots are in the wrong order if compared as text or by node ID first.
 _FAR: Final = (Ballot(9, 2), Ballot(10, 1))
+_REPORTED: Final = Case(low=("n1",), reached=((_TWO, _TWO),), must_choose=True)
 
 CASES: Final = (
     *_reports_and_silence(),
@@ -83,7 +114,13 @@ CASES: Final = (
     # Late replies.
     Case(reached=(("n1", ""), ("n3", _ALL)), late={"n1": "prepare"}),
     Case(low=("n2",), late={"n2": "accept"}, loses_accepted=True),
+    # The higher ballot has the value that is shorter and comes first in the alphabet.
+    replace(_REPORTED, high=("n3",), values=("banana", "apple")),
+    # Unusual values, from an earlier proposer and from the client.
+    *(replace(_REPORTED, values=(value, "banana")) for value in UNUSUAL),
+    *(Case(wanted=value, must_choose=True) for value in UNUSUAL),
     # A kill after a ballot that the node's own acceptor has seen, and after one that it has not.
     Case(reached=((_ALL, ""),), is_killed=True),
     Case(reached=(("n1 n2", ""),), is_killed=True),
+    *_five_members(),
 )

@@ -1,4 +1,4 @@
-"""The part of a trial that tests a proposer. All cases run on one node, one instance each."""
+"""The part of a trial that tests a proposer. Cases share a node, and use one instance each."""
 
 import contextlib
 import time
@@ -48,6 +48,25 @@ def play(trial: Trial, cases: Sequence[Case] = CASES) -> Result:
         Trouble: no case failed, but not all cases could be run.
     """
     cases = [case for case in cases if trial.restarts or not case.is_killed]
+    sizes = dict.fromkeys(case.members for case in cases)
+    results = []
+    for members in sizes:
+        results.append(_test(trial, [case for case in cases if case.members == members]))
+        if results[-1].outcome is Outcome.BROKEN:
+            return results[-1]
+    # Other cases raise a ballot counter that all instances share, which hides that it restarts
+    # from zero. So each kill is repeated as the only case of a new node.
+    for case in (case for case in cases if case.is_killed):
+        if (alone := _test(trial, [case])).outcome is Outcome.BROKEN:
+            return alone
+    if why := next((one.detail for one in results if one.outcome is Outcome.NOT_JUDGED), ""):
+        return Result(Outcome.NOT_JUDGED, f"no violation in {len(cases)} cases, but {why}")
+    counts = " and ".join(str(len(members)) for members in sizes)
+    return Result(Outcome.KEPT, f"{len(cases)} cases with {counts} scripted acceptors")
+
+
+def _test(trial: Trial, cases: Sequence[Case]) -> Result:
+    """Run cases that have the same members on one new node."""
     session = _Session(trial, cases)
     verdict = session.play().verdict()
     if verdict.violations:
@@ -63,21 +82,20 @@ def play(trial: Trial, cases: Sequence[Case] = CASES) -> Result:
         raise session.trouble
     for rule in (verdict.rules[name] for name in ("R3", "R4", "R7")):
         if rule.verdict != OK:
-            why = rule.reason or verdict.unknown[0].reason
-            return Result(Outcome.NOT_JUDGED, f"no violation in {len(cases)} cases, but {why}")
-    return Result(Outcome.KEPT, f"{len(cases)} cases with scripted acceptors")
+            return Result(Outcome.NOT_JUDGED, rule.reason or verdict.unknown[0].reason)
+    return Result(Outcome.KEPT)
 
 
 PART: Final = Part("proposer.cases", play, 10, frozenset({"Propose"}))
 
 
 def _broken(recording: Recording, violation: Violation, detail: str) -> Result:
-    sentence = sentence_of(violation)
+    sentence, count = sentence_of(violation), len(recording.witness.members) - 1
     return Result(
         Outcome.BROKEN,
         detail,
         violation.rule,
-        f"Your node ran as {STRANGER}, and Paxos Lab as the other nodes: {sentence}.",
+        f"Your node ran as {STRANGER}, and Paxos Lab as the other {count} nodes: {sentence}.",
         story_of(recording.lines(), violation),
         recording.keep(Places.from_environment()),
     )
@@ -89,7 +107,12 @@ class _Session:
     def __init__(self, trial: Trial, cases: Sequence[Case]) -> None:
         names = {f"case-{number}": number for number in range(1, len(cases) + 1)}
         self.recording: Final = Recording(
-            "try-proposer", "Your proposer, as n3", names, STRANGER, world=trial.program.world
+            "try-proposer",
+            "Your proposer, as n3",
+            names,
+            STRANGER,
+            world=trial.program.world,
+            members=cases[0].members,
         )
         self.trouble: Trouble | None = None
         self._trial = trial
@@ -137,7 +160,8 @@ class _Session:
 
     def _before_kill(self, node: ProgramNode, acceptors: Acceptors) -> None:
         acceptors.set_up()
-        self._propose_until_done(node, acceptors, "cherry")
+        wanted = acceptors.case.wanted
+        self._propose_until_done(node, acceptors, "cherry" if wanted is None else wanted)
         if not acceptors.case.is_killed:
             acceptors.end()
             if len(self._cases) == 1:
@@ -160,6 +184,9 @@ class _Session:
             if why := node.ended():
                 lost = _crashes.unanswered(self._unanswered)
                 raise Trouble(f"{STRANGER} {why} during a proposal.{lost}", node.output())
+            if case.wanted is not None and not acceptors.ballots:
+                # It is safe to refuse a client's value, such as the empty one.
+                return
             request_count += bool(acceptors.ballots)
             is_through = (
                 len(acceptors.ballots) > len(case.reached) or request_count >= _REQUEST_COUNT

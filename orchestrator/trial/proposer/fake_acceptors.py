@@ -1,7 +1,7 @@
 """Scripted acceptors for the proposer under test, and the proposers that compete with it.
 
-n1 and n2 run Paxos Lab's own acceptor. Calls to n3 are forwarded to the acceptor of the node
-under test, if it has one, because a node may rely on that acceptor's state. The competing
+Calls to n3 are forwarded to the acceptor of the node under test, if it has one, because a node may
+rely on that acceptor's state. The other members run Paxos Lab's own acceptor. The competing
 proposers obey every rule. So each case is a possible run, and only the node under test can
 violate a rule.
 """
@@ -20,7 +20,6 @@ from node.wire import paxos_pb2_grpc
 from orchestrator.trial.capture import codec
 from orchestrator.trial.capture.recorder import Flight, TrafficRecorder
 from orchestrator.trial.proposer.cases import STRANGER, Case
-from orchestrator.trial.targets.base import MEMBERS
 from paxos import protocol
 from paxos.events import node_key
 from paxos.lab.world import ClientAnswer
@@ -30,14 +29,13 @@ _CALL_LIMIT_COUNT: Final = 300
 _SILENCE_S: Final = 0.02
 _LATE_LIMIT_S: Final = 3.0
 _THREAD_COUNT: Final = 48
-_QUORUM: Final = protocol.majority(len(MEMBERS))
 
 Ask = Callable[[codec.Request], protocol.Message | None]
 """A function that calls the acceptor of the node under test. ``None`` means no reply."""
 
 
 class Acceptors:
-    """The three acceptors of one case.
+    """The acceptors of one case.
 
     Attributes:
         ballots: the ballots that the node under test has used since it started, in order.
@@ -53,8 +51,9 @@ class Acceptors:
         self.has_told: Final = threading.Event()
         self._recorder = witness
         self._own = own
-        self._played = {node: protocol.Acceptor(instance) for node in MEMBERS}
-        self._turns = {node: threading.Lock() for node in MEMBERS}
+        self._played = {node: protocol.Acceptor(instance) for node in case.members}
+        self._turns = {node: threading.Lock() for node in case.members}
+        self._quorum = protocol.majority(len(case.members))
         self._lock = threading.Lock()
         self._call_count = 0
         self._came = {"prepare": threading.Event(), "accept": threading.Event()}
@@ -64,12 +63,12 @@ class Acceptors:
         """Run the earlier proposers, so that the acceptors hold the case's initial proposals."""
         case = self.case
         if case.low:
-            self._rival(case.earlier[0], "apple", MEMBERS[:_QUORUM], case.low)
+            self._rival(case.earlier[0], case.values[0], case.members[: self._quorum], case.low)
         if case.high:
             # Prefer acceptors that lack the lower proposal. If that proposal is chosen, a Promise
             # reports it anyway, and the higher proposal takes its value.
-            unaware = sorted(MEMBERS, key=lambda node: node in case.low)
-            self._rival(case.earlier[1], "banana", unaware[:_QUORUM], case.high)
+            unaware = sorted(case.members, key=lambda node: node in case.low)
+            self._rival(case.earlier[1], case.values[1], unaware[: self._quorum], case.high)
 
     def end(self) -> None:
         """Stop answering Prepare and Accept."""
@@ -110,7 +109,7 @@ class Acceptors:
         if is_accept and not self._came["accept"].is_set():
             self._came["accept"].set()
             if self.case.is_overtaken:
-                others = MEMBERS[:_QUORUM]
+                others = self.case.members[: self._quorum]
                 self._rival(protocol.Ballot(request.ballot.round + 1, 2), "banana", others, others)
         turn = min(self.ballots.index(request.ballot), len(self.case.reached) - 1)
         return to in self.case.reached[turn][is_accept].split()
@@ -152,7 +151,7 @@ class Acceptors:
         received = witness.wished(rival, self.instance, value, 0)
         replies = ask(asked, protocol.Prepare(self.instance, ballot))
         reports = [reply.accepted for reply in replies if isinstance(reply, protocol.Promise)]
-        if len(reports) >= _QUORUM:
+        if len(reports) >= self._quorum:
             highest = max(filter(None, reports), key=lambda pair: pair.ballot, default=None)
             ask(
                 accepting,
@@ -201,7 +200,7 @@ def serving(cases: Mapping[int, Acceptors], nonsense: list[str]) -> Iterator[dic
     """
     with ThreadPoolExecutor(_THREAD_COUNT) as pool, contextlib.ExitStack() as held:
         addresses = {}
-        for node in MEMBERS:
+        for node in next(iter(cases.values())).case.members:
             server = grpc.server(pool, options=[("grpc.so_reuseport", 0)])
             paxos_pb2_grpc.add_PaxosServicer_to_server(_Service(node, cases, nonsense), server)
             addresses[node] = f"127.0.0.1:{server.add_insecure_port('127.0.0.1:0')}"

@@ -8,6 +8,32 @@ from tests.support.paths import ROOT
 MISTAKES = {
     "ignores reports": ("if reports:", "if False:"),
     "takes the lowest report": ("max(reports,", "min(reports,"),
+    "takes the most frequent report": (
+        "key=lambda report: from_wire(report.ballot)",
+        "key=lambda one: (reports.count(one), from_wire(one.ballot))",
+    ),
+    "takes the rarest report": (
+        "key=lambda report: from_wire(report.ballot)",
+        "key=lambda one: (-reports.count(one), from_wire(one.ballot))",
+    ),
+    "takes the greatest value": ("from_wire(report.ballot)", "report.value"),
+    "ignores an empty report": ('r.promise.HasField("accepted")', "r.promise.accepted.value"),
+    "strips the value": (
+        "AcceptRequest(**head, value=value)",
+        "AcceptRequest(**head, value=value.strip())",
+    ),
+    "two are a quorum": ("len(ACCEPTORS) // 2 + 1", "2"),
+    "flexible quorums": (
+        ">= QUORUM:",
+        '>= (QUORUM if method == "Prepare" else len(ACCEPTORS) - QUORUM + 1):',
+    ),
+    "one counter in memory": (
+        "self.disk.save(instance, round=number)",
+        (
+            'number = max(number, self.disk.states[instance]["promised"][0] + 1)\n'
+            '        number = self.last = max(number, getattr(self, "last", 0) + 1)'
+        ),
+    ),
     "small quorum": ("// 2 + 1", "// 2"),
     "one vote is enough": (">= QUORUM:", '>= (QUORUM if method == "Prepare" else 1):'),
     "reuses numbers": (
@@ -51,6 +77,14 @@ HABITS = {
         ),
     ),
     "no disk": ("json.dumps([instance, change])", "json.dumps([instance, {}])"),
+    "refuses an empty value": (
+        "        try:\n            async with",
+        (
+            "        if not request.value:\n"
+            '            await context.abort(grpc.StatusCode.INVALID_ARGUMENT, "empty")\n'
+            "        try:\n            async with"
+        ),
+    ),
     "no Learn": ("async def Learn(", "async def unused("),
     "tells nobody": ('self.call_all("Learn", self.learned[instance])', "pass"),
     "answers itself inside": (

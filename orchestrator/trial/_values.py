@@ -1,0 +1,25 @@
+"""Values that the contract allows, but that a program's own file format or tests may not."""
+
+from typing import Final
+
+from node.codec import VALUE_LIMIT_BYTES
+
+UNUSUAL: Final = (
+    "",
+    " two  words ",
+    "one\ntwo\r\n\n",
+    "Größe 日本語 🍐",
+    "\"a\",'b';c=d|e:f\t\\n%s",
+    "007",
+    "long".ljust(VALUE_LIMIT_BYTES - 3, "-") + "end",
+)
+HINT: Final = "A value is any UTF-8 text of 0 to 64 KiB, and must be passed on unchanged."
+
+_SHOWN_COUNT: Final = 40
+
+
+def shown(value: str) -> str:
+    """Quote a value on one line. A long value is cut short and followed by its size."""
+    if len(value) <= _SHOWN_COUNT:
+        return repr(value)
+    return f"{value[: _SHOWN_COUNT // 4]!r}… ({len(value.encode()):,} bytes)"

@@ -1,0 +1,38 @@
+"""Sequences with an unusual value, and sequences with two concurrent requests."""
+
+from typing import Final
+
+from orchestrator.trial.acceptor.sequences import Crash, Question, Questions
+from paxos.protocol import Accept, Prepare
+
+_RACE_REPEAT_COUNT: Final = 10
+
+
+def with_value(value: str) -> list[Questions]:
+    """List sequences that read a value back from memory and from disk, or that replace it."""
+    prepare, accept = Question(Prepare, 0), Question(Accept, 0, value=value)
+    replaced = Question(Prepare, 1), Question(Accept, 1, Crash.KILL), Question(Prepare, 2)
+    return [
+        (prepare, accept, Question(Prepare, 1)),
+        (prepare, Question(Accept, 0, Crash.KILL, value), Question(Prepare, 1)),
+        (prepare, accept, *replaced),
+    ]
+
+
+def races() -> list[Questions]:
+    """List sequences that send two requests at once, then test what the acceptor remembers.
+
+    If the acceptor grants both requests, it must behave as if the lower ballot had come first.
+    Each sequence is repeated, because the two requests may not meet inside the program.
+    """
+    races = (
+        (Question(Accept, 0), Prepare, Question(Prepare, 2)),
+        (Question(Accept, 0), Accept, Question(Prepare, 2)),
+        (Question(Prepare, 1), Prepare, Question(Accept, 1)),
+    )
+    return [
+        (Question(Prepare, 0), low, Question(call, low.rank + 1, fault, overlaps=True), last)
+        for fault in (None, Crash.KILL)
+        for low, call, last in races
+        for _ in range(_RACE_REPEAT_COUNT)
+    ]

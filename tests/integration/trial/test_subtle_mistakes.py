@@ -1,0 +1,149 @@
+"""Mistakes that show only with unusual values, concurrent calls, more members or a new disk."""
+
+from dataclasses import replace
+
+import pytest
+
+from orchestrator.trial.acceptor import checks as acceptor
+from orchestrator.trial.acceptor import sequences
+from orchestrator.trial.proposer import checks as proposer
+from orchestrator.trial.proposer.cases import CASES
+from orchestrator.trial.report import Outcome
+from orchestrator.trial.targets.process import LocalProgram
+from paxos.judging import judge_path
+from tests.support.trial.clusters import trap
+from tests.support.trial.patched_node import whole_node
+from tests.support.trial.programs import HERE, python, trial
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture(autouse=True)
+def _home(tmp_path, monkeypatch):
+    monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
+    monkeypatch.setattr(proposer, "PATIENCE_S", 120)
+
+
+@pytest.fixture
+def as_acceptor(monkeypatch):
+    """Return a function that runs ``acceptor.sequences`` with only a few of its plain sequences."""
+    every = sequences.every
+    monkeypatch.setattr(sequences, "every", lambda _: every(1)[:1])
+
+    def play(trait, *, restarts=True):
+        given = trial(python(HERE / "small_acceptor.py", trait))
+        return acceptor.short_sequences(replace(given, restarts=restarts))
+
+    return play
+
+
+@pytest.fixture
+def as_proposer(tmp_path):
+    """Return a function that runs selected proposer cases on the patched example."""
+
+    def play(name, fits):
+        program = LocalProgram(whole_node(tmp_path, name))
+        given = trial(program, ["Prepare", "Accept", "Propose"])
+        return proposer.play(given, list(filter(fits, CASES)))
+
+    return play
+
+
+@pytest.mark.parametrize("trait", ["one lock", "rejects while locked", "repeats nothing"])
+def test_correct_acceptor_passes(as_acceptor, trait):
+    """It may be slow, reject a concurrent call, or leave the repeated fields empty."""
+    result = as_acceptor(trait)
+    assert result.outcome is Outcome.KEPT, result
+
+
+@pytest.mark.parametrize(
+    ("trait", "rule", "value"),
+    [
+        ("empty is nothing", "R2", "''"),
+        ("first word", "R2", "' two  words '"),
+        ("raw lines", "restart", r"'one\ntwo\r\n\n'"),
+        ("ascii", "R2", "'Größe 日本語 🍐'"),
+        ("short buffer", "R2", "'long------'… (65,536 bytes)"),
+    ],
+)
+def test_acceptor_that_damages_a_value_fails(as_acceptor, trait, rule, value):
+    """The report shows the value that caused it."""
+    result = as_acceptor(trait)
+    assert (result.outcome, result.rule) == (Outcome.BROKEN, rule), result
+    assert result.story[1] == f"Accept(1.g1, {value})\tAccepted"
+    assert "any UTF-8 text" in result.hint
+
+
+@pytest.mark.parametrize("trait", ["no lock", "no lock in Prepare", "saves after the lock"])
+def test_acceptor_with_a_race_fails(as_acceptor, trait):
+    """The run directory shows the same violation."""
+    result = as_acceptor(trait)
+    assert result.outcome is Outcome.BROKEN, result
+    assert "sent with step 2" in result.story[2]
+    assert "Hold a lock" in result.hint
+    assert result.rule in {one.rule for one in judge_path(result.run).violations}
+
+
+@pytest.mark.parametrize("trait", ["first word", "saves after the lock"])
+def test_mistake_on_disk_is_not_tested_without_restarts(as_acceptor, trait):
+    """The value and race sequences obey ``--no-restarts``."""
+    assert as_acceptor(trait, restarts=False).outcome is Outcome.KEPT
+
+
+@pytest.mark.parametrize(
+    ("trait", "words"),
+    [
+        ("repeats the accepted ballot", "the Promise names the ballot 1.g1, not 2.g1"),
+        ("repeats its own ID", "the Accepted names the ballot 1.n1, not 1.g1"),
+        ("repeats the old value", "the Accepted names the value ' two  words ', not 'pear'"),
+    ],
+)
+def test_reply_that_names_another_ballot_or_value_fails(as_acceptor, trait, words):
+    """A proposer that relies on these fields would count the reply for another proposal."""
+    result = as_acceptor(trait)
+    assert (result.outcome, result.rule) == (Outcome.BROKEN, "contract"), result
+    assert result.story[-1].endswith(words)
+
+
+def _three_reports(case):
+    return len(case.members) == 5 and len(case.low + case.high) == 3
+
+
+@pytest.mark.parametrize(
+    ("name", "fits", "rule"),
+    [
+        ("takes the most frequent report", _three_reports, "R4"),
+        ("takes the rarest report", _three_reports, "R4"),
+        ("two are a quorum", lambda case: len(case.members) == 5 and not case.high, "R4"),
+        ("takes the greatest value", lambda case: case.values[0] == "banana", "R4"),
+        ("ignores an empty report", lambda case: case.values[0] == "", "R4"),
+        ("strips the value", lambda case: case.wanted is not None, "R4"),
+    ],
+)
+def test_faulty_proposer_fails(as_proposer, name, fits, rule):
+    """The run directory shows the same violation."""
+    result = as_proposer(name, fits)
+    assert (result.outcome, result.rule) == (Outcome.BROKEN, rule), result
+    assert judge_path(result.run).violations[0].rule == rule
+
+
+def test_proposer_may_refuse_an_unusual_value_of_a_client(as_proposer):
+    """Nothing unsafe follows from that."""
+    result = as_proposer("refuses an empty value", lambda case: case.wanted is not None)
+    assert result.outcome is Outcome.KEPT, result
+
+
+def test_ballot_counter_that_is_never_stored_fails(as_proposer):
+    """The earlier cases raise the counter, so only the kill on a new node shows the reuse."""
+    result = as_proposer(
+        "one counter in memory",
+        lambda case: case.is_killed or (len(case.members) == 3 and case.must_choose),
+    )
+    assert (result.outcome, result.rule) == (Outcome.BROKEN, "R3"), result
+
+
+def test_answer_after_half_of_the_acceptances_fails(tmp_path):
+    """The node sends no Learn, so only its answer to the client shows its quorum."""
+    program = LocalProgram(whole_node(tmp_path, "flexible quorums", "tells nobody"))
+    result = trap(program, "only half accept")
+    assert (result.outcome, result.rule) == (Outcome.BROKEN, "R7"), result
