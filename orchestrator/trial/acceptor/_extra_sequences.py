@@ -1,8 +1,8 @@
-"""Sequences with an unusual value, and sequences with two concurrent requests."""
+"""Sequences with an unusual value, a late repeated Accept, or two concurrent requests."""
 
 from typing import Final
 
-from orchestrator.trial.acceptor.sequences import Crash, Question, Questions
+from orchestrator.trial.acceptor.sequences import _VALUES, Crash, Question, Questions
 from paxos.protocol import Accept, Prepare
 
 _RACE_REPEAT_COUNT: Final = 10
@@ -16,6 +16,22 @@ def with_value(value: str) -> list[Questions]:
         (prepare, accept, Question(Prepare, 1)),
         (prepare, Question(Accept, 0, Crash.KILL, value), Question(Prepare, 1)),
         (prepare, accept, *replaced),
+    ]
+
+
+def repeated_accepts() -> list[Questions]:
+    """List sequences that repeat an Accept after a higher promise, then test the acceptor's state.
+
+    The acceptor may acknowledge the Accept again, but only the same one, and must change nothing.
+    """
+    first, second = ((Question(Prepare, rank), Question(Accept, rank)) for rank in (0, 1))
+    again, highest = first[1], Question(Prepare, 2)
+    same_value = Question(Accept, 1, value=_VALUES[0])
+    return [
+        (*first, highest, again, Question(Prepare, 1)),
+        (*first, highest, again, Question(Accept, 1)),
+        (*first, highest, same_value),
+        (*first, *second, again, highest),
     ]
 
 

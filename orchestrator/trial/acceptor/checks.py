@@ -38,14 +38,15 @@ _MULTI_PAXOS: Final = (
 def short_sequences(trial: Trial) -> Result:
     """Test all sequences of up to three requests, with and without kills between them.
 
-    Then test unusual values, and concurrent requests for one instance.
+    Then test late repeated Accepts, unusual values, and concurrent requests for one instance.
     """
     count = 0
     for batch in (sequences.every(1) + sequences.every(2), sequences.every(3)):
         if failed := _test_batch(trial, batch):
             return failed
         count += len(_allowed(trial, batch))
-    if failed := _test_values(trial) or _test_races(trial):
+    repeated = _extra_sequences.repeated_accepts()
+    if failed := _test_batch(trial, repeated) or _test_values(trial) or _test_races(trial):
         return failed
     kills = "" if trial.restarts else " without kills"
     more = "unusual values; concurrent requests"

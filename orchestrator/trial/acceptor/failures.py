@@ -77,7 +77,7 @@ class Failure:
         """What the user could do next, if the description does not say it."""
         if any(step.overlaps for step in self.steps):
             return "Hold a lock from the check of the ballot until the new state is saved."
-        if any(step.value is not None for step in self.steps):
+        if any(step.value in _values.UNUSUAL for step in self.steps):
             return _values.HINT
         if self.rule in _AFTER_FAULT and {step.then for step in self.steps} == {Crash.KILL, None}:
             return "If your program has no disk, use --no-restarts to check everything else."

@@ -111,6 +111,9 @@ CASES: Final = (
     Case(reached=(("n1", ""), ("n3", _ALL))),
     Case(reached=((_TWO, ""), ("n3", _ALL))),
     Case(reached=((_ALL, "n1"), (_ALL, "n3"))),
+    # A proposer may remember a report for its next ballot, but a higher report takes precedence.
+    Case(low=("n1",), high=("n2",), reached=(("n2", ""), (_TWO, _ALL))),
+    Case(low=("n1",), high=("n2",), reached=(("n1", ""), ("n2 n3", _ALL))),
     # Late replies.
     Case(reached=(("n1", ""), ("n3", _ALL)), late={"n1": "prepare"}),
     Case(low=("n2",), late={"n2": "accept"}, loses_accepted=True),

@@ -42,7 +42,7 @@ def test_correct_proposer_passes_all_cases(tried, name):
     """The order in which it calls the acceptors does not matter."""
     result = tried(name)
     assert result.outcome is Outcome.KEPT, result
-    assert result.detail.startswith("114 cases")
+    assert result.detail.startswith("116 cases")
 
 
 @pytest.mark.parametrize("name", ["answers itself inside", "lab"])

@@ -1,0 +1,90 @@
+"""Programs that use the relaxed forms of R1 and R4 pass, and their unsafe neighbours fail."""
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from orchestrator.trial.acceptor import checks as acceptor
+from orchestrator.trial.acceptor import sequences
+from orchestrator.trial.proposer import checks as proposer
+from orchestrator.trial.proposer.cases import CASES
+from orchestrator.trial.report import Outcome
+from orchestrator.trial.targets.process import LocalProgram
+from paxos.judging import judge_path
+from tests.support.trial.patched_node import whole_node
+from tests.support.trial.programs import trial
+
+pytestmark = pytest.mark.slow
+
+LATE_ACCEPT = '        if ballot < state["promised"]:\n'
+SAME_PAIR = 'state["accepted"] == [ballot, request.value.decode()]'
+SAME_VALUE = (
+    'ballot < state["promised"] and (state["accepted"] or [0, 0])[1] == request.value.decode()'
+)
+ACCEPTED = "pb.AcceptReply(accepted=pb.Accepted(ballot=request.ballot, value=request.value))"
+# Every Promise adds its report to a list that outlives the ballot.
+KEEPS_REPORTS = {
+    "        self.calls = set()\n": "        self.calls, self.kept = set(), defaultdict(list)\n",
+    "            agreed[peer] = reply\n": (
+        "            agreed[peer] = reply\n"
+        '            if method == "Prepare" and reply.promise.HasField("accepted"):\n'
+        "                self.kept[request.instance].append(reply.promise.accepted)\n"
+    ),
+}
+
+
+@pytest.fixture
+def patched(tmp_path, monkeypatch):
+    """Return a function that builds a trial of the example node with some text replaced."""
+    monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
+    monkeypatch.setattr(proposer, "PATIENCE_S", 120)
+
+    def build(changes):
+        words = whole_node(tmp_path)
+        text = Path(words[-1]).read_text()
+        for old, new in changes.items():
+            assert text.count(old) == 1, old
+            text = text.replace(old, new)
+        Path(words[-1]).write_text(text)
+        return trial(LocalProgram(words), ["Prepare", "Accept", "Propose"])
+
+    return build
+
+
+def assert_result(result, rule):
+    """Assert a pass, or a violation that the run directory shows too."""
+    assert (result.outcome, result.rule) == (Outcome.BROKEN if rule else Outcome.KEPT, rule), result
+    if rule:
+        assert judge_path(result.run).violations[0].rule == rule
+
+
+@pytest.mark.parametrize(
+    ("condition", "action", "rule"),
+    [
+        (SAME_PAIR, "pass", None),
+        (SAME_PAIR, "self.disk.save(request.instance, promised=ballot)", "R1"),
+        (SAME_VALUE, "pass", "R1"),
+    ],
+    ids=["changes nothing", "lowers its promise", "ignores the ballot"],
+)
+def test_acceptor_that_acknowledges_again(patched, monkeypatch, condition, action, rule):
+    """The required sequences decide this, not those that run only if time allows."""
+    every = sequences.every
+    monkeypatch.setattr(sequences, "every", lambda _: every(1)[:1])
+    shortcut = f"        if {condition}:\n            {action}\n            return {ACCEPTED}\n"
+    given = replace(patched({LATE_ACCEPT: shortcut + LATE_ACCEPT}), restarts=False)
+    assert_result(acceptor.short_sequences(given), rule)
+
+
+@pytest.mark.parametrize(
+    ("reports", "rule"),
+    [("self.kept[instance]", None), ("self.kept[instance][:1]", "R4")],
+    ids=["takes the highest", "prefers the remembered one"],
+)
+def test_proposer_that_remembers_reports(patched, reports, rule):
+    """One ballot hears a single report, and the next one's quorum reports another."""
+    choice = {"        if reports:\n": f"        if reports := {reports}:\n"}
+    cases = [case for case in CASES if case.low and case.high and len(case.reached) == 2]
+    assert len(cases) == 2
+    assert_result(proposer.play(patched(KEEPS_REPORTS | choice), cases), rule)
