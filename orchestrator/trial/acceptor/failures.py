@@ -86,7 +86,7 @@ class Failure:
     @property
     def story(self) -> list[str]:
         """One line for each request and each fault."""
-        rows = []
+        rows: list[str] = []
         for exchange, step in zip(self.exchanges, self.steps, strict=False):
             request = exchange.request
             value = f", {_values.shown(request.value)}" if isinstance(request, Accept) else ""
