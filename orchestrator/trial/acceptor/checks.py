@@ -144,7 +144,7 @@ def longer_sequences(trial: Trial) -> Result:
 
 
 PARTS: Final = (
-    Part("acceptor.sequences", short_sequences, 8),
+    Part("acceptor.sequences", short_sequences, 11),
     Part("acceptor.killed", killed_at_reply, 6, needs_restarts=True),
     Part("acceptor.power", power_lost, 5, needs_restarts=True),
     Part("acceptor.overwrite", killed_at_write, 4, needs_restarts=True),
