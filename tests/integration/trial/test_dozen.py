@@ -1,0 +1,38 @@
+"""The trial passes six safe but unusual programs, and fails six that are subtly wrong."""
+
+import json
+import re
+import sys
+
+import pytest
+from click.testing import CliRunner
+
+from orchestrator.cli.commands.trial import try_command
+from tests.support.trial.programs import HERE
+
+pytestmark = pytest.mark.slow
+
+FOLDER = HERE / "dozen"
+ROWS = re.findall(
+    r"^\| `(\w+\.py)` \| (safe|wrong) \| .* \| `([\w.]+)` \| `paxos-lab try .*` \|$",
+    (FOLDER / "README.md").read_text("utf-8"),
+    re.MULTILINE,
+)
+
+
+def test_table_lists_every_program():
+    """A row that the pattern misses would not be tested."""
+    assert sorted(row[0] for row in ROWS) == sorted(file.name for file in FOLDER.glob("[a-z]*.py"))
+
+
+@pytest.mark.parametrize(("name", "kind", "part"), ROWS)
+def test_program_gets_the_grade_in_the_table(name, kind, part, tmp_path, monkeypatch):
+    """Only the part that the table names is run."""
+    monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
+    command = [] if name.startswith("class_") else ["--", sys.executable]
+    words = ["--json", "--time=170", f"--only={part}", *command, str(FOLDER / name)]
+    run = CliRunner().invoke(try_command, words, catch_exceptions=False)
+    (result,) = (one for one in json.loads(run.stdout)["parts"] if one["name"] == part)
+    if result["detail"].startswith("needs "):
+        pytest.skip(result["detail"])
+    assert result["outcome"] == ("kept" if kind == "safe" else "broken"), result
