@@ -29,6 +29,12 @@ _KILL_LIMIT_COUNT: Final = 20
 _WRITE_LEAST_COUNT: Final = 3
 _WRITE_LIMIT_COUNT: Final = 12
 _BATCH_COUNT: Final = 300
+_LARGE: Final = (Ballot(2**31 - 1, 101), Ballot(2**32, 101), Ballot(2**52 + 1, 101))
+"""Legal ballots whose rounds do not all fit in a 32-bit integer or a 32-bit float."""
+_HINTS: Final[dict[Sequence[Ballot], str]] = {
+    TRICKY: "Ballots are ordered by round, as a number, and then by node ID.",
+    _LARGE: "A round can be any number below 2^53, so it needs more than 32 bits.",
+}
 _MULTI_PAXOS: Final = (
     "Does one promise cover all instances, as in Multi-Paxos? That is safe, but this test needs a "
     "separate promise per instance. Create one acceptor for each instance."
@@ -38,7 +44,8 @@ _MULTI_PAXOS: Final = (
 def short_sequences(trial: Trial) -> Result:
     """Test all sequences of up to three requests, with and without kills between them.
 
-    Then test late repeated Accepts, unusual values, and concurrent requests for one instance.
+    Then test late repeated Accepts, large rounds, unusual values, and concurrent requests for one
+    instance.
     """
     count = 0
     for batch in (sequences.every(1) + sequences.every(2), sequences.every(3)):
@@ -46,7 +53,12 @@ def short_sequences(trial: Trial) -> Result:
             return failed
         count += len(_allowed(trial, batch))
     repeated = _extra_sequences.repeated_accepts()
-    if failed := _test_batch(trial, repeated) or _test_values(trial) or _test_races(trial):
+    if failed := (
+        _test_batch(trial, repeated)
+        or _test_batch(trial, sequences.every(2), _LARGE)
+        or _test_values(trial)
+        or _test_races(trial)
+    ):
         return failed
     kills = "" if trial.restarts else " without kills"
     more = "unusual values; concurrent requests"
@@ -178,18 +190,20 @@ def _stopped_before_power_loss(played: Transcript) -> bool:
     return not is_lost and not isinstance(played.trouble, TimeIsUp)
 
 
-def _test_batch(trial: Trial, batch: Sequence[Questions]) -> Result | None:
+def _test_batch(
+    trial: Trial, batch: Sequence[Questions], ballots: Sequence[Ballot] = TRICKY
+) -> Result | None:
     batch = _allowed(trial, batch)
-    played = _run_batch(trial, batch, TRICKY)
+    played = _run_batch(trial, batch, ballots)
     if played.trouble and len(played.unanswered) > 1:
         # The program crashed with several requests open. One caller shows which was the cause.
-        alone = _run_batch(trial, batch, TRICKY, caller_count=1)
+        alone = _run_batch(trial, batch, ballots, caller_count=1)
         played = alone if alone.trouble and alone.unanswered else played
     failure = _failure(trial, played)
     if failure and failure.rule == failures.CONTRACT:
         # A program may reject calls while it is busy, so retry with one caller.
-        failure = _failure(trial, _run_batch(trial, batch, TRICKY, caller_count=1))
-    return _reproduce(trial, failure, [PLAIN, TRICKY]) if failure else None
+        failure = _failure(trial, _run_batch(trial, batch, ballots, caller_count=1))
+    return _reproduce(trial, failure, [PLAIN, ballots]) if failure else None
 
 
 def _test_values(trial: Trial) -> Result | None:
@@ -228,8 +242,7 @@ def _reproduce(
             note = "The attempt to reproduce this in isolation did not finish."
             break
         if again:
-            hint = "Ballots are ordered by round, as a number, and then by node ID."
-            return _broken(again, "reproduced", hint if ballots is TRICKY else "")
+            return _broken(again, "reproduced", _HINTS.get(ballots, ""))
     result = _broken(seen, "seen once", note)
     if seen.rule == failures.USELESS and len(seen.played.exchanges) > 1:
         result = replace(result, hint=_MULTI_PAXOS)
