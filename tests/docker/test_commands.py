@@ -211,13 +211,16 @@ def test_clean_asks_says_what_it_removes_and_touches_nothing_else(up: Lab) -> No
         asked = up.run("clean", *SIZE, answer="n\n")
         assert asked.returncode == 0
         assert "4 containers" in asked.stdout
-        assert "4 networks" in asked.stdout
+        # Compose 1.29 also creates the network of the `lab` service, which is not running.
+        lab_network = [f"{PROJECT}-3_lab"]
+        assert f"{4 + len(up.api.networks(lab_network))} networks" in asked.stdout
         assert "3 volumes" in asked.stdout
         assert "Nothing was removed." in asked.stdout
         assert len(volumes_of(up.api, up.layout)) == 3
         up.done("clean", *SIZE, "--force")
         assert containers_of(up.api, up.layout) == {}
         assert networks_of(up.api, up.layout) == {}
+        assert up.api.networks(lab_network) == []
         assert volumes_of(up.api, up.layout) == []
         assert "There is nothing to remove." in up.done("clean", *SIZE, "--force")
         assert up.run("status", *SIZE, "--world", "docker").returncode == 2
