@@ -33,6 +33,7 @@ from orchestrator.utils._container import IN_CONTAINER
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import own_folder
 from orchestrator.utils.paths import Places
+from paxos._limits import shortened
 from paxos.events import node_key
 from paxos.lab.world import Exit
 
@@ -223,7 +224,9 @@ class DockerCluster:
             data = self._api.logs(
                 self._container(node), stdout=False, stderr=True, since=since.timestamp()
             )
-            return data.decode("utf-8", errors="replace").strip()[-500:]
+            text = data.decode("utf-8", errors="replace").strip()
+            # Start at the beginning of a line, because that is where an error names its cause.
+            return shortened(text[text[:-500].rfind("\n") + 1 :])
         return ""
 
     def follow(self, sink: Sink) -> ContainerFollower:
