@@ -93,9 +93,9 @@ def test_mistake_on_disk_is_not_tested_without_restarts(as_acceptor, trait):
 @pytest.mark.parametrize(
     ("trait", "words"),
     [
-        ("repeats the accepted ballot", "the Promise names the ballot 1.g1, not 2.g1"),
+        ("repeats the accepted ballot", "the Promise names the ballot 1.g1, not 3.g1"),
         ("repeats its own ID", "the Accepted names the ballot 1.n1, not 1.g1"),
-        ("repeats the old value", "the Accepted names the value ' two  words ', not 'pear'"),
+        ("repeats the old value", "the Accepted names the value 'apple', not 'pear'"),
     ],
 )
 def test_reply_that_names_another_ballot_or_value_fails(as_acceptor, trait, words):
