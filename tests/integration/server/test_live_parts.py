@@ -191,7 +191,7 @@ def test_down_lists_the_parts_and_then_finds_nothing_running(tmp_path, monkeypat
         folders = sorted((tmp_path / "logs").glob("2*"))
         assert len(folders) > 1
         assert f"saved in {len(folders)} parts" in said
-        assert all(f"ok {folder}" in said for folder in folders)
+        assert all(f"ok {Places.shown(folder)}" in said for folder in folders)
         assert terminal.done("down").startswith("Nothing is running.")
 
 
