@@ -1,0 +1,23 @@
+"""Multi-Paxos: a replicated log, and a key-value store on top of it.
+
+Section 3 of "Paxos Made Simple" turns consensus into a state machine: run one instance, here
+called a *slot*, for each position of a log, and apply the chosen values in order. A slot's value
+is a *batch* of client commands. One node, the *leader*, runs phase 1 once for all later slots,
+and then needs only phase 2 for each slot.
+
+Read the modules in this order. ``docs/explanation/multi-paxos.md`` gives the reason for each rule.
+
+- ``acceptor``: one promise for all slots.
+- ``leader``: phase 1 once, no-ops in gaps, batching and pipelining.
+- ``learner``: applies slots in order; catch-up, snapshots and checkpoints.
+- ``store``: the state machine, with the sessions that make a write take effect at most once.
+- ``clients``: keeps a command until it is applied, and decides when to start an election.
+- ``replica``: one node with all of these roles; the driver's entry point.
+- ``messages``, ``effects``, ``records``, ``commands``, ``settings``: the data types and limits.
+- ``invariants``: what must hold after every step.
+- ``naming``, ``recorder``: what all drivers share: names for commands, and log events.
+
+The rules of :mod:`paxos.protocol` apply: no I/O, clock or randomness, and a driver carries out
+the effects in order. But the state is changed in place, because a store is too large to copy at
+every step.
+"""

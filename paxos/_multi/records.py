@@ -1,0 +1,53 @@
+"""What a Multi-Paxos node keeps on disk."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Final
+
+from paxos.protocol import AcceptorRecord, Ballot, Proposal, RoundRecord, Stored
+
+ORIGINAL_DISK: Final = "original"
+"""The name of every disk that was formatted with the cluster. A replacement has a random name."""
+
+Pairs = tuple[tuple[int, Proposal], ...]
+"""Accepted proposals with their slots, sorted by slot."""
+
+
+@dataclass(frozen=True, slots=True)
+class Checkpoint:
+    """Everything that a node must remember. Once it is durable, all older records can go.
+
+    Attributes:
+        slot: the last slot that is applied to ``store``.
+        store: the store as compact JSON, or ``""`` for the empty store of a new cluster.
+        round: the highest round that this node has used in a ballot.
+        promised: the promise, which holds for all slots.
+        accepted: the accepted proposals of the slots after ``slot``.
+    """
+
+    slot: int = 0
+    store: str = ""
+    round: int = 0
+    promised: Ballot = Ballot.ZERO
+    accepted: Pairs = ()
+
+
+Record = AcceptorRecord | RoundRecord | Checkpoint
+"""The first two are those of single-decree Paxos, with the slot as their instance."""
+
+
+def recover(checkpoint: Checkpoint | None, slots: Mapping[int, Stored]) -> Checkpoint:
+    """Merge a disk's last checkpoint with the records that follow it.
+
+    A promise is written with one slot but holds for all, so the highest one counts.
+    """
+    start = checkpoint or Checkpoint()
+    accepted = dict(start.accepted)
+    accepted.update({slot: one.accepted for slot, one in slots.items() if one.accepted is not None})
+    return Checkpoint(
+        start.slot,
+        start.store,
+        max([start.round, *(one.round for one in slots.values())]),
+        max([start.promised, *(one.promised for one in slots.values())]),
+        tuple((slot, accepted[slot]) for slot in sorted(accepted) if slot > start.slot),
+    )
