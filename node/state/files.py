@@ -87,6 +87,18 @@ class _Named:
 
 
 @dataclass(frozen=True, slots=True)
+class _Removed:
+    """A removal that no directory sync has made durable yet."""
+
+    name: str
+    file: _File
+    content: bytes
+
+
+_Change = _Written | _Named | _Removed
+
+
+@dataclass(frozen=True, slots=True)
 class Loss:
     """The number of written bytes and directory changes that a power loss undoes."""
 
@@ -100,7 +112,7 @@ class Unsynced:
     def __init__(self, folder: Path) -> None:
         self._folder = folder
         self._files: dict[str, _File] = {}
-        self._changes: list[_Written | _Named] = []
+        self._changes: list[_Change] = []
 
     def written(self, name: str, offset: int, byte_count: int, descriptor: int) -> None:
         """Record the bytes that a write is about to replace."""
@@ -120,10 +132,15 @@ class Unsynced:
         self._files[new] = self._file(old)
         del self._files[old]
 
+    def removed(self, name: str, content: bytes) -> None:
+        """Record that a file with this content was removed."""
+        self._changes.append(_Removed(name, self._file(name), content))
+        del self._files[name]
+
     def synced(self, name: str) -> None:
         """Mark a file's writes as durable, except those that a failed sync has lost."""
         file = self._files.get(name)
-        kept: list[_Written | _Named] = []
+        kept: list[_Change] = []
         for change in self._changes:
             if not isinstance(change, _Written) or change.file is not file or change.lost:
                 kept.append(change)
@@ -131,7 +148,7 @@ class Unsynced:
                 kept = [self._below(one, change, name) for one in kept]
         self._changes = kept
 
-    def _below(self, one: _Written | _Named, durable: _Written, name: str) -> _Written | _Named:
+    def _below(self, one: _Change, durable: _Written, name: str) -> _Change:
         """Adjust a lost write so that undoing it preserves a later durable write."""
         if not isinstance(one, _Written) or one.file is not durable.file:
             return one
@@ -165,12 +182,17 @@ class Unsynced:
         Args:
             tear: keep the first byte of the first write, if its file still exists.
         """
-        torn = next((one for one in self._changes if isinstance(one, _Written)), None)
+        named = set(self._files.values())
+        written = (one for one in self._changes if isinstance(one, _Written))
+        torn = next((one for one in written if one.file in named), None)
         byte = self._byte_of(torn) if tear and torn is not None else b""
         while self._changes:
             change = self._changes.pop()
             if isinstance(change, _Written):
                 self._unwrite(change)
+            elif isinstance(change, _Removed):
+                self._files[change.name] = change.file
+                (self._folder / change.name).write_bytes(change.content)
             else:
                 self._unname(change)
 
@@ -323,6 +345,16 @@ class RealFiles:
                 os.close(gone)
             if (moved := self._open.pop(old, None)) is not None:
                 self._open[new] = moved
+
+    def remove(self, name: str) -> None:
+        """Remove a file. A simulated power loss restores it until the directory is synced."""
+        with self._busy:
+            content = self.read(name)
+            (self._folder / name).unlink()
+            self._unsynced.removed(name, content)
+            # The file's blocks are freed only when its last descriptor is closed.
+            if (gone := self._open.pop(name, None)) is not None:
+                os.close(gone)
 
     def sync_directory(self) -> None:
         """Make all file names durable."""

@@ -1,5 +1,6 @@
 """Formatting and reading of state directories. A cluster is formatted once, as a whole."""
 
+import json
 import secrets
 from collections.abc import Iterable, Iterator
 from contextlib import ExitStack, closing, contextmanager
@@ -8,17 +9,19 @@ from typing import Any
 
 from node.state.files import RealFiles, sync_folder
 from node.state.inspection import Health, Survey, read_steadily, survey
+from paxos._multi.records import recover
 from paxos.protocol import NodeId, node_name
 from paxos.recorder import stored_fields
 from paxos.storage import (
     ForeignDirectory,
     NotFormatted,
+    Recovered,
     StorageError,
     StorageFailed,
     format_directory,
 )
-from paxos.storage.formatting import commit_directory, prepare_directory
-from paxos.storage.records import IDENTITY_DIGIT_COUNT, FormatRecord
+from paxos.storage.formatting import _original, commit_directory, prepare_directory
+from paxos.storage.records import IDENTITY_DIGIT_COUNT
 
 
 class DiskLost(StorageError):
@@ -44,7 +47,13 @@ def owned(folder: Path) -> Iterator[RealFiles]:
 
 
 def format_one(
-    folder: Path, cluster: str, node_id: NodeId, members: tuple[NodeId, ...], identity: str = ""
+    folder: Path,
+    cluster: str,
+    node_id: NodeId,
+    members: tuple[NodeId, ...],
+    identity: str = "",
+    *,
+    protocol: str = "single",
 ) -> None:
     """Format one state directory. The default identity derives from ``cluster`` and ``members``.
 
@@ -52,20 +61,23 @@ def format_one(
         StorageError: the directory is not empty or not writable.
     """
     with owned(folder) as files:
-        format_directory(files, cluster, node_id, members, identity)
+        format_directory(files, cluster, node_id, members, identity, protocol=protocol)
 
 
-def make_ready(root: Path, cluster: str, members: tuple[NodeId, ...]) -> Survey:
+def make_ready(
+    root: Path, cluster: str, members: tuple[NodeId, ...], *, protocol: str = "single"
+) -> Survey:
     """Format a new cluster or finish an interrupted format, and return the survey.
 
     Args:
         root: parent of the state directories n1, n2, …
+        protocol: ``"single"`` or ``"multi"``. A disk of the other protocol is not healthy.
 
     Raises:
         DiskLost: fewer than a majority of the disks are healthy.
         StorageError: a directory cannot be formatted, or too many are inaccessible.
     """
-    found, _ = _format(root, cluster, members)
+    found, _ = _format(root, cluster, members, protocol)
     sound = found.having(Health.SOUND)
     if len(sound) < found.quorum:
         reasons = "; ".join(f"{node_name(one.node_id)}: {one.reason}" for one in found.out)
@@ -79,7 +91,9 @@ def make_ready(root: Path, cluster: str, members: tuple[NodeId, ...]) -> Survey:
     return found
 
 
-def format_all(root: Path, cluster: str, members: tuple[NodeId, ...]) -> bool:
+def format_all(
+    root: Path, cluster: str, members: tuple[NodeId, ...], *, protocol: str = "single"
+) -> bool:
     """Format like :func:`make_ready`, but require every disk to be healthy.
 
     Returns:
@@ -88,9 +102,9 @@ def format_all(root: Path, cluster: str, members: tuple[NodeId, ...]) -> bool:
     Raises:
         DiskLost: only some nodes have a state. A node that lost its promises must not
             restart empty, because two values could then be chosen.
-        StorageError: a directory belongs to another cluster or cannot be used.
+        StorageError: a directory belongs to another cluster or protocol, or cannot be used.
     """
-    found, is_new = _format(root, cluster, members)
+    found, is_new = _format(root, cluster, members, protocol)
     for one in found.out:
         folder = root / node_name(one.node_id)
         if one.health is Health.FOREIGN:
@@ -110,13 +124,15 @@ def format_all(root: Path, cluster: str, members: tuple[NodeId, ...]) -> bool:
     return is_new
 
 
-def _format(root: Path, cluster: str, members: tuple[NodeId, ...]) -> tuple[Survey, bool]:
+def _format(
+    root: Path, cluster: str, members: tuple[NodeId, ...], protocol: str
+) -> tuple[Survey, bool]:
     """Format in two phases. Return the resulting survey, and whether anything was done.
 
     No directory is committed until all are prepared. An empty directory next to a
     committed one is therefore a lost disk, never an interrupted format.
     """
-    found = survey(root, cluster, members)
+    found = survey(root, cluster, members, protocol=protocol)
     is_new = len(found.having(Health.LOST, Health.PREPARED)) == len(members)
     due = members if is_new else found.having(Health.PREPARED)
     if not due:
@@ -128,14 +144,17 @@ def _format(root: Path, cluster: str, members: tuple[NodeId, ...]) -> tuple[Surv
             sync_folder(root)
             identity = secrets.token_hex(IDENTITY_DIGIT_COUNT // 2)
             for node, files in disks.items():
-                prepare_directory(files, FormatRecord(cluster, node, members, identity))
+                prepare_directory(files, _original(cluster, node, members, identity, protocol))
         for files in disks.values():
             commit_directory(files)
-    return survey(root, cluster, members), True
+    return survey(root, cluster, members, protocol=protocol), True
 
 
 def read_directory(folder: Path) -> dict[str, Any]:
     """Return the contents of a state directory as JSON data, without changing it.
+
+    A Multi-Paxos disk has the further keys ``protocol``, ``disk``, ``epoch``, ``checkpoint``
+    and ``recovered``; see ``docs/reference/disk-format.md``.
 
     Raises:
         StorageError: the directory is missing or does not hold a readable state.
@@ -159,6 +178,29 @@ def read_directory(folder: Path) -> dict[str, Any]:
             "bytes": found.torn.byte_count,
         },
         "instances": [stored_fields(number, stored) for number, stored in found.instances.items()],
+        **(_multi_fields(found) if found.protocol == "multi" else {}),
+    }
+
+
+def _multi_fields(found: Recovered) -> dict[str, Any]:
+    """Return the last checkpoint's store, and the acceptor state that a start would recover."""
+    state = recover(found.checkpoint, found.instances)
+    return {
+        "protocol": found.protocol,
+        "disk": found.disk,
+        "epoch": found.epoch,
+        "checkpoint": None
+        if found.checkpoint is None
+        else {"slot": state.slot, "store": json.loads(state.store or "null")},
+        "recovered": {
+            "slot": state.slot,
+            "round": state.round,
+            "promised": str(state.promised),
+            "accepted": [
+                {"slot": slot, "ballot": str(proposal.ballot), "value": proposal.value}
+                for slot, proposal in state.accepted
+            ],
+        },
     }
 
 

@@ -8,6 +8,7 @@ import os
 import shutil
 import time
 from collections import Counter
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from enum import StrEnum
 from pathlib import Path
@@ -18,7 +19,7 @@ from paxos import storage
 from paxos.protocol import NodeId, majority, node_name
 from paxos.storage.errors import StrayFile
 from paxos.storage.formatting import read_prepared
-from paxos.storage.records import FormatRecord
+from paxos.storage.records import _PROTOCOLS, FormatRecord, _need_protocol
 from paxos.storage.segments import SEGMENT_BYTES
 
 READ_ATTEMPT_COUNT: Final = 5
@@ -46,7 +47,8 @@ class Finding:
         reason: why the node cannot start, or "" for a healthy disk. It is also logged
             in ``node_exited``, so its wording must not change.
         identity: the cluster identity on the disk, if it is readable.
-        votes: whether the disk is healthy and is not the replacement of a lost one.
+        votes: whether the disk is healthy and is not the replacement of a lost one. A
+            Multi-Paxos replacement may vote all the same, once the cluster has admitted it.
     """
 
     node_id: NodeId
@@ -89,9 +91,17 @@ class Survey:
         return majority(len(self.findings))
 
 
-def survey(root: Path, cluster: str, members: tuple[NodeId, ...]) -> Survey:
-    """Read ``root/n1``, ``root/n2``, … one at a time, without changing them."""
-    findings = [_inspect(root / node_name(member), cluster, member, members) for member in members]
+def survey(
+    root: Path, cluster: str, members: tuple[NodeId, ...], *, protocol: str = "single"
+) -> Survey:
+    """Read ``root/n1``, ``root/n2``, … one at a time, without changing them.
+
+    A disk that was formatted for another protocol is ``FOREIGN``.
+    """
+    _need_protocol(protocol)
+    findings = [
+        _inspect(root / node_name(member), cluster, member, members, protocol) for member in members
+    ]
     counts = Counter(found.identity for found in findings if found.identity)
     identity = max(counts, key=counts.__getitem__, default="")
     for place, found in enumerate(findings):
@@ -115,11 +125,17 @@ def read_steadily(files: RealFiles) -> storage.Recovered:
             if str(error) == last_error:
                 raise
             last_error = str(error)
+        except storage.StorageFailed as error:
+            # A Multi-Paxos node has removed a segment since the listing.
+            if not isinstance(error.__cause__, FileNotFoundError):
+                raise
         time.sleep(READ_PAUSE_S)
     return storage.read_storage(files)
 
 
-def _inspect(folder: Path, cluster: str, node_id: NodeId, members: tuple[NodeId, ...]) -> Finding:
+def _inspect(
+    folder: Path, cluster: str, node_id: NodeId, members: tuple[NodeId, ...], protocol: str
+) -> Finding:
     try:
         found = _read(RealFiles(folder))
     except storage.NotFormatted:
@@ -142,6 +158,9 @@ def _inspect(folder: Path, cluster: str, node_id: NodeId, members: tuple[NodeId,
             f"{found.cluster!r} with the members {theirs}"
         )
         return Finding(node_id, Health.FOREIGN, reason)
+    if found.protocol != protocol:
+        reason = f"its disk is for {_PROTOCOLS[found.protocol]}, not {_PROTOCOLS[protocol]}"
+        return Finding(node_id, Health.FOREIGN, reason)
     if isinstance(found, FormatRecord):
         return Finding(node_id, Health.PREPARED, "its format was not finished", found.identity)
     if problem := _write_problem(folder):
@@ -154,7 +173,10 @@ def _write_problem(folder: Path) -> str:
     if any(path.exists() and not os.access(path, os.W_OK) for path in (folder, folder / LOCK)):
         return "not writable"
     total, _, free = shutil.disk_usage(folder)
-    needed = max(folder.glob("segment-*")).stat().st_size + SEGMENT_BYTES
+    needed = SEGMENT_BYTES
+    # A running Multi-Paxos node may remove the segment at any moment.
+    with suppress(FileNotFoundError):
+        needed += max(folder.glob("segment-*"), default=folder).stat().st_size
     # Some file systems report a total size of 0.
     return "full" if total and free < needed else ""
 

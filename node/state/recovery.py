@@ -1,4 +1,7 @@
-"""Replacement of a lost or damaged disk. The node then learns values but never votes again.
+"""Replacement of a lost or damaged disk.
+
+A single-decree node then learns values but never votes again. A Multi-Paxos node votes again
+once the cluster has admitted the new disk by its name.
 
 The old disk held promises, accepted proposals and used rounds, which cannot be
 reconstructed. Its remains are kept in a subdirectory of the state directory, because a
@@ -12,7 +15,8 @@ Docker volume offers no other place.
 After a crash between these steps the node refuses to start. Repeating the call finishes the job.
 """
 
-from dataclasses import dataclass
+import secrets
+from dataclasses import dataclass, replace
 from itertools import count
 from pathlib import Path
 from typing import Final
@@ -20,6 +24,7 @@ from typing import Final
 from node.state.files import RealFiles, sync_folder
 from node.state.formatting import names_of, owned
 from node.state.inspection import Health, Survey, survey
+from paxos._multi.records import ORIGINAL_DISK
 from paxos.protocol import NodeId, node_name
 from paxos.storage import StorageError
 from paxos.storage.damage import starts_of
@@ -33,6 +38,8 @@ ASIDE: Final = "aside"
 INCARNATION_LIMIT: Final = 2**31
 """Half the range of the protobuf field, which leaves room for further restarts."""
 
+_DISK_NAME_BYTES: Final = 8
+
 
 class NotReplaced(StorageError):
     """The disk does not need replacing, or must not be replaced. Nothing was changed."""
@@ -45,43 +52,65 @@ class Replacement:
     Attributes:
         incarnation: the incarnation of the node's next start.
         aside: the subdirectory that holds the old disk, or "" if nothing was left of it.
+        voters: the nodes whose healthy disks were formatted to vote.
+        disk: the name of a new Multi-Paxos disk.
     """
 
     incarnation: int
     aside: str
     voters: tuple[NodeId, ...]
+    disk: str = ""
 
 
 def replace_disk(
-    root: Path, cluster: str, members: tuple[NodeId, ...], node_id: NodeId, above: int
+    root: Path,
+    cluster: str,
+    members: tuple[NodeId, ...],
+    node_id: NodeId,
+    above: int,
+    *,
+    protocol: str = "single",
+    disk: str = "",
+    epoch: int = 0,
 ) -> Replacement:
     """Give a stopped node a new disk that marks it as non-voting.
 
     Args:
         root: parent of the state directories. The other nodes may be running.
         above: the node's highest incarnation known to any log or peer.
+        protocol: the cluster's protocol, ``"single"`` or ``"multi"``.
+        disk: the name of a new Multi-Paxos disk. The default is random.
+        epoch: the current epoch of a Multi-Paxos cluster.
 
     Raises:
         NotReplaced: the disk is healthy, or too few voting nodes remain for a majority.
         StorageError: the node is running, or its directory is not writable.
     """
+    if disk == ORIGINAL_DISK:
+        raise ValueError(f"a replacement named {disk!r} would vote at once: choose another name")
     folder = root / node_name(node_id)
-    need_replacement(survey(root, cluster, members), node_id)
+    need_replacement(survey(root, cluster, members, protocol=protocol), node_id, protocol=protocol)
     with owned(folder) as files:
         # Check again under the lock. The first check only avoids creating a needless directory.
-        found = survey(root, cluster, members)
-        need_replacement(found, node_id)
+        found = survey(root, cluster, members, protocol=protocol)
+        need_replacement(found, node_id, protocol=protocol)
         starts = max(above, starts_of(files))
         record = FormatRecord(cluster, node_id, members, found.identity, votes=False, starts=starts)
+        if protocol == "multi":
+            disk = disk or secrets.token_hex(_DISK_NAME_BYTES)
+            record = replace(record, protocol=protocol, disk=disk, epoch=epoch)
         make_segment(files, RECOVERING, first_line(record))
         aside = _move_aside(folder, files)
         files.rename(RECOVERING, segment_name(1))
         files.sync_directory()
-    return Replacement(starts + 1, aside, tuple(found.voters))
+    return Replacement(starts + 1, aside, tuple(found.voters), record.disk)
 
 
-def need_replacement(found: Survey, node_id: NodeId) -> None:
+def need_replacement(found: Survey, node_id: NodeId, *, protocol: str = "single") -> None:
     """Check that a node's disk may be replaced.
+
+    With Multi-Paxos every healthy disk counts as a voter here, because only the replicated
+    store says which replacements have been admitted.
 
     Raises:
         NotReplaced: it needs no replacement, or too few voting nodes remain for a majority.
@@ -96,9 +125,10 @@ def need_replacement(found: Survey, node_id: NodeId) -> None:
     for health, refusal in refusals.items():
         if node_id in found.having(health):
             raise NotReplaced(f"the disk of {name} {refusal}")
-    if len(found.voters) < found.quorum:
+    voters = found.having(Health.SOUND) if protocol == "multi" else found.voters
+    if len(voters) < found.quorum:
         raise NotReplaced(
-            f"cannot recover {name}: {names_of(found.voters)} would be left to vote, but a "
+            f"cannot recover {name}: {names_of(voters)} would be left to vote, but a "
             f"majority needs {found.quorum}. Restore a lost disk in its latest state, or "
             "delete all disks and format the cluster again"
         )

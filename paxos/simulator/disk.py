@@ -1,15 +1,25 @@
 """The disk of a simulated node: the real storage code on in-memory files."""
 
 from collections.abc import Callable, Mapping, Sequence
-from functools import lru_cache
+from dataclasses import replace
+from functools import lru_cache, partial
 from typing import Final
 
 from paxos.chance import Chance
 from paxos.protocol import Ballot, NodeId, Stored
-from paxos.storage import KEEPING, Keeping, Recovered, Storage, StorageError, read_storage
+from paxos.storage import (
+    KEEPING,
+    Keeping,
+    Recovered,
+    Storage,
+    StorageError,
+    format_directory,
+    open_storage,
+    read_storage,
+)
 from paxos.storage.damage import corrupt, emptied
 from paxos.storage.formatting import first_line
-from paxos.storage.records import Entry, FormatRecord, derived_identity, encode_line
+from paxos.storage.records import Entry, FormatRecord, _need_protocol, derived_identity, encode_line
 from paxos.storage.recovery import SoundDirectory, read_disk
 from paxos.storage.segments import make_segment, segment_name
 from paxos.storage.virtual import Verb, VirtualFiles
@@ -19,6 +29,16 @@ CLUSTER = "simulated"
 
 PeersHold = Callable[[], list[Mapping[int, Stored]]]
 """A function that returns the stored state of each reachable peer, by instance."""
+
+
+@lru_cache(maxsize=256)
+def _for_multi(keeping: Keeping) -> Keeping:
+    """Return ``keeping`` with the standard ``format`` and ``open`` set to Multi-Paxos."""
+    if keeping.format is format_directory:
+        keeping = replace(keeping, format=partial(format_directory, protocol="multi"))
+    if keeping.open is open_storage:
+        keeping = replace(keeping, open=partial(open_storage, protocol="multi"))
+    return keeping
 
 
 @lru_cache(maxsize=256)
@@ -72,6 +92,8 @@ class SimulatedDisk:
         keeping: the functions that format and open storage, possibly from a broken variant.
         members: the cluster members for which the disk is formatted.
         chance: the random source that decides how much of a torn write survives.
+        protocol: ``"single"`` or ``"multi"``. A ``keeping`` with its own ``format`` or ``open``
+            must pass the protocol on itself.
 
     Attributes:
         tears: whether the next power loss keeps a prefix of the unsynced data.
@@ -79,13 +101,21 @@ class SimulatedDisk:
     """
 
     def __init__(
-        self, keeping: Keeping, node_id: NodeId, members: tuple[NodeId, ...], chance: Chance
+        self,
+        keeping: Keeping,
+        node_id: NodeId,
+        members: tuple[NodeId, ...],
+        chance: Chance,
+        *,
+        protocol: str = "single",
     ) -> None:
+        _need_protocol(protocol)
+        self._protocol = protocol
         self._files: VirtualFiles | None = None
         self.tears = False
         self.sync_fails = False
         self.lost_byte_count = 0
-        self._keeping = keeping
+        self._keeping = _for_multi(keeping) if protocol == "multi" else keeping
         self._node_id = node_id
         self._members = members
         self._chance = chance
@@ -134,12 +164,13 @@ class SimulatedDisk:
     def is_sound(self, *, with_promise: bool) -> bool:
         """Return whether the disk is readable and, if ``with_promise``, holds a promise."""
         try:
-            instances = self.read().instances
+            found = self.read()
         except StorageError:
             return False
-        return not with_promise or any(
-            stored.promised != Ballot.ZERO for stored in instances.values()
-        )
+        promises = [stored.promised for stored in found.instances.values()]
+        if found.checkpoint is not None:
+            promises.append(found.checkpoint.promised)
+        return not with_promise or any(promised != Ballot.ZERO for promised in promises)
 
     def can_vote(self) -> bool:
         """Return whether the disk is readable and is not a non-voting replacement."""
@@ -174,7 +205,7 @@ class SimulatedDisk:
         self.sync_fails = True
 
     def corrupt(self) -> str:
-        """Change a byte of the last acceptor record and return its location.
+        """Change a byte of the last acceptor record or checkpoint, and return its location.
 
         Raises:
             LookupError: there is no acceptor record.
@@ -185,12 +216,18 @@ class SimulatedDisk:
         """Replace the disk with an empty one."""
         self.files.lose(emptied(self.files))
 
-    def replace(self, starts: int) -> None:
-        """Install a non-voting disk for a node that has been started ``starts`` times."""
+    def replace(self, starts: int, *, disk: str = "", epoch: int = 0) -> None:
+        """Install a non-voting disk for a node that has been started ``starts`` times.
+
+        A Multi-Paxos disk also records its name, which is random by default, and the epoch.
+        """
         identity = derived_identity(CLUSTER, self._members)
         record = FormatRecord(
             CLUSTER, self._node_id, self._members, identity, votes=False, starts=starts
         )
+        if self._protocol == "multi":
+            disk = disk or f"{self._chance.between(0, 2**32 - 1):08x}"
+            record = replace(record, protocol="multi", disk=disk, epoch=epoch)
         self.files.lose({})
         make_segment(self.files, segment_name(1), first_line(record))
 

@@ -8,7 +8,7 @@ from contextlib import suppress
 from typing import Final
 
 from paxos.storage.files import Files
-from paxos.storage.segments import list_segments
+from paxos.storage.segments import _segment_indexes, segment_name
 
 STARTS: Final = "starts"
 """The file that records, on the replacement for a lost disk, how often the node was started.
@@ -19,13 +19,15 @@ only this file counts as empty.
 """
 
 _INCARNATION: Final = re.compile(rb',"(?:incarnation|starts)":([0-9]{1,10})\}')
+# A checkpoint's store follows its incarnation. It holds clients' keys, which can be any text.
+_STORE: Final = re.compile(rb',"store":[^\n]*')
 _PROMISED: Final = re.compile(
-    rb'"record":\{"kind":"acceptor","instance":[0-9]+,"promised":"([0-9])'
+    rb'"record":\{"kind":"(?:acceptor","instance|checkpoint","slot)":[0-9]+,"promised":"([0-9])'
 )
 
 
 def corrupt(files: Files) -> str:
-    """Change one byte of the last acceptor record: the first digit of its promised ballot.
+    """Change the first digit of the promised ballot in the last acceptor record or checkpoint.
 
     Returns:
         The file name and the byte's offset, as text.
@@ -34,7 +36,7 @@ def corrupt(files: Files) -> str:
         LookupError: the directory holds no acceptor record.
         StorageError, OSError: it could not be read or written.
     """
-    for name in reversed(list_segments(files.names())):
+    for name in map(segment_name, reversed(_segment_indexes(files.names()))):
         found = [match.start(1) for match in _PROMISED.finditer(files.read(name))]
         if found:
             offset = found[-1]
@@ -64,7 +66,7 @@ def starts_of(files: Files) -> int:
     for name in files.names():
         with suppress(OSError, ValueError):
             content = files.read(name)
-            starts += map(int, _INCARNATION.findall(content))
+            starts += map(int, _INCARNATION.findall(_STORE.sub(b"}", content)))
             if name == STARTS:
                 starts.append(int(content))
     return max(starts)

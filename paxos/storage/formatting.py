@@ -2,16 +2,23 @@
 
 from collections.abc import Collection
 
+from paxos._multi.records import ORIGINAL_DISK
 from paxos.protocol import NodeId
 from paxos.storage.errors import Damaged, NotEmpty
 from paxos.storage.files import Files
-from paxos.storage.records import FormatRecord, encode_line
+from paxos.storage.records import FormatRecord, _need_protocol, derived_identity, encode_line
 from paxos.storage.recovery import located
 from paxos.storage.segments import PREPARED, TEMPORARY, make_segment, read_segment, segment_name
 
 
 def format_directory(
-    files: Files, cluster: str, node_id: NodeId, members: Collection[NodeId], identity: str = ""
+    files: Files,
+    cluster: str,
+    node_id: NodeId,
+    members: Collection[NodeId],
+    identity: str = "",
+    *,
+    protocol: str = "single",
 ) -> None:
     """Initialise an empty directory as the state of a node that has promised nothing.
 
@@ -20,14 +27,15 @@ def format_directory(
 
     Without an ``identity`` the directory gets format version 1, which is deterministic:
     its identity is derived from the cluster's name and members, and its records have no
-    marks (``synced`` fields).
+    marks (``synced`` fields). With ``protocol="multi"`` it gets version 3, always with marks,
+    and the identity is derived in the same way if none is given.
 
     Raises:
         NotEmpty: the directory is not empty.
-        ValueError: the node is not a member, or the cluster ID is not valid text.
+        ValueError: the node is not a member, or the cluster ID or the protocol is invalid.
         StorageFailed: the directory could not be read or written.
     """
-    content = first_line(FormatRecord(cluster, node_id, tuple(sorted(members)), identity))
+    content = first_line(_original(cluster, node_id, tuple(sorted(members)), identity, protocol))
     with located(files):
         _need_empty(files, TEMPORARY)
         make_segment(files, segment_name(1), content)
@@ -76,6 +84,17 @@ def read_prepared(files: Files) -> FormatRecord:
 def first_line(record: FormatRecord) -> bytes:
     """Encode record 1, with a mark if its format version has marks."""
     return encode_line(1, record, 0 if record.identity else None)
+
+
+def _original(
+    cluster: str, node_id: NodeId, members: tuple[NodeId, ...], identity: str, protocol: str
+) -> FormatRecord:
+    """Return the format record of a disk that is formatted together with its cluster."""
+    _need_protocol(protocol)
+    if protocol == "single":
+        return FormatRecord(cluster, node_id, members, identity)
+    identity = identity or derived_identity(cluster, members)
+    return FormatRecord(cluster, node_id, members, identity, protocol=protocol, disk=ORIGINAL_DISK)
 
 
 def _need_empty(files: Files, *left_by_a_crash: str) -> None:

@@ -25,7 +25,11 @@ from paxos.protocol.ballot import GUESTS, Ballot, NodeId, Proposal, node_name
 from paxos.protocol.effects import AcceptorRecord, LearnedRecord, Record, RoundRecord
 
 VERSION: Final = 2
-"""The newest format version. This program also reads all earlier ones."""
+"""The newest format version of a single-decree disk. This program also reads version 1."""
+_MULTI_VERSION: Final = 3
+"""The format version of a Multi-Paxos disk, whose promise holds for all slots."""
+_PROTOCOLS: Final = {"single": "single-decree Paxos", "multi": "Multi-Paxos"}
+_LONG_BYTES: Final = 1024
 
 IDENTITY_DIGIT_COUNT: Final = 16
 """The number of hexadecimal digits in a cluster identity."""
@@ -35,13 +39,16 @@ IDENTITY_DIGIT_COUNT: Final = 16
 class FormatRecord:
     """Record 1, which names the cluster and the node. ``members`` is sorted.
 
-    Version 1 has none of the following three fields.
+    Version 1 has none of the following fields, and version 2 has only the first three.
 
     Attributes:
         identity: distinguishes clusters that have the same name. Empty in version 1.
         votes: false on a disk that replaces a lost one. Its node never promises,
-            accepts or starts a ballot.
+            accepts or starts a ballot, unless a Multi-Paxos cluster admits the disk.
         starts: the highest incarnation that the lost disk may have had.
+        protocol: ``"single"``, or ``"multi"`` for format version 3.
+        disk: the disk's name: ``ORIGINAL_DISK``, or a random name for a replacement.
+        epoch: the epoch in which a replacement was formatted.
     """
 
     cluster: str
@@ -50,6 +57,9 @@ class FormatRecord:
     identity: str = ""
     votes: bool = True
     starts: int = 0
+    protocol: str = "single"
+    disk: str = ""
+    epoch: int = 0
 
 
 def derived_identity(cluster: str, members: tuple[NodeId, ...]) -> str:
@@ -90,8 +100,12 @@ def encode_line(number: int, entry: Entry, synced: int | None = None) -> bytes:
         BadRecord: the line could not be read back, because the record is invalid or
             contains a lone surrogate.
     """
-    body = _encode(entry)
-    decoded = _decode_by_shape(body) or _decode(body)
+    body = checked = _encode(entry)
+    match entry:
+        case AcceptorRecord(instance, promised, Proposal(ballot, str())) if len(body) > _LONG_BYTES:
+            # JSON reads any string back unchanged, so only the rest of the record needs the check.
+            checked = _encode(entry := AcceptorRecord(instance, promised, Proposal(ballot, "")))
+    decoded = _decode_by_shape(checked) or _decode(checked)
     assert decoded == entry, f"{entry} would be read back as {decoded}"
     if synced is not None:
         body += b"%b%d" % (_MARK, synced)
@@ -211,15 +225,7 @@ def _encode(entry: Entry) -> bytes:
     fields: dict[str, Any]
     match entry:
         case FormatRecord():
-            fields = {
-                "kind": "format",
-                "version": VERSION if entry.identity else 1,
-                "cluster": entry.cluster,
-                "node": node_name(entry.node_id),
-                "members": [node_name(member) for member in entry.members],
-            }
-            if entry.identity:
-                fields |= {"identity": entry.identity, "votes": entry.votes, "starts": entry.starts}
+            fields = {"kind": "format", **_format_fields(entry)}
         case IncarnationRecord():
             fields = {"kind": "incarnation", "incarnation": entry.incarnation}
         case SealedRecord():
@@ -250,6 +256,26 @@ def _encode(entry: Entry) -> bytes:
         raise BadRecord("a text of it has half a character (a lone surrogate)") from error
 
 
+def _format_fields(entry: FormatRecord) -> dict[str, Any]:
+    fields: dict[str, Any] = {
+        "version": VERSION if entry.identity else 1,
+        "cluster": entry.cluster,
+        "node": node_name(entry.node_id),
+        "members": [node_name(member) for member in entry.members],
+    }
+    if (entry.protocol, entry.disk, entry.epoch) != ("single", "", 0):
+        fields["version"] = _MULTI_VERSION
+        fields |= {"protocol": entry.protocol, "disk": entry.disk, "epoch": entry.epoch}
+    if entry.identity:
+        fields |= {"identity": entry.identity, "votes": entry.votes, "starts": entry.starts}
+    return fields
+
+
+def _need_protocol(protocol: str) -> None:
+    if protocol not in _PROTOCOLS:
+        raise ValueError(f"unknown protocol {protocol!r}: use 'single' or 'multi'")
+
+
 def _decode(body: bytes) -> Entry:
     try:
         fields = json.loads(body.decode())
@@ -265,8 +291,10 @@ def _decode(body: bytes) -> Entry:
 
 def _decode_format(fields: dict[str, Any]) -> FormatRecord:
     # Check the version first, because another version may have other fields.
-    if (version := _integer(fields, "version", 1)) > VERSION:
-        raise UnknownRecord(f"it is of version {version}, this program reads up to {VERSION}")
+    if (version := _integer(fields, "version", 1)) > _MULTI_VERSION:
+        raise UnknownRecord(
+            f"it is of version {version}, this program reads up to {_MULTI_VERSION}"
+        )
     node_id, members = _node(_text(fields, "node")), _nodes(fields, "members")
     if node_id not in members or members != tuple(sorted(set(members))):
         raise BadRecord("its members are not a sorted list of nodes with its own in it")
@@ -274,7 +302,12 @@ def _decode_format(fields: dict[str, Any]) -> FormatRecord:
     if version == 1:
         return FormatRecord(cluster, node_id, members)
     identity, votes = _text(fields, "identity"), _field(fields, "votes") is True
-    return FormatRecord(cluster, node_id, members, identity, votes, _integer(fields, "starts", 0))
+    common = cluster, node_id, members, identity, votes, _integer(fields, "starts", 0)
+    if version == VERSION:
+        return FormatRecord(*common)
+    if _text(fields, "protocol") != "multi" or not (disk := _text(fields, "disk")):
+        raise BadRecord("version 3 needs the protocol 'multi' and a disk name")
+    return FormatRecord(*common, "multi", disk, _integer(fields, "epoch", 0))
 
 
 def _decode_acceptor(fields: dict[str, Any]) -> AcceptorRecord:

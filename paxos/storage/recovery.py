@@ -1,11 +1,14 @@
 """Recovery: reading a state directory by replaying all its records."""
 
+import re
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 
 from paxos import protocol
+from paxos._multi.records import Checkpoint
 from paxos.storage import errors
+from paxos.storage._checkpoints import has_checkpoint, read_checkpoint
 from paxos.storage.files import Files
 from paxos.storage.records import (
     Entry,
@@ -17,13 +20,15 @@ from paxos.storage.records import (
 from paxos.storage.segments import (
     PREPARED,
     Segment,
+    _consecutive,
+    _segment_indexes,
     is_blank,
-    list_segments,
     read_segment,
     segment_name,
 )
 
 _NOTHING = protocol.Stored()
+_SINGLE_DECREE = re.compile(rb'[^\n]{0,50}\{"kind":"format","version":[12],')
 _NOT_FORMATTED = (
     "A new cluster is formatted once, all of its nodes together. If this node had a state, it is "
     "lost: leave the node down, for an acceptor that forgets a promise can let two values be chosen"
@@ -58,11 +63,17 @@ class Recovered:
         members: all nodes with an acceptor, sorted.
         incarnation: how often the node was started. ``open_storage`` includes the current
             start, which is already durable. ``read_storage`` gives the last start, or 0.
-        instances: the state of every instance that has a record, in order.
+        instances: the state of every instance that has a record, in order. On a Multi-Paxos
+            disk these are slots, and only the records after ``checkpoint`` count.
         record_count: the number of the last record.
         torn: the torn record that was found, if any. ``open_storage`` truncates it.
         identity: distinguishes clusters that have the same name.
-        votes: whether the node may promise, accept and start ballots.
+        votes: whether the node may promise, accept and start ballots. It stays false on a
+            Multi-Paxos replacement, whose store says whether it has been admitted.
+        protocol: ``"single"`` or ``"multi"``.
+        disk: the name of a Multi-Paxos disk.
+        epoch: the epoch in which a Multi-Paxos disk was formatted.
+        checkpoint: the last checkpoint of a Multi-Paxos disk, if it has one.
     """
 
     cluster: str
@@ -75,19 +86,26 @@ class Recovered:
     # Left out of ``==``, so that callers can build an expected value without knowing it.
     identity: str = field(default="", compare=False)
     votes: bool = True
+    protocol: str = "single"
+    disk: str = ""
+    epoch: int = 0
+    checkpoint: Checkpoint | None = None
 
 
 @dataclass(frozen=True, slots=True)
 class SoundDirectory:
     """A verified directory: its state, and the segment to append to.
 
-    ``previous`` is the sealed segment before that one, if there is one.
+    ``previous`` is the sealed segment before that one, if there is one. ``leftovers`` are the
+    segments before the last checkpoint, which a crash kept from being removed.
     """
 
     recovered: Recovered
     previous: Segment | None
     segment: Segment
     index: int
+    format: FormatRecord | None = None
+    leftovers: tuple[str, ...] = ()
 
 
 def read_storage(files: Files) -> Recovered:
@@ -117,12 +135,15 @@ def located(files: Files) -> Iterator[None]:
 
 
 def read_disk(files: Files) -> SoundDirectory:
-    """Read and verify every segment, and replay its records.
+    """Read and verify every segment from the last checkpoint on, and replay its records.
 
     Raises:
         StorageError, OSError: the directory is unusable or could not be read.
     """
-    segments = list_segments(names := _names(files))
+    indexes = _segment_indexes(names := _names(files))
+    start, loaded = _find_checkpoint(files, indexes)
+    first = start or 1
+    segments = _consecutive(indexes, first)
     if not segments and PREPARED in names:
         raise errors.NotCommitted(
             "it is prepared, and the format of its cluster was not finished. Format all nodes "
@@ -135,11 +156,16 @@ def read_disk(files: Files) -> SoundDirectory:
     previous: Segment | None = None
     active: Segment | None = None
     index = 0
-    for position, name in enumerate(segments, 1):
-        data = files.read(name)
+    for position, name in enumerate(segments, first):
+        data = loaded.pop(position) if position in loaded else files.read(name)
         if active is None:
-            marked = previous is not None and previous.marked
-            segment = read_segment(name, data, replay.record_count + 1, marked=marked)
+            marked, offset = previous is not None and previous.marked, 0
+            if position == start:
+                found, offset = read_checkpoint(name, data)
+                replay = Replay(found.format, found.incarnation, {}, found.number, found.checkpoint)
+                marked = True
+            number = replay.record_count + 1
+            segment = read_segment(name, data, number, marked=marked, offset=offset)
             next_name = segment_name(position + 1)
             for entry in segment.entries:
                 replay.take(entry, name, next_name)
@@ -155,14 +181,34 @@ def read_disk(files: Files) -> SoundDirectory:
                 f"is no seal. {errors.STAY_DOWN}."
             )
     if active is None:
-        next_name = segment_name(len(segments) + 1)
+        next_name = segment_name(first + len(segments))
         raise errors.Damaged(
             f"{next_name} is missing: {segments[-1]} is sealed. {errors.STAY_DOWN}."
         )
     torn = None
     if active.torn:
         torn = Torn(active.name, replay.record_count + 1, len(active.torn))
-    return SoundDirectory(replay.result(torn), previous, active, index)
+    leftovers = tuple(segment_name(old) for old in indexes if old < first)
+    return SoundDirectory(replay.result(torn), previous, active, index, replay.first, leftovers)
+
+
+def _find_checkpoint(files: Files, indexes: list[int]) -> tuple[int | None, dict[int, bytes]]:
+    """Return the index of the last segment that begins with a checkpoint, and the files read.
+
+    A checkpoint that is damaged beyond recognition is not skipped: the segment before it is
+    missing or has no seal, and :func:`read_disk` refuses both.
+    """
+    loaded: dict[int, bytes] = {}
+    if indexes[:1] == [1]:
+        loaded[1] = files.read(segment_name(1))
+        if _SINGLE_DECREE.match(loaded[1]):
+            return None, loaded
+    for index in reversed(indexes):
+        if index > 1:
+            loaded[index] = files.read(segment_name(index))
+            if has_checkpoint(loaded[index]):
+                return index, loaded
+    return None, loaded
 
 
 def _names(files: Files) -> list[str]:
@@ -184,6 +230,7 @@ class Replay:
     incarnation: int = 0
     instances: dict[int, protocol.Stored] = field(default_factory=dict)
     record_count: int = 0
+    checkpoint: Checkpoint | None = None
 
     @property
     def identity(self) -> FormatRecord | None:
@@ -237,6 +284,10 @@ class Replay:
             torn,
             self.first.identity or derived_identity(self.first.cluster, self.first.members),
             self.first.votes,
+            self.first.protocol,
+            self.first.disk,
+            self.first.epoch,
+            self.checkpoint,
         )
 
 

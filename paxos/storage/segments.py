@@ -44,6 +44,11 @@ def list_segments(names: Iterable[str]) -> list[str]:
         Damaged: a segment is missing before a later one, a name resembles a segment's,
             or a recovery was not finished.
     """
+    return _consecutive(_segment_indexes(names), 1)
+
+
+def _segment_indexes(names: Iterable[str]) -> list[int]:
+    """Return the indexes of the segments among a directory's file names, sorted."""
     numbers = set()
     for name in sorted(names):
         match = _NAME.fullmatch(name)
@@ -56,12 +61,17 @@ def list_segments(names: Iterable[str]) -> list[str]:
                 f"{name} is not the name of a segment, and might be the newest one renamed. "
                 f"If somebody put it there, move it away. Else: {STAY_DOWN}."
             )
-    segments = [segment_name(index) for index in range(1, len(numbers) + 1)]
-    for index, name in enumerate(segments, 1):
-        if index not in numbers:
-            newest = segment_name(max(numbers))
+    return sorted(numbers)
+
+
+def _consecutive(indexes: list[int], first: int) -> list[str]:
+    """Return the names of the segments from ``first`` on, or raise if one is missing."""
+    found = [index for index in indexes if index >= first]
+    for due, index in enumerate(found, first):
+        if index != due:
+            name, newest = segment_name(due), segment_name(found[-1])
             raise Damaged(f"{name} is missing, and {newest} is there. {STAY_DOWN}.")
-    return segments
+    return [segment_name(index) for index in found]
 
 
 def is_blank(data: bytes) -> bool:
@@ -90,10 +100,13 @@ class Segment:
     marked: bool = False
 
 
-def read_segment(name: str, data: bytes, first_number: int, *, marked: bool = False) -> Segment:
+def read_segment(
+    name: str, data: bytes, first_number: int, *, marked: bool = False, offset: int = 0
+) -> Segment:
     """Read and verify a segment whose first record has the given number.
 
-    ``marked`` says whether the preceding record has a mark (a ``synced`` field).
+    ``marked`` says whether the preceding record has a mark (a ``synced`` field). Reading starts
+    at ``offset``, which skips a checkpoint that the caller has verified.
 
     Raises:
         Damaged: it contains anything other than complete records, the remains of
@@ -106,7 +119,7 @@ def read_segment(name: str, data: bytes, first_number: int, *, marked: bool = Fa
             f"a newline. No crash shortens a segment. {STAY_DOWN}."
         )
     entries: list[records.Entry] = []
-    end, last = 0, len(data) - 1
+    end, last = offset, len(data) - 1
     while (stop := data.find(b"\n", end, last)) >= 0:
         line = data[end:stop]
         if marked and _PADDING in line:
@@ -127,7 +140,7 @@ def read_segment(name: str, data: bytes, first_number: int, *, marked: bool = Fa
         try:
             verify_torn(torn, end, number)
         except records.BadRecord as error:
-            raise _damaged(name, end, number, str(error)) from error
+            raise _damaged(_place(name, end, number), str(error)) from error
     elif torn and not records.may_be_torn(torn, number):
         # This is either a record that lacks only its newline, or damage, which raises.
         # Keep such a record, because its checksum shows that it is complete. Dropping it
@@ -173,15 +186,21 @@ def _read_record(name: str, line: bytes, offset: int, number: int) -> records.En
     try:
         return records.decode_line(line, number)
     except records.UnknownRecord as error:
-        raise Unsupported(
-            f"{name}, record {number} at offset {offset}: {error}. Start the version that wrote "
-            "it; the directory is unchanged."
-        ) from error
+        raise _unsupported(_place(name, offset, number), str(error)) from error
     except records.BadRecord as error:
         what = "something stands behind the padding" if line[:1] == _PADDING else str(error)
-        raise _damaged(name, offset, number, what) from error
+        raise _damaged(_place(name, offset, number), what) from error
 
 
-def _damaged(name: str, offset: int, number: int, what: str) -> Damaged:
-    where = f"{name}, record {number} at offset {offset}"
+def _place(name: str, offset: int, number: int) -> str:
+    return f"{name}, record {number} at offset {offset}"
+
+
+def _unsupported(where: str, what: str) -> Unsupported:
+    return Unsupported(
+        f"{where}: {what}. Start the version that wrote it; the directory is unchanged."
+    )
+
+
+def _damaged(where: str, what: str) -> Damaged:
     return Damaged(f"{where}: {what}. No crash does this. {STAY_DOWN}.")

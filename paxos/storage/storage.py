@@ -4,13 +4,27 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 from typing import TypeVar, TypeVarTuple
 
+from paxos._multi.records import Checkpoint
 from paxos.protocol import NodeId, Record, node_name
+from paxos.storage._checkpoints import (
+    CheckpointRecord,
+    encode_checkpoint,
+    need_removal,
+    remove_segments,
+)
 from paxos.storage.errors import SEE_TO_IT, ForeignDirectory, StorageError, StorageFailed
 from paxos.storage.files import Files
 from paxos.storage.formatting import format_directory as format_directory  # noqa: PLC0414 - programs find it here, too
-from paxos.storage.records import Entry, IncarnationRecord, SealedRecord, encode_line
+from paxos.storage.records import (
+    _PROTOCOLS,
+    Entry,
+    IncarnationRecord,
+    SealedRecord,
+    _need_protocol,
+    encode_line,
+)
 from paxos.storage.recovery import Recovered, SoundDirectory, located, read_disk
-from paxos.storage.segments import RESERVE_BYTES, make_segment, segment_name
+from paxos.storage.segments import RESERVE_BYTES, _segment_indexes, make_segment, segment_name
 
 _Arguments = TypeVarTuple("_Arguments")
 _Result = TypeVar("_Result")
@@ -40,6 +54,8 @@ class Storage:
         # The last durable record's number, written as the next batch's mark. None in version 1.
         self._synced = self._record_count if disk.segment.marked else None
         self._failure: str | None = None
+        self._format = disk.format
+        self._incarnation = disk.recovered.incarnation
 
     def append(self, records: Sequence[Record]) -> list[int]:
         """Append a batch of records with a single write.
@@ -78,6 +94,37 @@ class Storage:
             StorageFailed: this sync or an earlier operation failed. The process must exit.
         """
         self._once(self._files.sync, self._name)
+        self._move_mark()
+
+    def checkpoint(self, record: Checkpoint) -> int:
+        """Replace all records of a Multi-Paxos disk with a checkpoint, durably.
+
+        The checkpoint must cover every record appended so far, synced or not. After a crash
+        during this call, a start finds either the old records or the checkpoint.
+
+        Returns:
+            The record's number.
+
+        Raises:
+            ValueError: this is a single-decree disk, or the checkpoint could not be read back.
+                Nothing was written.
+            StorageFailed: this call or an earlier operation failed. The process must exit.
+        """
+        if self._format is None or self._format.protocol != "multi":
+            raise ValueError(f"{self._files}: only a Multi-Paxos disk can hold a checkpoint")
+        number, name = self._record_count + 1, segment_name(self._index + 1)
+        entry = CheckpointRecord(number, name, self._format, self._incarnation, record)
+        self._once(self._compact, name, encode_checkpoint(entry))
+        return number
+
+    def _compact(self, name: str, line: bytes) -> None:
+        """Begin a segment with a checkpoint, and remove the older ones once it is durable."""
+        older = _segment_indexes(self._files.names())
+        byte_count = make_segment(self._files, name, line, self.segment_room_bytes)
+        remove_segments(self._files, [segment_name(old) for old in older if old <= self._index])
+        self._index, self._name = self._index + 1, name
+        self._end, self._byte_count = len(line), byte_count
+        self._record_count += 1
         self._move_mark()
 
     def _move_mark(self) -> None:
@@ -138,6 +185,7 @@ def open_storage(
     *,
     identity: str = "",
     marks: bool = False,
+    protocol: str = "single",
 ) -> tuple[Storage, Recovered]:
     """Recover a node's state and start its next incarnation.
 
@@ -150,16 +198,28 @@ def open_storage(
     ``identity`` is the cluster's expected identity, if known. ``marks`` starts writing marks
     (``synced`` fields) in a directory that has none; a directory that has marks keeps them.
 
+    With ``protocol="multi"``, reading begins at the last checkpoint and older segments are
+    removed, so ``files`` must also have a ``remove(name)`` method.
+
     Raises:
         NotFormatted: the directory holds no state.
-        ForeignDirectory: it belongs to another cluster, node or list of members.
+        ForeignDirectory: it belongs to another cluster, node, list of members or protocol.
         Unsupported: another version of the program wrote it.
         Damaged: it has damage that a crash cannot cause.
         StorageFailed: it could not be read, written or synced.
     """
+    _need_protocol(protocol)
+    if protocol == "multi":
+        need_removal(files)
     with located(files):
         disk = read_disk(files)
         found, segment = disk.recovered, disk.segment
+        if found.protocol != protocol:
+            raise ForeignDirectory(
+                f"this disk was formatted for {_PROTOCOLS[found.protocol]}, but the node is "
+                f"configured for {_PROTOCOLS[protocol]}. Start the node with the protocol "
+                f"{found.protocol!r}, or give it another directory."
+            )
         _verify(found, cluster, node_id, tuple(sorted(members)))
         if identity not in {"", found.identity}:
             raise ForeignDirectory(
@@ -175,6 +235,8 @@ def open_storage(
         line = encode_line(found.record_count + 1, begun, found.record_count if marked else None)
         content = segment.content + line
         byte_count = make_segment(files, segment.name, content)
+        # The checkpoint that replaces the leftovers is known to be durable only now.
+        remove_segments(files, disk.leftovers)
     now = replace(found, incarnation=begun.incarnation, record_count=found.record_count + 1)
     written = replace(
         segment,
@@ -184,7 +246,7 @@ def open_storage(
         torn=b"",
         marked=marked,
     )
-    return Storage(files, replace(disk, recovered=now, segment=written)), now
+    return Storage(files, replace(disk, recovered=now, segment=written, leftovers=())), now
 
 
 def _verify(found: Recovered, cluster: str, node_id: NodeId, members: tuple[NodeId, ...]) -> None:

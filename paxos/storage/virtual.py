@@ -4,7 +4,7 @@ It is used by tests and by the simulator. The model:
 
 - A write changes the page cache. A sync makes that file's content durable, but
   not its name and no other file.
-- Creating or renaming a file changes the cached directory. Only
+- Creating, renaming or removing a file changes the cached directory. Only
   ``sync_directory`` makes that change durable.
 - A kill leaves the page cache intact. A power loss keeps only a prefix of the
   unsynced changes, chosen separately for each file and for the directory. So a
@@ -23,7 +23,10 @@ from enum import StrEnum
 
 
 class Verb(StrEnum):
-    """An operation that changes the directory or makes it durable, and that can fail."""
+    """An operation that changes the directory or makes it durable, and that can fail.
+
+    ``RENAME`` also covers the removal of a file.
+    """
 
     WRITE = "write"
     SYNC = "sync"
@@ -83,8 +86,8 @@ class VirtualFiles:
         """The number of operations started so far, for :meth:`kill_at`."""
         self._names = {file: _File(data) for file, data in (contents or {}).items()}
         self._durable_names = dict(self._names)
-        # Each entry is (old name or None, new name, file).
-        self._unsynced_names: list[tuple[str | None, str, _File]] = []
+        # Each entry is (old name, new name, file). A creation or a removal lacks one name.
+        self._unsynced_names: list[tuple[str | None, str | None, _File]] = []
         self._failing: dict[Verb, tuple[int, int]] = {}
         self._killed_at: tuple[int, int] | None = None
 
@@ -122,6 +125,13 @@ class VirtualFiles:
 
     def rename(self, old: str, new: str) -> None:
         """Change the directory in the page cache."""
+        self._relink(old, new)
+
+    def remove(self, name: str) -> None:
+        """Remove a file from the directory in the page cache."""
+        self._relink(name, None)
+
+    def _relink(self, old: str, new: str | None) -> None:
         _, error = self._begin(Verb.RENAME)
         file = self._file(old)
         if error:
@@ -200,7 +210,7 @@ class VirtualFiles:
             raise FileNotFoundError(errno.ENOENT, os.strerror(errno.ENOENT), name)
         return self._names[name]
 
-    def _link(self, old: str | None, new: str, file: _File) -> None:
+    def _link(self, old: str | None, new: str | None, file: _File) -> None:
         _move(self._names, old, new, file)
         self._unsynced_names.append((old, new, file))
 
@@ -210,7 +220,8 @@ class VirtualFiles:
         self._unsynced_names.clear()
 
 
-def _move(names: dict[str, _File], old: str | None, new: str, file: _File) -> None:
+def _move(names: dict[str, _File], old: str | None, new: str | None, file: _File) -> None:
     if old is not None:
         names.pop(old, None)
-    names[new] = file
+    if new is not None:
+        names[new] = file
