@@ -13,9 +13,9 @@ Read the modules in this order. ``docs/explanation/multi-paxos.md`` gives the re
 - ``store``: the state machine, with the sessions that make a write take effect at most once.
 - ``clients``: keeps a command until it is applied, and decides when to start an election.
 - ``replica``: one node with all of these roles; the driver's entry point.
-- ``messages``, ``effects``, ``records``, ``commands``, ``settings``: the data types and limits.
+- ``messages``, ``effects``, ``records``, ``commands``, ``context``: data types and settings.
 - ``invariants``: what must hold after every step.
-- ``naming``, ``recorder``: what all drivers share: names for commands, and log events.
+- ``calls``, ``recorder``: what all drivers share: the table of open client calls, and log events.
 
 The rules of :mod:`paxos.protocol` apply: no I/O, clock or randomness, and a driver carries out
 the effects in order. But the state is changed in place, because a store is too large to copy at

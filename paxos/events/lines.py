@@ -308,10 +308,54 @@ def _has(parts: dict[str, Callable[[Any], bool]], value: object) -> bool:
     )
 
 
+def _is_line_id(value: object) -> bool:
+    return isinstance(value, str) and _LINE.fullmatch(value) is not None
+
+
+def _is_bool(value: object) -> bool:
+    return isinstance(value, bool)
+
+
+def _is_expected(value: object) -> bool:
+    return _is_value(value) or _is_int(value)
+
+
+def _object(
+    required: dict[str, Callable[[Any], bool]], **optional: Callable[[Any], bool]
+) -> Callable[[object], bool]:
+    """Return a validator for an object with all of the required keys and no unknown ones."""
+    known = required | optional
+    return lambda value: (
+        isinstance(value, dict)
+        and required.keys() <= value.keys() <= known.keys()
+        and all(known[name](field) for name, field in value.items())
+    )
+
+
+_NAME: Final[dict[str, Callable[[Any], bool]]] = {"session": _is_text, "number": _is_int}
+_is_pair: Final = _object({"slot": _is_instance, "ballot": _is_ballot, "value": _is_value})
+_is_command: Final = _object(
+    _NAME | {"op": _is_text, "key": _is_text},
+    value=_is_value,
+    compare=_is_text,
+    expected=_is_expected,
+    end=_is_text,
+    cause=_is_line_id,
+)
+_is_result: Final = _object(
+    _NAME | {"status": _is_text, "revision": _is_int, "found": _is_bool},
+    entry=_object(
+        {"value": _is_value, "created": _is_int, "modified": _is_int, "version": _is_int}
+    ),
+    key_count=_is_int,
+    digest=_is_text,
+    repeated=_is_bool,
+)
+
 KINDS: Final[dict[str, Callable[[Any], bool]]] = {
     "int": _is_int,
     "instance": _is_instance,
-    "bool": lambda value: isinstance(value, bool),
+    "bool": _is_bool,
     "text": _is_text,
     "node": _is_node,
     "nodes": _is_nodes,
@@ -320,10 +364,15 @@ KINDS: Final[dict[str, Callable[[Any], bool]]] = {
     "proposal": _is_proposal,
     "learned": _is_learned,
     "state": _is_state,
-    "line": lambda value: isinstance(value, str) and _LINE.fullmatch(value) is not None,
+    "line": _is_line_id,
     "fault": lambda value: _has(_FAULT_FIELDS, value),
     "rules": _lists(lambda rule: _has(_RULE_FIELDS, rule)),
     "numbers": lambda value: isinstance(value, dict) and all(map(_is_instance, value.values())),
+    "slot": lambda value: _is_int(value) and value >= 0,
+    "pairs": _lists(_is_pair),
+    "expected": _is_expected,
+    "commands": _lists(_is_command),
+    "results": _lists(_is_result),
     "object": lambda value: isinstance(value, dict | list),
 }
 """The validator of each field type. In the catalogue, a ``?`` after a type also allows null."""

@@ -1,0 +1,72 @@
+"""The acceptor: phases 1(b) and 2(b) for all slots, with a single promise.
+
+"An acceptor responds with more than a simple OK only if it has already received a phase 2 message
+from some proposer" ("Paxos Made Simple" §3), so one short Promise covers infinitely many slots.
+
+The replica passes on only the requests for slots that it has not applied yet.
+"""
+
+from paxos._multi.context import Context
+from paxos._multi.effects import Persist
+from paxos._multi.messages import Accept, Accepted, Nack, Prepare, Promise
+from paxos._multi.records import Checkpoint, Pairs
+from paxos.protocol import AcceptorRecord, NodeId, Proposal
+
+
+class Acceptor:
+    """One node's votes. All of this state is on disk.
+
+    Attributes:
+        promised: the highest ballot promised. Lower ballots are rejected in every slot.
+        accepted: the last proposal accepted in each slot that is not applied yet.
+    """
+
+    def __init__(self, context: Context, stored: Checkpoint) -> None:
+        self.context = context
+        self.promised = stored.promised
+        self.accepted = dict(stored.accepted)
+
+    def on_prepare(self, source: NodeId, message: Prepare) -> None:
+        """Promise to reject lower ballots in all slots, and report the accepted proposals."""
+        if self.is_too_low(message):
+            self.context.send(source, Nack(message.slot, message.ballot, self.promised))
+            return
+        if message.ballot > self.promised:
+            self.promised = message.ballot
+            self._persist(message.slot)
+        self.context.send(source, self.promise(message))
+
+    def promise(self, request: Prepare) -> Promise:
+        """Return the reply to a Prepare.
+
+        A report that does not fit in one message must say where it ends. Otherwise the leader
+        would take the remaining slots for empty, and could overwrite a chosen value.
+        """
+        pairs = self.accepted_from(request.slot)
+        count = self.context.fitting_count(proposal.value for _, proposal in pairs)
+        last = pairs[count - 1][0] if count < len(pairs) else None
+        return Promise(request.slot, request.ballot, pairs[:count], last)
+
+    def on_accept(self, source: NodeId, message: Accept) -> None:
+        """Accept the proposal, unless a higher ballot was promised."""
+        if self.is_too_low(message):
+            self.context.send(source, Nack(message.slot, message.ballot, self.promised))
+            return
+        proposal = Proposal(message.ballot, message.value)
+        if self.accepted.get(message.slot) != proposal:
+            # Accepting a ballot also promises it, as in single-decree Paxos.
+            self.promised = max(self.promised, message.ballot)
+            self.accepted[message.slot] = proposal
+            self._persist(message.slot)
+        self.context.send(source, Accepted(message.slot, message.ballot))
+
+    def is_too_low(self, request: Prepare | Accept) -> bool:
+        """Return whether the promise forbids this request, whichever slot it is for."""
+        return request.ballot < self.promised
+
+    def accepted_from(self, first: int) -> Pairs:
+        """Return the accepted proposals from slot ``first`` on."""
+        return tuple((slot, self.accepted[slot]) for slot in sorted(self.accepted) if slot >= first)
+
+    def _persist(self, slot: int) -> None:
+        self.context.emit(Persist(AcceptorRecord(slot, self.promised, self.accepted.get(slot))))

@@ -1,0 +1,105 @@
+"""The open client calls of one node. Every driver uses this table to name their commands."""
+
+from typing import Final, Generic, TypeVar
+
+from paxos._multi.commands import WRITES, Command, InvalidCommand, Name, validate
+from paxos._multi.store import lender_of
+
+MAX_OPEN_CALL_COUNT: Final = 1024
+NUMBERS_PER_INCARNATION: Final = 10**10
+
+_Call = TypeVar("_Call")
+
+
+class CallRefused(Exception):
+    """The node did not take the command, so it has no effect. Another node may take it."""
+
+
+class TooManyCalls(CallRefused):
+    """The node has reached its limit of open calls."""
+
+
+class Calls(Generic[_Call]):
+    """The calls that wait for each command. A driver chooses what represents a call.
+
+    A write without a session borrows one of the node's, so it takes effect at most once even if
+    the node sends it to several leaders. Sessions are reused, also after a restart, so there are
+    never more of them than open calls. Their numbers include the incarnation: otherwise an old
+    command that is chosen late could be mistaken for a new one.
+    """
+
+    def __init__(self, node: str, disk: str, incarnation: int) -> None:
+        self._node = node
+        self._prefix = f"{node}/{disk}/"
+        self._first_number = incarnation * NUMBERS_PER_INCARNATION
+        self._last_numbers: dict[str, int] = {}
+        self._free_sessions: list[str] = []
+        self._lent_count = 0
+        self._calls: dict[Name, list[_Call]] = {}
+        self._count = 0
+
+    def __len__(self) -> int:
+        return self._count
+
+    def open(self, request: Command, call: _Call, *, votes: bool) -> Command:
+        """Register a call, and return its command under the name that it has in the log.
+
+        Args:
+            request: the command, with an empty session if the client has none.
+            votes: whether the node's disk votes. The store knows only such a disk's sessions.
+
+        Raises:
+            InvalidCommand: the command is malformed or too large.
+            CallRefused: the node cannot take it now.
+        """
+        if lender_of(request.session) is not None:
+            raise InvalidCommand("a session name must not contain a slash")
+        validate(request if request.session else request._replace(session="none"))
+        if self._count >= MAX_OPEN_CALL_COUNT:
+            raise TooManyCalls(
+                f"{self._node} already has {MAX_OPEN_CALL_COUNT:,} open calls; try again later"
+            )
+        if request.op not in WRITES:
+            # A repeated read must not get the result of an earlier slot, so its name is always new.
+            command = self._named(request, self._prefix + "read")
+        elif request.session:
+            command = request
+        elif votes:
+            command = self._named(request, self._borrow_session())
+        else:
+            raise CallRefused(f"{self._node}'s disk does not vote; send writes to another node")
+        self._calls.setdefault(command.name, []).append(call)
+        self._count += 1
+        return command
+
+    def close(self, name: Name) -> list[_Call]:
+        """Remove and return the calls that wait for a command."""
+        calls = self._calls.pop(name, [])
+        self._count -= len(calls)
+        if calls and lender_of(name[0]) is not None and name[0] != self._prefix + "read":
+            self._free_sessions.append(name[0])
+        return calls
+
+    def cancel(self, name: Name, call: _Call) -> bool:
+        """Remove one call. Return whether it was the last, so that the command is abandoned."""
+        calls = self._calls.get(name, [])
+        if call not in calls:
+            return False
+        if len(calls) == 1:
+            self.close(name)
+            return True
+        calls.remove(call)
+        self._count -= 1
+        return False
+
+    def _borrow_session(self) -> str:
+        if self._free_sessions:
+            return self._free_sessions.pop()
+        self._lent_count += 1
+        return f"{self._prefix}{self._lent_count}"
+
+    def _named(self, request: Command, session: str) -> Command:
+        number = self._last_numbers[session] = (
+            self._last_numbers.get(session, self._first_number) + 1
+        )
+        return request._replace(session=session, number=number)

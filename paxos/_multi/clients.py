@@ -1,0 +1,217 @@
+"""The client side of a node: it gets each command to the leader, and starts elections.
+
+A command waits at the node that its client called until that node applies it. So a client need not
+find the leader, and a change of leader loses nothing. Reads go through the log too, which makes
+them linearizable without a clock.
+
+There are no heartbeats. A node starts an election only when a client waits and the log does not
+grow, so an idle cluster sends nothing. Nothing in this module affects safety.
+"""
+
+from collections.abc import Iterable, Sequence
+from typing import Final
+
+from paxos._multi.commands import WRITES, Command, Name, Result, decode_batch, split_into_batches
+from paxos._multi.context import Context
+from paxos._multi.effects import Answer, Timer
+from paxos._multi.leader import MAX_QUEUED_COMMAND_COUNT, Leader
+from paxos._multi.learner import Learner
+from paxos._multi.messages import Forward, Have
+from paxos.protocol import Ballot, NodeId, node_name
+
+DETOUR_COMMAND_COUNT: Final = 1000
+"""After a command was overdue, this many are sent through all peers before a direct attempt."""
+_MAX_TIMEOUT_DOUBLING_COUNT: Final = 3
+
+
+class Clients:
+    """The commands that wait at one node, and its guess at who leads.
+
+    Attributes:
+        waiting: the commands of this node's clients that have no result yet.
+        highest: the highest ballot that this node has heard of. Its owner is taken for the leader.
+    """
+
+    def __init__(self, context: Context, learner: Learner, leader: Leader, highest: Ballot) -> None:
+        self.context = context
+        self.learner = learner
+        self.leader = leader
+        self.highest = highest
+        self.waiting: dict[Name, Command] = {}
+        self._must_resubmit = False
+        # What had happened when the election timer was last started.
+        self._applied_before = 0
+        self._waiting_before: frozenset[Name] = frozenset()
+        self._election_count = 0
+        self._links_down: set[NodeId] = set()
+        self._has_lost_leader = False
+        self._detour_count = 0
+        # The commands passed on for peers, and the last slot that each such peer has.
+        self._relayed: dict[Name, NodeId] = {}
+        self._relayed_applied: dict[NodeId, int] = {}
+
+    @property
+    def votes(self) -> bool:
+        """Whether this node's disk is the one that the store names. Only then may it vote."""
+        context = self.context
+        return self.learner.store.voting_disk(node_name(context.node_id)) == context.disk
+
+    # --- commands and results ---------------------------------------------------------
+
+    def on_requested(self, commands: Sequence[Command]) -> None:
+        """Take new commands. A write that the store has already applied is answered at once."""
+        self.waiting.update({command.name: command for command in commands})
+        self.answer_from_sessions(commands)
+        unanswered = [command for command in commands if command.name in self.waiting]
+        if unanswered:
+            self._submit(unanswered)
+            if Timer.ELECTION not in self.context.timers:
+                self._restart_timer()
+
+    def answer_from_sessions(self, commands: Iterable[Command]) -> None:
+        """Answer those writes whose result the store's sessions hold."""
+        store = self.learner.store
+        earlier = [(one.name, store.earlier_result(one)) for one in commands if one.op in WRITES]
+        self.answer([(name, result) for name, result in earlier if result is not None])
+
+    def answer(self, results: Iterable[tuple[Name, Result]]) -> None:
+        """Reply to the clients that wait for these results, once each."""
+        due = tuple(pair for pair in results if self.waiting.pop(pair[0], None) is not None)
+        if due:
+            self.context.emit(Answer(self.learner.applied, due))
+
+    def on_applied(self, value: str) -> None:
+        """Send the log to the peers for which this node passed on a command of the batch."""
+        self._election_count = 0
+        if not self._relayed:
+            return
+        names = [command.name for command in decode_batch(value)]
+        for peer in sorted({self._relayed.pop(name) for name in names if name in self._relayed}):
+            self._relayed_applied[peer] = self.learner.catch_up(peer, self._relayed_applied[peer])
+
+    # --- the way to the leader --------------------------------------------------------
+
+    def _submit(self, commands: Sequence[Command]) -> None:
+        context, believed = self.context, self.highest.node_id
+        if self.leader.ballot is not None:
+            self.leader.enqueue(commands, context.node_id)
+        elif self._detour_count == 0 and self._should_lead():
+            self.start_election()
+        elif (
+            self._detour_count > 0 or believed not in context.peers or believed in self._links_down
+        ):
+            # The leader may be cut off from this node only, so let the other nodes pass them on.
+            self._detour_count = max(0, self._detour_count - len(commands))
+            self.forward(commands, context.peers)
+        else:
+            self.forward(commands, [believed])
+
+    def _should_lead(self) -> bool:
+        """Return whether there is no other leader that this node could wait for."""
+        return self.votes and (
+            self.highest.node_id not in self.context.peers or self._has_lost_leader
+        )
+
+    def forward(
+        self, commands: Iterable[Command], peers: Iterable[NodeId], *, relayed: bool = False
+    ) -> None:
+        """Send commands to peers, in messages of at most one batch."""
+        batches = list(split_into_batches(commands, self.context.settings.batch_command_count))
+        for peer in peers:
+            for batch in batches:
+                self.context.send(peer, Forward(self.learner.applied, batch, relayed))
+
+    def on_forward(self, source: NodeId, message: Forward) -> None:
+        """Queue a peer's commands if this node leads or should, or else pass them on once."""
+        if self.leader.ballot is None and self._should_lead():
+            self.start_election()
+        if self.leader.ballot is not None:
+            self.leader.enqueue(message.commands, source)
+        elif message.relayed or self.highest.node_id not in self.context.peers:
+            self.context.ignore("this node does not lead")
+        else:
+            if len(self._relayed) > MAX_QUEUED_COMMAND_COUNT:
+                self._relayed.clear()
+            self._relayed.update({command.name: source for command in message.commands})
+            self._relayed_applied[source] = message.slot
+            self.forward(message.commands, [self.highest.node_id], relayed=True)
+
+    def hear_of(self, ballot: Ballot) -> None:
+        """Follow the owner of a ballot, if it is the highest so far."""
+        if ballot > self.highest:
+            self.highest = ballot
+            self._has_lost_leader, self._detour_count = False, 0
+            self.resign(f"it heard of the higher ballot {ballot}")
+
+    def resign(self, reason: str) -> None:
+        """Give up this node's ballot, if any, and submit all commands again after this step."""
+        self.leader.resign(reason)
+        self._must_resubmit = True
+
+    def resubmit(self) -> None:
+        """Submit the waiting commands again, if the leader may have dropped them."""
+        if self._must_resubmit and self.waiting:
+            self._restart_timer()
+            self._submit(list(self.waiting.values()))
+        self._must_resubmit = False
+
+    def on_link_changed(self, peer: NodeId, *, is_up: bool) -> None:
+        """Note the state of a link. Losing the leader's link saves the wait for a timeout."""
+        is_leader = peer == self.highest.node_id
+        if is_up:
+            self._links_down.discard(peer)
+            self._detour_count = 0
+            self._has_lost_leader &= not is_leader
+        elif peer not in self._links_down:
+            self._links_down.add(peer)
+            self._has_lost_leader |= is_leader
+        self._must_resubmit |= is_leader
+
+    # --- elections --------------------------------------------------------------------
+
+    def start_election(self) -> None:
+        """Become a candidate, with this node's waiting commands in the queue."""
+        self.highest = self.leader.start_election(self.highest)
+        self.leader.enqueue(self.waiting.values(), self.context.node_id)
+        self._has_lost_leader = self._must_resubmit = False
+        self._election_count += 1
+        self._restart_timer()
+
+    def on_election_timer(self) -> None:
+        """Act on the commands that have waited for a full timeout.
+
+        If the log has not grown either, the leader is probably gone. If it has, there is a leader
+        that these commands do not reach, and an election would only disturb it.
+        """
+        context = self.context
+        if not self.waiting:
+            if self.leader.election is not None:
+                self.leader.resign("its election timed out, and none of its clients is waiting")
+            return
+        overdue = [one for name, one in self.waiting.items() if name in self._waiting_before]
+        if overdue and not self.leader.leads:
+            if self.learner.applied == self._applied_before and self.votes:
+                self.start_election()
+                return
+            self.take_detour(overdue, context.peers)
+            for peer in context.peers:
+                context.send(peer, Have(self.learner.applied, lacks=True))
+        elif overdue:
+            # The queue may have been full.
+            proposed = {
+                c.name for slot in self.leader.open.values() for c in decode_batch(slot.value)
+            }
+            self._submit([command for command in overdue if command.name not in proposed])
+        self._restart_timer()
+
+    def take_detour(self, commands: Iterable[Command], peers: Iterable[NodeId]) -> None:
+        """Send commands through these peers, and the next commands through all peers."""
+        self._detour_count = DETOUR_COMMAND_COUNT
+        self.forward(commands, peers)
+
+    def _restart_timer(self) -> None:
+        self._applied_before, self._waiting_before = self.learner.applied, frozenset(self.waiting)
+        # A random timeout that doubles after each failure ends a duel between candidates.
+        doubling_count = min(max(self._election_count - 1, 0), _MAX_TIMEOUT_DOUBLING_COUNT)
+        least_ms = self.context.settings.election_timeout_ms << doubling_count
+        self.context.set_timer(Timer.ELECTION, least_ms, 2 * least_ms)

@@ -1,0 +1,208 @@
+"""Client commands, their results, and the batches that the slots hold."""
+
+import json
+import re
+from collections.abc import Iterable, Iterator
+from enum import StrEnum
+from functools import lru_cache
+from typing import Any, Final, NamedTuple
+
+MAX_KEY_BYTES: Final = 1024
+MAX_VALUE_BYTES: Final = 32 * 1024
+MAX_BATCH_BYTES: Final = 512 * 1024
+"""The size of a batch as JSON. Any one command fits, even if every byte of it is escaped."""
+MAX_NUMBER: Final = 2**62
+
+NO_OP: Final = "[]"
+"""The batch that fills a gap: it has no commands."""
+
+WRITES: Final = frozenset({"put", "delete", "cas"})
+READS: Final = frozenset({"get", "range"})
+COMPARED: Final = ("value", "created", "modified", "version")
+"""The fields of an :class:`Entry` that ``cas`` can compare."""
+
+Name = tuple[str, int]
+"""A command's session and number. No two different commands have the same name."""
+
+_ARGUMENTS: Final = {
+    # Each operation's required and optional arguments, besides its key.
+    "put": ({"value"}, set()),
+    "delete": (set(), set()),
+    "cas": ({"compare", "expected"}, {"value"}),
+    "get": (set(), set()),
+    "range": (set(), {"end"}),
+    "admit": ({"value", "expected"}, set[str]()),
+}
+_SESSION: Final = re.compile(r"[A-Za-z0-9._/-]{1,64}")
+_encoder: Final = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"))
+
+
+class Command(NamedTuple):
+    """One request to the store.
+
+    Attributes:
+        session: the sender. It has one write in progress at a time.
+        number: increases with each command of the session.
+        op: ``put``, ``delete``, ``cas`` (compare-and-swap), ``get``, ``range``, or ``admit``,
+            which gives a node's vote to a new disk.
+        key: the key; for ``range`` the first key; for ``admit`` the node's name.
+        value: the new value. A ``cas`` without one deletes. For ``admit``, the disk's name.
+        compare: the field that ``cas`` compares. The numbers of a missing key are 0.
+        expected: what that field must equal. For ``admit``, the current epoch.
+        end: the key before which ``range`` stops, if any.
+    """
+
+    session: str
+    number: int
+    op: str
+    key: str
+    value: str | None = None
+    compare: str | None = None
+    expected: str | int | None = None
+    end: str | None = None
+
+    @property
+    def name(self) -> Name:
+        """The session and the number."""
+        return self.session, self.number
+
+    def fields(self) -> dict[str, Any]:
+        """Return the fields that are set, as they appear in JSON."""
+        return {name: one for name, one in zip(self._fields, self, strict=True) if one is not None}
+
+
+class Entry(NamedTuple):
+    """A key's value, the revisions of its creation and last change, and its number of writes."""
+
+    value: str
+    created: int
+    modified: int
+    version: int
+
+
+class Status(StrEnum):
+    """What became of a command."""
+
+    OK = "ok"
+    MISMATCH = "mismatch"
+    """The comparison of a ``cas`` or an ``admit`` failed, so nothing changed."""
+    STORE_FULL = "store_full"
+    TOO_MANY_SESSIONS = "too_many_sessions"
+    SUPERSEDED = "superseded"
+    """Its session has moved on. It will not take effect now, but it may have earlier."""
+
+
+class Result(NamedTuple):
+    """The reply to a command.
+
+    Attributes:
+        revision: the store's revision after the command. Every change increases it by one.
+        found: whether the key existed before the command.
+        entry: what the key held before the command. A repeated result lacks it, because
+            sessions that kept old values would keep a full store full.
+        entries: the keys that a ``range`` found, sorted.
+        repeated: whether the write was applied earlier and this result comes from its session.
+    """
+
+    status: Status
+    revision: int
+    found: bool = False
+    entry: Entry | None = None
+    entries: tuple[tuple[str, Entry], ...] = ()
+    repeated: bool = False
+
+
+class InvalidCommand(ValueError):
+    """A command or batch that the store cannot run. The message says why."""
+
+
+def byte_count(text: str) -> int:
+    """Return the size of a text in UTF-8."""
+    return len(text) if text.isascii() else len(text.encode())
+
+
+def to_json(data: object) -> str:
+    """Return compact JSON, in which only quotes, backslashes and control characters are escaped."""
+    return _encoder.encode(data)
+
+
+def validate(command: Command) -> None:
+    """Raise :class:`InvalidCommand` unless the command is well formed and within the limits."""
+    if type(command.op) is not str or command.op not in _ARGUMENTS:
+        raise InvalidCommand(f"there is no operation {command.op!r:.40}")
+    if type(command.session) is not str or not _SESSION.fullmatch(command.session):
+        raise InvalidCommand("a session name has 1 to 64 letters, digits, dots, - or _")
+    _validate_number("the command's number", command.number)
+    required, optional = _ARGUMENTS[command.op]
+    given = command.fields().keys() - {"session", "number", "op", "key"}
+    if not required <= given <= required | optional:
+        raise InvalidCommand(f"{command.op} has the wrong arguments: {sorted(given)}")
+    _validate_text("key", command.key, MAX_KEY_BYTES)
+    if not command.key:
+        raise InvalidCommand("the key is empty")
+    if command.value is not None:
+        _validate_text("value", command.value, MAX_VALUE_BYTES)
+    if command.end is not None:
+        _validate_text("end of the range", command.end, MAX_KEY_BYTES)
+    if command.compare is not None and command.compare not in COMPARED:
+        raise InvalidCommand(f"cas cannot compare {command.compare!r:.40}")
+    if command.compare == "value":
+        _validate_text("expected value", command.expected, MAX_VALUE_BYTES)
+    elif command.expected is not None:
+        _validate_number("the expected number", command.expected)
+
+
+def _validate_number(what: str, number: object) -> None:
+    if type(number) is not int or not 0 <= number <= MAX_NUMBER:
+        raise InvalidCommand(f"{what} must be a whole number from 0 to {MAX_NUMBER}")
+
+
+def _validate_text(what: str, text: object, max_bytes: int) -> None:
+    if type(text) is not str:
+        raise InvalidCommand(f"the {what} must be text")
+    try:
+        size = byte_count(text)
+    except UnicodeEncodeError:
+        raise InvalidCommand(f"the {what} is not valid Unicode") from None
+    if size > max_bytes:
+        raise InvalidCommand(f"the {what} has {size:,} bytes; the limit is {max_bytes:,}")
+
+
+def encode_batch(commands: Iterable[Command]) -> str:
+    """Return the value of a slot that holds these commands."""
+    return to_json([command.fields() for command in commands])
+
+
+# Cached, because a node decodes a batch when it arrives, and again when it is applied.
+@lru_cache(maxsize=16)
+def decode_batch(value: str) -> tuple[Command, ...]:
+    """Return the commands of a slot's value, or raise :class:`InvalidCommand`."""
+    try:
+        if byte_count(value) > MAX_BATCH_BYTES:
+            raise InvalidCommand(f"it is larger than {MAX_BATCH_BYTES:,} bytes")
+        items = json.loads(value)
+        if type(items) is not list:
+            raise InvalidCommand("it is not a list")
+        commands = tuple(Command(**fields) for fields in items)
+        for command in commands:
+            validate(command)
+    except (ValueError, TypeError, RecursionError) as error:
+        raise InvalidCommand(f"invalid batch: {error}") from None
+    return commands
+
+
+def split_into_batches(
+    commands: Iterable[Command], max_count: int
+) -> Iterator[tuple[Command, ...]]:
+    """Split commands into groups of at most ``max_count`` commands and ``MAX_BATCH_BYTES``."""
+    batch: list[Command] = []
+    size = 1  # The opening bracket. Each command adds a comma or the closing bracket.
+    for command in commands:
+        added = byte_count(to_json(command.fields())) + 1
+        if batch and (len(batch) == max_count or size + added > MAX_BATCH_BYTES):
+            yield tuple(batch)
+            batch, size = [], 1
+        batch.append(command)
+        size += added
+    if batch:
+        yield tuple(batch)

@@ -1,0 +1,95 @@
+"""What the roles of one replica share: its place in the cluster, its settings and its effects."""
+
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from typing import Final
+
+from paxos._multi.commands import MAX_BATCH_BYTES, byte_count
+from paxos._multi.effects import Effect, Send, SetTimer, Timer
+from paxos._multi.messages import Message
+from paxos._multi.records import ORIGINAL_DISK
+from paxos.protocol import Ignore, NodeId
+from paxos.protocol.quorum import majority
+
+MAX_MESSAGE_BYTES: Final = MAX_BATCH_BYTES
+"""The total size of the values in one message. Only a snapshot can be larger."""
+
+
+@dataclass(frozen=True, slots=True)
+class Settings:
+    """Timeouts and sizes. They affect progress and speed, never safety.
+
+    Attributes:
+        election_timeout_ms: how long a client waits without progress before its node starts an
+            election. The actual wait is random, up to twice this, and grows after failures.
+        resend_interval_ms: how often the leader repeats unanswered messages at first.
+        window_slot_count: how many slots with new commands may be in phase 2 at once.
+        batch_command_count: the most commands in one slot.
+        message_value_count: the most values in one ``Promise`` or ``Entries``.
+        checkpoint_slot_count: a checkpoint is written after this many slots at the latest.
+        checkpoint_bytes: it is written earlier if the values since the last one are larger than
+            both this and the store.
+    """
+
+    election_timeout_ms: int = 500
+    resend_interval_ms: int = 100
+    window_slot_count: int = 2
+    batch_command_count: int = 256
+    message_value_count: int = 256
+    checkpoint_slot_count: int = 500
+    checkpoint_bytes: int = 1024 * 1024
+
+
+@dataclass(slots=True)
+class Context:
+    """One node's view of the cluster, and the effects of the current step.
+
+    Attributes:
+        members: all nodes, sorted.
+        disk: the name of this node's disk.
+        timers: the timers that are running.
+    """
+
+    node_id: NodeId
+    members: tuple[NodeId, ...]
+    settings: Settings = field(default_factory=Settings)
+    disk: str = ORIGINAL_DISK
+    timers: set[Timer] = field(default_factory=set)
+    effects: list[Effect] = field(default_factory=list)
+
+    @property
+    def quorum(self) -> int:
+        """The number of acceptors that form a quorum."""
+        return majority(len(self.members))
+
+    @property
+    def peers(self) -> tuple[NodeId, ...]:
+        """The other members, sorted."""
+        return tuple(member for member in self.members if member != self.node_id)
+
+    def emit(self, effect: Effect) -> None:
+        """Add an effect to the current step."""
+        self.effects.append(effect)
+
+    def send(self, to: NodeId, message: Message) -> None:
+        """Send a message after the effects so far."""
+        self.effects.append(Send(to, message))
+
+    def ignore(self, reason: str) -> None:
+        """Record why the input is ignored."""
+        self.effects.append(Ignore(reason))
+
+    def set_timer(self, timer: Timer, least_ms: int, most_ms: int) -> None:
+        """Start or restart a timer."""
+        self.timers.add(timer)
+        self.effects.append(SetTimer(timer, least_ms, most_ms))
+
+    def fitting_count(self, values: Iterable[str]) -> int:
+        """Return how many of the first values fit in one message. Any single batch does."""
+        count = size = 0
+        for value in values:
+            size += byte_count(value)
+            if count == self.settings.message_value_count or size > MAX_MESSAGE_BYTES:
+                break
+            count += 1
+        return count

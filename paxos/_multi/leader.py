@@ -1,0 +1,289 @@
+"""The leader: phase 1 once for all later slots, then phase 2 for each ("Paxos Made Simple" §3).
+
+Several nodes may believe that they lead. As in single-decree Paxos, that can delay progress, but
+the acceptors' promises keep it safe.
+"""
+
+from collections import deque
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from typing import Final
+
+from paxos._multi.commands import (
+    NO_OP,
+    Command,
+    Name,
+    decode_batch,
+    encode_batch,
+    split_into_batches,
+)
+from paxos._multi.context import Context
+from paxos._multi.effects import Elected, Learned, Opened, Origin, Persist, Resigned, Timer
+from paxos._multi.learner import Learner
+from paxos._multi.messages import Accept, Accepted, Commit, Prepare, Promise
+from paxos._multi.records import Checkpoint
+from paxos.protocol import Ballot, NodeId, Proposal, RoundRecord
+
+MAX_QUEUED_COMMAND_COUNT: Final = 4096
+RECOVERY_WINDOW_SLOT_COUNT: Final = 16
+"""How many slots of earlier leaders may be in phase 2 at once."""
+_MAX_RESEND_DOUBLING_COUNT: Final = 4
+
+
+@dataclass(slots=True)
+class Election:
+    """Phase 1 of one ballot.
+
+    Attributes:
+        first: the first slot that the candidate had not applied when it started.
+        awaited: for each acceptor whose report is incomplete, the slot where it continues.
+        reported: the highest-numbered proposal reported for each slot.
+    """
+
+    first: int
+    awaited: dict[NodeId, int]
+    reported: dict[int, Proposal] = field(default_factory=dict)
+
+
+@dataclass(slots=True)
+class OpenSlot:
+    """A slot in phase 2.
+
+    Attributes:
+        senders: the nodes whose clients wait for it.
+        acceptors: the nodes that have accepted it.
+    """
+
+    value: str
+    senders: set[NodeId]
+    acceptors: set[NodeId] = field(default_factory=set)
+
+
+class Leader:
+    """One node's proposer. Only ``round`` is on disk.
+
+    Attributes:
+        round: the highest round that this node has used.
+        ballot: the current ballot, if the node is a candidate or the leader.
+        election: the state of phase 1, while the node is a candidate.
+        backlog: the values that phase 1 dictated for the next slots.
+        queue: the commands that wait for a slot, each with the node that sent it.
+        open: the slots that are proposed and not yet applied.
+        peers_applied: the last slot that each peer has reported as applied.
+    """
+
+    def __init__(self, context: Context, learner: Learner, stored: Checkpoint) -> None:
+        self.context = context
+        self.learner = learner
+        self.round = stored.round
+        self.ballot: Ballot | None = None
+        self.election: Election | None = None
+        self.backlog: deque[tuple[str, Origin]] = deque()
+        self.queue: dict[Name, tuple[Command, NodeId]] = {}
+        self.open: dict[int, OpenSlot] = {}
+        self.next_slot = 0
+        self.peers_applied: dict[NodeId, int] = {}
+        self._resend_below = 0
+        self._resend_count = 0
+
+    @property
+    def leads(self) -> bool:
+        """Whether this node has completed phase 1 of its current ballot."""
+        return self.ballot is not None and self.election is None
+
+    # --- phase 1 ----------------------------------------------------------------------
+
+    def start_election(self, highest: Ballot) -> Ballot:
+        """Send Prepare, at a ballot above ``highest``, for all slots that are not applied here."""
+        context, first = self.context, self.learner.applied + 1
+        self.round = max(self.round, highest.round) + 1
+        self.ballot = Ballot(self.round, context.node_id)
+        self.election = Election(first, dict.fromkeys(context.members, first))
+        # The round is persisted first, so that a restart cannot use the ballot again.
+        context.emit(Persist(RoundRecord(first, self.round)))
+        for member in context.members:
+            context.send(member, Prepare(first, self.ballot))
+        self._expect_replies()
+        return self.ballot
+
+    def on_promise(self, source: NodeId, message: Promise) -> None:
+        """Collect an acceptor's report, and take over when a quorum's reports are complete."""
+        context, election = self.context, self.election
+        if election is None or message.ballot != self.ballot:
+            context.ignore("this node is not in phase 1 of that ballot")
+            return
+        if election.awaited.get(source) != message.slot:
+            context.ignore("this Promise is a duplicate")
+            return
+        for slot, proposal in message.accepted:
+            if slot not in election.reported or self.outranks(proposal, election.reported[slot]):
+                election.reported[slot] = proposal
+        if message.last is not None:
+            election.awaited[source] = message.last + 1
+            context.send(source, Prepare(message.last + 1, message.ballot))
+            return
+        del election.awaited[source]
+        promised = tuple(member for member in context.members if member not in election.awaited)
+        if len(promised) >= context.quorum:
+            context.emit(Elected(election.first, message.ballot, promised))
+            self.election, self.next_slot, self.peers_applied = None, election.first, {}
+            self.backlog = deque(self.unfinished_values(election))
+            self._expect_replies()
+
+    def outranks(self, one: Proposal, other: Proposal) -> bool:
+        """Return whether ``one`` wins over ``other`` as the report for a slot (§2.2)."""
+        return one.ballot > other.ballot
+
+    def unfinished_values(self, election: Election) -> list[tuple[str, Origin]]:
+        """Return what a new leader must propose before any new command.
+
+        A reported value may be chosen, so it is proposed again. A slot without a report below a
+        reported one is a gap: no later slot can be applied until it is filled, "by proposing, as
+        commands 136 and 137, a special 'no-op' command that leaves the state unchanged" (§3).
+        """
+        reported = election.reported
+        return [
+            (reported[slot].value, Origin.REPORTED) if slot in reported else (NO_OP, Origin.GAP)
+            for slot in range(election.first, max(reported, default=0) + 1)
+        ]
+
+    def resign(self, reason: str) -> None:
+        """Give up the ballot. No command is lost: each still waits at its client's node."""
+        if self.ballot is not None:
+            self.context.emit(Resigned(self.ballot, reason))
+        self.ballot, self.election = None, None
+        self.backlog, self.queue, self.open = deque(), {}, {}
+
+    # --- phase 2 ----------------------------------------------------------------------
+
+    def enqueue(self, commands: Iterable[Command], sender: NodeId) -> None:
+        """Queue commands for a slot. Beyond the limit they are dropped; their node resends them."""
+        for command in commands:
+            if len(self.queue) < MAX_QUEUED_COMMAND_COUNT:
+                self.queue[command.name] = command, sender
+
+    def propose(self) -> None:
+        """Open as many slots as the window allows.
+
+        The leader does not wait for one slot before it opens the next (pipelining). While the
+        window is full, commands collect in the queue, so batches grow with the load.
+        """
+        if not self.leads:
+            return
+        settings = self.context.settings
+        while self.backlog and len(self.open) < RECOVERY_WINDOW_SLOT_COUNT:
+            self._open_slot(*self.backlog.popleft(), senders=set())
+        while self.queue and not self.backlog and len(self.open) < settings.window_slot_count:
+            queued = (command for command, _ in self.queue.values())
+            batch = next(split_into_batches(queued, settings.batch_command_count))
+            senders = {self.queue.pop(command.name)[1] for command in batch}
+            self._open_slot(encode_batch(batch), Origin.CLIENTS, senders)
+
+    def _open_slot(self, value: str, origin: Origin, senders: set[NodeId]) -> None:
+        assert self.ballot is not None, "only the leader opens a slot"
+        slot, self.next_slot = self.next_slot, self.next_slot + 1
+        self.open[slot] = OpenSlot(value, senders)
+        self.context.emit(Opened(slot, self.ballot, value, origin))
+        accept = Accept(slot, self.ballot, value, chosen=self.learner.applied)
+        for member in self.context.members:
+            self.context.send(member, accept)
+        self._expect_replies()
+        if origin is Origin.REPORTED:
+            # The clients of the old leader have sent these commands again. One slot is enough.
+            for command in decode_batch(value):
+                if queued := self.queue.pop(command.name, None):
+                    senders.add(queued[1])
+
+    def on_accepted(self, source: NodeId, message: Accepted) -> None:
+        """Count a vote. The slot's value is chosen when a quorum has accepted it."""
+        slot = self.open.get(message.slot)
+        if slot is None or self._is_chosen(slot):
+            self.context.ignore("this node is not waiting for votes in that slot")
+        elif not self.counts(message):
+            self.context.ignore("it is a vote for another ballot")
+        else:
+            slot.acceptors.add(source)
+            if self._is_chosen(slot):
+                acceptors = tuple(sorted(slot.acceptors))
+                self.context.emit(Learned(message.slot, slot.value, self.ballot, acceptors))
+
+    def counts(self, vote: Accepted) -> bool:
+        """Return whether a vote is for the current ballot. An older one may be for another value."""
+        return vote.ballot == self.ballot
+
+    def _is_chosen(self, slot: OpenSlot) -> bool:
+        return len(slot.acceptors) >= self.context.quorum
+
+    def chosen_value(self, number: int) -> str | None:
+        """Return the value of an open slot, if a quorum has accepted it."""
+        slot = self.open.get(number)
+        return slot.value if slot is not None and self._is_chosen(slot) else None
+
+    def is_contradicted(self, number: int, chosen: str) -> bool:
+        """Return whether this leader did not propose the value that is chosen in a slot.
+
+        It must then resign, because its next Commit would declare its own value chosen.
+        """
+        return self.leads and (number not in self.open or self.open[number].value != chosen)
+
+    def on_applied(self, number: int, value: str) -> None:
+        """Close a slot. Nodes whose clients wait get a Commit now, and the others later."""
+        if self.queue:
+            for command in decode_batch(value):
+                self.queue.pop(command.name, None)
+        slot = self.open.pop(number, None)
+        if slot is None or self.ballot is None:
+            return
+        for peer in self.context.peers:
+            if peer in slot.senders or self.learner.has_epoch_ended():
+                self.context.send(peer, Commit(number, self.ballot))
+        self._expect_replies()
+
+    # --- lost messages ----------------------------------------------------------------
+
+    def on_resend_timer(self, reachable: tuple[NodeId, ...]) -> None:
+        """Repeat unanswered messages, less often each time. Stop when all are answered."""
+        context = self.context
+        repeats = [
+            (member, message)
+            for member in (context.node_id, *reachable)
+            for message in self._unanswered(member)
+        ]
+        for member, message in repeats:
+            context.send(member, message)
+        if repeats or (self.open and self._resend_below < self.next_slot):
+            doubling_count = min(self._resend_count, _MAX_RESEND_DOUBLING_COUNT)
+            delay_ms = context.settings.resend_interval_ms << doubling_count
+            context.set_timer(Timer.RESEND, delay_ms, delay_ms)
+            self._resend_count += 1
+        # A slot is repeated only when it has been open for a full interval.
+        self._resend_below = self.next_slot
+
+    def _unanswered(self, member: NodeId) -> list[Prepare | Accept | Commit]:
+        ballot, applied = self.ballot, self.learner.applied
+        if ballot is None:
+            return []
+        if self.election is not None:
+            awaited = self.election.awaited
+            return [Prepare(awaited[member], ballot)] if member in awaited else []
+        messages: list[Prepare | Accept | Commit] = [
+            Accept(number, ballot, slot.value, applied)
+            for number, slot in self.open.items()
+            if number < self._resend_below and member not in slot.acceptors
+        ]
+        if member != self.context.node_id and self.peers_applied.get(member, 0) < applied:
+            messages.append(Commit(applied, ballot))
+        return messages
+
+    def on_link_up(self, peer: NodeId) -> None:
+        """Resume the messages to a peer, which may have restarted and forgotten what it applied."""
+        self.peers_applied.pop(peer, None)
+        if self.ballot is not None:
+            self._expect_replies()
+
+    def _expect_replies(self) -> None:
+        """Make sure that the resend timer runs, at its shortest interval."""
+        if Timer.RESEND not in self.context.timers or self._resend_count > 1:
+            interval_ms = self.context.settings.resend_interval_ms
+            self.context.set_timer(Timer.RESEND, interval_ms, interval_ms)
+        self._resend_count = 0

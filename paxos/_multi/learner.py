@@ -1,0 +1,115 @@
+"""The learner: applies chosen values in slot order, and helps other nodes to catch up.
+
+What a node has learned is not written to disk, which leaves one sync per slot. After a restart the
+node continues from its last checkpoint, and gets the later values from a peer or from phase 1.
+"""
+
+from collections.abc import Container
+from itertools import count, takewhile
+from typing import ClassVar, Final
+
+from paxos._multi.commands import READS, Name, Result, byte_count, decode_batch
+from paxos._multi.context import Context
+from paxos._multi.effects import Applied, EpochStarted, Installed
+from paxos._multi.messages import EPOCH_SLOT_COUNT, Entries, Snapshot, epoch_of
+from paxos._multi.records import Checkpoint
+from paxos._multi.store import Store
+from paxos.protocol import NodeId
+
+_SNAPSHOT_BYTES_PER_REQUEST: Final = 1024 * 1024
+
+
+class Learner:
+    """One node's copy of the state machine.
+
+    Attributes:
+        applied: the last slot that is applied to ``store``.
+        log: the values of recent slots, for peers that are behind.
+        snapshot: the store at the last checkpoint, for peers that are further behind.
+    """
+
+    store_class: ClassVar[type[Store]] = Store
+
+    def __init__(self, context: Context, stored: Checkpoint) -> None:
+        self.context = context
+        self.applied = stored.slot
+        self.store = self.store_class.load(stored.store)
+        self.log: dict[int, str] = {}
+        self.snapshot = Snapshot(stored.slot, stored.store)
+        self._bytes_since_checkpoint = 0
+        self._requests_to_skip: dict[NodeId, int] = {}
+
+    def apply(self, value: str, awaited: Container[Name]) -> list[tuple[Name, Result]]:
+        """Run the batch of the next slot, and return the results of the awaited commands."""
+        self.applied += 1
+        self.log[self.applied] = value
+        self._bytes_since_checkpoint += byte_count(value)
+        results = []
+        for command in decode_batch(value):
+            if command.name in awaited:
+                results.append((command.name, self.store.run(command)))
+            elif command.op not in READS:
+                self.store.run(command)
+        self.context.emit(Applied(self.applied, value))
+        return results
+
+    def has_epoch_ended(self) -> bool:
+        """Return whether the last slot admitted a new disk."""
+        return self.store.epoch > epoch_of(self.applied)
+
+    def skip_to_next_epoch(self) -> None:
+        """Skip the remaining slots of the epoch, even those that the old disks have chosen.
+
+        Nothing is lost: no node applies those slots, so no client has had a reply from one.
+        """
+        self.applied = self.store.epoch * EPOCH_SLOT_COUNT
+        self.context.emit(EpochStarted(self.applied, tuple(sorted(self.store.disks.items()))))
+
+    def catch_up(self, peer: NodeId, peer_applied: int) -> int:
+        """Send a peer what follows the last slot that it has applied. Return the last slot sent."""
+        if peer_applied >= self.applied:
+            return peer_applied
+        first = peer_applied + 1
+        if first not in self.log:
+            self._send_snapshot(peer)
+            return self.snapshot.slot
+        slots = takewhile(self.log.__contains__, count(first))
+        last = peer_applied + self.context.fitting_count(self.log[slot] for slot in slots)
+        values = tuple(self.log[slot] for slot in range(first, last + 1))
+        self.context.send(peer, Entries(first, values, more=last < self.applied))
+        return last
+
+    def _send_snapshot(self, peer: NodeId) -> None:
+        # A peer keeps asking while a large snapshot is on its way, so some requests are skipped.
+        if self._requests_to_skip.get(peer, 0) > 0:
+            self._requests_to_skip[peer] -= 1
+            return
+        self._requests_to_skip[peer] = len(self.snapshot.store) // _SNAPSHOT_BYTES_PER_REQUEST
+        self.context.send(peer, self.snapshot)
+
+    def is_ahead(self, snapshot: Snapshot) -> bool:
+        """Return whether a snapshot is newer than the store. An older one would undo writes."""
+        return snapshot.slot > self.applied
+
+    def install(self, snapshot: Snapshot) -> None:
+        """Replace the store with a peer's snapshot."""
+        self.applied, self.store = snapshot.slot, self.store_class.load(snapshot.store)
+        self.log = {}
+        self.context.emit(Installed(snapshot.slot, snapshot.store))
+
+    def is_checkpoint_due(self) -> bool:
+        """Return whether enough slots were applied to make writing the whole store worthwhile."""
+        settings = self.context.settings
+        if self.applied - self.snapshot.slot >= settings.checkpoint_slot_count:
+            return True
+        return self._bytes_since_checkpoint >= max(settings.checkpoint_bytes, self.store.byte_count)
+
+    def take_snapshot(self) -> Snapshot:
+        """Serialise the store, and discard the values that the previous snapshot covers.
+
+        The values since then are kept, so a peer that is slightly behind needs no snapshot.
+        """
+        self.log = {slot: value for slot, value in self.log.items() if slot > self.snapshot.slot}
+        self.snapshot = Snapshot(self.applied, self.store.dump())
+        self._bytes_since_checkpoint = 0
+        return self.snapshot

@@ -1,0 +1,117 @@
+"""The messages between Multi-Paxos nodes. Each travels one way and begins with a slot."""
+
+from dataclasses import dataclass
+from typing import Final, get_args
+
+from paxos._multi.commands import Command
+from paxos._multi.records import Pairs
+from paxos.protocol import Ballot
+
+EPOCH_SLOT_COUNT: Final = 1_000_000_000
+"""An *epoch* is a range of slots in which the same disks vote. Replacing a disk starts the next."""
+
+
+def epoch_of(slot: int) -> int:
+    """Return a slot's epoch. Because the slot determines it, no message has to carry it."""
+    return slot // EPOCH_SLOT_COUNT
+
+
+@dataclass(frozen=True, slots=True)
+class Prepare:
+    """Phase 1(a), for this slot and all later ones."""
+
+    slot: int
+    ballot: Ballot
+
+
+@dataclass(frozen=True, slots=True)
+class Promise:
+    """Phase 1(b), with the accepted proposals from this slot on.
+
+    If they do not fit in one message, ``last`` is the last slot that this one reports on.
+    """
+
+    slot: int
+    ballot: Ballot
+    accepted: Pairs
+    last: int | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Accept:
+    """Phase 2(a). It also serves as ``Commit(chosen, ballot)``, which saves a message."""
+
+    slot: int
+    ballot: Ballot
+    value: str
+    chosen: int
+
+
+@dataclass(frozen=True, slots=True)
+class Accepted:
+    """Phase 2(b)."""
+
+    slot: int
+    ballot: Ballot
+
+
+@dataclass(frozen=True, slots=True)
+class Nack:
+    """A rejection of a Prepare or an Accept, because ``promised`` is higher."""
+
+    slot: int
+    ballot: Ballot
+    promised: Ballot
+
+
+@dataclass(frozen=True, slots=True)
+class Commit:
+    """Everything that was proposed *at this ballot* in the slots up to this one is chosen."""
+
+    slot: int
+    ballot: Ballot
+
+
+@dataclass(frozen=True, slots=True)
+class Have:
+    """The sender has applied the slots up to this one. With ``lacks`` it asks for later ones."""
+
+    slot: int
+    lacks: bool
+
+
+@dataclass(frozen=True, slots=True)
+class Entries:
+    """The chosen values from this slot on. With ``more``, the sender has further ones."""
+
+    slot: int
+    values: tuple[str, ...]
+    more: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class Snapshot:
+    """The store after this slot, for a node that needs values which the sender has discarded."""
+
+    slot: int
+    store: str
+
+
+@dataclass(frozen=True, slots=True)
+class Forward:
+    """Client commands for the leader, from a node that has applied up to this slot.
+
+    ``relayed`` marks the second hop, after which the commands are not passed on again.
+    """
+
+    slot: int
+    commands: tuple[Command, ...]
+    relayed: bool = False
+
+
+Message = (
+    Prepare | Promise | Accept | Accepted | Nack | Commit | Have | Entries | Snapshot | Forward
+)
+
+KINDS: Final[dict[type[Message], str]] = {kind: kind.__name__.lower() for kind in get_args(Message)}
+"""The name of each kind of message, as used in events and in the message filter's rules."""

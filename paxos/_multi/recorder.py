@@ -1,0 +1,216 @@
+"""Conversion of a replica's inputs and effects to log events, shared by all drivers.
+
+A driver writes the input's event before the first effect, a ``Send``'s before the message leaves,
+and a ``Persist``'s after the sync. It adds the header, the record's ``number`` to the event of a
+``Persist``, and ``after_ms`` to that of a ``SetTimer``. It logs changes of links by itself.
+"""
+
+import hashlib
+from collections.abc import Iterable, Mapping
+from functools import lru_cache
+from typing import Any, Final
+
+from paxos._multi import effects, messages
+from paxos._multi.commands import Command, Name, Result, decode_batch, to_json
+from paxos._multi.records import Checkpoint, Pairs, Record
+from paxos.events import Line, logged_value
+from paxos.protocol import AcceptorRecord, Ignore, NodeId, RoundRecord, node_name
+
+# One batch appears in about ten events, and a long one is hashed.
+_logged_batch: Final = lru_cache(maxsize=16)(logged_value)
+
+
+def input_event(
+    given: effects.Input,
+    done: Iterable[effects.Effect],
+    cause: str | None = None,
+    command_causes: Mapping[Name, str] | None = None,
+) -> Line | None:
+    """Return the event of an input.
+
+    Args:
+        done: the effects that the step returned.
+        cause: the ID of the event that sent the received message.
+        command_causes: the ID of the ``command_invoked`` event of each command that has one.
+    """
+    match given:
+        case effects.Received(source, message):
+            event = f"multi_{messages.KINDS[type(message)]}_received"
+            line = {"event": event, "source": node_name(source), **_message_fields(message)}
+            if cause is not None:
+                line["cause"] = cause
+            for effect in done:
+                if isinstance(effect, Ignore):
+                    line["ignored"] = effect.reason
+            return line
+        case effects.Requested(commands):
+            logged = [_received(command, command_causes or {}) for command in commands]
+            return {"event": "commands_received", "commands": logged}
+        case effects.Abandoned((session, number)):
+            return {"event": "command_abandoned", "session": session, "number": number}
+        case effects.TimerFired(timer, reachable):
+            return {
+                "event": "multi_timer_fired",
+                "timer": str(timer),
+                "reachable": _names(reachable),
+            }
+        case effects.LinkChanged():
+            return None
+
+
+def effect_event(effect: effects.Effect, cause: str | None = None) -> Line | None:
+    """Return the event of an effect. ``cause`` is that of the step's input."""
+    match effect:
+        case effects.Send(to, message):
+            event = f"multi_{messages.KINDS[type(message)]}_sent"
+            return {"event": event, "to": node_name(to), **_message_fields(message)}
+        case effects.Persist(record):
+            return _persisted(record)
+        case effects.SetTimer(timer):
+            return {"event": "multi_timer_set", "timer": str(timer)}
+        case effects.Answer(slot, results):
+            logged = [_result(name, result) for name, result in results]
+            return {"event": "commands_answered", "slot": slot, "results": logged}
+        case Ignore():
+            return None
+        case effects.Learned() | effects.Applied() | effects.Opened():
+            return _slot_event(effect, cause)
+        case _:
+            return _change_event(effect, cause)
+
+
+def recovered_event(stored: Checkpoint) -> Line:
+    """Return the event that reports what a node found on its disk at start-up."""
+    return {"event": "multi_recovered", **_checkpoint_fields(stored)}
+
+
+@lru_cache(maxsize=2)
+def digest(text: str) -> str:
+    """Return the SHA-256 by which events refer to a store or to the result of a range."""
+    return hashlib.sha256(text.encode()).hexdigest()
+
+
+def _slot_event(
+    note: effects.Learned | effects.Applied | effects.Opened, cause: str | None
+) -> Line:
+    line: Line = {"slot": note.slot, "value": _logged_batch(note.value)}
+    if isinstance(note, effects.Applied):
+        return {"event": "slot_applied", **line}
+    if isinstance(note, effects.Opened):
+        # The only event with the commands in full. The checker's model of the store needs them.
+        commands = [command.fields() for command in decode_batch(note.value)]
+        line |= {"ballot": str(note.ballot), "origin": str(note.origin), "commands": commands}
+        return {"event": "slot_opened", **line}
+    if note.ballot is not None:
+        line |= {"ballot": str(note.ballot), "acceptors": _names(note.acceptors)}
+    elif cause is not None:
+        line["learned_from"] = cause
+    return {"event": "slot_learned", **line}
+
+
+def _change_event(
+    note: effects.Elected | effects.Resigned | effects.Installed | effects.EpochStarted,
+    cause: str | None,
+) -> Line:
+    match note:
+        case effects.Elected(slot, ballot, acceptors):
+            line = {"slot": slot, "ballot": str(ballot), "acceptors": _names(acceptors)}
+            return {"event": "leader_elected", **line}
+        case effects.Resigned(ballot, reason):
+            return {"event": "leader_resigned", "ballot": str(ballot), "reason": reason}
+        case effects.Installed(slot, store):
+            source = {} if cause is None else {"learned_from": cause}
+            return {"event": "snapshot_installed", "slot": slot, "digest": digest(store), **source}
+        case effects.EpochStarted(slot, disks):
+            epoch = messages.epoch_of(slot)
+            return {"event": "epoch_started", "slot": slot, "epoch": epoch, "disks": dict(disks)}
+
+
+def _message_fields(message: messages.Message) -> Line:
+    line: Line = {"slot": message.slot}
+    match message:
+        case messages.Accept(_, ballot, value, chosen):
+            line |= {"ballot": str(ballot), "value": _logged_batch(value), "chosen": chosen}
+        case (
+            messages.Prepare(_, ballot) | messages.Accepted(_, ballot) | messages.Commit(_, ballot)
+        ):
+            line["ballot"] = str(ballot)
+        case messages.Promise(_, ballot, accepted, last):
+            line |= {"ballot": str(ballot), "accepted": _pairs(accepted)}
+            if last is not None:
+                line["last"] = last
+        case messages.Nack(_, ballot, promised):
+            line |= {"ballot": str(ballot), "promised": str(promised)}
+        case messages.Have(_, lacks):
+            line["lacks"] = lacks
+        case messages.Entries(slot, values, more):
+            line |= {"last": slot + len(values) - 1, "more": more}
+        case messages.Snapshot(_, store):
+            line["digest"] = digest(store)
+        case messages.Forward(_, commands, relayed):
+            line |= {"command_count": len(commands), "relayed": relayed}
+    return line
+
+
+def _persisted(record: Record) -> Line:
+    match record:
+        case RoundRecord(slot, round_):
+            return {"event": "multi_round_persisted", "slot": slot, "round": round_}
+        case AcceptorRecord(slot, promised, accepted):
+            proposal = accepted and {
+                "ballot": str(accepted.ballot),
+                "value": _logged_batch(accepted.value),
+            }
+            line = {"slot": slot, "promised": str(promised), "accepted": proposal}
+            return {"event": "multi_persisted", **line}
+        case Checkpoint():
+            return {"event": "checkpoint_persisted", **_checkpoint_fields(record)}
+
+
+def _checkpoint_fields(stored: Checkpoint) -> Line:
+    return {
+        "slot": stored.slot,
+        "digest": digest(stored.store),
+        "round": stored.round,
+        "promised": str(stored.promised),
+        "accepted": _pairs(stored.accepted),
+    }
+
+
+def _pairs(pairs: Pairs) -> list[Line]:
+    return [
+        {"slot": slot, "ballot": str(proposal.ballot), "value": logged_value(proposal.value)}
+        for slot, proposal in pairs
+    ]
+
+
+def _received(command: Command, causes: Mapping[Name, str]) -> Line:
+    line = command.fields()
+    for name in ("value", "expected"):
+        if isinstance(line.get(name), str):
+            line[name] = logged_value(line[name])
+    if command.name in causes:
+        line["cause"] = causes[command.name]
+    return line
+
+
+def _result(name: Name, result: Result) -> Line:
+    line: dict[str, Any] = {
+        "session": name[0],
+        "number": name[1],
+        "status": str(result.status),
+        "revision": result.revision,
+        "found": result.found,
+    }
+    if result.entry is not None:
+        line["entry"] = {**result.entry._asdict(), "value": logged_value(result.entry.value)}
+    if result.entries:
+        rows = [[key, *entry] for key, entry in result.entries]
+        line |= {"key_count": len(rows), "digest": digest(to_json(rows))}
+    if result.repeated:
+        line["repeated"] = True
+    return line
+
+
+def _names(nodes: Iterable[NodeId]) -> list[str]:
+    return [node_name(node) for node in nodes]

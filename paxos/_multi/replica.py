@@ -1,0 +1,239 @@
+"""One Multi-Paxos node: it routes each input to its roles, and holds the rules between them."""
+
+from typing import ClassVar
+
+from paxos._multi import effects
+from paxos._multi.acceptor import Acceptor
+from paxos._multi.clients import Clients
+from paxos._multi.context import Context
+from paxos._multi.leader import Leader
+from paxos._multi.learner import Learner
+from paxos._multi.messages import (
+    Accept,
+    Accepted,
+    Commit,
+    Entries,
+    Forward,
+    Have,
+    Message,
+    Nack,
+    Prepare,
+    Promise,
+    Snapshot,
+    epoch_of,
+)
+from paxos._multi.records import Checkpoint
+from paxos.protocol import Ballot, NodeId, Proposal
+
+
+class Replica:
+    """A node's acceptor, leader, learner and client side, started from what its disk holds."""
+
+    # A broken variant replaces one of these classes, or overrides a method below.
+    acceptor_class: ClassVar[type[Acceptor]] = Acceptor
+    learner_class: ClassVar[type[Learner]] = Learner
+    leader_class: ClassVar[type[Leader]] = Leader
+    clients_class: ClassVar[type[Clients]] = Clients
+
+    def __init__(self, context: Context, stored: Checkpoint) -> None:
+        self.context = context
+        self.acceptor = self.acceptor_class(context, stored)
+        self.learner = self.learner_class(context, stored)
+        self.leader = self.leader_class(context, self.learner, stored)
+        self.clients = self.clients_class(context, self.learner, self.leader, stored.promised)
+
+    def step(self, given: effects.Input) -> list[effects.Effect]:
+        """Handle one input, and return the effects in the order in which they must happen."""
+        context = self.context
+        match given:
+            case effects.Received(source, message):
+                self.on_message(source, message)
+            case effects.Requested(commands):
+                self.clients.on_requested(commands)
+            case effects.Abandoned(name):
+                self.clients.waiting.pop(name, None)
+            case effects.TimerFired(timer, reachable):
+                context.timers.discard(timer)
+                if timer is effects.Timer.ELECTION:
+                    self.clients.on_election_timer()
+                else:
+                    self.leader.on_resend_timer(reachable)
+            case effects.LinkChanged(peer, is_up):
+                self.clients.on_link_changed(peer, is_up=is_up)
+                if is_up:
+                    self.leader.on_link_up(peer)
+                    self._ask_for_entries(peer)
+        self.restart_outdated_election()
+        self.clients.resubmit()
+        self.leader.propose()
+        done, context.effects = context.effects, []
+        return done
+
+    def on_message(self, source: NodeId, message: Message) -> None:
+        """Pass a message to its handler."""
+        match message:
+            case Prepare() | Accept():
+                self.on_vote_request(source, message)
+            case Promise():
+                self.leader.on_promise(source, message)
+            case Accepted():
+                self.leader.on_accepted(source, message)
+                self._apply_chosen_slots()
+            case Nack():
+                self.clients.hear_of(message.promised)
+            case Commit():
+                self.on_commit(source, message)
+            case Have():
+                self.leader.peers_applied[source] = message.slot
+                if message.lacks:
+                    self.learner.catch_up(source, message.slot)
+            case Entries():
+                self.on_entries(source, message)
+            case Snapshot():
+                self.on_snapshot(source, message)
+            case Forward():
+                self.clients.on_forward(source, message)
+
+    # --- voting -----------------------------------------------------------------------
+
+    def on_vote_request(self, source: NodeId, message: Prepare | Accept) -> None:
+        """Pass a Prepare or an Accept to the acceptor, if this node may vote in that slot."""
+        if epoch_of(message.slot) > epoch_of(self.learner.applied):
+            # This node does not know yet whether its disk votes in that epoch.
+            self._ask_for_entries(source)
+            return
+        if self.is_closed(message.slot):
+            self.learner.catch_up(source, message.slot - 1)
+            return
+        if not self.clients.votes:
+            self.context.ignore("this node's disk does not vote")
+        elif isinstance(message, Prepare):
+            self.acceptor.on_prepare(source, message)
+        else:
+            self.acceptor.on_accept(source, message)
+        self.clients.hear_of(message.ballot)
+        if isinstance(message, Accept):
+            self._learn_up_to(message.chosen, message.ballot)
+
+    def is_closed(self, slot: int) -> bool:
+        """Return whether this node has applied a slot, and so no longer votes in it.
+
+        It sends the chosen value instead. Because of this rule a node may forget its old votes,
+        which keeps the disk small and a Promise short.
+        """
+        return slot <= self.learner.applied
+
+    def restart_outdated_election(self) -> None:
+        """Start a new ballot if this candidate has since applied the first slot of its Prepare.
+
+        Otherwise it could propose a new value in that slot, along with a Commit that covers it.
+        """
+        election = self.leader.election
+        if election is None or election.first > self.learner.applied:
+            return
+        if self.clients.waiting or self.leader.queue:
+            self.clients.start_election()
+        else:
+            self.leader.resign("its commands were chosen without it")
+
+    # --- learning ---------------------------------------------------------------------
+
+    def on_commit(self, source: NodeId, message: Commit) -> None:
+        """Apply what the leader declares chosen, and report how far that got this node."""
+        self.clients.hear_of(message.ballot)
+        # In another epoch the same ballot may have belonged to another disk of the same node.
+        if epoch_of(message.slot) == epoch_of(self.learner.applied):
+            self._learn_up_to(message.slot, message.ballot)
+        applied = self.learner.applied
+        self.context.send(source, Have(applied, lacks=applied < message.slot))
+
+    def _learn_up_to(self, chosen: int, ballot: Ballot) -> None:
+        while self.learner.applied < chosen:
+            proposal = self.acceptor.accepted.get(self.learner.applied + 1)
+            if proposal is None or not self.is_committed(proposal, ballot):
+                return
+            self._learn(proposal.value)
+
+    def is_committed(self, proposal: Proposal, ballot: Ballot) -> bool:
+        """Return whether a Commit at ``ballot`` covers a proposal. Any other may have lost."""
+        return proposal.ballot == ballot
+
+    def on_entries(self, source: NodeId, message: Entries) -> None:
+        """Apply the chosen values that a peer sent, and ask for more if there are any."""
+        before = self.learner.applied
+        for slot, value in enumerate(message.values, message.slot):
+            if slot == self.learner.applied + 1:
+                self._learn(value)
+        self._apply_chosen_slots()
+        has_advanced = self.learner.applied > before
+        if (has_advanced and message.more) or message.slot > self.learner.applied + 1:
+            self._ask_for_entries(source)
+        elif not has_advanced:
+            self.context.ignore("this node has already applied these slots")
+        if has_advanced and self.leader.election is not None and self.clients.waiting:
+            # A busy leader that this node cannot reach would keep it behind in every election.
+            self.clients.take_detour(self.clients.waiting.values(), [source])
+
+    def on_snapshot(self, source: NodeId, message: Snapshot) -> None:
+        """Jump ahead to a peer's snapshot, and ask for the slots that follow it."""
+        if not self.learner.is_ahead(message):
+            self.context.ignore("this node has already applied these slots")
+            return
+        # A leader cannot tell whether the skipped slots hold the values that it proposed.
+        self.clients.resign("it fell behind and installed a snapshot")
+        self.learner.install(message)
+        self._write_checkpoint()
+        self.clients.answer_from_sessions(list(self.clients.waiting.values()))
+        self._ask_for_entries(source)
+
+    def _ask_for_entries(self, peer: NodeId) -> None:
+        self.context.send(peer, Have(self.learner.applied, lacks=True))
+
+    def _learn(self, value: str) -> None:
+        """Apply the next slot, whose value another node has reported as chosen."""
+        slot = self.learner.applied + 1
+        if self.leader.is_contradicted(slot, value):
+            self.clients.resign(f"another leader's value was chosen in slot {slot}")
+        self.context.emit(effects.Learned(slot, value))
+        self._apply(value)
+
+    def _apply_chosen_slots(self) -> None:
+        while (value := self.leader.chosen_value(self.learner.applied + 1)) is not None:
+            self._apply(value)
+
+    def _apply(self, value: str) -> None:
+        results = self.learner.apply(value, self.clients.waiting)
+        self.acceptor.accepted.pop(self.learner.applied, None)
+        self.clients.answer(results)
+        self.clients.on_applied(value)
+        self.leader.on_applied(self.learner.applied, value)
+        if self.learner.has_epoch_ended():
+            self.start_next_epoch()
+        elif self.learner.is_checkpoint_due():
+            self._write_checkpoint()
+
+    def start_next_epoch(self) -> None:
+        """Move to the first slot of the new set of disks, for which phase 1 has not run yet."""
+        was_leader = self.leader.leads
+        self.clients.resign("the epoch ended")
+        self.learner.skip_to_next_epoch()
+        self._write_checkpoint()
+        if was_leader and self.clients.votes:
+            self.clients.start_election()
+
+    # --- compaction -------------------------------------------------------------------
+
+    def _write_checkpoint(self) -> None:
+        snapshot = self.learner.take_snapshot()
+        self.acceptor.accepted = dict(self.acceptor.accepted_from(snapshot.slot + 1))
+        self.context.emit(effects.Persist(self.checkpoint(snapshot)))
+
+    def checkpoint(self, snapshot: Snapshot) -> Checkpoint:
+        """Return the record that replaces all older ones, so it must repeat what they still hold."""
+        return Checkpoint(
+            snapshot.slot,
+            snapshot.store,
+            self.leader.round,
+            self.acceptor.promised,
+            self.acceptor.accepted_from(snapshot.slot + 1),
+        )

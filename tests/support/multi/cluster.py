@@ -1,0 +1,188 @@
+"""Multi-Paxos replicas whose messages and timers are driven by a test, one at a time."""
+
+import random
+from collections import defaultdict
+from typing import NamedTuple
+
+from paxos._multi import effects, recorder
+from paxos._multi.calls import Calls
+from paxos._multi.commands import Command
+from paxos._multi.context import Context, Settings
+from paxos._multi.invariants import broken_invariants
+from paxos._multi.messages import Message
+from paxos._multi.records import ORIGINAL_DISK, Checkpoint, recover
+from paxos._multi.replica import Replica
+from paxos.events import line_id, problems
+from paxos.protocol import Stored, node_name
+
+
+class Packet(NamedTuple):
+    """A message in flight, with the ID of the event that sent it."""
+
+    source: int
+    to: int
+    message: Message
+    cause: str
+
+
+class Cluster:
+    """Nodes 1 to ``size``. Writes are durable at once, and every step's invariants are asserted.
+
+    Attributes:
+        network: the messages in flight, oldest first.
+        results: each command's result, by its name.
+        lines: the event log.
+    """
+
+    def __init__(self, size=3, replica_class=Replica, **settings):
+        self.members = tuple(range(1, size + 1))
+        self.replica_class, self.settings = replica_class, Settings(**settings)
+        self.replicas, self.calls = {}, {}
+        self.disk_names = dict.fromkeys(self.members, ORIGINAL_DISK)
+        self.disks = {node: (None, {}) for node in self.members}
+        self.network, self.results, self.lines = [], {}, []
+        self._incarnations, self._seqs = defaultdict(int), {}
+        for node in self.members:
+            self.start(node)
+
+    def __getitem__(self, node):
+        return self.replicas[node]
+
+    def start(self, node):
+        """Start a node from its disk, or restart it."""
+        self._incarnations[node] += 1
+        self._seqs[node] = 0
+        disk, stored = self.disk_names[node], recover(*self.disks[node])
+        context = Context(node, self.members, self.settings, disk)
+        self.replicas[node] = self.replica_class(context, stored)
+        self.calls[node] = Calls(node_name(node), disk, self._incarnations[node])
+        started = {"event": "node_started", "cluster": "test", "settings": {}, "variant": None}
+        members = [node_name(member) for member in self.members]
+        self._log(node, started | {"members": members, "protocol": "multi", "disk": disk})
+        self._log(node, recorder.recovered_event(stored))
+        self._log(node, {"event": "node_ready", "instance_count": len(stored.accepted)})
+
+    def kill(self, node):
+        """Stop a node. Messages that reach it while it is down are lost."""
+        del self.replicas[node]
+
+    def replace_disk(self, node, name):
+        """Start a node on a new, empty disk."""
+        self.disk_names[node], self.disks[node] = name, (None, {})
+        self.start(node)
+
+    def request(self, node, op, key, value=None, *, session="", number=0, **arguments):
+        """Send a client's command to a node, and return its name."""
+        request = Command(session, number, op, key, value, **arguments)
+        command = self.calls[node].open(request, object(), votes=self[node].clients.votes)
+        self.step(node, effects.Requested((command,)))
+        return command.name
+
+    def take(self, kind=None, source=None, to=None, slot=None):
+        """Remove the matching messages from the network and return them, to delay or lose them."""
+        taken, kept = [], []
+        for packet in self.network:
+            found = type(packet.message), packet.source, packet.to, packet.message.slot
+            pairs = zip((kind, source, to, slot), found, strict=True)
+            (taken if all(want in (None, has) for want, has in pairs) else kept).append(packet)
+        self.network = kept
+        return taken
+
+    def deliver(self, packets):
+        """Deliver messages that :meth:`take` returned."""
+        for source, to, message, cause in packets:
+            if to in self.replicas:
+                self.step(to, effects.Received(source, message), cause)
+
+    def flush(self, is_lost=lambda _packet: False):
+        """Deliver messages in order until there are none, without firing a timer."""
+        for _ in range(100_000):
+            if not self.network:
+                return
+            packet = self.network.pop(0)
+            if not is_lost(packet):
+                self.deliver([packet])
+        raise AssertionError("the nodes keep sending messages")
+
+    def fire(self, node, timer):
+        """Fire a running timer."""
+        assert timer in self[node].context.timers
+        reachable = tuple(peer for peer in sorted(self.replicas) if peer != node)
+        self.step(node, effects.TimerFired(timer, reachable))
+
+    def timers(self):
+        """Return the running timers with their nodes, resend timers first."""
+        order = (effects.Timer.RESEND, effects.Timer.ELECTION)
+        nodes = sorted(self.replicas)
+        return [(n, timer) for timer in order for n in nodes if timer in self[n].context.timers]
+
+    def settle(self):
+        """Deliver messages and fire timers until the cluster is idle."""
+        for _ in range(1000):
+            self.flush()
+            if not self.timers():
+                return
+            self.fire(*self.timers()[0])
+        raise AssertionError("the cluster does not become idle")
+
+    def step(self, node, given, cause=None):
+        """Pass an input to a node, carry out its effects and return them."""
+        done = self[node].step(given)
+        if self.replica_class is Replica:
+            assert broken_invariants(self[node]) == []
+        self._log(node, recorder.input_event(given, done, cause))
+        for effect in done:
+            event = recorder.effect_event(effect, cause)
+            if isinstance(effect, effects.Persist):
+                self._write(node, effect.record)
+                event["number"] = self._seqs[node]
+            elif isinstance(effect, effects.SetTimer):
+                event["after_ms"] = effect.least_ms
+            event_id = self._log(node, event)
+            if isinstance(effect, effects.Send):
+                self.network.append(Packet(node, effect.to, effect.message, event_id))
+            elif isinstance(effect, effects.Answer):
+                for name, result in effect.results:
+                    self.calls[node].close(name)
+                    self.results[name] = result
+        return done
+
+    def _write(self, node, record):
+        if isinstance(record, Checkpoint):
+            self.disks[node] = record, {}
+        else:
+            slots = self.disks[node][1]
+            slots[record.instance] = slots.get(record.instance, Stored()).with_record(record)
+
+    def _log(self, node, event):
+        if event is None:
+            return None
+        self._seqs[node] += 1
+        header = {"v": 1, "node": node_name(node), "incarnation": self._incarnations[node]}
+        line = header | {"seq": self._seqs[node], "at_ns": 1000 * len(self.lines)} | event
+        assert problems(line) == []
+        self.lines.append(line)
+        return line_id(line)
+
+
+def random_run(seed, replica_class=Replica, step_count=400):
+    """Return an idle cluster after random commands, lost and late messages, and restarts."""
+    rng = random.Random(seed)
+    small = {"checkpoint_slot_count": 6, "message_value_count": 2}
+    cluster = Cluster(rng.choice([3, 5]), replica_class, **small)
+    for step in range(step_count):
+        draw, node = rng.random(), rng.choice(cluster.members)
+        if draw < 0.08:
+            op = rng.choice(["put", "put", "get", "delete"])
+            cluster.request(node, op, rng.choice("ab"), f"v{step}" if op == "put" else None)
+        elif draw < 0.09:
+            cluster.start(node)
+        elif draw < 0.13 or not cluster.network:
+            if cluster.timers():
+                cluster.fire(*rng.choice(cluster.timers()))
+        else:
+            newest = len(cluster.network) - 1
+            packet = cluster.network.pop(rng.randint(0, newest if draw < 0.3 else min(newest, 3)))
+            cluster.deliver([packet] * rng.choices([0, 1, 2], [1, 12, 1])[0])
+    cluster.settle()
+    return cluster
