@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Final
 
+from paxos._multi.records import Checkpoint
 from paxos.protocol import Record
 from paxos.storage import Storage
 
@@ -57,6 +58,20 @@ class DiskThread:
             StorageFailed: the write or sync failed. It is never retried; the process must exit.
         """
         return await self._run(records, sync=True)
+
+    async def checkpoint(self, record: Checkpoint) -> int:
+        """Replace all records of a Multi-Paxos disk with a checkpoint, and return its number.
+
+        Raises:
+            StorageFailed: a write or sync failed. It is never retried; the process must exit.
+        """
+        return await asyncio.wrap_future(self._writer.submit(self._compact, record))
+
+    def _compact(self, record: Checkpoint) -> int:
+        self._began_s = time.monotonic()
+        number = self._storage.checkpoint(record)
+        self._began_s = None
+        return number
 
     async def _run(self, records: Sequence[Record], *, sync: bool) -> list[int]:
         may_block = self._quick_count >= QUICK_COUNT and self._is_calm()

@@ -53,12 +53,20 @@ class Replacement:
         incarnation: the incarnation of the node's next start.
         aside: the subdirectory that holds the old disk, or "" if nothing was left of it.
         voters: the nodes whose healthy disks were formatted to vote.
-        disk: the name of a new Multi-Paxos disk.
+        disk: the name of a new Multi-Paxos disk, or "".
     """
 
     incarnation: int
     aside: str
     voters: tuple[NodeId, ...]
+    # Not a field, because `node recover` prints the fields and a single-decree disk has no name.
+    disk = ""
+
+
+@dataclass(frozen=True, slots=True)
+class _NamedReplacement(Replacement):
+    """The result of replacing a Multi-Paxos disk."""
+
     disk: str = ""
 
 
@@ -103,7 +111,8 @@ def replace_disk(
         aside = _move_aside(folder, files)
         files.rename(RECOVERING, segment_name(1))
         files.sync_directory()
-    return Replacement(starts + 1, aside, tuple(found.voters), record.disk)
+    done = starts + 1, aside, tuple(found.voters)
+    return _NamedReplacement(*done, disk) if protocol == "multi" else Replacement(*done)
 
 
 def need_replacement(found: Survey, node_id: NodeId, *, protocol: str = "single") -> None:
