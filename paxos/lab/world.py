@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from typing import Any, Final, Protocol
 
 from paxos.events import Line
+from paxos.lab._kv import KvClient
 from paxos.lab.errors import NotPossible
 from paxos.scenario import Lines
 from paxos.scenario import model as do
@@ -264,6 +265,11 @@ class World(ABC):
     def hand(self) -> Hand:
         """The interface for manual delivery."""
         raise self._lacks("hand over messages and timers")
+
+    @property
+    def _kv(self) -> KvClient | None:
+        """The interface to the key-value store, if the nodes run Multi-Paxos."""
+        return None
 
     def check(self, action: do.Action) -> None:
         """Raise ``NotPossible`` if this world does not support the action."""

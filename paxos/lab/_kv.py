@@ -1,0 +1,54 @@
+"""The interface through which the step runner's clients use a Multi-Paxos cluster's store."""
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Protocol
+
+
+@dataclass(frozen=True, slots=True)
+class KvRequest:
+    """One call to one node.
+
+    Attributes:
+        op: ``put``, ``get``, ``delete`` or ``cas``.
+        compare: the field that ``cas`` compares: ``value``, or ``version`` (0 for a missing key).
+        session: with ``number``, the name under which a write can be retried safely. If it is
+            empty, the node lends a session for this call only.
+    """
+
+    node: str
+    op: str
+    key: str
+    timeout_s: float
+    value: str | None = None
+    compare: str | None = None
+    expected: str | int | None = None
+    session: str = ""
+    number: int = 0
+
+
+@dataclass(frozen=True, slots=True)
+class KvReply:
+    """The result of a call, with the fields of the ``command_completed`` event.
+
+    Attributes:
+        outcome: ``ok``, ``failed`` (this call had no effect) or ``unknown``.
+        status: with ``ok``, either ``ok`` or ``mismatch`` (the comparison failed).
+        found: whether the key existed before the command, if the reply says so.
+        value: what the key held before the command, if the reply says so.
+        reason: an explanation, if the outcome is not ``ok``.
+    """
+
+    outcome: str
+    status: str | None = None
+    revision: int | None = None
+    found: bool | None = None
+    value: str | None = None
+    reason: str = ""
+
+
+class KvClient(Protocol):
+    """Calls to the store, in a world whose nodes run Multi-Paxos."""
+
+    def call(self, request: KvRequest, cause: str, answer: Callable[[KvReply], None]) -> None:
+        """Send the request logged as event ``cause``. ``answer`` is called once, by its timeout."""
