@@ -17,6 +17,9 @@ batch was written. ``crc`` is the CRC-32 of record and mark. The record kinds ar
 (a start), ``acceptor`` (the acceptor's state in one instance; the last one counts),
 ``round`` (the proposer's highest round), ``learned``, and ``sealed`` (end of a segment).
 
+A Multi-Paxos disk (version 3) also has ``checkpoint`` records. Each begins a segment and
+replaces all earlier segments, which are removed once it is durable.
+
 **Why nothing is lost.** A record overwrites padding, so a sync has only the record's bytes
 to flush. Every other change replaces a file atomically: write a temporary file, sync it,
 rename it, sync the directory. That is how a new segment is created, and how each start
@@ -44,6 +47,7 @@ Modules:
 
 - ``storage``, ``recovery``, ``formatting``: writing, reading and initialising a directory.
 - ``records``, ``segments``, ``tail``: one line, one file, and a file's torn end.
+- ``_checkpoints``: the checkpoint record, and removal of the segments before it.
 - ``files``, ``virtual``: the file system interface and an in-memory implementation.
 - ``keeping``: the storage operations that a broken variant can replace.
 - ``errors``, ``damage``: exceptions and disk fault injection.

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
-from typing import TypeVar, TypeVarTuple
+from typing import Final, TypeVar, TypeVarTuple
 
 from paxos._multi.records import Checkpoint
 from paxos.protocol import NodeId, Record, node_name
@@ -29,6 +29,8 @@ from paxos.storage.segments import RESERVE_BYTES, _segment_indexes, make_segment
 _Arguments = TypeVarTuple("_Arguments")
 _Result = TypeVar("_Result")
 
+_CHECKPOINT_ROOM_LIMIT_BYTES: Final = 2 * 1024 * 1024
+
 
 class Storage:
     """A node's open state directory. Records are appended, then made durable.
@@ -54,6 +56,7 @@ class Storage:
         # The last durable record's number, written as the next batch's mark. None in version 1.
         self._synced = self._record_count if disk.segment.marked else None
         self._failure: str | None = None
+        self._appended_byte_count = 0
         self._format = disk.format
         self._incarnation = disk.recovered.incarnation
 
@@ -120,11 +123,15 @@ class Storage:
     def _compact(self, name: str, line: bytes) -> None:
         """Begin a segment with a checkpoint, and remove the older ones once it is durable."""
         older = _segment_indexes(self._files.names())
-        byte_count = make_segment(self._files, name, line, self.segment_room_bytes)
+        # About as much will be appended before the next checkpoint as since the last one.
+        # Room for all of it saves the three syncs of each further segment.
+        expected = min(self._appended_byte_count * 9 // 8, _CHECKPOINT_ROOM_LIMIT_BYTES)
+        room = self.segment_room_bytes and max(self.segment_room_bytes, expected)
+        byte_count = make_segment(self._files, name, line, room)
         remove_segments(self._files, [segment_name(old) for old in older if old <= self._index])
         self._index, self._name = self._index + 1, name
         self._end, self._byte_count = len(line), byte_count
-        self._record_count += 1
+        self._record_count, self._appended_byte_count = self._record_count + 1, 0
         self._move_mark()
 
     def _move_mark(self) -> None:
@@ -144,6 +151,7 @@ class Storage:
         if data:
             self._files.write(self._name, self._end, data)
         self._end += len(data)
+        self._appended_byte_count += len(data)
         self._record_count += record_count
 
     def _next_segment(self, size: int) -> None:

@@ -25,6 +25,7 @@ steps = st.lists(
         st.tuples(st.just("sync"), names),
         st.tuples(st.just("failing sync"), names),
         st.tuples(st.just("rename"), names, names),
+        st.tuples(st.just("remove"), names),
         st.tuples(st.just("sync_directory")),
     ),
     max_size=14,
