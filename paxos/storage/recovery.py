@@ -161,8 +161,8 @@ def read_disk(files: Files) -> SoundDirectory:
         if active is None:
             marked, offset = previous is not None and previous.marked, 0
             if position == start:
-                found, offset = read_checkpoint(name, data)
-                replay = Replay(found.format, found.incarnation, {}, found.number, found.checkpoint)
+                base, offset = read_checkpoint(name, data)
+                replay = Replay(base.format, base.incarnation, {}, base.number, base.checkpoint)
                 marked = True
             number = replay.record_count + 1
             segment = read_segment(name, data, number, marked=marked, offset=offset)
