@@ -110,6 +110,7 @@ class ControlService:
             variant=self._config.unsafe_variant,
             settings=wire.Settings(**self._driver.settings.shown()),
             peer_incarnations={number: peer.incarnation for number, peer in self._peers.items()},
+            protocol="single",
         )
 
     async def set_gate(self, request: wire.SetGateRequest, _context: Context) -> wire.SetGateReply:
@@ -267,6 +268,18 @@ class ControlService:
         self._stop("asked to by the control service")
         return wire.ShutdownReply()
 
+    async def replica_state(
+        self, _request: wire.ReplicaStateRequest, _context: Context
+    ) -> wire.ReplicaStateReply:
+        """Reject the call, which only a Multi-Paxos node answers."""
+        raise _needs_multi_paxos("ReplicaState")
+
+    async def configure_replica(
+        self, _request: wire.ConfigureReplicaRequest, _context: Context
+    ) -> wire.ConfigureReplicaReply:
+        """Reject the call, which only a Multi-Paxos node answers."""
+        raise _needs_multi_paxos("ConfigureReplica")
+
     # --- methods that need an unsafe setting ----------------------------------
 
     async def fail_disk(
@@ -375,6 +388,11 @@ class ControlService:
         _check_rule_numbers(rule, action)
         given = {field.name: getattr(rule, field.name) for field in dataclasses.fields(Rule)}
         return Rule(**given | {"action": action, "kinds": tuple(rule.kinds)})
+
+
+def _needs_multi_paxos(method: str) -> Refused:
+    sentence = f"this node runs single-decree Paxos, and {method} needs PAXOS_PROTOCOL=multi"
+    return Refused(grpc.StatusCode.FAILED_PRECONDITION, "another protocol", sentence)
 
 
 def _check_rule_numbers(rule: wire.GateRule, action: Action) -> None:

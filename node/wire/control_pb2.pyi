@@ -94,7 +94,9 @@ class GateRule(_message.Message):
     @_builtins.property
     def kinds(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """Message kinds (prepare, promise, accept, accepted, nack, learn, learned,
-        status, probe); empty matches every kind.
+        status, probe); empty matches every kind. Multi-Paxos has prepare, promise,
+        accept, accepted, nack, commit, have, entries, snapshot, forward and probe,
+        and a message's slot counts as its instance.
         """
 
     def __init__(
@@ -215,6 +217,7 @@ class InfoReply(_message.Message):
     VARIANT_FIELD_NUMBER: _builtins.int
     SETTINGS_FIELD_NUMBER: _builtins.int
     PEER_INCARNATIONS_FIELD_NUMBER: _builtins.int
+    PROTOCOL_FIELD_NUMBER: _builtins.int
     node_id: _builtins.int
     cluster: _builtins.str
     incarnation: _builtins.int
@@ -223,6 +226,8 @@ class InfoReply(_message.Message):
     highest_instance: _builtins.int
     variant: _builtins.str
     """empty for the correct protocol"""
+    protocol: _builtins.str
+    """"single" or "multi". Older nodes leave it empty, which means "single"."""
     @_builtins.property
     def members(self) -> _containers.RepeatedScalarFieldContainer[_builtins.int]: ...
     @_builtins.property
@@ -258,10 +263,11 @@ class InfoReply(_message.Message):
         variant: _builtins.str = ...,
         settings: Global___Settings | None = ...,
         peer_incarnations: _abc.Mapping[_builtins.int, _builtins.int] | None = ...,
+        protocol: _builtins.str = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["settings", b"settings"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["cluster", b"cluster", "failpoints", b"failpoints", "gate", b"gate", "highest_instance", b"highest_instance", "incarnation", b"incarnation", "links_up", b"links_up", "members", b"members", "node_id", b"node_id", "peer_incarnations", b"peer_incarnations", "seq", b"seq", "settings", b"settings", "variant", b"variant"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["cluster", b"cluster", "failpoints", b"failpoints", "gate", b"gate", "highest_instance", b"highest_instance", "incarnation", b"incarnation", "links_up", b"links_up", "members", b"members", "node_id", b"node_id", "peer_incarnations", b"peer_incarnations", "protocol", b"protocol", "seq", b"seq", "settings", b"settings", "variant", b"variant"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -655,6 +661,246 @@ class ConfigureReply(_message.Message):
 Global___ConfigureReply: _TypeAlias = ConfigureReply  # noqa: Y015
 
 @_typing.final
+class ReplicaStateRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    KEY_LIMIT_FIELD_NUMBER: _builtins.int
+    key_limit: _builtins.int
+    """How many of the store's first keys to return. The reply holds fewer if
+    they exceed 1 MiB.
+    """
+    def __init__(
+        self,
+        *,
+        key_limit: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["key_limit", b"key_limit"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ReplicaStateRequest: _TypeAlias = ReplicaStateRequest  # noqa: Y015
+
+@_typing.final
+class ReplicaStateReply(_message.Message):
+    """What one node has in memory. It may be behind the other nodes."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    @_typing.final
+    class VotingDisksEntry(_message.Message):
+        DESCRIPTOR: _descriptor.Descriptor
+
+        KEY_FIELD_NUMBER: _builtins.int
+        VALUE_FIELD_NUMBER: _builtins.int
+        key: _builtins.str
+        value: _builtins.str
+        def __init__(
+            self,
+            *,
+            key: _builtins.str = ...,
+            value: _builtins.str = ...,
+        ) -> None: ...
+        _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+        def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+        _ClearFieldArgType: _TypeAlias = _typing.Literal["key", b"key", "value", b"value"]  # noqa: Y015
+        def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+        def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+    @_typing.final
+    class SettingsEntry(_message.Message):
+        DESCRIPTOR: _descriptor.Descriptor
+
+        KEY_FIELD_NUMBER: _builtins.int
+        VALUE_FIELD_NUMBER: _builtins.int
+        key: _builtins.str
+        value: _builtins.int
+        def __init__(
+            self,
+            *,
+            key: _builtins.str = ...,
+            value: _builtins.int = ...,
+        ) -> None: ...
+        _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+        def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+        _ClearFieldArgType: _TypeAlias = _typing.Literal["key", b"key", "value", b"value"]  # noqa: Y015
+        def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+        def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+    ROLE_FIELD_NUMBER: _builtins.int
+    HIGHEST_FIELD_NUMBER: _builtins.int
+    PROMISED_FIELD_NUMBER: _builtins.int
+    APPLIED_SLOT_FIELD_NUMBER: _builtins.int
+    CHECKPOINT_SLOT_FIELD_NUMBER: _builtins.int
+    ACCEPTED_SLOTS_FIELD_NUMBER: _builtins.int
+    EPOCH_FIELD_NUMBER: _builtins.int
+    DISK_FIELD_NUMBER: _builtins.int
+    VOTES_FIELD_NUMBER: _builtins.int
+    VOTING_DISKS_FIELD_NUMBER: _builtins.int
+    REVISION_FIELD_NUMBER: _builtins.int
+    KEY_COUNT_FIELD_NUMBER: _builtins.int
+    STORE_BYTES_FIELD_NUMBER: _builtins.int
+    SESSION_COUNT_FIELD_NUMBER: _builtins.int
+    ENTRIES_FIELD_NUMBER: _builtins.int
+    SETTINGS_FIELD_NUMBER: _builtins.int
+    role: _builtins.str
+    """leader, candidate or follower"""
+    applied_slot: _builtins.int
+    checkpoint_slot: _builtins.int
+    epoch: _builtins.int
+    disk: _builtins.str
+    """the name of this node's disk"""
+    votes: _builtins.bool
+    """whether that disk votes"""
+    revision: _builtins.int
+    key_count: _builtins.int
+    store_bytes: _builtins.int
+    session_count: _builtins.int
+    @_builtins.property
+    def highest(self) -> _paxos_pb2.Ballot:
+        """The highest ballot that the node has heard of. It takes its owner for the leader."""
+
+    @_builtins.property
+    def promised(self) -> _paxos_pb2.Ballot: ...
+    @_builtins.property
+    def accepted_slots(self) -> _containers.RepeatedScalarFieldContainer[_builtins.int]:
+        """The slots after applied_slot in which the node has accepted a value, sorted."""
+
+    @_builtins.property
+    def voting_disks(self) -> _containers.ScalarMap[_builtins.str, _builtins.str]:
+        """The voting disk of every member, by node name, such as n1."""
+
+    @_builtins.property
+    def entries(self) -> _containers.RepeatedCompositeFieldContainer[Global___StoreEntry]:
+        """sorted by key"""
+
+    @_builtins.property
+    def settings(self) -> _containers.ScalarMap[_builtins.str, _builtins.int]: ...
+    def __init__(
+        self,
+        *,
+        role: _builtins.str = ...,
+        highest: _paxos_pb2.Ballot | None = ...,
+        promised: _paxos_pb2.Ballot | None = ...,
+        applied_slot: _builtins.int = ...,
+        checkpoint_slot: _builtins.int = ...,
+        accepted_slots: _abc.Iterable[_builtins.int] | None = ...,
+        epoch: _builtins.int = ...,
+        disk: _builtins.str = ...,
+        votes: _builtins.bool = ...,
+        voting_disks: _abc.Mapping[_builtins.str, _builtins.str] | None = ...,
+        revision: _builtins.int = ...,
+        key_count: _builtins.int = ...,
+        store_bytes: _builtins.int = ...,
+        session_count: _builtins.int = ...,
+        entries: _abc.Iterable[Global___StoreEntry] | None = ...,
+        settings: _abc.Mapping[_builtins.str, _builtins.int] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["highest", b"highest", "promised", b"promised"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["accepted_slots", b"accepted_slots", "applied_slot", b"applied_slot", "checkpoint_slot", b"checkpoint_slot", "disk", b"disk", "entries", b"entries", "epoch", b"epoch", "highest", b"highest", "key_count", b"key_count", "promised", b"promised", "revision", b"revision", "role", b"role", "session_count", b"session_count", "settings", b"settings", "store_bytes", b"store_bytes", "votes", b"votes", "voting_disks", b"voting_disks"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ReplicaStateReply: _TypeAlias = ReplicaStateReply  # noqa: Y015
+
+@_typing.final
+class StoreEntry(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    KEY_FIELD_NUMBER: _builtins.int
+    VALUE_FIELD_NUMBER: _builtins.int
+    CREATED_FIELD_NUMBER: _builtins.int
+    MODIFIED_FIELD_NUMBER: _builtins.int
+    VERSION_FIELD_NUMBER: _builtins.int
+    key: _builtins.str
+    value: _builtins.str
+    created: _builtins.int
+    """the revision that created the key"""
+    modified: _builtins.int
+    """the revision of its last change"""
+    version: _builtins.int
+    """the number of writes since its creation"""
+    def __init__(
+        self,
+        *,
+        key: _builtins.str = ...,
+        value: _builtins.str = ...,
+        created: _builtins.int = ...,
+        modified: _builtins.int = ...,
+        version: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["created", b"created", "key", b"key", "modified", b"modified", "value", b"value", "version", b"version"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___StoreEntry: _TypeAlias = StoreEntry  # noqa: Y015
+
+@_typing.final
+class ConfigureReplicaRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    @_typing.final
+    class SettingsEntry(_message.Message):
+        DESCRIPTOR: _descriptor.Descriptor
+
+        KEY_FIELD_NUMBER: _builtins.int
+        VALUE_FIELD_NUMBER: _builtins.int
+        key: _builtins.str
+        value: _builtins.int
+        def __init__(
+            self,
+            *,
+            key: _builtins.str = ...,
+            value: _builtins.int = ...,
+        ) -> None: ...
+        _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+        def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+        _ClearFieldArgType: _TypeAlias = _typing.Literal["key", b"key", "value", b"value"]  # noqa: Y015
+        def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+        def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+    SETTINGS_FIELD_NUMBER: _builtins.int
+    RESTORE_FIELD_NUMBER: _builtins.int
+    restore: _builtins.bool
+    """First restore the settings that the node started with."""
+    @_builtins.property
+    def settings(self) -> _containers.ScalarMap[_builtins.str, _builtins.int]:
+        """New values by name, such as election_timeout_ms. Other settings stay as they are."""
+
+    def __init__(
+        self,
+        *,
+        settings: _abc.Mapping[_builtins.str, _builtins.int] | None = ...,
+        restore: _builtins.bool = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["restore", b"restore", "settings", b"settings"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ConfigureReplicaRequest: _TypeAlias = ConfigureReplicaRequest  # noqa: Y015
+
+@_typing.final
+class ConfigureReplicaReply(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    def __init__(
+        self,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ConfigureReplicaReply: _TypeAlias = ConfigureReplicaReply  # noqa: Y015
+
+@_typing.final
 class ProbeRequest(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
@@ -803,6 +1049,7 @@ class HandedMessage(_message.Message):
     ACCEPTED_FIELD_NUMBER: _builtins.int
     ACCEPTORS_FIELD_NUMBER: _builtins.int
     ANSWER_FIELD_NUMBER: _builtins.int
+    MULTI_FIELD_NUMBER: _builtins.int
     number: _builtins.int
     """numbers this incarnation's sent messages, from 1"""
     source: _builtins.int
@@ -814,6 +1061,10 @@ class HandedMessage(_message.Message):
     value: _builtins.bytes
     answer: _builtins.bool
     """true for a Learn that answers a Status"""
+    multi: _builtins.bytes
+    """A Multi-Paxos message, encoded as in OneWay.message of peers.proto. Its
+    slot is in `instance`, and fields 7 to 12 are empty.
+    """
     @_builtins.property
     def ballot(self) -> _paxos_pb2.Ballot: ...
     @_builtins.property
@@ -843,10 +1094,11 @@ class HandedMessage(_message.Message):
         accepted: _paxos_pb2.Proposal | None = ...,
         acceptors: _abc.Iterable[_builtins.int] | None = ...,
         answer: _builtins.bool = ...,
+        multi: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["accepted", b"accepted", "ballot", b"ballot", "promised", b"promised"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["accepted", b"accepted", "acceptors", b"acceptors", "answer", b"answer", "ballot", b"ballot", "instance", b"instance", "kind", b"kind", "line", b"line", "number", b"number", "promised", b"promised", "source", b"source", "to", b"to", "value", b"value"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["accepted", b"accepted", "acceptors", b"acceptors", "answer", b"answer", "ballot", b"ballot", "instance", b"instance", "kind", b"kind", "line", b"line", "multi", b"multi", "number", b"number", "promised", b"promised", "source", b"source", "to", b"to", "value", b"value"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -84,6 +84,16 @@ class ControlStub:
                 request_serializer=node_dot_wire_dot_control__pb2.ShutdownRequest.SerializeToString,
                 response_deserializer=node_dot_wire_dot_control__pb2.ShutdownReply.FromString,
                 _registered_method=True)
+        self.ReplicaState = channel.unary_unary(
+                '/paxos.v1.Control/ReplicaState',
+                request_serializer=node_dot_wire_dot_control__pb2.ReplicaStateRequest.SerializeToString,
+                response_deserializer=node_dot_wire_dot_control__pb2.ReplicaStateReply.FromString,
+                _registered_method=True)
+        self.ConfigureReplica = channel.unary_unary(
+                '/paxos.v1.Control/ConfigureReplica',
+                request_serializer=node_dot_wire_dot_control__pb2.ConfigureReplicaRequest.SerializeToString,
+                response_deserializer=node_dot_wire_dot_control__pb2.ConfigureReplicaReply.FromString,
+                _registered_method=True)
         self.FailDisk = channel.unary_unary(
                 '/paxos.v1.Control/FailDisk',
                 request_serializer=node_dot_wire_dot_control__pb2.FailDiskRequest.SerializeToString,
@@ -180,6 +190,22 @@ class ControlServicer:
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ReplicaState(self, request, context):
+        """ReplicaState and ConfigureReplica require PAXOS_PROTOCOL=multi.
+
+        Reports the node's role, its position in the replicated log and its store.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def ConfigureReplica(self, request, context):
+        """Changes the node's Multi-Paxos settings, in memory only.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def FailDisk(self, request, context):
         """Injects one disk fault. Requires PAXOS_UNSAFE_FAULTS.
         """
@@ -265,6 +291,16 @@ def add_ControlServicer_to_server(servicer, server):
                     servicer.Shutdown,
                     request_deserializer=node_dot_wire_dot_control__pb2.ShutdownRequest.FromString,
                     response_serializer=node_dot_wire_dot_control__pb2.ShutdownReply.SerializeToString,
+            ),
+            'ReplicaState': grpc.unary_unary_rpc_method_handler(
+                    servicer.ReplicaState,
+                    request_deserializer=node_dot_wire_dot_control__pb2.ReplicaStateRequest.FromString,
+                    response_serializer=node_dot_wire_dot_control__pb2.ReplicaStateReply.SerializeToString,
+            ),
+            'ConfigureReplica': grpc.unary_unary_rpc_method_handler(
+                    servicer.ConfigureReplica,
+                    request_deserializer=node_dot_wire_dot_control__pb2.ConfigureReplicaRequest.FromString,
+                    response_serializer=node_dot_wire_dot_control__pb2.ConfigureReplicaReply.SerializeToString,
             ),
             'FailDisk': grpc.unary_unary_rpc_method_handler(
                     servicer.FailDisk,
@@ -557,6 +593,60 @@ class Control:
             '/paxos.v1.Control/Shutdown',
             node_dot_wire_dot_control__pb2.ShutdownRequest.SerializeToString,
             node_dot_wire_dot_control__pb2.ShutdownReply.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def ReplicaState(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/paxos.v1.Control/ReplicaState',
+            node_dot_wire_dot_control__pb2.ReplicaStateRequest.SerializeToString,
+            node_dot_wire_dot_control__pb2.ReplicaStateReply.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def ConfigureReplica(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/paxos.v1.Control/ConfigureReplica',
+            node_dot_wire_dot_control__pb2.ConfigureReplicaRequest.SerializeToString,
+            node_dot_wire_dot_control__pb2.ConfigureReplicaReply.FromString,
             options,
             channel_credentials,
             insecure,

@@ -57,6 +57,13 @@ class ControlStub:
     """Calls a peer once over its link and reports the result."""
     Shutdown: _grpc.UnaryUnaryMultiCallable[_control_pb2.ShutdownRequest, _control_pb2.ShutdownReply]
     """Finishes the current batch, logs node_stopped and exits."""
+    ReplicaState: _grpc.UnaryUnaryMultiCallable[_control_pb2.ReplicaStateRequest, _control_pb2.ReplicaStateReply]
+    """ReplicaState and ConfigureReplica require PAXOS_PROTOCOL=multi.
+
+    Reports the node's role, its position in the replicated log and its store.
+    """
+    ConfigureReplica: _grpc.UnaryUnaryMultiCallable[_control_pb2.ConfigureReplicaRequest, _control_pb2.ConfigureReplicaReply]
+    """Changes the node's Multi-Paxos settings, in memory only."""
     FailDisk: _grpc.UnaryUnaryMultiCallable[_control_pb2.FailDiskRequest, _control_pb2.FailDiskReply]
     """Injects one disk fault. Requires PAXOS_UNSAFE_FAULTS."""
     Settle: _grpc.UnaryUnaryMultiCallable[_control_pb2.SettleRequest, _control_pb2.SettleReply]
@@ -97,6 +104,13 @@ class ControlAsyncStub(ControlStub):
     """Calls a peer once over its link and reports the result."""
     Shutdown: _aio.UnaryUnaryMultiCallable[_control_pb2.ShutdownRequest, _control_pb2.ShutdownReply]  # type: ignore[assignment]
     """Finishes the current batch, logs node_stopped and exits."""
+    ReplicaState: _aio.UnaryUnaryMultiCallable[_control_pb2.ReplicaStateRequest, _control_pb2.ReplicaStateReply]  # type: ignore[assignment]
+    """ReplicaState and ConfigureReplica require PAXOS_PROTOCOL=multi.
+
+    Reports the node's role, its position in the replicated log and its store.
+    """
+    ConfigureReplica: _aio.UnaryUnaryMultiCallable[_control_pb2.ConfigureReplicaRequest, _control_pb2.ConfigureReplicaReply]  # type: ignore[assignment]
+    """Changes the node's Multi-Paxos settings, in memory only."""
     FailDisk: _aio.UnaryUnaryMultiCallable[_control_pb2.FailDiskRequest, _control_pb2.FailDiskReply]  # type: ignore[assignment]
     """Injects one disk fault. Requires PAXOS_UNSAFE_FAULTS."""
     Settle: _aio.UnaryUnaryMultiCallable[_control_pb2.SettleRequest, _control_pb2.SettleReply]  # type: ignore[assignment]
@@ -194,6 +208,25 @@ class ControlServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_control_pb2.ShutdownReply, _abc.Awaitable[_control_pb2.ShutdownReply]]:
         """Finishes the current batch, logs node_stopped and exits."""
+
+    @_abc_1.abstractmethod
+    def ReplicaState(
+        self,
+        request: _control_pb2.ReplicaStateRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_control_pb2.ReplicaStateReply, _abc.Awaitable[_control_pb2.ReplicaStateReply]]:
+        """ReplicaState and ConfigureReplica require PAXOS_PROTOCOL=multi.
+
+        Reports the node's role, its position in the replicated log and its store.
+        """
+
+    @_abc_1.abstractmethod
+    def ConfigureReplica(
+        self,
+        request: _control_pb2.ConfigureReplicaRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_control_pb2.ConfigureReplicaReply, _abc.Awaitable[_control_pb2.ConfigureReplicaReply]]:
+        """Changes the node's Multi-Paxos settings, in memory only."""
 
     @_abc_1.abstractmethod
     def FailDisk(

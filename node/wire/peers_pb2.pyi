@@ -49,7 +49,7 @@ Global___Batch: _TypeAlias = Batch  # noqa: Y015
 
 @_typing.final
 class Parcel(_message.Message):
-    """One request, reply, rejection or receipt."""
+    """One request, reply, rejection, receipt or Multi-Paxos message."""
 
     DESCRIPTOR: _descriptor.Descriptor
 
@@ -62,6 +62,7 @@ class Parcel(_message.Message):
     LEARN_REPLY_FIELD_NUMBER: _builtins.int
     REFUSAL_FIELD_NUMBER: _builtins.int
     RECEIPT_FIELD_NUMBER: _builtins.int
+    ONE_WAY_FIELD_NUMBER: _builtins.int
     WANTS_RECEIPT_FIELD_NUMBER: _builtins.int
     number: _builtins.int
     """Chosen by the requester, and repeated in the reply, rejection or receipt."""
@@ -83,6 +84,8 @@ class Parcel(_message.Message):
     def refusal(self) -> Global___Refusal: ...
     @_builtins.property
     def receipt(self) -> Global___Receipt: ...
+    @_builtins.property
+    def one_way(self) -> Global___OneWay: ...
     def __init__(
         self,
         *,
@@ -95,13 +98,14 @@ class Parcel(_message.Message):
         learn_reply: _paxos_pb2.LearnReply | None = ...,
         refusal: Global___Refusal | None = ...,
         receipt: Global___Receipt | None = ...,
+        one_way: Global___OneWay | None = ...,
         wants_receipt: _builtins.bool = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["accept", b"accept", "accept_reply", b"accept_reply", "learn", b"learn", "learn_reply", b"learn_reply", "prepare", b"prepare", "prepare_reply", b"prepare_reply", "receipt", b"receipt", "refusal", b"refusal", "what", b"what"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["accept", b"accept", "accept_reply", b"accept_reply", "learn", b"learn", "learn_reply", b"learn_reply", "one_way", b"one_way", "prepare", b"prepare", "prepare_reply", b"prepare_reply", "receipt", b"receipt", "refusal", b"refusal", "what", b"what"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["accept", b"accept", "accept_reply", b"accept_reply", "learn", b"learn", "learn_reply", b"learn_reply", "number", b"number", "prepare", b"prepare", "prepare_reply", b"prepare_reply", "receipt", b"receipt", "refusal", b"refusal", "wants_receipt", b"wants_receipt", "what", b"what"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["accept", b"accept", "accept_reply", b"accept_reply", "learn", b"learn", "learn_reply", b"learn_reply", "number", b"number", "one_way", b"one_way", "prepare", b"prepare", "prepare_reply", b"prepare_reply", "receipt", b"receipt", "refusal", b"refusal", "wants_receipt", b"wants_receipt", "what", b"what"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
-    _WhichOneofReturnType_what: _TypeAlias = _typing.Literal["prepare", "accept", "learn", "prepare_reply", "accept_reply", "learn_reply", "refusal", "receipt"]  # noqa: Y015
+    _WhichOneofReturnType_what: _TypeAlias = _typing.Literal["prepare", "accept", "learn", "prepare_reply", "accept_reply", "learn_reply", "refusal", "receipt", "one_way"]  # noqa: Y015
     _WhichOneofArgType_what: _TypeAlias = _typing.Literal["what", b"what"]  # noqa: Y015
     def WhichOneof(self, oneof_group: _WhichOneofArgType_what) -> _WhichOneofReturnType_what | None: ...
 
@@ -148,3 +152,29 @@ class Receipt(_message.Message):
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___Receipt: _TypeAlias = Receipt  # noqa: Y015
+
+@_typing.final
+class OneWay(_message.Message):
+    """A Multi-Paxos message. It gets no reply, only a receipt if it asks for one."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    LINE_FIELD_NUMBER: _builtins.int
+    MESSAGE_FIELD_NUMBER: _builtins.int
+    line: _builtins.str
+    """ID of the send event, such as n1/2/417."""
+    message: _builtins.bytes
+    """The kind and the fields, as a JSON array in UTF-8."""
+    def __init__(
+        self,
+        *,
+        line: _builtins.str = ...,
+        message: _builtins.bytes = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["line", b"line", "message", b"message"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___OneWay: _TypeAlias = OneWay  # noqa: Y015
