@@ -1,0 +1,18 @@
+"""Broken variants of Multi-Paxos. Each overrides one rule of :mod:`paxos._multi`."""
+
+from typing import Final
+
+from paxos.variants._multi import store, voting
+from paxos.variants._multi.variant import MultiVariant
+
+VARIANTS: Final[dict[str, MultiVariant]] = {
+    variant.name: variant
+    for variant in (
+        store.LEADER_READS_ALONE,
+        store.NO_SESSIONS,
+        voting.PROMISE_ONE_SLOT,
+        voting.COMMIT_ANY_BALLOT,
+        voting.VOTES_AFTER_COMPACTION,
+        voting.APPLIED_SLOT_REUSED,
+    )
+}

@@ -1,0 +1,21 @@
+"""The description of a broken Multi-Paxos variant."""
+
+from dataclasses import dataclass
+
+from paxos._multi.replica import Replica
+
+
+@dataclass(frozen=True, slots=True)
+class MultiVariant:
+    """Multi-Paxos with one rule removed.
+
+    Attributes:
+        title: the mistake, in one line.
+        consequence: what goes wrong because of it.
+        replica: the class that a driver runs instead of :class:`Replica`.
+    """
+
+    name: str
+    title: str
+    consequence: str
+    replica: type[Replica]
