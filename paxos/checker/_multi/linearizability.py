@@ -93,7 +93,8 @@ def linearize(
     order: list[int] = []
     stack = [(0, moves(initial))]
     visited: set[tuple[int, Hashable]] = set()
-    best, fewest_left = Finding[_Call](Outcome.VIOLATED), len(operations) + 1
+    best: Finding[_Call] = Finding(Outcome.VIOLATED)
+    fewest_left = len(operations) + 1
     while remaining.answered_count:
         if len(visited) >= max_step_count:
             return Finding(Outcome.UNKNOWN)
