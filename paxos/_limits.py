@@ -26,7 +26,10 @@ MOST_ERRORS: Final = 100
 
 _LONGEST_MESSAGE: Final = 1_000
 _NOT_STRUCTURE: Final = bytes(byte for byte in range(256) if byte not in b'"[]{},')
-_DEPTH_CHANGE: Final = dict(zip(b"[{]},", (1, 1, -1, -1, 0), strict=True))
+_NOT_OPENING: Final = bytes(byte for byte in range(256) if byte not in b"[{\n")
+_ONE_BRACKET: Final = bytes.maketrans(b"{}", b"[]")
+_DEPTH_CHANGE: Final = {ord("["): 1, ord("]"): -1}
+_USUAL_DEPTH: Final = 8
 
 
 class LimitError(ValueError):
@@ -104,11 +107,31 @@ def check_json(data: bytes) -> None:
     if marks.count(b'"') > 2 * most:
         raise too_many
     marks = b"".join(marks.split(b'"')[::2])
-    depths = accumulate(map(_DEPTH_CHANGE.__getitem__, marks[: 2 * most]))
-    if max(depths, default=0) > JSON_DEPTH:
+    if _is_too_deep(marks[: 2 * most].translate(_ONE_BRACKET, b",")):
         raise LimitError(f"it is nested too deeply (more than {JSON_DEPTH} levels)")
     if sum(map(marks.count, (b",", b"[", b"{"))) > most:
         raise too_many
+
+
+def _is_too_deep(brackets: bytes) -> bool:
+    """Return whether a sequence of square brackets is nested too deeply."""
+    # Removing the innermost pairs lowers the depth by one at most, and is faster than counting.
+    rest = brackets
+    for _ in range(_USUAL_DEPTH):
+        rest = rest.replace(b"[]", b"")
+    if rest.count(b"[") + _USUAL_DEPTH <= JSON_DEPTH:
+        return False
+    return max(accumulate(map(_DEPTH_CHANGE.__getitem__, brackets))) > JSON_DEPTH
+
+
+def lines_to_measure(lines: list[bytes], most_bytes: int) -> list[int]:
+    """Return the indexes of the lines that may exceed a limit. Usually there are none."""
+    long = [line for line in lines if len(line) > SHORT_BYTES]
+    if max(map(len, long), default=0) <= min(most_bytes, JSON_ENTRIES):
+        openings = b"".join(long).translate(_ONE_BRACKET, _NOT_OPENING)
+        if b"[" * (JSON_DEPTH + 1) not in openings:
+            return []
+    return [index for index, line in enumerate(lines) if len(line) > SHORT_BYTES]
 
 
 class SkippedLines:

@@ -18,6 +18,8 @@ from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
 from paxos._limits import read_json
 from paxos.checker import LogFormatError, check_lines, log_files, torn_ends, whole_lines
+from paxos.checker.sources import _check_limits
+from paxos.checker.table import Run, _check_instance_count, run_told
 from paxos.events import Line, line_id, narrate
 from paxos.events.rules import rule_label
 from paxos.parts import accused_of
@@ -91,10 +93,18 @@ def _read(given: str) -> tuple[list[Line], Mapping[str, Any] | None, dict[str, s
         raise LabError(f"there is no run {given!r}; give a run name, run directory or .jsonl file")
     try:
         files = log_files(path)
+        table = _table_beside(files)
+        run = None if table is None else Run.parse(table)
+        _check_instance_count(run, _check_limits(files))
         lines = list(whole_lines(files))
-        torn = torn_ends(files)
+        if run is None:
+            _check_instance_count(run_told(lines), len(lines))
+        return lines, table, torn_ends(files)
     except LogFormatError as error:
         raise LabError(str(error)) from error
+
+
+def _table_beside(files: list[Path]) -> Mapping[str, Any] | None:
     tables = sorted({file.parent / "run.json" for file in files})
     for table in tables:
         if table.is_file():
@@ -104,8 +114,8 @@ def _read(given: str) -> tuple[list[Line], Mapping[str, Any] | None, dict[str, s
                 raise LabError(f"{table} is not a valid run description: {error}") from error
             if not isinstance(content, dict):
                 raise LabError(f"{table} is not a valid run description: not a JSON object")
-            return lines, content, torn
-    return lines, None, torn
+            return content
+    return None
 
 
 def _replay(found: Mapping[str, Any]) -> dict[str, Any] | None:

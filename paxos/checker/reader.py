@@ -10,9 +10,9 @@ from paxos.checker.collector import Collector
 from paxos.checker.log import ORCHESTRATOR, Log
 from paxos.checker.log import Span as Span  # noqa: PLC0414 - it was released here
 from paxos.checker.parsing import checked_line
-from paxos.checker.sources import GZ, MERGED, NODE_FILE, plain_name, raw_lines
+from paxos.checker.sources import GZ, MERGED, NODE_FILE, _check_limits, plain_name, raw_lines
 from paxos.checker.strangers import find_strangers
-from paxos.checker.table import CLOSED, STARTED, TABLE, Run, run_told
+from paxos.checker.table import CLOSED, STARTED, TABLE, Run, _check_instance_count, run_told
 from paxos.events import Line, LogFormatError, decode
 
 # The file of client operations. It is not read, because the orchestrator's log has them too.
@@ -77,7 +77,10 @@ def load(*paths: str | Path, also: Collection[str] = ()) -> Log:
 
 def _load(paths: Iterable[str | Path], also: Collection[str], new: Callable[..., Collector]) -> Log:
     files = log_files(*paths)
-    run = load_run(files)
+    run = _run_beside(files)
+    line_count = _check_limits(files)
+    run = run or _run_told_in(files)
+    _check_instance_count(run, line_count)
     strangers: dict[str, str] = {}
     while True:
         log, found = _read(files, new(run, USED.union(also), strangers))
@@ -241,6 +244,10 @@ def load_run(files: Sequence[Path]) -> Run | None:
     Raises:
         LogFormatError: ``run.json`` is malformed, or there are several.
     """
+    return _run_beside(files) or _run_told_in(files)
+
+
+def _run_beside(files: Sequence[Path]) -> Run | None:
     tables = {file.parent / TABLE for file in files}
     found = sorted(table for table in tables if table.is_file())
     if len(found) > 1:
@@ -256,7 +263,7 @@ def load_run(files: Sequence[Path]) -> Run | None:
                 raise
             reason = _why_no_json(error)
             raise LogFormatError(f"{table} is not a valid run description: {reason}") from error
-    return _run_told_in(files)
+    return None
 
 
 def _run_told_in(files: Iterable[Path]) -> Run | None:

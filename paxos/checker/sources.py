@@ -5,18 +5,20 @@ PowerShell writes it, a byte order mark, blank lines, and the prefix of ``docker
 For any other kind of file, the error says what the file is.
 """
 
-import contextlib
 import gzip
-import io
 import json
 import re
 import zlib
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator, Sequence
 from functools import partial
+from io import BufferedReader
+from itertools import chain, compress, count
+from operator import not_
 from pathlib import Path
-from typing import BinaryIO, Final, cast
+from typing import Final
 
 from paxos import _limits
+from paxos.checker import _blocks
 from paxos.events import LogFormatError
 
 MERGED: Final = "events.jsonl"
@@ -34,7 +36,6 @@ _EXPANSION: Final = 150
 _FREE_LINES: Final = 20_000
 _FREE_BYTES: Final = 128 << 20
 
-_GZIP: Final = b"\x1f\x8b"
 _WIDE: Final = {
     b"\xff\xfe": "utf-16",
     b"\xfe\xff": "utf-16",
@@ -47,6 +48,11 @@ _CONTAINER: Final = rb"[\w.-]++ *+\| ?"
 # The prefix that `docker compose logs` adds: the container and, optionally, a timestamp.
 _PREFIX: Final = re.compile(
     rb"\s*+(?:" + _CONTAINER + rb")?(?:\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:?\d\d) )?\s*"
+)
+# The usual beginnings of an event. Only the other lines may have to be skipped.
+_EVENT_START: Final = re.compile(
+    rb"(?:\x1b\[[0-9;]*+m)?(?:" + _CONTAINER + rb")?(?:\x1b\[0m)?"
+    rb"(?:\d{4}-\d\d-\d\dT[\d:.]++Z )? *+\{"
 )
 # A container's other output and the messages of compose itself are not events.
 _SAID_BESIDE: Final = re.compile(_CONTAINER + rb"|[\w.-]++ exited with code |Attaching to ")
@@ -76,9 +82,42 @@ def raw_lines(path: Path) -> Iterator[tuple[int, bytes]]:
         LogFormatError: the file is not a log (the message says what it is), or it exceeds
             a limit.
     """
+    for first, lines, is_bare in _checked_blocks(path):
+        if is_bare:
+            yield from enumerate(lines, first)
+            continue
+        for number, raw in enumerate(lines, first):
+            if line := raw if raw[:2] == b'{"' else _unwrapped(raw):
+                yield number, line
+
+
+def _check_limits(files: Sequence[Path]) -> int | None:
+    """Apply the limits to whole files, which takes a small fraction of the time to parse them.
+
+    Returns:
+        The number of lines, or ``None`` if there is a pipe, which can be read only once.
+
+    Raises:
+        LogFormatError: as :func:`raw_lines`.
+    """
+    stored = [file for file in files if file.is_file()]
+    for file in stored:
+        _check_size(file)
+    line_count = sum(len(lines) for file in stored for _, lines, _ in _checked_blocks(file))
+    return line_count if len(stored) == len(files) else None
+
+
+def _checked_blocks(path: Path) -> Iterator[tuple[int, list[bytes], bool]]:
+    """Yield blocks of lines that are within the limits.
+
+    Each comes with the number of its first line, and whether all its lines start with JSON.
+    """
     try:
-        with contextlib.ExitStack() as opened:
-            yield from _lines_of(path, opened)
+        with path.open("rb") as file:
+            _check_size(path)
+            yield from _blocks_of(path, file)
+    except _limits.LimitError as error:
+        raise LogFormatError(f"{path} {error}") from error
     except EOFError as error:
         raise LogFormatError(
             f"{path} is a truncated gzip file: fetch it again, or extract the readable "
@@ -88,39 +127,59 @@ def raw_lines(path: Path) -> Iterator[tuple[int, bytes]]:
         raise LogFormatError(f"{path} is a damaged gzip file: {error}") from error
 
 
-def _lines_of(path: Path, opened: contextlib.ExitStack) -> Iterator[tuple[int, bytes]]:
-    file = stored = opened.enter_context(path.open("rb"))
-    factor = _limits.factor()
-    if path.stat().st_size > UNPACKED_LIMIT_BYTES * factor:
-        raise _too_large(path, f"is larger than {UNPACKED_LIMIT_BYTES * factor >> 30} GB")
-    begin = file.peek(512)[:512]
-    is_packed = begin.startswith(_GZIP)
-    if is_packed:
-        file = io.BufferedReader(cast("io.RawIOBase", gzip.GzipFile(fileobj=file)))
-        begin = file.peek(512)[:512]
-    if begin.startswith(_GZIP):
+def _blocks_of(path: Path, file: BufferedReader) -> Iterator[tuple[int, list[bytes], bool]]:
+    unpacker = _blocks.Unpacker(file) if file.peek(2).startswith(_blocks.GZIP) else None
+    blocks = unpacker.blocks() if unpacker else iter(partial(file.read, _blocks.BLOCK_BYTES), b"")
+    begin = next(blocks, b"")
+    if begin.startswith(_blocks.GZIP):
         raise LogFormatError(f"{path} is compressed with gzip twice: unpack it once")
-    read = _reader_of(file, begin, opened)
+    blocks = chain([begin], blocks)
+    if encoding := _WIDE.get(begin[:2]):
+        blocks = _blocks.as_utf8(blocks, encoding)
     has_lines = False
-    byte_count = 0
+    first, byte_count = 1, 0
     skipped = _limits.SkippedLines()
-    for number, raw in enumerate(iter(read, b""), 1):
-        line = raw if raw[:2] == b'{"' else _unwrapped(raw)
-        if len(raw) > _limits.SHORT_BYTES:
-            _check_line(path, number, raw, line)
-        if is_packed:
-            byte_count += len(raw)
-            _check_unpacked(path, stored, number, byte_count, factor)
-        if not line:
-            try:
-                skipped.add(number, raw)
-            except _limits.LimitError as error:
-                raise LogFormatError(f"{path}:{number}: {error}") from error
-            continue
+    for lines in _blocks.split_lines(blocks, _limits.scaled(LINE_LIMIT_BYTES)):
         if not has_lines:
+            has_lines = _check_first_line(path, begin, first, lines)
+        for index in _limits.lines_to_measure(lines, LINE_LIMIT_BYTES):
+            _check_line(path, first + index, lines[index], _unwrapped(lines[index]))
+        if unpacker:
+            byte_count += sum(map(len, lines))
+            _check_unpacked(path, unpacker.packed_bytes, first + len(lines) - 1, byte_count)
+        # If the least and the greatest line share a prefix, then all lines have it.
+        is_bare = min(lines)[:2] == max(lines)[:2] == b'{"'
+        if not is_bare:
+            _count_skipped(path, first, lines, skipped)
+        yield first, lines, is_bare
+        first += len(lines)
+
+
+def _check_size(path: Path) -> None:
+    if path.stat().st_size > (most := _limits.scaled(UNPACKED_LIMIT_BYTES)):
+        raise _too_large(path, f"is larger than {most >> 30} GB")
+
+
+def _check_first_line(path: Path, begin: bytes, first: int, lines: list[bytes]) -> bool:
+    """Check the first line that is not skipped, and return whether there is one."""
+    for number, raw in enumerate(lines, first):
+        if line := _unwrapped(raw):
+            _check_line(path, number, raw, line)
             _look_for_other_form(path, begin, line)
-            has_lines = True
-        yield number, line
+            return True
+    return False
+
+
+def _count_skipped(
+    path: Path, first: int, lines: list[bytes], skipped: _limits.SkippedLines
+) -> None:
+    for index in compress(count(), map(not_, map(_EVENT_START.match, lines))):
+        raw = lines[index]
+        if raw.isspace() or not _unwrapped(raw):
+            try:
+                skipped.add(first + index, raw)
+            except _limits.LimitError as error:
+                raise LogFormatError(f"{path}:{first + index}: {error}") from error
 
 
 def _check_line(path: Path, number: int, raw: bytes, line: bytes) -> None:
@@ -132,32 +191,18 @@ def _check_line(path: Path, number: int, raw: bytes, line: bytes) -> None:
         raise LogFormatError(f"{path}:{number} is not a log event: {error}") from error
 
 
-def _check_unpacked(
-    path: Path, stored: BinaryIO, line_count: int, byte_count: int, factor: int
-) -> None:
-    """Apply the limits to what has been unpacked so far from the gzip file ``stored``."""
+def _check_unpacked(path: Path, packed_bytes: int, line_count: int, byte_count: int) -> None:
+    """Apply the limits to what has been unpacked from the first ``packed_bytes`` of a file."""
+    factor = _limits.factor()
     if byte_count > UNPACKED_LIMIT_BYTES * factor:
         raise _too_large(path, f"unpacks to more than {UNPACKED_LIMIT_BYTES * factor >> 30} GB")
-    # tell() is too slow to call for every line.
-    is_due = byte_count > _FREE_BYTES or (line_count > _FREE_LINES and line_count % 1024 == 0)
-    if is_due and byte_count > _EXPANSION * factor * stored.tell():
+    is_due = byte_count > _FREE_BYTES or line_count > _FREE_LINES
+    if is_due and byte_count > _EXPANSION * factor * packed_bytes:
         raise _too_large(path, f"unpacks to more than {_EXPANSION * factor} times its size")
 
 
 def _too_large(path: Path, problem: str) -> LogFormatError:
     return LogFormatError(f"{path} {problem}: check a part of it, or, {_limits.how_to_raise()}")
-
-
-def _reader_of(file: BinaryIO, begin: bytes, opened: contextlib.ExitStack) -> Callable[[], bytes]:
-    """Return a function that reads the next line, up to just over the length limit."""
-    most = _limits.scaled(LINE_LIMIT_BYTES)
-    encoding = _WIDE.get(begin[:2])
-    if encoding is None:
-        return partial(file.readline, most + 1)
-    # A partial character at a truncated end must not make the file unreadable.
-    text = io.TextIOWrapper(file, encoding, errors="replace", newline="\n")
-    opened.enter_context(text)
-    return lambda: text.readline(most + 1).encode()
 
 
 def _unwrapped(raw: bytes) -> bytes:

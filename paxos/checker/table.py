@@ -12,6 +12,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
+from paxos._limits import how_to_raise, scaled
 from paxos.checker.order import Key, key_at, name_at
 from paxos.events import Line, LogFormatError, line_id, node_key, problems
 
@@ -22,6 +23,7 @@ CLOSED: Final = "log_closed"
 VIRTUAL: Final = "sim"
 
 _MOST_MEMBERS: Final = 1_000
+_FREE_INSTANCES: Final = 50_000
 TOO_LARGE: Final = 1 << 40
 """The smallest incarnation or sequence number that is rejected as too large."""
 
@@ -243,7 +245,26 @@ def _complaints(
             )
 
 
+def _check_instance_count(run: Run | None, line_count: int | None) -> None:
+    """Raise ``LogFormatError`` if a run lists far more instances than its log can mention.
+
+    The checker does work for each instance, even for one without events.
+    """
+    if run is None or line_count is None:
+        return
+    if len(run.instances) > (most := scaled(_FREE_INSTANCES)) + line_count:
+        raise LogFormatError(
+            f"{run.told.started if run.told else TABLE} lists {len(run.instances):,} instances, "
+            f"but the limit is {most:,} plus one for each line of the log ({line_count:,}): "
+            f"check the complete log, or, {how_to_raise()}"
+        )
+
+
 def _instances(listed: Any) -> dict[str, int]:
+    numbers = listed.values() if isinstance(listed, dict) else ()
+    # The usual case needs no loop, which matters for a run with very many instances.
+    if set(map(type, numbers)) == {int} and min(numbers) >= 1 and max(numbers) < TOO_LARGE:
+        return dict(listed)
     for name, number in listed.items():
         if not _is_count(number):
             raise ValueError(f"instance {name} is not a positive integer: {number!r}")
