@@ -1,5 +1,6 @@
 """A YAML loader with limits on size, nesting and aliases; see ``docs/reference/limits.md``."""
 
+from collections.abc import Callable
 from typing import Any, Final
 
 from ruamel.yaml import YAML
@@ -13,12 +14,12 @@ from paxos._limits import how_to_raise, scaled
 FILE_BYTES: Final = 16 << 20
 _LINE_CHARACTERS: Final = 1_000_000
 _SEPARATOR_COUNT: Final = 300_000
-_DEPTH: Final = 64
+DEPTH: Final = 64
 _ALIASED_ENTRIES: Final = 100_000
 
 _SEPARATORS: Final = ("\n", ",", "[", "{", "- ", "? ")
 """Every entry follows one of these. Counting them is a thousand times faster than parsing."""
-_TOO_DEEP: Final = f"the YAML is nested too deeply (more than {_DEPTH} levels); use fewer levels"
+TOO_DEEP: Final = f"the YAML is nested too deeply (more than {DEPTH} levels); use fewer levels"
 
 
 class YamlLimitError(ValueError):
@@ -29,8 +30,34 @@ class YamlLimitError(ValueError):
         self.line = line
 
 
-def load(text: str, constructor: type | None = None) -> Any:
+class AliasBudget:
+    """The amount of data that aliases may still add."""
+
+    def __init__(self) -> None:
+        self._entries_left = scaled(_ALIASED_ENTRIES)
+        self._characters_left = scaled(FILE_BYTES)
+
+    def take(self, character_count: int) -> bool:
+        """Count one copied key or value, and return whether it is within the limits."""
+        self._entries_left -= 1
+        self._characters_left -= character_count
+        return self._entries_left >= 0 and self._characters_left >= 0
+
+    @staticmethod
+    def complaint() -> str:
+        """Return the error message for an exhausted budget."""
+        return (
+            f"aliases expand to more than {scaled(_ALIASED_ENTRIES):,} entries or "
+            f"{scaled(FILE_BYTES) >> 20} MB; use fewer aliases, or, {how_to_raise()}"
+        )
+
+
+def load(
+    text: str, constructor: type | None = None, *, prescan: Callable[[str], None] | None = None
+) -> Any:
     """Parse YAML: into plain data, or with line numbers if given a round-trip ``constructor``.
+
+    ``prescan`` is called before parsing, if the text is within the limits on size.
 
     Raises:
         YamlLimitError: the text exceeds a limit.
@@ -48,6 +75,8 @@ def load(text: str, constructor: type | None = None) -> Any:
             raise YamlLimitError(
                 number, f"the line has more than {longest:,} characters; {how_to_raise()}"
             )
+    if prescan is not None:
+        prescan(text)
     reader = YAML(typ="safe" if constructor is None else "rt", pure=True)
     reader.Composer = _Composer
     reader.Scanner = _Scanner if constructor is None else _RoundTripScanner
@@ -60,8 +89,8 @@ class _Scanner(Scanner):
     """A scanner that limits nested brackets, over which it would look ahead in quadratic time."""
 
     def fetch_flow_collection_start(self, *args: Any, **options: Any) -> None:
-        if self.flow_level >= _DEPTH:
-            raise YamlLimitError(self.reader.line + 1, _TOO_DEEP)
+        if self.flow_level >= DEPTH:
+            raise YamlLimitError(self.reader.line + 1, TOO_DEEP)
         super().fetch_flow_collection_start(*args, **options)
 
 
@@ -75,8 +104,7 @@ class _Composer(Composer):
     def __init__(self, loader: Any = None) -> None:
         super().__init__(loader)
         self._open_anchors: list[str | None] = []
-        self._entries_left = scaled(_ALIASED_ENTRIES)
-        self._characters_left = scaled(FILE_BYTES)
+        self._budget = AliasBudget()
 
     def compose_node(self, parent: Any, index: Any) -> Any:
         event = self.parser.peek_event()
@@ -87,8 +115,8 @@ class _Composer(Composer):
                 raise YamlLimitError(line, f"the alias *{event.anchor} refers to itself")
             self._count_copy(node, len(self._open_anchors), line)
             return node
-        if len(self._open_anchors) > _DEPTH:
-            raise YamlLimitError(line, _TOO_DEEP)
+        if len(self._open_anchors) > DEPTH:
+            raise YamlLimitError(line, TOO_DEEP)
         self._open_anchors.append(event.anchor)
         node = super().compose_node(parent, index)
         self._open_anchors.pop()
@@ -96,19 +124,12 @@ class _Composer(Composer):
 
     def _count_copy(self, node: Any, depth: int, line: int) -> None:
         """Count a node and everything in it as copied by the alias on ``line``."""
-        if depth > _DEPTH:
-            raise YamlLimitError(line, _TOO_DEEP)
-        self._entries_left -= 1
-        if isinstance(node, ScalarNode):
-            self._characters_left -= len(node.value)
-        else:
-            for entry in node.value:
-                # The entries of a mapping are pairs of key and value.
-                for part in entry if isinstance(entry, tuple) else (entry,):
-                    self._count_copy(part, depth + 1, line)
-        if self._entries_left < 0 or self._characters_left < 0:
-            raise YamlLimitError(
-                line,
-                f"aliases expand to more than {scaled(_ALIASED_ENTRIES):,} entries or "
-                f"{scaled(FILE_BYTES) >> 20} MB; use fewer aliases, or, {how_to_raise()}",
-            )
+        if depth > DEPTH:
+            raise YamlLimitError(line, TOO_DEEP)
+        is_scalar = isinstance(node, ScalarNode)
+        if not self._budget.take(len(node.value) if is_scalar else 0):
+            raise YamlLimitError(line, self._budget.complaint())
+        for entry in () if is_scalar else node.value:
+            # The entries of a mapping are pairs of key and value.
+            for part in entry if isinstance(entry, tuple) else (entry,):
+                self._count_copy(part, depth + 1, line)

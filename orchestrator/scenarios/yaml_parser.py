@@ -14,11 +14,14 @@ from ruamel.yaml.error import MarkedYAMLError, YAMLError
 from ruamel.yaml.reader import ReaderError
 
 from orchestrator.scenarios._yaml_limits import FILE_BYTES, YamlLimitError, load
+from orchestrator.scenarios._yaml_outline import check_outline
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.text_io import read_text
 from paxos._limits import shortened
 from paxos.scenario import Path as DataPath
 
+_SHORT_CHARACTERS: Final = 10_000
+"""A file up to this length is parsed so quickly that it needs no pre-scan."""
 _LONGEST_NUMBER: Final = 100
 """Anything longer is read as a string, because Python refuses to print a huge integer."""
 _ADVICE: Final = {
@@ -85,8 +88,9 @@ class Document:
     def __init__(self, path: Path) -> None:
         text = read_text(path, FILE_BYTES)
         self.spellings: dict[DataPath, str] = {}
+        prescan = check_outline if len(text) > _SHORT_CHARACTERS else None
         try:
-            self._data = load(text, _Constructor)
+            self._data = load(text, _Constructor, prescan=prescan)
         except YamlLimitError as error:
             raise LabError(f"{path}:{error.line}: {error}") from error
         except YAMLError as error:

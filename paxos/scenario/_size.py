@@ -1,6 +1,6 @@
 """The limit on the length of a scenario, applied before ``repeat`` steps are expanded."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Final
 
 from paxos._limits import how_to_raise, scaled
@@ -17,7 +17,7 @@ def check_length(steps: DataNode) -> None:
     step_count = entry_count = 0
     for step in steps.items():
         more_steps, more_entries = _expanded(step.data)
-        step_count += max(1, more_steps)
+        step_count += more_steps or 1
         entry_count += more_entries
         if step_count > most_steps or entry_count > most_entries:
             amount = (
@@ -31,15 +31,20 @@ def check_length(steps: DataNode) -> None:
 
 def _expanded(data: object) -> tuple[int, int]:
     """Return the number of repeated steps in unvalidated data, and the number of its entries."""
-    if isinstance(data, Mapping):
+    times = 0
+    if isinstance(data, list):
+        parts: Iterable[object] = data
+    elif isinstance(data, Mapping):
+        parts = data.values()
         # Recognise a `repeat` by its fields, because the parser also reads a misspelt one.
-        times, steps = data.get("times"), data.get("steps")
-        if isinstance(times, int) and 1 <= times <= MOST_TIMES and isinstance(steps, list):
-            sizes = [_expanded(step) for step in steps] or [(1, 1)]
-            step_count = sum(max(1, count) for count, _ in sizes)
-            return times * step_count, times * sum(count for _, count in sizes)
-        data = list(data.values())
-    if not isinstance(data, list):
+        given, steps = data.get("times"), data.get("steps")
+        if isinstance(given, int) and 1 <= given <= MOST_TIMES and isinstance(steps, list):
+            times, parts = given, steps or [None]
+    else:
         return 0, 1
-    sizes = [_expanded(entry) for entry in data]
-    return sum(count for count, _ in sizes), 1 + sum(count for _, count in sizes)
+    step_count = entry_count = 0
+    for part in parts:
+        more_steps, more_entries = (0, 1) if isinstance(part, str) else _expanded(part)
+        step_count += more_steps or bool(times)
+        entry_count += more_entries
+    return (times * step_count, times * entry_count) if times else (step_count, 1 + entry_count)
