@@ -217,9 +217,16 @@ def scenario(
     NAME is a scenario that `paxos-lab list` shows, or the path of a .yaml file.
     """
     with Loading():
+        from orchestrator.scenarios.files import find_scenario, read_scenario
+
+    # Read the file first, so that an error in it does not wait for the slow imports below.
+    counts, found = _counts(nodes), [read_scenario(find_scenario(name))]
+    with Loading():
         from orchestrator.cli.commands.scenario import run_scenarios
 
-    sys.exit(run_scenarios([name], world, _counts(nodes), variant, detail, seed, as_json=as_json))
+    sys.exit(
+        run_scenarios([name], world, counts, variant, detail, seed, as_json=as_json, _found=found)
+    )
 
 
 @app.command()
