@@ -11,12 +11,13 @@ from typing import Any
 
 import pytest
 from hypothesis import settings
-from playwright.sync_api import Browser, Page, expect
+from playwright.sync_api import Browser, Page, Playwright, expect
 
 from tests.support import pace, skips, thorough
 from tests.support.machine import browser_path, no_browser_reason, no_docker_reason
 from tests.support.paths import ROOT
 from tests.support.web import quiet_browser
+from tests.support.web.driver import stop_driver
 from tests.support.web.page import LIMIT_MS, Visit, keep_pictures, visiting
 from tests.support.web.sandbox import engine_started, need_engine
 from tests.support.web.server import serving
@@ -139,6 +140,13 @@ def pytest_collection_finish(session: pytest.Session) -> None:
 def root() -> Path:
     """The project's root directory."""
     return ROOT
+
+
+@pytest.fixture(scope="session")
+def playwright(playwright: Playwright) -> Iterator[Playwright]:
+    """The driver of pytest-playwright, with a time limit on stopping it."""
+    yield playwright
+    stop_driver(playwright)
 
 
 @pytest.fixture(scope="session")
