@@ -1,7 +1,7 @@
 """Mistakes between the clients and the store. Every slot still has one value."""
 
 from collections.abc import Sequence
-from typing import Final
+from typing import ClassVar, Final
 
 from paxos._multi.clients import Clients
 from paxos._multi.commands import READS, Command, Result
@@ -21,7 +21,7 @@ class _LocalReads(Clients):
 
 
 class _LeaderReadsAlone(Replica):
-    clients_class = _LocalReads
+    clients_class: ClassVar[type[Clients]] = _LocalReads
 
 
 LEADER_READS_ALONE: Final = MultiVariant(
@@ -39,11 +39,11 @@ class _ForgetfulStore(Store):
 
 
 class _ForgetfulLearner(Learner):
-    store_class = _ForgetfulStore
+    store_class: ClassVar[type[Store]] = _ForgetfulStore
 
 
 class _NoSessions(Replica):
-    learner_class = _ForgetfulLearner
+    learner_class: ClassVar[type[Learner]] = _ForgetfulLearner
 
 
 NO_SESSIONS: Final = MultiVariant(

@@ -1,6 +1,6 @@
 """Mistakes in voting and learning, each of which lets two nodes apply different values."""
 
-from typing import Final
+from typing import ClassVar, Final
 
 from paxos._multi.acceptor import Acceptor
 from paxos._multi.context import Context
@@ -29,7 +29,7 @@ class _OneSlotAcceptor(Acceptor):
 
 
 class _PromiseOneSlot(Replica):
-    acceptor_class = _OneSlotAcceptor
+    acceptor_class: ClassVar[type[Acceptor]] = _OneSlotAcceptor
 
 
 PROMISE_ONE_SLOT: Final = MultiVariant(

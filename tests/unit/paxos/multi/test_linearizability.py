@@ -1,0 +1,221 @@
+"""The search for a linearization, and the history that it is given."""
+
+import itertools
+import random
+import re
+
+import pytest
+
+from paxos._multi.effects import Timer
+from paxos._multi.messages import Accepted
+from paxos.checker._multi.linearizability import ILLEGAL, Operation, Outcome, linearize
+from paxos.checker._multi.operations import check_history
+from paxos.variants._multi import VARIANTS
+from tests.support.multi.cluster import Cluster, random_run
+from tests.support.paths import ROOT
+
+HISTORIES = ROOT.parent / "shared" / "histories"
+"""Test data of Porcupine (github.com/anishathalye/porcupine), which is not part of this project."""
+LIMIT = 2_000_000
+
+
+def register(state, call):
+    """Model a register. A call is (operation, argument, status)."""
+    op, argument, status = call
+    if op == "read":
+        return state if state == argument else ILLEGAL
+    if op == "write":
+        return argument
+    if op == "append":
+        return state + argument
+    old, new = argument
+    if status == "fail":
+        return state if state != old else ILLEGAL
+    return new if state == old else ILLEGAL
+
+
+def operations_of(events):
+    """Convert (client, status, operation, argument) tuples in real-time order."""
+    starts, reply_count, operations = {}, 0, []
+    for client, status, op, argument in events:
+        if status == "invoke":
+            starts[client] = (reply_count,), op, argument
+        elif status != "info" and argument != ":timed-out":
+            reply_count += 1
+            call, is_read = (op, argument, status), op == "read" or status == "fail"
+            operations.append(Operation(call, starts.pop(client)[0], (0, reply_count), is_read))
+    unknown = [one for one in starts.values() if one[1] != "read"]
+    return operations + [Operation((op, given, "info"), at, None) for at, op, given in unknown]
+
+
+def outcomes_of_jepsen(text):
+    """Yield the outcome of a Jepsen log of one register."""
+    events = re.findall(r"- (\d+)\s+:(\w+)\s+:(\w+)\s+(.*)", text)
+    parsed = [
+        (*event[:3], tuple(a[1:-1].split()) if (a := event[3])[0] == "[" else a) for event in events
+    ]
+    yield linearize(operations_of(parsed), "nil", register, LIMIT).outcome
+
+
+def outcomes_of_kv(text):
+    """Yield the outcome of each key, first with a low limit and then with a high one."""
+    found = re.findall(
+        r':process (\d+), :type :(\w+), :f :(\w+), :key "(.*)", :value "?(.*?)"?}', text
+    )
+    ops = {"get": "read", "put": "write", "append": "append"}
+    histories = [
+        operations_of([(c, status, ops[f], value) for c, status, f, k, value in found if k == key])
+        for key in sorted({event[3] for event in found})
+    ]
+    # One key with a violation is enough, and some keys need a far longer search than others.
+    for limit in (20_000, LIMIT):
+        yield from (linearize(history, "", register, limit).outcome for history in histories)
+
+
+def known_histories():
+    """Return the files with their models and expected answers."""
+    if not HISTORIES.is_dir():
+        return [pytest.param("", "", "", marks=pytest.mark.skip(reason="no Porcupine test data"))]
+    return [row.split("\t") for row in (HISTORIES / "expected.tsv").read_text().splitlines()[1:]]
+
+
+@pytest.mark.parametrize(("file", "model", "linearizable"), known_histories())
+def test_public_history_gets_its_known_answer(file, model, linearizable):
+    """The answers are those that Porcupine expects."""
+    text = (HISTORIES / file).read_text()
+    outcomes = (outcomes_of_jepsen if model == "register" else outcomes_of_kv)(text)
+    if linearizable == "true":
+        found = list(outcomes)
+        assert set(found[len(found) // 2 :]) == {Outcome.LINEARIZABLE}
+    else:
+        assert Outcome.VIOLATED in outcomes
+
+
+def random_history(rng):
+    """Return up to six operations of three processes that sometimes exchange their clocks."""
+    clocks, started, operations = [(0, 0, 0)] * 3, [], []
+    while len(operations) + len(started) < 6:
+        process, draw = rng.randrange(3), rng.random()
+        if draw < 0.35:
+            started.append((process, clocks[process]))
+        elif draw < 0.6:
+            clocks[process] = tuple(map(max, clocks[process], rng.choice(clocks)))
+        elif started:
+            process, start = started.pop(rng.randrange(len(started)))
+            clocks[process] = tuple(n + (i == process) for i, n in enumerate(clocks[process]))
+            call = rng.choice(["read", "write"]), rng.choice("ab"), "ok"
+            end = process, clocks[process][process]
+            operations.append(Operation(call, start, end, call[0] == "read"))
+    return operations + [Operation(("write", "b", "info"), start, None) for _, start in started]
+
+
+def is_valid_order(order):
+    """Apply the definition of a linearization directly."""
+    state = "a"
+    for index, operation in enumerate(order):
+        later_ends = [later.end for later in order[index + 1 :] if later.end]
+        state = register(state, operation.call)
+        if state is ILLEGAL or any(operation.start[p] >= number for p, number in later_ends):
+            return False
+    return True
+
+
+def test_search_agrees_with_trying_every_permutation():
+    """The histories are only partially ordered, and both outcomes occur."""
+    outcomes = []
+    for seed in range(150):
+        history = random_history(random.Random(seed))
+        # An operation with an unknown outcome that never took effect can be put last.
+        expected = any(map(is_valid_order, itertools.permutations(history)))
+        outcomes.append(linearize(history, "a", register, LIMIT).outcome)
+        assert outcomes[-1] is (Outcome.LINEARIZABLE if expected else Outcome.VIOLATED), seed
+    assert min(map(outcomes.count, (Outcome.LINEARIZABLE, Outcome.VIOLATED))) > 20
+
+
+def test_search_that_reaches_its_limit_is_unknown():
+    """Twenty concurrent writes have too many orders to rule out."""
+    writes = [Operation(("write", n, "ok"), (0,), (0, n)) for n in range(1, 21)]
+    history = [*writes, Operation(("read", "never written", "ok"), (20,), (0, 21), is_read=True)]
+    assert linearize(history, None, register, 1000).outcome is Outcome.UNKNOWN
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_correct_run_is_linearizable_from_any_starting_point(seed):
+    """A later part of a long run starts in the middle of the log."""
+    cluster = random_run(seed)
+    check = check_history(cluster.lines)
+    assert (check.conflicts, check.undecided) == ((), ())
+    assert check.operation_count == len(cluster.results) > 5
+    for start in range(100, len(cluster.lines), 250):
+        assert check_history(cluster.lines[start:], starts_empty=False).conflicts == ()
+
+
+def stale_read(*, old_leader_hears):
+    """Return a cluster whose old leader n1 has answered a read with an overwritten value."""
+    cluster = Cluster(replica_class=VARIANTS["leader-reads-alone"].replica)
+    cluster.request(1, "put", "fruit", "apple")
+    cluster.settle()
+    cluster.request(2, "put", "fruit", "pear")
+    cluster.take()
+    cluster.fire(2, Timer.ELECTION)
+    cluster.flush(lambda packet: packet.to == 1)
+    if old_leader_hears:
+        # One of the orchestrator's clients calls n1 after another got its reply from n2.
+        answered = cluster.lines.index(last(cluster, "commands_answered"))
+        invoked = {"node": "orchestrator", "incarnation": 1, "event": "command_invoked"}
+        last(cluster, "commands_received")["commands"][0]["cause"] = "orchestrator/1/1"
+        cluster.lines.insert(answered + 1, invoked | {"seq": 3, "operation": 2})
+        completed = {"event": "command_completed", "seq": 2, "operation": 1, "outcome": "ok"}
+        cluster.lines.insert(answered + 1, invoked | completed)
+        cluster.lines.insert(0, invoked | {"seq": 1, "operation": 1})
+    cluster.request(1, "get", "fruit")
+    last(cluster, "commands_received")["commands"][0]["cause"] = "orchestrator/1/3"
+    return cluster
+
+
+def last(cluster, event):
+    """Return the last event of a type."""
+    return next(line for line in reversed(cluster.lines) if line["event"] == event)
+
+
+def test_stale_read_is_shown_with_the_writes_that_it_conflicts_with():
+    """Each operation comes with its arrival and its answer."""
+    (conflict,) = check_history(stale_read(old_leader_hears=True).lines).conflicts
+    assert conflict.key == "fruit"
+    assert [description for description, _ in conflict.operations] == [
+        "the put of 'apple' at n1, which found no value",
+        "the put of 'pear' at n2, which found 'apple'",
+        "the get at n1, which found 'apple'",
+    ]
+    assert len(conflict.events) == 6
+
+
+def test_timestamps_alone_never_order_two_operations():
+    """Without a message between them, the write and the stale read are concurrent."""
+    check = check_history(stale_read(old_leader_hears=False).lines)
+    assert (check.operation_count, check.conflicts) == (3, ())
+
+
+def test_write_without_a_reply_may_take_effect():
+    """A value that was never proposed must not be read, though."""
+    cluster = Cluster()
+    cluster.request(1, "put", "fruit", "apple")
+    cluster.flush(lambda packet: isinstance(packet.message, Accepted))
+    cluster.start(1)
+    name = cluster.request(2, "get", "fruit")
+    cluster.settle()
+    assert cluster.results[name].entry.value == "apple"
+    assert check_history(cluster.lines).conflicts == ()
+    without_write = [line for line in cluster.lines if line["event"] != "slot_opened"]
+    assert len(check_history(without_write).conflicts) == 1
+
+
+def test_name_that_a_client_uses_twice_is_reported_as_not_checked():
+    """The client's mistake is not a violation of the store."""
+    cluster = Cluster()
+    for value in ("apple", "pear"):
+        cluster.request(1, "put", "fruit", value, session="s", number=1)
+        cluster.settle()
+    check = check_history(cluster.lines)
+    assert check.conflicts == ()
+    assert "same session and number" in check.undecided[0]
