@@ -1,0 +1,1 @@
+"""The Multi-Paxos node: its driver, its links to peers and its client API."""

@@ -1,0 +1,21 @@
+"""The method names and gRPC metadata keys that the client API and its clients share."""
+
+from typing import Final
+
+RANGE: Final = "/etcdserverpb.KV/Range"
+PUT: Final = "/etcdserverpb.KV/Put"
+DELETE_RANGE: Final = "/etcdserverpb.KV/DeleteRange"
+TXN: Final = "/etcdserverpb.KV/Txn"
+STATUS: Final = "/etcdserverpb.Maintenance/Status"
+
+# Sent with a request.
+SESSION_KEY: Final = "paxos-session"
+NUMBER_KEY: Final = "paxos-number"
+CAUSE_KEY: Final = "paxos-cause"
+"""The ID of the ``command_invoked`` event that logged the call."""
+
+# Sent with an error, as trailing metadata.
+OUTCOME_KEY: Final = "paxos-outcome"
+"""``failed`` (the call had no effect), ``unknown``, or the status of a write that was applied."""
+REVISION_KEY: Final = "paxos-revision"
+"""The store's revision after a write that was applied."""

@@ -1,0 +1,240 @@
+"""The client API of a Multi-Paxos node: a subset of etcd's v3 API.
+
+The status code of an error matters for safety. etcd's Go client, and so ``etcdctl``, sends a call
+again after ``DEADLINE_EXCEEDED`` or ``CANCELLED`` from the server, and some calls after
+``UNAVAILABLE``. It has no session, so a write could then take effect twice. A command that may
+still take effect is therefore always reported as ``UNKNOWN``.
+"""
+
+import asyncio
+import re
+from collections.abc import Awaitable, Callable
+from typing import Any, Final, Protocol, TypeVar
+
+import grpc
+from google.protobuf.message import DecodeError, Message
+
+from node._multi import kv_codec, kv_names
+from node._multi.kv_codec import PreviousValueLost, Unsupported
+from node.wire import _kv_pb2 as wire
+from paxos._multi.calls import CallRefused, TooManyCalls
+from paxos._multi.commands import MAX_NUMBER, Command, InvalidCommand, Result, Status
+from paxos._multi.replica import Replica
+from paxos._multi.store import MAX_CLIENT_SESSION_COUNT, MAX_STORE_BYTES
+
+DEFAULT_TIMEOUT_S: Final = 30.0
+"""How long a call without a deadline waits. Otherwise such calls would pile up without a quorum."""
+VERSION: Final = "3.4.0-paxos-lab"
+"""What ``Status`` reports. Clients parse it as the version of etcd's API."""
+
+_ETCD_PACKAGES: Final = ("/etcdserverpb.", "/v3lockpb.", "/v3electionpb.")
+_NUMBER: Final = re.compile(r"[0-9]{1,19}")
+_CAUSE: Final = re.compile(r"[A-Za-z0-9_-]{1,32}/[0-9]{1,19}/[0-9]{1,19}")
+_REFUSALS: Final = {
+    Status.STORE_FULL: (
+        f"the store is full (the limit is {MAX_STORE_BYTES:,} bytes); delete some keys"
+    ),
+    Status.TOO_MANY_SESSIONS: (
+        f"the store has reached its limit of {MAX_CLIENT_SESSION_COUNT:,} sessions; reuse a "
+        f"session, or send no {kv_names.SESSION_KEY}"
+    ),
+}
+
+_Code = grpc.StatusCode
+_Context = grpc.aio.ServicerContext[Any, Any]
+_Request = TypeVar("_Request", bound=Message)
+
+
+class Driver(Protocol):
+    """The part of a node's driver that the client API uses."""
+
+    @property
+    def replica(self) -> Replica:
+        """The node's protocol state."""
+
+    async def submit(self, request: Command, cause: str | None) -> Result:
+        """Return a command's result once it is applied. Cancelling abandons the command."""
+
+
+class _CallError(Exception):
+    """An error reply. ``outcome`` tells the client whether its command took effect."""
+
+    def __init__(self, code: _Code, text: str, outcome: str, revision: int | None = None) -> None:
+        super().__init__(text)
+        self.code = code
+        self.metadata = [(kv_names.OUTCOME_KEY, outcome)]
+        if revision is not None:
+            self.metadata.append((kv_names.REVISION_KEY, str(revision)))
+
+
+def add_kv_services(
+    server: grpc.aio.Server, driver: Driver, *, default_timeout_s: float = DEFAULT_TIMEOUT_S
+) -> None:
+    """Serve etcd's API on a server that has not started yet."""
+    server.add_generic_rpc_handlers([_KvService(driver, default_timeout_s)])
+
+
+class _KvService(grpc.GenericRpcHandler):
+    """The handlers of all of etcd's methods, including those that are refused."""
+
+    def __init__(self, driver: Driver, default_timeout_s: float) -> None:
+        self._driver = driver
+        self._default_timeout_s = default_timeout_s
+        self._handlers = {
+            kv_names.RANGE: self._through_log(
+                wire.RangeRequest, kv_codec.range_command, kv_codec.range_response
+            ),
+            kv_names.PUT: self._through_log(
+                wire.PutRequest, kv_codec.put_command, kv_codec.put_response
+            ),
+            kv_names.DELETE_RANGE: self._through_log(
+                wire.DeleteRangeRequest, kv_codec.delete_command, kv_codec.delete_response
+            ),
+            kv_names.TXN: self._through_log(
+                wire.TxnRequest, kv_codec.txn_command, kv_codec.txn_response
+            ),
+            kv_names.STATUS: _handler(wire.StatusRequest, self._status),
+        }
+
+    def service(self, handler_call_details: grpc.HandlerCallDetails) -> Any:
+        """Return the handler of a method, or ``None`` if the method is not etcd's."""
+        method = handler_call_details.method
+        handler = self._handlers.get(method)
+        if handler is None and method.startswith(_ETCD_PACKAGES):
+            return _unimplemented(method)
+        return handler
+
+    def _through_log(
+        self,
+        request_class: type[_Request],
+        to_command: Callable[[_Request], Command],
+        to_response: Callable[[_Request, Result, wire.ResponseHeader], Message],
+    ) -> Any:
+        async def respond(request: _Request, context: _Context) -> Message:
+            result = await self._submit(to_command(request), context)
+            try:
+                return to_response(request, result, self._header(result.revision))
+            except PreviousValueLost:
+                raise _previous_value_lost(result) from None
+
+        return _handler(request_class, respond)
+
+    async def _submit(self, command: Command, context: _Context) -> Result:
+        command, cause = _with_metadata(command, context)
+        if context.time_remaining() is not None:
+            # gRPC cancels this task at the deadline.
+            result = await self._driver.submit(command, cause)
+        else:
+            result = await self._submit_without_deadline(command, cause)
+        if result.status in _REFUSALS:
+            raise _CallError(_Code.RESOURCE_EXHAUSTED, _REFUSALS[result.status], "failed")
+        if result.status is Status.SUPERSEDED:
+            raise _unknown("the write's session has moved on, and its result is no longer stored")
+        return result
+
+    async def _submit_without_deadline(self, command: Command, cause: str | None) -> Result:
+        try:
+            async with asyncio.timeout(self._default_timeout_s):
+                return await self._driver.submit(command, cause)
+        except TimeoutError:
+            raise _unknown(
+                f"no result within {self._default_timeout_s:g} s, the limit for a call without a "
+                "deadline; a majority of the nodes may be unreachable"
+            ) from None
+
+    async def _status(self, request: wire.StatusRequest, _context: _Context) -> Message:
+        kv_codec.check_fields(request)
+        replica = self._driver.replica
+        store, highest = replica.learner.store, replica.clients.highest
+        return wire.StatusResponse(
+            header=self._header(store.revision),
+            version=VERSION,
+            db_size=store.byte_count,
+            db_size_in_use=store.byte_count,
+            leader=highest.node_id,
+            raft_term=highest.round,
+            raft_index=replica.learner.applied,
+            raft_applied_index=replica.learner.applied,
+        )
+
+    def _header(self, revision: int) -> wire.ResponseHeader:
+        replica = self._driver.replica
+        return wire.ResponseHeader(
+            member_id=replica.context.node_id,
+            revision=revision,
+            raft_term=replica.clients.highest.round,
+        )
+
+
+def _handler(
+    request_class: type[_Request], respond: Callable[[_Request, _Context], Awaitable[Message]]
+) -> Any:
+    # The request is parsed here, because gRPC would answer unparsable bytes with a traceback.
+    async def handle(data: bytes, context: _Context) -> bytes:
+        try:
+            return (await respond(request_class.FromString(data), context)).SerializeToString()
+        except _CallError as error:
+            failure = error
+        except DecodeError:
+            text = f"the request is not a valid {request_class.DESCRIPTOR.name}"
+            failure = _CallError(_Code.INVALID_ARGUMENT, text, "failed")
+        except InvalidCommand as error:
+            failure = _CallError(_Code.INVALID_ARGUMENT, str(error), "failed")
+        except Unsupported as error:
+            failure = _CallError(_Code.UNIMPLEMENTED, str(error), "failed")
+        except TooManyCalls as error:
+            failure = _CallError(_Code.RESOURCE_EXHAUSTED, str(error), "failed")
+        except CallRefused as error:
+            failure = _CallError(_Code.UNAVAILABLE, str(error), "failed")
+        return await _abort(context, failure)
+
+    return grpc.unary_unary_rpc_method_handler(handle)
+
+
+def _unimplemented(method: str) -> Any:
+    text = (
+        f"{method.partition('.')[2]:.80} is not supported; this teaching store has only "
+        "KV/Range, KV/Put, KV/DeleteRange, KV/Txn and Maintenance/Status"
+    )
+
+    async def handle(_requests: object, context: _Context) -> None:
+        await _abort(context, _CallError(_Code.UNIMPLEMENTED, text, "failed"))
+
+    # On the wire every call is a stream, so this handler also serves unary methods.
+    return grpc.stream_stream_rpc_method_handler(handle)
+
+
+async def _abort(context: _Context, error: _CallError) -> Any:
+    return await context.abort(error.code, str(error), tuple(error.metadata))
+
+
+def _with_metadata(command: Command, context: _Context) -> tuple[Command, str | None]:
+    """Return the command under the client's session, if it sent one, and the call's cause."""
+    metadata: dict[str, Any] = dict(context.invocation_metadata() or ())
+    session, number = metadata.get(kv_names.SESSION_KEY), metadata.get(kv_names.NUMBER_KEY)
+    cause = metadata.get(kv_names.CAUSE_KEY)
+    if cause is not None and not _CAUSE.fullmatch(cause):
+        raise InvalidCommand(f"{kv_names.CAUSE_KEY} must be an event ID (got {cause!r:.40})")
+    if session is None and number is None:
+        return command, cause
+    if not session or number is None:
+        raise InvalidCommand(f"send both {kv_names.SESSION_KEY} and {kv_names.NUMBER_KEY}, or none")
+    if not _NUMBER.fullmatch(number):
+        raise InvalidCommand(
+            f"{kv_names.NUMBER_KEY} must be a whole number from 0 to {MAX_NUMBER} "
+            f"(got {number!r:.40})"
+        )
+    return command._replace(session=session, number=int(number)), cause
+
+
+def _unknown(reason: str) -> _CallError:
+    return _CallError(_Code.UNKNOWN, f"the outcome is unknown: {reason}", "unknown")
+
+
+def _previous_value_lost(result: Result) -> _CallError:
+    happened = "the write took effect" if result.status is Status.OK else "the comparison failed"
+    text = (
+        f"{happened} at revision {result.revision}, but the value that the key had then is no "
+        "longer known, because this reply repeats an earlier result"
+    )
+    return _CallError(_Code.DATA_LOSS, text, result.status.value, result.revision)

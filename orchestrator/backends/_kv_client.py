@@ -1,0 +1,127 @@
+"""The lab's own client of a Multi-Paxos node. It uses the same etcd API as any other client."""
+
+from collections.abc import Callable, Sequence
+from typing import Any, Final
+
+import grpc
+from google.protobuf.message import DecodeError, Message
+
+from node._multi import kv_names
+from node.wire import _kv_pb2 as wire
+from paxos.lab._kv import KvReply, KvRequest
+
+_MAX_REASON_LENGTH: Final = 240
+_REJECTED: Final = frozenset(
+    {
+        grpc.StatusCode.INVALID_ARGUMENT,
+        grpc.StatusCode.UNIMPLEMENTED,
+        # gRPC itself sends this for an oversized request or too many calls, before any handler
+        # runs. It would also report an oversized reply so, but one key's reply is far too small.
+        grpc.StatusCode.RESOURCE_EXHAUSTED,
+    }
+)
+"""The codes that mean that a call had no effect, even if the node did not say so."""
+_COMPARED: Final = {
+    "value": (wire.Compare.VALUE, "value"),
+    "version": (wire.Compare.VERSION, "version"),
+    "created": (wire.Compare.CREATE, "create_revision"),
+    "modified": (wire.Compare.MOD, "mod_revision"),
+}
+
+
+def call(
+    channel: grpc.Channel, request: KvRequest, cause: str | None, answer: Callable[[KvReply], None]
+) -> None:
+    """Send a request without waiting for its reply.
+
+    Args:
+        cause: the ID of the call's ``command_invoked`` event, if it has one.
+        answer: called exactly once, by the request's timeout. It may run in one of gRPC's threads,
+            or before this function returns, so it must not block.
+    """
+    metadata = [(kv_names.CAUSE_KEY, cause)] if cause else []
+    if request.session:
+        metadata.append((kv_names.SESSION_KEY, request.session))
+        metadata.append((kv_names.NUMBER_KEY, str(request.number)))
+    try:
+        method, message = _encode(request)
+        send: Any = channel.unary_unary(method)
+        future = send.future(
+            message.SerializeToString(), timeout=request.timeout_s, metadata=metadata
+        )
+    except ValueError as error:  # A number is out of range, or the channel is closed.
+        answer(KvReply("failed", reason=f"the request was not sent: {error}"))
+        return
+    future.add_done_callback(lambda done: answer(_reply(request, done)))
+
+
+def _encode(request: KvRequest) -> tuple[str, Message]:
+    key = _bytes(request.key)
+    get = wire.RangeRequest(key=key)
+    put = wire.PutRequest(key=key, value=_bytes(request.value or ""), prev_kv=True)
+    delete = wire.DeleteRangeRequest(key=key, prev_kv=True)
+    if request.op != "cas":
+        return {
+            "get": (kv_names.RANGE, get),
+            "put": (kv_names.PUT, put),
+            "delete": (kv_names.DELETE_RANGE, delete),
+        }[request.op]
+    target, field = _COMPARED[request.compare or "value"]
+    expected = request.expected
+    operand: dict[str, Any] = {field: _bytes(expected) if isinstance(expected, str) else expected}
+    if request.value is None:
+        then = wire.RequestOp(request_delete_range=delete)
+    else:
+        then = wire.RequestOp(request_put=put)
+    return kv_names.TXN, wire.TxnRequest(
+        compare=[wire.Compare(key=key, target=target, **operand)],
+        success=[then],
+        failure=[wire.RequestOp(request_range=get)],
+    )
+
+
+def _bytes(text: str) -> bytes:
+    # Let the node refuse a text that is not Unicode, as it does for any client.
+    return text.encode(errors="surrogatepass")
+
+
+def _reply(request: KvRequest, future: Any) -> KvReply:
+    if future.code() is not grpc.StatusCode.OK:
+        return _from_error(future)
+    try:
+        return _decode(request.op, future.result())
+    except (DecodeError, UnicodeDecodeError, IndexError):
+        return KvReply("unknown", reason=f"{request.node} sent a malformed reply")
+
+
+def _decode(op: str, data: bytes) -> KvReply:
+    response: Any
+    status = "ok"
+    if op == "cas":
+        response = wire.TxnResponse.FromString(data)
+        status = "ok" if response.succeeded else "mismatch"
+        _, branch = response.responses[0].ListFields()[0]
+    elif op == "put":
+        response = branch = wire.PutResponse.FromString(data)
+    elif op == "delete":
+        response = branch = wire.DeleteRangeResponse.FromString(data)
+    else:
+        response = branch = wire.RangeResponse.FromString(data)
+    before: Sequence[wire.KeyValue]
+    if isinstance(branch, wire.PutResponse):
+        before = [branch.prev_kv] if branch.HasField("prev_kv") else []
+    else:
+        before = branch.kvs if isinstance(branch, wire.RangeResponse) else branch.prev_kvs
+    value = before[0].value.decode() if before else None
+    return KvReply("ok", status, response.header.revision, bool(before), value)
+
+
+def _from_error(error: Any) -> KvReply:
+    metadata = dict(error.trailing_metadata() or ())
+    outcome, revision = metadata.get(kv_names.OUTCOME_KEY), metadata.get(kv_names.REVISION_KEY, "")
+    if outcome in ("ok", "mismatch") and revision.isdecimal():
+        # A repeated write. The key existed, but the node no longer knows what it held.
+        return KvReply("ok", outcome, int(revision), found=True)
+    has_failed = outcome == "failed" or error.code() in _REJECTED
+    reason = f"{error.code().name}: {error.details()}".replace("\n", " ")
+    return KvReply("failed" if has_failed else "unknown", reason=reason[:_MAX_REASON_LENGTH])
