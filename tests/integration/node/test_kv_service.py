@@ -1,0 +1,426 @@
+"""The etcd API of a Multi-Paxos node and the lab's client of it, against a store in memory."""
+
+import queue
+
+import grpc
+import pytest
+from google.protobuf import descriptor_pool
+from hypothesis import example, given
+from hypothesis import strategies as st
+
+from node._multi import kv_codec, kv_names
+from node.wire import _kv_pb2 as wire
+from orchestrator.backends import _kv_client
+from paxos._multi.calls import MAX_OPEN_CALL_COUNT
+from paxos._multi.commands import MAX_KEY_BYTES, MAX_NUMBER, MAX_VALUE_BYTES, Command, Status
+from paxos._multi.store import MAX_CLIENT_SESSION_COUNT, MAX_STORE_BYTES, entry_bytes
+from paxos.lab._kv import KvReply, KvRequest
+from paxos.protocol import Ballot
+from tests.support.multi.kv_server import MemoryDriver, serving
+
+Code = grpc.StatusCode
+Range, Put, Delete = wire.RangeRequest, wire.PutRequest, wire.DeleteRangeRequest
+METHODS = {
+    Range: (kv_names.RANGE, wire.RangeResponse),
+    Put: (kv_names.PUT, wire.PutResponse),
+    Delete: (kv_names.DELETE_RANGE, wire.DeleteRangeResponse),
+    wire.TxnRequest: (kv_names.TXN, wire.TxnResponse),
+    wire.StatusRequest: (kv_names.STATUS, wire.StatusResponse),
+}
+OPS = {Range: "request_range", Put: "request_put", Delete: "request_delete_range"}
+PUT_K, GET_K = Put(key=b"k", value=b"new"), Range(key=b"k")
+LIMIT_S = 60
+
+
+class Client:
+    def __init__(self, channel):
+        self.channel = channel
+
+    def __call__(self, request, timeout=LIMIT_S, **metadata):
+        method, response = METHODS[type(request)]
+        pairs = [(f"paxos-{key}", str(value)) for key, value in metadata.items()]
+        call = self.channel.unary_unary(method)
+        return response.FromString(call(request.SerializeToString(), timeout, pairs))
+
+    def error(self, request, **options):
+        """Return the error with which a request fails."""
+        with pytest.raises(grpc.RpcError) as caught:
+            self(request, **options)
+        return caught.value
+
+    def lab(self, op, key="k", timeout_s=LIMIT_S, cause="lab/1/7", **fields):
+        """Return the reply that the lab's own client gets."""
+        replies = queue.SimpleQueue()
+        request = KvRequest("n2", op, key, timeout_s, **fields)
+        _kv_client.call(self.channel, request, cause, replies.put)
+        return replies.get(timeout=LIMIT_S)
+
+
+@pytest.fixture
+def driver():
+    """Return a driver with an empty store."""
+    return MemoryDriver()
+
+
+@pytest.fixture
+def kv(driver):
+    """Yield a client of the driver's service."""
+    with serving(driver, default_timeout_s=0.05) as channel:
+        yield Client(channel)
+
+
+def txn(then=(PUT_K,), otherwise=(), **compare):
+    """Build a transaction that compares the key `k`."""
+    return wire.TxnRequest(
+        compare=[wire.Compare(**{"key": b"k", **compare})],
+        success=[wire.RequestOp(**{OPS[type(op)]: op}) for op in then],
+        failure=[wire.RequestOp(**{OPS[type(op)]: op}) for op in otherwise],
+    )
+
+
+def with_field_99(message):
+    """Return the message with a field that no version of the API has."""
+    return type(message).FromString(message.SerializeToString() + b"\x98\x06\x01")
+
+
+def keys(response):
+    """Return a response's keys, separated by spaces."""
+    return b" ".join(one.key for one in response.kvs).decode()
+
+
+class TestOperations:
+    def test_put_get_and_delete_report_revisions_and_previous_values(self, kv):
+        """A previous value is sent only if the request asks for it."""
+        assert not kv(Put(key=b"k", value=b"1", prev_kv=True)).HasField("prev_kv")
+        assert not kv(Put(key=b"k", value=b"2")).HasField("prev_kv")
+        assert kv(Put(key=b"k", value=b"3", prev_kv=True)).prev_kv.value == b"2"
+        entry = wire.KeyValue(key=b"k", value=b"3", create_revision=2, mod_revision=4, version=3)
+        assert list(kv(GET_K).kvs) == [entry]
+        deleted = kv(Delete(key=b"k", prev_kv=True))
+        assert (deleted.deleted, [*deleted.prev_kvs], deleted.header.revision) == (1, [entry], 5)
+        assert (kv(Delete(key=b"k")).deleted, kv(GET_K).count) == (0, 0)
+
+    @pytest.mark.parametrize(
+        ("options", "expected"),
+        [
+            ({}, "a b c"),
+            ({"range_end": b"c"}, "a b"),
+            ({"range_end": b"a"}, ""),
+            ({"limit": 2}, "a b"),
+            ({"sort_order": "DESCEND", "limit": 2}, "c b"),
+            ({"sort_target": "CREATE"}, "b c a"),
+            ({"sort_target": "MOD", "sort_order": "DESCEND"}, "b a c"),
+            ({"sort_target": "VERSION", "sort_order": "ASCEND"}, "a c b"),
+            ({"sort_target": "VALUE", "keys_only": True}, "c a b"),
+        ],
+    )
+    def test_range_is_sorted_and_then_limited(self, kv, options, expected):
+        """`count` is the size of the whole range."""
+        for key, value in (b"b0", b"c1", b"a2", b"b3"):
+            kv(Put(key=bytes([key]), value=bytes([value])))
+        found = kv(Range(**{"key": b"a", "range_end": b"\0", **options}))
+        assert keys(found) == expected
+        assert found.more == ("limit" in options)
+        assert found.count == len(found.kvs) + found.more
+        assert all(bool(one.value) != ("keys_only" in options) for one in found.kvs)
+
+    def test_count_only_returns_no_keys(self, kv):
+        """The option works for one key and for a range."""
+        kv(PUT_K)
+        for end in (b"", b"\0"):
+            found = kv(Range(key=b"k", range_end=end, count_only=True))
+            assert (found.count, keys(found), found.more) == (1, "", False)
+
+    def test_prefix_whose_end_is_not_utf8(self, kv):
+        """A client adds 1 to the last byte of the prefix."""
+        for key in ("þ", "ÿ", "ÿz", "Ā"):
+            kv(Put(key=key.encode()))
+        assert keys(kv(Range(key=b"\xc3\xbf", range_end=b"\xc3\xc0"))) == "ÿ ÿz"
+
+    @given(st.text(max_size=2), st.binary(min_size=1, max_size=4), st.text(max_size=2))
+    @example("", b"\xff", "\U0010ffff")
+    @example("\ud7ff", b"\xff", "a")
+    @example("a\U0010ffff", b"\xff", "a")
+    @example("", b"\xed\xa0\x80", "\ue000")
+    def test_any_range_end_divides_the_keys_as_its_bytes_do(self, head, tail, rest):
+        """The store compares texts, but etcd compares bytes."""
+        bound = head.encode() + tail
+        end = kv_codec._first_text_from(bound)
+        for key in (rest, head + rest, end or ""):
+            assert (end is None or key < end) == (key.encode() < bound)
+
+    @pytest.mark.parametrize(
+        ("target", "field", "equal", "other"),
+        [
+            ("VALUE", "value", b"old", b""),
+            ("VERSION", "version", 2, 0),
+            ("CREATE", "create_revision", 3, 4),
+            ("MOD", "mod_revision", 4, 3),
+        ],
+    )
+    def test_txn_takes_the_branch_that_the_comparison_selects(
+        self, kv, target, field, equal, other
+    ):
+        """Each of an entry's four fields can be compared."""
+        for key in (b"other", b"k", b"k"):
+            kv(Put(key=key, value=b"old"))
+        failed = kv(txn(otherwise=[GET_K], target=target, **{field: other}))
+        assert not failed.succeeded
+        assert failed.responses[0].response_range.kvs[0].value == b"old"
+        assert kv(txn(target=target, **{field: equal})).succeeded
+        assert kv(GET_K).kvs[0].value == b"new"
+
+    def test_status_reports_the_nodes_own_view(self, kv, driver):
+        """The leader is the owner of the highest ballot."""
+        assert kv(wire.StatusRequest()).leader == 0
+        kv(PUT_K)
+        driver.replica.clients.highest = Ballot(7, 3)
+        status = kv(wire.StatusRequest())
+        assert (status.header.member_id, status.leader, status.raft_term) == (2, 3, 7)
+        assert (status.header.revision, status.db_size) == (2, entry_bytes("k", "new"))
+
+    def test_messages_leave_etcds_names_free_for_other_stubs(self):
+        """A second definition of a name would make an etcd client's import fail."""
+        for name in ("etcdserverpb.PutRequest", "mvccpb.KeyValue"):
+            with pytest.raises(KeyError):
+                descriptor_pool.Default().FindMessageTypeByName(name)
+
+
+class TestRefusals:
+    def test_unsupported_requests_are_named_and_not_submitted(self, kv, driver):
+        """This includes the parts of a transaction."""
+        nested = txn(then=[])
+        nested.success.add(request_txn=txn())
+        cases = [
+            (Range(key=b"k", revision=1), "RangeRequest.revision"),
+            (Range(key=b"k", serializable=True), "serializable"),
+            (Range(key=b"k", min_mod_revision=1), "min_mod_revision"),
+            (Range(key=b"k", max_mod_revision=1), "max_mod_revision"),
+            (Range(key=b"k", min_create_revision=1), "min_create_revision"),
+            (Range(key=b"k", max_create_revision=1), "max_create_revision"),
+            (Range(key=b"k", sort_order=9), "sort order 9"),
+            (Range(key=b"k", sort_target=9), "sort target 9"),
+            (Put(key=b"k", lease=1), "no leases"),
+            (Put(key=b"k", ignore_lease=True), "ignore_lease"),
+            (Put(key=b"k", ignore_value=True), "ignore_value"),
+            (Delete(key=b"k", range_end=b"l"), "one key at a time"),
+            (wire.TxnRequest(), "compare-and-swap"),
+            (nested, "compare-and-swap"),
+            (txn(key=b"other"), "compare-and-swap"),
+            (txn(then=[PUT_K, PUT_K]), "compare-and-swap"),
+            (txn(then=[GET_K]), "compare-and-swap"),
+            (txn(otherwise=[PUT_K]), "compare-and-swap"),
+            (txn(otherwise=[Range(key=b"other")]), "compare-and-swap"),
+            (txn(otherwise=[Range(key=b"k", range_end=b"l")]), "compare-and-swap"),
+            (txn(result="GREATER"), "equality"),
+            (txn(target="LEASE"), "equality"),
+            (txn(range_end=b"l"), "Compare.range_end"),
+            (txn(then=[Put(key=b"k", lease=1)]), "no leases"),
+            (txn(then=[with_field_99(PUT_K)]), "field 99 of PutRequest"),
+            (txn(otherwise=[with_field_99(GET_K)]), "field 99 of RangeRequest"),
+            *((with_field_99(kind()), f"field 99 of {kind.__name__}") for kind in METHODS),
+        ]
+        for request, words in cases:
+            error = kv.error(request)
+            assert (error.code(), words in error.details()) == (Code.UNIMPLEMENTED, True), request
+        assert driver.submitted == []
+
+    @pytest.mark.parametrize("method", ["KV/Compact", "Watch/Watch"])
+    def test_other_methods_get_a_sentence(self, kv, method):
+        """Both unary and streaming methods are refused."""
+        with pytest.raises(grpc.RpcError) as caught:
+            kv.channel.unary_unary(f"/etcdserverpb.{method}")(b"", LIMIT_S)
+        assert caught.value.code() == Code.UNIMPLEMENTED
+        assert caught.value.details().startswith(f"{method} is not supported")
+
+    def test_malformed_requests_are_invalid(self, kv, driver):
+        """None of them reaches the replicated log."""
+        cases = [
+            (Put(), "key is not provided"),
+            (Put(key=b"a\xff"), "the key is not valid UTF-8 at byte 1"),
+            (Put(key=b"k", value=b"\xed\xa0\x80"), "the value is not valid UTF-8"),
+            (Range(key=b"\xff"), "UTF-8"),
+            (txn(target="VALUE", value=b"\xff"), "the expected value is not valid UTF-8"),
+            (txn(target="VALUE", version=1), "target is value, but it gives version"),
+            (txn(version=-1), "whole number"),
+        ]
+        for request, words in cases:
+            error = kv.error(request)
+            assert error.code() == Code.INVALID_ARGUMENT
+            assert words in error.details()
+        with pytest.raises(grpc.RpcError, match="not a valid PutRequest"):
+            kv.channel.unary_unary(kv_names.PUT)(b"\xff", LIMIT_S)
+        assert driver.submitted == []
+
+    def test_node_without_a_vote_refuses_writes_without_a_session(self, kv, driver):
+        """The lab's client can tell this refusal from a broken connection."""
+        driver.votes = False
+        assert kv.error(PUT_K).code() == Code.UNAVAILABLE
+        assert kv.lab("put", value="v").outcome == "failed"
+
+
+class TestLimits:
+    @pytest.mark.parametrize(
+        ("build", "limit"),
+        [
+            (lambda text: Put(key=text), MAX_KEY_BYTES),
+            (lambda text: Range(key=text), MAX_KEY_BYTES),
+            (lambda text: Range(key=b"k", range_end=text), MAX_KEY_BYTES),
+            (lambda text: Delete(key=text), MAX_KEY_BYTES),
+            (lambda text: Put(key=b"k", value=text), MAX_VALUE_BYTES),
+            (lambda text: txn(target="VALUE", value=text), MAX_VALUE_BYTES),
+        ],
+        ids=["put-key", "get-key", "range-end", "delete-key", "value", "expected-value"],
+    )
+    def test_sizes_are_limited_in_bytes(self, kv, build, limit):
+        """The limit itself is accepted, and one more byte is not."""
+        text = "é".encode() * (limit // 2)
+        kv(build(text))
+        error = kv.error(build(text + b"x"))
+        assert error.code() == Code.INVALID_ARGUMENT
+        assert f"{limit + 1:,} bytes; the limit is {limit:,}" in error.details()
+
+    def test_full_store_still_serves_reads_and_deletes(self, kv, driver):
+        """The store can be filled to its last byte."""
+        store, number = driver.store, 0
+        while (room := MAX_STORE_BYTES - store.byte_count - entry_bytes("k", "")) > MAX_VALUE_BYTES:
+            number += 1
+            store.run(Command("fill", number, "put", f"f{number}", "x" * 30_000))
+        assert kv.error(Put(key=b"k", value=b"x" * (room + 1))).code() == Code.RESOURCE_EXHAUSTED
+        kv(Put(key=b"k", value=b"x" * room))
+        assert store.byte_count == MAX_STORE_BYTES
+        assert "the store is full" in kv.error(txn(key=b"l", then=[Put(key=b"l")])).details()
+        assert kv.lab("put", "l", value="").outcome == "failed"
+        assert len(kv(GET_K).kvs[0].value) == room
+        assert kv(Delete(key=b"k"), session="new", number=1).deleted == 1
+        assert kv.lab("put", "l", value="").outcome == "ok"
+
+    def test_number_of_sessions(self, kv, driver):
+        """Existing sessions, and clients without one, can still write."""
+        for number in range(MAX_CLIENT_SESSION_COUNT - 1):
+            assert driver.store.run(Command(f"s{number}", 1, "delete", "k")).status is Status.OK
+        kv(PUT_K, session="last", number=1)
+        assert kv.error(PUT_K, session="more", number=1).code() == Code.RESOURCE_EXHAUSTED
+        assert kv(PUT_K, session="last", number=2).header.revision == 3
+        assert kv(PUT_K).header.revision == 4
+
+    def test_number_of_open_calls(self, kv, driver):
+        """The last free place is usable."""
+        for _ in range(MAX_OPEN_CALL_COUNT - 1):
+            driver.calls.open(Command("", 0, "get", "k"), object(), votes=True)
+        kv(GET_K)
+        driver.calls.open(Command("", 0, "get", "k"), object(), votes=True)
+        assert kv.error(GET_K).code() == Code.RESOURCE_EXHAUSTED
+
+    def test_call_without_a_deadline_ends_with_a_code_that_etcdctl_does_not_retry(self, kv, driver):
+        """A retry without a session could apply the write twice."""
+        driver.has_quorum = False
+        error = kv.error(PUT_K, timeout=None)
+        assert error.code() == Code.UNKNOWN
+        assert "the outcome is unknown: no result within 0.05 s" in error.details()
+        assert driver.abandoned.is_set()
+
+    def test_cancelled_call_abandons_its_command(self, kv, driver):
+        """The node does not keep a command for a client that has left."""
+        driver.has_quorum = False
+        call = kv.channel.unary_unary(kv_names.PUT).future(PUT_K.SerializeToString(), 2 * LIMIT_S)
+        assert driver.waits.wait(LIMIT_S)
+        call.cancel()
+        assert driver.abandoned.wait(LIMIT_S)
+
+
+class TestSessions:
+    def test_repeated_write_takes_effect_once(self, kv, driver):
+        """The session, the number and the cause reach the driver."""
+        replies = [kv(PUT_K, session="s" * 64, number=MAX_NUMBER, cause="lab/1/7") for _ in "12"]
+        assert [reply.header.revision for reply in replies] == [2, 2]
+        assert driver.submitted[0] == (Command("s" * 64, MAX_NUMBER, "put", "k", "new"), "lab/1/7")
+
+    def test_superseded_write_has_an_unknown_outcome(self, kv):
+        """It may have taken effect before the session moved on."""
+        kv(PUT_K, session="s", number=2)
+        error = kv.error(PUT_K, session="s", number=1)
+        assert error.code() == Code.UNKNOWN
+        assert error.details().startswith("the outcome is unknown")
+        assert kv.lab("put", value="v", session="s", number=1).outcome == "unknown"
+
+    def test_bad_metadata_is_invalid(self, kv, driver):
+        """Ignoring it would silently remove the protection against repeats."""
+        for metadata in [
+            {"session": "s"},
+            {"number": 1},
+            {"session": "", "number": 1},
+            {"session": "s" * 65, "number": 1},
+            {"session": "n1/original/1", "number": 1},
+            *({"session": "s", "number": bad} for bad in ("", "-1", "1.0", MAX_NUMBER + 1)),
+            {"cause": "yesterday"},
+        ]:
+            assert kv.error(PUT_K, **metadata).code() == Code.INVALID_ARGUMENT, metadata
+        assert driver.submitted == []
+
+    @pytest.mark.parametrize(
+        ("write", "words"),
+        [
+            (Put(key=b"k", prev_kv=True), "the write took effect at revision 3"),
+            (Delete(key=b"k", prev_kv=True), "the write took effect at revision 3"),
+            (txn(then=[Put(key=b"k", prev_kv=True)], version=1), "the write took effect"),
+            (txn(otherwise=[GET_K], version=9), "the comparison failed at revision 2"),
+        ],
+    )
+    def test_repeat_never_invents_a_previous_value(self, kv, write, words):
+        """The error still says whether the write took effect."""
+        kv(PUT_K)
+        kv(write, session="s", number=1)
+        error = kv.error(write, session="s", number=1)
+        assert error.code() == Code.DATA_LOSS
+        assert words in error.details()
+
+    def test_repeat_succeeds_if_there_was_no_previous_value(self, kv):
+        """The session remembers that the key was missing."""
+        write = Put(key=b"k", prev_kv=True)
+        assert kv(write, session="s", number=1) == kv(write, session="s", number=1)
+
+
+class TestLabClient:
+    @pytest.mark.parametrize(
+        ("op", "fields", "status", "revision"),
+        [
+            ("put", {"value": "new"}, "ok", 3),
+            ("delete", {}, "ok", 3),
+            ("cas", {"compare": "value", "expected": "old", "value": ""}, "ok", 3),
+            ("cas", {"compare": "modified", "expected": 2}, "ok", 3),
+            ("cas", {"compare": "version", "expected": 0, "value": "new"}, "mismatch", 2),
+        ],
+    )
+    def test_retried_write_succeeds_without_the_value(self, kv, op, fields, status, revision):
+        """The client reads the result from the error's metadata."""
+        assert kv.lab("put", value="old") == KvReply("ok", "ok", 2, found=False)
+        first, second = (kv.lab(op, session="s", number=1, **fields) for _ in "12")
+        assert first == KvReply("ok", status, revision, found=True, value="old")
+        assert second == KvReply("ok", status, revision, found=True)
+
+    def test_missing_key_differs_from_an_empty_value(self, kv):
+        """As in etcd, no value equals that of a missing key."""
+        missing = KvReply("ok", "mismatch", 1, found=False)
+        assert kv.lab("cas", compare="value", expected="", value="v") == missing
+        assert kv.lab("get") == KvReply("ok", "ok", 1, found=False)
+        kv.lab("cas", compare="version", expected=0, value="")
+        assert kv.lab("get", cause=None) == KvReply("ok", "ok", 2, found=True, value="")
+
+    def test_invalid_request_has_failed(self, kv):
+        """The node, gRPC and the client's encoder each refuse one of these."""
+        assert kv.lab("put", value="\ud800").outcome == "failed"
+        assert kv.lab("put", value="x" * 5_000_000).outcome == "failed"
+        assert kv.lab("cas", compare="version", expected=2**64, value="v").outcome == "failed"
+
+    def test_timeout_has_an_unknown_outcome(self, kv, driver):
+        """The command may still be chosen later."""
+        driver.has_quorum = False
+        reply = kv.lab("put", value="v", timeout_s=0.05)
+        assert reply.outcome == "unknown"
+        assert reply.reason.startswith("DEADLINE_EXCEEDED")
+
+    def test_closed_channel_gets_an_answer(self, kv):
+        """The step runner waits for exactly one answer."""
+        kv.channel.close()
+        assert kv.lab("get").outcome == "failed"
