@@ -2,6 +2,7 @@
 
 import contextlib
 import threading
+import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final, Self
@@ -38,6 +39,12 @@ class WatchedWorld(World):
         self.answering = self._answered = threading.Condition()
         self.watch = watch
         self.journal = journal or Journal(watch.put)
+        self._created_us = time.time_ns() // 1000
+
+    @property
+    def _first_command_number(self) -> int:
+        # No run sends a million writes a second, so the next run's numbers are higher.
+        return self._created_us
 
     def now_ns(self) -> int:
         return self.journal.now_ns()

@@ -15,6 +15,16 @@ from orchestrator.utils.text_io import read_text
 
 FOLDER: Final = PROJECT / "scenarios"
 BROKEN: Final = FOLDER / "broken"
+_MULTI: Final = FOLDER / "multi"
+_MULTI_PREFIX: Final = "multi-"
+_MULTI_ORDER: Final = (
+    "steady-leader",
+    "leader-crash",
+    "old-leader",
+    "retried-write",
+    "snapshot",
+    "restart-all",
+)
 
 _STEPS: Final = re.compile(r"^steps:", re.MULTILINE)
 _DEFAULT_NODE_COUNT: Final = 5
@@ -26,6 +36,19 @@ def scenario_names() -> list[str]:
     found = [path.stem for path in FOLDER.glob("*.yaml")]
     order = {name: position for position, name in enumerate(ORDER)}
     return sorted(found, key=lambda name: (order.get(name, len(order)), name))
+
+
+def _multi_paths() -> dict[str, Path]:
+    """Return the files of the Multi-Paxos scenarios by their names, in teaching order."""
+    order = {name: position for position, name in enumerate(_MULTI_ORDER)}
+    paths = sorted(_MULTI.glob("*.yaml"), key=lambda one: (order.get(one.stem, len(order)), one))
+    return {_name_of(path): path for path in paths}
+
+
+def _name_of(path: Path) -> str:
+    """Return a scenario's name: that of its file, with a prefix if it is in ``multi/``."""
+    is_multi = path.parent.name == _MULTI.name and path.parent.resolve() == _MULTI.resolve()
+    return _MULTI_PREFIX * is_multi + path.stem
 
 
 def broken_names() -> list[str]:
@@ -66,14 +89,19 @@ ORDER: Final = (
 def print_scenarios(*, as_json: bool) -> None:
     """Print every scenario's name and title, with the broken variants in their own section."""
     entries = [_entry(FOLDER / f"{name}.yaml") for name in scenario_names()]
+    multi = [_entry(path) | {"protocol": "multi"} for path in _multi_paths().values()]
     entries += [_entry(BROKEN / f"{name}.yaml") for name in broken_names()]
     if as_json:
-        print(indented(entries))
+        print(indented([*entries, *multi]))
         return
     width = max(len(entry["name"]) for entry in entries)
     for entry in entries:
         if entry["variant"] is None:
             print(f"{entry['name']:<20} {entry['title']}")
+    if multi:
+        print("\nScenarios for Multi-Paxos:\n")
+    for entry in multi:
+        print(f"{entry['name']:<20} {entry['title']}")
     if any(entry["variant"] for entry in entries):
         print("\nScenarios for deliberately broken variants:\n")
     for entry in entries:
@@ -101,7 +129,7 @@ def _entry(path: Path) -> dict[str, Any]:
             top = load(text)  # These fields may follow the steps.
         nodes = top.get("nodes", _DEFAULT_NODE_COUNT)
         return {
-            "name": path.stem,
+            "name": _name_of(path),
             "title": str(top["title"]),
             "nodes": nodes if isinstance(nodes, list) else [nodes],
             "variant": top.get("variant"),

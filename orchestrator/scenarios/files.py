@@ -5,7 +5,14 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Any
 
-from orchestrator.scenarios.catalog import BROKEN, FOLDER, broken_names, scenario_names
+from orchestrator.scenarios.catalog import (
+    BROKEN,
+    FOLDER,
+    _multi_paths,
+    _name_of,
+    broken_names,
+    scenario_names,
+)
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.resources import CODE, IS_INSTALLED, SCHEMA
 from paxos._limits import MOST_ERRORS, shortened
@@ -39,7 +46,7 @@ def read_with_data(path: Path) -> tuple[Scenario, dict[str, Any]]:
         while True:
             plain = document.plain(texts)
             try:
-                return parse(path.stem, plain), plain
+                return parse(_name_of(path), plain), plain
             except ScenarioError as error:
                 errors = [error, *error.others]
                 more = _meant_as_texts(errors, document.spellings) - texts
@@ -117,6 +124,8 @@ def find_scenario(name: str) -> Path:
         path = folder / f"{name}.yaml"
         if path.is_file():
             return path
+    if multi := _multi_paths().get(name):
+        return multi
     if advice := _meant(given):
         raise LabError(f"there is no scenario {name!r}{advice} `paxos-lab list` shows all")
     raise LabError(
@@ -127,7 +136,7 @@ def find_scenario(name: str) -> Path:
 
 def _meant(given: Path) -> str:
     """Suggest a bundled scenario or a nearby file whose name is similar to ``given``."""
-    known = {name: name for name in (*scenario_names(), *broken_names())}
+    known = {name: name for name in (*scenario_names(), *_multi_paths(), *broken_names())}
     nearby = (path for path in given.parent.glob("*") if has_yaml_suffix(path.name))
     known |= {path.stem: str(path) for path in nearby}
     meant = closest(given.stem, known)

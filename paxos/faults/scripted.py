@@ -22,6 +22,7 @@ def rules_of(rule: GateRule, instance: int) -> list[Rule]:
 
 def rule_of(name: str, rule: GateRule, source: NodeId, to: NodeId, instance: int) -> Rule:
     """Return the filter rule for one source and one destination, where 0 means any."""
+    instance = rule.slot or instance
     return Rule(
         name,
         Action(rule.action),

@@ -309,6 +309,7 @@ class Faults:
             "delay_ms": rule.delay_ms,
             "delay_most_ms": rule.delay_most_ms,
             "copies": rule.copies,
+            "slot": rule.slot,
         }
         targets = rule.sources or rule.to or self._world.members
         fault = "cut one way" if rule.action == "cut" else rule.action

@@ -10,6 +10,7 @@ from paxos.lab.script import AnyStep, AtLine, Cue, script_of
 from paxos.lab.stage import Stage
 from paxos.lab.world import MS, World
 from paxos.scenario import Scenario, Step
+from paxos.scenario._multi.actions import MULTI
 
 Starts = Mapping[str, tuple[int, int]]
 """For each node, the incarnation and sequence number of its first event in the run."""
@@ -38,6 +39,8 @@ class Player:
         """Log ``run_started``. ``heading`` is the scenario's name, title and ``predict`` text."""
         world = self._world
         name, title, predict = heading
+        if world._kv is not None:
+            more["protocol"] = MULTI
         world.write(
             "run_started",
             run=run,

@@ -3,6 +3,8 @@
 from collections.abc import Mapping
 
 from paxos.events import node_key
+from paxos.lab._kv_operations import KvOperations
+from paxos.lab._kv_steps import run_client, wait_until_applied
 from paxos.lab._timeouts import StepTimedOut
 from paxos.lab.errors import NotPossible, StepFailed
 from paxos.lab.faults import Faults
@@ -10,6 +12,7 @@ from paxos.lab.operations import Operation, Operations
 from paxos.lab.world import MS, SECOND, World
 from paxos.scenario import Lines, learners, sentence
 from paxos.scenario import model as do
+from paxos.scenario._multi.actions import Applied, Request, Retry, Workload
 
 
 class Stage:
@@ -24,7 +27,8 @@ class Stage:
 
     def __init__(self, world: World, rows: Mapping[str, list[str]]) -> None:
         self.world = world
-        self.operations = Operations(world)
+        kv = world._kv
+        self.operations = Operations(world) if kv is None else KvOperations(world, kv)
         self.faults = Faults(world)
         self.measured: dict[str, list[Operation]] = {}
         self._rows = rows
@@ -43,7 +47,7 @@ class Stage:
 
     def carry_out(self, number: int, step: do.Step) -> None:
         """Like :meth:`perform`, for a caller that has already called ``world.begin_step``."""
-        if not isinstance(step.action, (do.Wait, do.Await, do.Learned)):
+        if not isinstance(step.action, (do.Wait, do.Await, do.Learned, Applied)):
             self._commanded_at = len(self.world.lines().all)
         try:
             self._do(step.action, step.limit_s)
@@ -54,6 +58,12 @@ class Stage:
         match action:
             case do.Propose():
                 self._propose(action, limit_s)
+            case Request() | Retry() | Workload():
+                if not isinstance(self.operations, KvOperations):
+                    raise NotPossible("the nodes run single-decree Paxos, which has no store")
+                run_client(self.world, self.operations, action, limit_s)
+            case Applied():
+                wait_until_applied(self.world, action, limit_s)
             case do.Await(names):
                 self._await(names, limit_s)
             case do.Wait():

@@ -17,6 +17,7 @@ from paxos.lab._kv import KvClient
 from paxos.lab.errors import NotPossible
 from paxos.scenario import Lines
 from paxos.scenario import model as do
+from paxos.scenario._multi.actions import Applied, Request, Retry, Workload
 
 MS: Final = 1_000_000
 SECOND: Final = 1_000_000_000
@@ -271,10 +272,17 @@ class World(ABC):
         """The interface to the key-value store, if the nodes run Multi-Paxos."""
         return None
 
+    @property
+    def _first_command_number(self) -> int:
+        """The number of the clients' first write. Earlier runs on these disks used lower ones."""
+        return 1
+
     def check(self, action: do.Action) -> None:
         """Raise ``NotPossible`` if this world does not support the action."""
         _part: object
         match action:
+            case Request() | Retry() | Workload() | Applied() if self._kv is None:
+                raise NotPossible("this step needs Multi-Paxos; the nodes run single-decree Paxos")
             case do.Cut() | do.GateRule() | do.Release():
                 _part = self.links
             case do.Configure() | do.Failpoint():

@@ -8,6 +8,8 @@ from dataclasses import dataclass, field
 
 from paxos.events import Line, line_id
 from paxos.scenario import model as do
+from paxos.scenario._multi.actions import Reply
+from paxos.scenario._multi.replies import check_reply
 from paxos.scenario.pattern import Lines, sentence
 
 
@@ -90,6 +92,8 @@ def _expectation(expectation: do.Expectation, run: Run) -> Finding:
     what = expectation.what
     if isinstance(what, do.Answer):
         met, evidence = _answered(what, run)
+    elif isinstance(what, Reply):
+        met, evidence = check_reply(what, run.operations.get(what.of), run.lines)
     elif isinstance(what, do.Knows):
         met, evidence = _known(what, run)
     else:

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from paxos.events import failpoints, messages, node_key
+from paxos.scenario._multi import actions as _multi
 from paxos.scenario.pattern import Sight
 
 VERSION = 1
@@ -103,6 +104,7 @@ class GateRule:
         delay_most_ms: the maximum delay. For ``reorder``, the longest that a message waits for
             another to overtake it.
         copies: the number of extra copies, for ``duplicate``.
+        slot: in Multi-Paxos, the slot to match; ``None`` means any.
     """
 
     action: str
@@ -115,11 +117,12 @@ class GateRule:
     delay_ms: int = 0
     delay_most_ms: int = 0
     copies: int = 0
+    slot: int | None = field(default=None, kw_only=True)
 
     @property
     def loses_all(self) -> bool:
         """Whether the rule blocks all traffic on its links, including probes and heartbeats."""
-        return self.action == "cut" and not self.kinds and self.instance is None
+        return self.action == "cut" and not self.kinds and self.instance is None and not self.slot
 
     def ways(self, members: tuple[str, ...]) -> list[tuple[str, str]]:
         """Return the (sender, receiver) pairs to which the rule applies."""
@@ -133,6 +136,8 @@ def gate_text(rule: GateRule) -> str:
     properties are in the event's ``detail`` field.
     """
     text = " and ".join(rule.kinds) if rule.kinds else "everything"
+    if rule.slot is not None:
+        text += f" for slot {rule.slot}"
     if rule.sources:
         text += f" from {', '.join(rule.sources)}"
     if rule.to:
@@ -160,6 +165,7 @@ class Deliver:
         promised: the promised ballot that a Nack reports.
         accepted: the accepted ballot that a Promise reports, or :data:`NO_PAIR`.
         again: select the oldest matching message that *was* delivered, as a duplicate.
+        slot: in Multi-Paxos, the message's slot. ``instance`` is then empty.
     """
 
     kind: str
@@ -171,6 +177,7 @@ class Deliver:
     accepted: str | None = None
     again: bool = False
     instance: str = ""
+    slot: int | None = field(default=None, kw_only=True)
 
     def fits(self, carried: dict[str, str]) -> bool:
         """Return whether a message with these contents matches."""
@@ -184,6 +191,7 @@ class Deliver:
     def lacking(self) -> str:
         """Return the error text for when no message matches."""
         at = "" if self.ballot is None else f" at {self.ballot}"
+        at += "" if self.slot is None else f" for slot {self.slot}"
         how = "was delivered before" if self.again else "waits to be delivered"
         return f"no {self.kind}{at} from {self.source} to {self.to} {how}"
 
@@ -288,6 +296,7 @@ class Failpoint:
         kind: the kind of input being handled or, for ``between_sends``, of the message being
             sent. Empty means any.
         power: crash by power loss instead of a kill.
+        slot: in Multi-Paxos, the slot to crash in; ``None`` means any. ``instance`` is empty.
     """
 
     node: str
@@ -295,6 +304,7 @@ class Failpoint:
     kind: str
     instance: str
     power: bool = False
+    slot: int | None = field(default=None, kw_only=True)
 
 
 @dataclass(frozen=True, slots=True)
@@ -373,6 +383,8 @@ Action = (
     | Refuses
     | Configure
     | Measure
+    | _multi.ClientAction
+    | _multi.Applied
 )
 
 
@@ -424,7 +436,7 @@ class Measured:
 class Expectation:
     """A condition to check after the last step, with its description."""
 
-    what: Answer | Knows | Measured
+    what: Answer | Knows | Measured | _multi.Reply
     fact: str
 
 
@@ -452,6 +464,7 @@ class Scenario:
         manual: every timer and every message, even from a node to itself, waits for a step.
             Only nodes that are marked unsafe support this.
         show: the events that the terminal must show, even when it shortens the run.
+        protocol: ``single``, or ``multi`` for Multi-Paxos, which has no ``instances``.
     """
 
     name: str
@@ -469,6 +482,7 @@ class Scenario:
     breaks: str | None = None
     manual: bool = False
     show: tuple[Sight, ...] = ()
+    protocol: str = field(default=_multi.SINGLE, kw_only=True)
     measures: int = field(init=False, default=0)
 
     def __post_init__(self) -> None:

@@ -7,12 +7,15 @@ from typing import Any, Final
 from paxos.events.rules import RULEBOOK
 from paxos.scenario import contents, shapes
 from paxos.scenario import model as do
+from paxos.scenario._multi import fields as multi_fields
+from paxos.scenario._multi.actions import MULTI, PROTOCOLS, SINGLE, Reply
+from paxos.scenario._multi.replies import REPLY, describe_reply
 from paxos.scenario.model import Answer, Knows, Measured, Scenario
 from paxos.scenario.patterns import SIGHT
 from paxos.scenario.reading import DataNode, Errors, Fields, Names, ScenarioError
 from paxos.scenario.references import OPERATION, ROW, FileNames
 from paxos.scenario.shapes import NUMBER, TEXT, TRUTH, Field, choice, listed, record, several
-from paxos.scenario.steps import STEPS
+from paxos.scenario.steps import _MULTI_STEPS, STEPS
 
 NODE_COUNTS = (3, 4, 5, 7, 9)
 """The supported cluster sizes. 4 shows the drawback of even sizes, and has no Docker set-up."""
@@ -125,8 +128,15 @@ _INSTANCES: Final = Field(
 _MANUAL: Final = Field(
     "manual", TRUTH, "Manual delivery: messages and timers wait for deliver and fire steps.", False
 )
+_PROTOCOL: Final = Field(
+    "protocol",
+    choice(PROTOCOLS),
+    "single for single-decree Paxos (the default), or multi for Multi-Paxos.",
+    SINGLE,
+)
 FILE: Final = record(
     _VERSION,
+    _PROTOCOL,
     Field("title", TEXT, "A one-line description of the scenario."),
     Field("predict", TEXT, "A question for the reader to answer before the run.", ""),
     _NODES,
@@ -166,6 +176,26 @@ FILE: Final = record(
 )
 """The fields of a scenario file. Only ``title`` and ``steps`` are required."""
 
+_MULTI_RULES: Final = tuple(dict.fromkeys((*RULES, "L1", "L2", "L3", "L4", "linearizable")))
+_MULTI_EXPECTATION: Final = record(
+    Field("answer", REPLY, "The reply that a client must receive."), EXPECTATION.fields[-1]
+)
+_MULTI_SHAPES: Final = {
+    "settings": multi_fields.SETTINGS,
+    "steps": replace(_MULTI_STEPS, schema={**_MULTI_STEPS.schema, "minItems": 1}),
+    "expectations": listed(_MULTI_EXPECTATION),
+    "breaks": choice(_MULTI_RULES),
+}
+_MULTI_FILE: Final = record(
+    *(
+        replace(one, shape=_MULTI_SHAPES.get(one.name, one.shape))
+        for one in FILE.fields
+        if one is not _INSTANCES
+    ),
+    check=_check_file,
+    dependencies=FILE.schema["dependencies"],
+)
+
 
 def parse(name: str, data: object) -> Scenario:
     """Parse and validate a scenario.
@@ -177,7 +207,9 @@ def parse(name: str, data: object) -> Scenario:
     Raises:
         ScenarioError: the first mistake and its location. ``others`` lists the rest.
     """
-    values = FILE.read(DataNode(data), _names(DataNode(data)))
+    names = _names(DataNode(data))
+    file = _MULTI_FILE if names.protocol == MULTI else FILE
+    values = {"instances": (), **file.read(DataNode(data), names)}
     del values["version"]
     values["expectations"] = tuple(map(_expectation, values["expectations"]))
     return Scenario(name, **values)
@@ -197,23 +229,31 @@ def _names(file: DataNode) -> FileNames:
         return None
 
     count, manual = min(said(_NODES) or NODE_COUNTS[-1:]), said(_MANUAL)
+    protocol = MULTI if str(top.data.get("protocol")).lower().startswith("mu") else SINGLE
     return FileNames(
         tuple(f"n{number}" for number in range(1, count + 1)),
-        said(_INSTANCES) or tuple(sorted(file.words())),
+        () if protocol == MULTI else said(_INSTANCES) or tuple(sorted(file.words())),
         bool(file.words() & {"deliver", "fire"}) if manual is None else manual,
         doubtful=set() if isinstance(top.data.get("steps"), list) else file.words(),
+        protocol=protocol,
     )
 
 
 def _expectation(values: shapes.Values) -> do.Expectation:
-    kinds = {"answer": Answer, "learned": Knows, "measured": Measured}
+    kinds: dict[str, type[Answer | Knows | Measured | Reply]]
+    if "learned" in values:
+        kinds = {"answer": Answer, "learned": Knows, "measured": Measured}
+    else:
+        kinds = {"answer": Reply}
     (what,) = (kind(**values[name]) for name, kind in kinds.items() if values[name])
     return do.Expectation(what, values["fact"] or describe(what))
 
 
-def describe(what: Answer | Knows | Measured) -> str:
+def describe(what: Answer | Knows | Measured | Reply) -> str:
     """Return the default description of an expectation that has no ``fact``."""
     match what:
+        case Reply():
+            return describe_reply(what)
         case Answer(of, outcomes, value, yours):
             text = f"the client of {of} is answered {' or '.join(outcomes)}"
             if value is not None:

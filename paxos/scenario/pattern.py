@@ -80,7 +80,7 @@ class Lines:
     """The events of a run, in order and indexed by event type.
 
     Events of instances outside ``instances`` are discarded, because a long-lived cluster may
-    still log events from an earlier run.
+    still log events from an earlier run. A Multi-Paxos run keeps all: its instances are slots.
 
     Attributes:
         instances: the instance number for each of the scenario's instance names.
@@ -90,6 +90,7 @@ class Lines:
     all: list[Line] = field(default_factory=list)
     _by_event: dict[str, list[int]] = field(default_factory=dict)
     _numbers: frozenset[int] = frozenset()
+    _keeps_all: bool = field(default=False, init=False)
 
     def __post_init__(self) -> None:
         self._numbers = frozenset(self.instances.values())
@@ -98,7 +99,9 @@ class Lines:
         """Append events."""
         for line in lines:
             instance = line.get("instance")
-            if instance is None or instance in self._numbers:
+            if instance is None or instance in self._numbers or self._keeps_all:
+                if line["event"] == "run_started":
+                    self._keeps_all = line.get("protocol") == "multi"
                 self._by_event.setdefault(line["event"], []).append(len(self.all))
                 self.all.append(line)
 

@@ -88,7 +88,7 @@ def _read_pattern(node: DataNode, instances: tuple[str, ...], *, absent: bool) -
     for path in (path for path in node.data if path not in mine):
         with errors.kept():
             _check_path(node.at(path), event, str(path), *_OWN[1:])
-            if path == "instance":
+            if path == "instance" and instances:
                 node.at(path).text(among=instances)
             conditions.append((str(path), _read_condition(node.at(path))))
     if "each" in given:

@@ -292,6 +292,7 @@ class Names:
     members: tuple[str, ...]
     instances: tuple[str, ...]
     manual: bool = False
+    protocol: str = field(default="single", kw_only=True)
 
     def node(self, node: DataNode) -> str:
         """Parse the name of one node."""

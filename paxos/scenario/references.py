@@ -5,6 +5,7 @@ from typing import Final
 
 from paxos.scenario import model as do
 from paxos.scenario import shapes
+from paxos.scenario._multi.actions import MULTI, Request, Retry, Workload
 from paxos.scenario.reading import DataNode, Errors, Names, hint
 
 
@@ -21,13 +22,15 @@ class FileNames(Names):
     faults: set[str] = field(default_factory=set)
     rows: set[str] = field(default_factory=set)
     doubtful: set[str] = field(default_factory=set)
+    _requests: set[str] = field(default_factory=set, init=False)
+    _writes: set[str] = field(default_factory=set, init=False)
 
     @classmethod
     def of(cls, names: Names) -> "FileNames":
         """Convert ``names`` to ``FileNames``. A plain ``Names`` starts with no step names."""
-        return (
-            names if isinstance(names, cls) else cls(names.members, names.instances, names.manual)
-        )
+        if isinstance(names, cls):
+            return names
+        return cls(names.members, names.instances, names.manual, protocol=names.protocol)
 
     def take(self, step: DataNode, action: do.Action) -> None:
         """Record the name that a step defines, and reject names that are not defined yet."""
@@ -36,18 +39,34 @@ class FileNames(Names):
                 if name in self.operations:
                     raise step.error(f"duplicate proposal name {name!r}: give each its own `name`")
                 self.operations.add(name)
+            case Request() | Retry() | Workload():
+                self._take_client(step, action)
             case do.GateRule(name=name) | do.Cut(name=name):
                 self.faults.add(name)
             case do.Measure(row=row):
                 self.rows.add(row)
             case do.Await(names=names):
-                self.need(step, self.operations, "earlier proposal", *names)
+                kind = "request" if self.protocol == MULTI else "proposal"
+                self.need(step, self.operations, f"earlier {kind}", *names)
             case do.Release(name=name):
                 self.need(step, self.faults, "earlier message filter", name)
             case do.Heal(names=names):
                 self.need(step, self.faults, "earlier network fault", *names, words=(shapes.ALL,))
             case _:
                 pass
+
+    def _take_client(self, step: DataNode, action: Request | Retry | Workload) -> None:
+        if isinstance(action, Retry):
+            self.need(step, self._writes, "earlier put, delete or cas", action.of)
+        if action.name in self.operations:
+            raise step.error(f"duplicate request name {action.name!r}: give each its own `name`")
+        if not action.name:
+            return
+        self.operations.add(action.name)
+        if not isinstance(action, Workload):
+            self._requests.add(action.name)
+            if isinstance(action, Retry) or action.op != "get":
+                self._writes.add(action.name)
 
     def need(
         self, place: DataNode, known: set[str], gives: str, *names: str, words: tuple[str, ...] = ()
@@ -69,6 +88,12 @@ def _operation(node: DataNode, names: Names) -> str:
     return node.text()
 
 
+def _request(node: DataNode, names: Names) -> str:
+    file = FileNames.of(names)
+    file.need(node, file._requests, "put, get, delete, cas or retry", node.text())
+    return node.text()
+
+
 def _row(node: DataNode, names: Names) -> str:
     file = FileNames.of(names)
     file.need(node, file.rows, "measured row", node.text())
@@ -76,4 +101,5 @@ def _row(node: DataNode, names: Names) -> str:
 
 
 OPERATION: Final = replace(shapes.TEXT, read=_operation)
+_REQUEST: Final = replace(shapes.TEXT, read=_request)
 ROW: Final = replace(shapes.TEXT, read=_row)

@@ -7,7 +7,9 @@ such as whether ``n7`` or a named filter exists, or whether manual delivery is o
 import json
 from typing import Any
 
-from paxos.scenario.parse import FILE
+from paxos.scenario._multi.actions import MULTI
+from paxos.scenario._multi.verbs import OWN_VERBS
+from paxos.scenario.parse import _MULTI_FILE, FILE
 from paxos.scenario.patterns import pattern_schema
 from paxos.scenario.steps import step_schema
 from paxos.scenario.verb import Place
@@ -20,14 +22,34 @@ def json_schema() -> dict[str, Any]:
         "$schema": "http://json-schema.org/draft-07/schema#",
         "$comment": "Written by `make schema` from paxos/scenario/.",
         "title": "Paxos Lab scenario",
+        **_file(),
+        "definitions": {
+            "step": step_schema(),
+            "multi_step": step_schema(protocol=MULTI),
+            "pattern": pattern_schema(),
+            "command": _command(),
+        },
+    }
+
+
+def _file() -> dict[str, Any]:
+    """Return the top level, with the fields that depend on the protocol in two branches."""
+    single, multi = FILE.schema["properties"], _MULTI_FILE.schema["properties"]
+    differing = [name for name in single if single[name] != multi.get(name)]
+    described = {name: {"description": single[name]["description"]} for name in differing}
+    return {
         **FILE.schema,
-        "definitions": {"step": step_schema(), "pattern": pattern_schema(), "command": _command()},
+        "properties": single | described,
+        "if": {"properties": {"protocol": {"const": MULTI}}, "required": ["protocol"]},
+        "then": {"properties": {name: multi.get(name, False) for name in differing}},
+        "else": {"properties": {name: single[name] for name in differing}},
     }
 
 
 def _command() -> dict[str, Any]:
     """List the steps that are also CLI commands. ``paxos-lab --help`` reads this list."""
     found = [verb for verb in VERBS.values() if verb.places != (Place.RECIPE,)]
+    found += OWN_VERBS.values()
     return {"oneOf": [{"const": verb.name, "description": verb.help} for verb in found]}
 
 

@@ -6,6 +6,8 @@ from typing import Any, Final
 
 from paxos.scenario import contents, reading, shapes, verbs
 from paxos.scenario import model as do
+from paxos.scenario._multi.actions import PROTOCOLS, SINGLE
+from paxos.scenario._multi.protocols import verbs_of, wrong_protocol
 from paxos.scenario._size import MOST_TIMES, check_length
 from paxos.scenario.model import Step
 from paxos.scenario.reading import DataNode, Errors, Fields, Names, ScenarioError
@@ -25,7 +27,11 @@ NEW: Final = Field(
     "new", shapes.TRUTH, "For a wait: match only events since the last command began.", False
 )
 _TIMES: Final = Field("times", shapes.whole(1, MOST_TIMES), "The number of repetitions.")
-_KEYS: Final = (*(one.name for one in (*BESIDE, NEW)), *VERBS)
+_FILE_VERBS: Final = {protocol: verbs_of(protocol, Place.FILE) for protocol in PROTOCOLS}
+_KEYS: Final = {
+    protocol: (*(one.name for one in (*BESIDE, NEW)), *table)
+    for protocol, table in _FILE_VERBS.items()
+}
 
 
 def read_steps(node: DataNode, names: Names) -> tuple[Step, ...]:
@@ -48,6 +54,10 @@ _ROUNDS: Final = shapes.record(
     _TIMES, Field("steps", replace(STEPS, read=lambda node, _: node), "The steps to repeat.")
 )
 REPEAT: Final = Field("repeat", _ROUNDS, "Repeat a list of steps.", None)
+_MULTI_STEPS: Final = replace(STEPS, schema={**STEPS.schema, "items": shapes.defined("multi_step")})
+_MULTI_REPEAT: Final = replace(
+    REPEAT, shape=shapes.record(_TIMES, replace(_ROUNDS.fields[1], shape=_MULTI_STEPS))
+)
 
 
 def read_step(data: object, names: Names) -> Step:
@@ -73,7 +83,8 @@ def _read_list(node: DataNode, names: FileNames) -> tuple[Step, ...]:
 
 def _read_entry(node: DataNode, names: FileNames) -> list[Step]:
     keys = node.data if isinstance(node.data, Mapping) else ()
-    meant = {key if key in _KEYS else reading.closest(key, (*_KEYS, "repeat")) for key in keys}
+    known = _KEYS[names.protocol]
+    meant = {key if key in known else reading.closest(key, (*known, "repeat")) for key in keys}
     try:
         if "repeat" in meant:
             return _read_repeat(node, names)
@@ -104,10 +115,11 @@ def _read_repeat(node: DataNode, names: FileNames) -> list[Step]:
 
 
 def _read_step(node: DataNode, names: Names) -> Step:
-    _reject_common_mistakes(node)
+    _reject_common_mistakes(node, names.protocol)
     errors = Errors()
-    fields = node.fields_as_meant(_KEYS, errors)
-    if len(fields.data) < len(node.data) and not any(verb in fields for verb in VERBS):
+    fields = node.fields_as_meant(_KEYS[names.protocol], errors)
+    has_action = any(verb in fields for verb in _FILE_VERBS[names.protocol])
+    if len(fields.data) < len(node.data) and not has_action:
         errors.raise_any()  # The unknown key was probably meant as the action.
     with errors.kept():
         action = _read_action(fields, names, errors)
@@ -117,17 +129,20 @@ def _read_step(node: DataNode, names: Names) -> Step:
     return Step(action, beside["say"], float(beside["limit_s"]))
 
 
-def _reject_common_mistakes(node: DataNode) -> None:
+def _reject_common_mistakes(node: DataNode, protocol: str) -> None:
     """Give specific advice for common mistakes, where a list of all actions would not help."""
     if not isinstance(node.data, Mapping):
         raise node.error("a step must be a mapping, such as `kill: n1` or `heal: all`")
     for key, content in node.data.items():
+        if reason := wrong_protocol(key, protocol):
+            raise node.at(key).error(reason)
         if key == "sleep" or (key == "wait" and str(content)[:1].isdigit()):
+            wait = "learned" if protocol == SINGLE else "applied"
             raise node.at(key).error(
-                "a step cannot sleep; wait for an event with `learned: {by: all}`, "
+                f"a step cannot sleep; wait for an event with `{wait}: {{by: all}}`, "
                 "`await: NAME` or `wait: {event: ...}`"
             )
-        if (verb := verbs.VERBS.get(key)) is None:
+        if (verb := _FILE_VERBS[protocol].get(key) or verbs.VERBS.get(key)) is None:
             continue
         if verb.stands_for:
             both = " and ".join(verb.stands_for)
@@ -137,14 +152,15 @@ def _reject_common_mistakes(node: DataNode) -> None:
 
 
 def _read_action(fields: Fields, names: Names, errors: Errors) -> do.Action:
-    given = [verb for verb in VERBS if verb in fields]
+    table = _FILE_VERBS[names.protocol]
+    given = [verb for verb in table if verb in fields]
     if list(fields.data) == ["say"]:
         raise fields.error("`say` is a heading: put an action on the next line, without `- `")
     if not given:
-        raise fields.error(f"this step has no action; add one of {', '.join(VERBS)}")
+        raise fields.error(f"this step has no action; add one of {', '.join(table)}")
     if len(given) > 1:
         raise fields.error(f"a step takes one action, not {' and '.join(given)}")
-    verb, content = VERBS[given[0]], fields[given[0]]
+    verb, content = table[given[0]], fields[given[0]]
     if verb.manual and not names.manual:
         reason = f"only a scenario with `manual: true` can use {verb.name}"
         errors.add(reading.NotManualError(content.path, reason))
@@ -172,7 +188,7 @@ def read_settings(node: DataNode) -> tuple[tuple[str, Any], ...]:
 
 def write_step(step: Step, names: Names) -> dict[str, Any]:
     """Convert a step to plain data. This is the inverse of :func:`read_step`."""
-    verb = verbs.verb_of(step.action)
+    verb = _FILE_VERBS[names.protocol][verbs.verb_of(step.action).name]
     data: dict[str, Any] = {"say": step.say} if step.say else {}
     data[verb.name] = verb.write(step.action, names)
     if isinstance(step.action, do.Wait) and step.action.new:
@@ -182,10 +198,12 @@ def write_step(step: Step, names: Names) -> dict[str, Any]:
     return data
 
 
-def step_schema() -> shapes.Schema:
+def step_schema(*, protocol: str = SINGLE) -> shapes.Schema:
     """Return the JSON Schema of one entry in a list of steps."""
-    ways = [Field(verb.name, verb.shape, verb.help, None) for verb in VERBS.values()]
-    ways.append(REPEAT)
+    ways = [
+        Field(verb.name, verb.shape, verb.help, None) for verb in _FILE_VERBS[protocol].values()
+    ]
+    ways.append(REPEAT if protocol == SINGLE else _MULTI_REPEAT)
     return shapes.record(
         *BESIDE,
         NEW,

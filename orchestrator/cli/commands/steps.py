@@ -24,6 +24,7 @@ from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from paxos.scenario import shapes, steps
+from paxos.scenario._multi.verbs import OWN_VERBS
 from paxos.scenario.shapes import Field, Shape
 from paxos.scenario.verb import Role, Verb
 from paxos.scenario.verbs import VERBS
@@ -46,9 +47,10 @@ _EXIT_CODES: Final = (
 
 def __getattr__(name: str) -> click.Command:
     """Return the command for a step, for :class:`~orchestrator.cli.lazy.LazyCommand`."""
-    if name not in VERBS:
+    verb = VERBS.get(name) or OWN_VERBS.get(name)
+    if verb is None:
         raise AttributeError(name)
-    return command_of(VERBS[name])
+    return command_of(verb)
 
 
 def command_of(verb: Verb) -> click.Command:

@@ -1,0 +1,331 @@
+"""The clients of a Multi-Paxos run: their sessions, their retries and their log events."""
+
+from collections import deque
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field, replace
+from functools import partial
+from typing import Any, Final
+
+from paxos.events import logged_value
+from paxos.lab._kv import KvClient, KvReply, KvRequest
+from paxos.lab._workload import CLIENT_PREFIX, WorkloadClient, clients_of
+from paxos.lab.errors import NotPossible
+from paxos.lab.operations import Operation, Operations
+from paxos.lab.world import MS, SECOND, World
+from paxos.scenario._multi.actions import ClientAction, Request, Retry, Workload
+from paxos.scenario.verb import RUNNING
+
+CALL_TIMEOUT_S: Final = 3.0
+"""How long a client that may choose among nodes waits for one of them."""
+RESERVED_SESSION_COUNT: Final = 64
+"""How many of the latest named writes keep their session, so that a retry gets their result."""
+
+
+@dataclass(slots=True)
+class Call:
+    """One attempt of a request at one node. ``number`` is the ``operation`` of its events."""
+
+    number: int
+    request: KvRequest
+    invoked_ns: int
+    ended_ns: int | None = None
+    reply: KvReply | None = None
+
+
+@dataclass(slots=True, eq=False)
+class KvOperation(Operation):
+    """A request or a workload. ``number`` and ``node`` are those of its latest call.
+
+    Attributes:
+        request: what the client sends; ``None`` for a workload.
+        reply: the result of a request, once it has ended.
+        calls: its calls, or those of all the clients of a workload.
+        outcomes: for a workload, how many of its requests ended with each outcome.
+    """
+
+    request: KvRequest | None = None
+    reply: KvReply | None = None
+    calls: list[Call] = field(default_factory=list)
+    outcomes: dict[str, int] = field(default_factory=dict)
+
+
+@dataclass(slots=True)
+class _Attempts:
+    """A request in progress, which moves on to the next node until one replies."""
+
+    operation: KvOperation
+    client: str
+    request: KvRequest
+    nodes: deque[str]
+    until_ns: int
+    on_end: Callable[[KvReply], None]
+    may_have_run: bool = False
+    refusal_count: int = 0
+
+
+class KvOperations(Operations):
+    """The run's clients of the key-value store.
+
+    The store never forgets a session, so the clients share the few names ``lab-1``, ``lab-2``
+    and so on. Their numbers start at the world's ``_first_command_number``.
+    """
+
+    def __init__(self, world: World, kv: KvClient) -> None:
+        super().__init__(world)
+        self._kv = kv
+        self._next_number = world._first_command_number
+        self._session_count = self._call_count = self._workload_count = 0
+        self._free_sessions: list[str] = []
+        self._reserved_sessions: deque[str] = deque()
+        self._open_calls: dict[int, Call] = {}
+        self._last_node = ""
+        self._is_over = False
+        self._due: deque[Callable[[], None]] = deque()
+
+    def send(self, action: ClientAction) -> KvOperation:
+        """Start a request or a workload without waiting for it.
+
+        Raises:
+            NotPossible: a retry names no earlier write.
+        """
+        world = self._world
+        operation = KvOperation(0, action.name, "", 0, "", world.now_ns())
+        nodes = self._nodes_for(action.at)
+        with world.answering:
+            if isinstance(action, Workload):
+                start = partial(self._start_workload, operation, action, nodes)
+            else:
+                operation.request = self._request_of(action)
+                start = partial(self._start_request, operation, action, nodes)
+            self.all.append(operation)
+            self._in_turn(start)
+        return operation
+
+    def give_up(self) -> None:
+        """End all open calls as ``unknown``, because the run is ending."""
+        reply = KvReply("unknown", reason="the run ended before the reply")
+        with self._world.answering:
+            self._is_over = True
+            for call in list(self._open_calls.values()):
+                self._complete(call, reply)
+            for operation in self.all:
+                if isinstance(operation, KvOperation) and not operation.outcome:
+                    self._finish(operation, reply)
+
+    def history(self) -> list[dict[str, Any]]:
+        """Return the entries of ``history.jsonl``: each call's invocation and completion."""
+        entries = []
+        for operation in self.all:
+            for call in operation.calls if isinstance(operation, KvOperation) else ():
+                head = {"operation": call.number, "name": operation.name}
+                invoked = {"type": "invoked", "at_ns": call.invoked_ns}
+                entries.append(head | invoked | _request_fields(call.request))
+                if call.reply is not None:
+                    ended = {"type": call.reply.outcome, "at_ns": call.ended_ns}
+                    entries.append(head | ended | _reply_fields(call.reply))
+        return sorted(entries, key=lambda entry: (entry["at_ns"], entry["operation"]))
+
+    # --- requests and workloads -------------------------------------------------------
+
+    def _nodes_for(self, at: str | tuple[str, ...] | None) -> list[str]:
+        """Return the nodes to try: running ones first, starting with the last that replied."""
+        world = self._world
+        if isinstance(at, str):
+            return [at]
+        nodes = [node for node in at or world.members if node not in world.absent]
+        if not nodes:
+            raise NotPossible("none of these nodes takes part in the run")
+        first = self._last_node if at is None else ""
+        return sorted(nodes, key=lambda node: (world.condition(node) != RUNNING, node != first))
+
+    def _request_of(self, action: Request | Retry) -> KvRequest:
+        if isinstance(action, Request):
+            return _as_call(action)
+        earlier = next((one for one in reversed(self.all) if one.name == action.of), None)
+        request = earlier.request if isinstance(earlier, KvOperation) else None
+        if request is None or not request.session:
+            raise NotPossible(f"there is no earlier write named {action.of!r} to retry")
+        return request
+
+    def _start_request(
+        self, operation: KvOperation, action: Request | Retry, nodes: Sequence[str]
+    ) -> None:
+        request = operation.request
+        assert request is not None, "only a workload has no request"
+        is_retry = isinstance(action, Retry)
+        session = request.session if is_retry else self._take_session()
+        if not is_retry:
+            request = operation.request = self._numbered(request, session)
+
+        def on_end(reply: KvReply) -> None:
+            self._finish(operation, reply)
+            if reply.outcome == "ok":
+                self._last_node = operation.node
+            if not is_retry:
+                self._return_session(session, is_reserved=bool(action.name and request.session))
+
+        until_ns = self._world.now_ns() + action.timeout_ms * MS
+        self._call(_Attempts(operation, session, request, deque(nodes), until_ns, on_end))
+
+    def _start_workload(
+        self, operation: KvOperation, workload: Workload, nodes: Sequence[str]
+    ) -> None:
+        self._workload_count += 1
+        label = f"{CLIENT_PREFIX}{self._workload_count}"
+        # On disks that earlier runs have used, the suffix keeps the values apart from theirs.
+        first = self._world._first_command_number
+        suffix = f"-{self._workload_count}" + ("" if first == 1 else f"-{first % 16**4:04x}")
+
+        def send_next(client: WorkloadClient, session: str, own_nodes: deque[str]) -> None:
+            action = client.next_request()
+            if action is None:
+                self._return_session(session, is_reserved=False)
+                if sum(operation.outcomes.values()) == workload.operation_count:
+                    self._finish(operation, _summary(operation.outcomes))
+                return
+
+            def on_end(reply: KvReply) -> None:
+                operation.outcomes[reply.outcome] = operation.outcomes.get(reply.outcome, 0) + 1
+                client.note(action, reply)
+                send_next(client, session, own_nodes)
+
+            request = self._numbered(_as_call(action), session)
+            until_ns = self._world.now_ns() + workload.timeout_ms * MS
+            name = f"{label}.{client.number}"
+            self._call(_Attempts(operation, name, request, own_nodes, until_ns, on_end))
+
+        for client in clients_of(workload, suffix):
+            own_nodes = deque(nodes)
+            own_nodes.rotate(1 - client.number)
+            send_next(client, self._take_session(), own_nodes)
+
+    def _finish(self, operation: KvOperation, reply: KvReply) -> None:
+        operation.ended_ns, operation.reply = self._world.now_ns(), reply
+        operation.told, operation.reason = reply.value, reply.reason
+        operation.outcome = reply.outcome
+
+    # --- sessions ---------------------------------------------------------------------
+
+    def _take_session(self) -> str:
+        if self._free_sessions:
+            return self._free_sessions.pop()
+        self._session_count += 1
+        return f"lab-{self._session_count}"
+
+    def _return_session(self, session: str, *, is_reserved: bool) -> None:
+        if not is_reserved:
+            self._free_sessions.append(session)
+            return
+        self._reserved_sessions.append(session)
+        if len(self._reserved_sessions) > RESERVED_SESSION_COUNT:
+            self._free_sessions.append(self._reserved_sessions.popleft())
+
+    def _numbered(self, request: KvRequest, session: str) -> KvRequest:
+        """Give a write its session and a new number. Repeating a read is safe without them."""
+        if request.op == "get":
+            return request
+        self._next_number += 1
+        return replace(request, session=session, number=self._next_number - 1)
+
+    # --- calls ------------------------------------------------------------------------
+
+    def _call(self, attempts: _Attempts) -> None:
+        world, operation = self._world, attempts.operation
+        timeout_s = max(attempts.until_ns - world.now_ns(), MS) / SECOND
+        if len(attempts.nodes) > 1:
+            timeout_s = min(timeout_s, CALL_TIMEOUT_S)
+        request = replace(attempts.request, node=attempts.nodes[0], timeout_s=timeout_s)
+        self._call_count += 1
+        call = self._open_calls[self._call_count] = Call(self._call_count, request, world.now_ns())
+        operation.calls.append(call)
+        operation.number, operation.node = call.number, request.node
+        fields = _request_fields(request)
+        cause = world.write(
+            "command_invoked", operation=call.number, client=attempts.client, **fields
+        )
+        self._kv.call(request, cause, partial(self._on_reply, attempts, call))
+
+    def _on_reply(self, attempts: _Attempts, call: Call, reply: KvReply) -> None:
+        with self._world.answering:
+            if call.reply is None:
+                self._complete(call, reply)
+                self._in_turn(partial(self._go_on, attempts, call, reply))
+
+    def _complete(self, call: Call, reply: KvReply) -> None:
+        del self._open_calls[call.number]
+        call.ended_ns, call.reply = self._world.now_ns(), reply
+        self._world.write(
+            "command_completed",
+            operation=call.number,
+            outcome=reply.outcome,
+            **_reply_fields(reply),
+        )
+
+    def _go_on(self, attempts: _Attempts, call: Call, reply: KvReply) -> None:
+        """End a request, or try the next node. Give up when every node has refused in a row."""
+        if self._is_over:
+            return
+        if reply.outcome == "ok":
+            attempts.on_end(reply)
+            return
+        now_ns = self._world.now_ns()
+        attempts.may_have_run |= reply.outcome == "unknown"
+        has_waited = now_ns - call.invoked_ns >= call.request.timeout_s * SECOND / 2
+        attempts.refusal_count = 0 if has_waited else attempts.refusal_count + 1
+        attempts.nodes.rotate(-1)
+        has_choice = len(attempts.nodes) > max(attempts.refusal_count, 1)
+        if has_choice and now_ns < attempts.until_ns:
+            self._call(attempts)
+        else:
+            attempts.on_end(replace(reply, outcome="unknown") if attempts.may_have_run else reply)
+
+    def _in_turn(self, work: Callable[[], None]) -> None:
+        """Do the work now, or after the work in progress, so that instant replies do not nest."""
+        self._due.append(work)
+        if len(self._due) > 1:
+            return
+        try:
+            while self._due:
+                self._due[0]()
+                self._due.popleft()
+        finally:
+            self._due.clear()
+
+
+def _as_call(action: Request) -> KvRequest:
+    request = KvRequest("", action.op, action.key, 0.0, action.value)
+    if action.op != "cas":
+        return request
+    if action.expected is None:
+        return replace(request, compare="version", expected=0)
+    return replace(request, compare="value", expected=action.expected)
+
+
+def _summary(outcomes: dict[str, int]) -> KvReply:
+    """Return the result of a workload, which is ``ok`` only if all of its requests were."""
+    worst = next(one for one in ("unknown", "failed", "ok") if one in outcomes)
+    return KvReply(worst, reason=", ".join(f"{outcomes[one]:,} {one}" for one in sorted(outcomes)))
+
+
+def _request_fields(request: KvRequest) -> dict[str, Any]:
+    fields: dict[str, Any] = {"to": request.node, "op": request.op, "key": request.key}
+    if request.value is not None:
+        fields["value"] = logged_value(request.value)
+    if request.compare is not None:
+        expected = request.expected
+        fields["compare"] = request.compare
+        fields["expected"] = logged_value(expected) if isinstance(expected, str) else expected
+    if request.session:
+        fields |= {"session": request.session, "number": request.number}
+    return fields
+
+
+def _reply_fields(reply: KvReply) -> dict[str, Any]:
+    fields = {
+        "status": reply.status,
+        "revision": reply.revision,
+        "found": reply.found,
+        "value": None if reply.value is None else logged_value(reply.value),
+        "reason": reply.reason or None,
+    }
+    return {name: value for name, value in fields.items() if value is not None}

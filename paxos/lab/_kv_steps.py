@@ -1,0 +1,99 @@
+"""Execution of the steps that only Multi-Paxos has."""
+
+from typing import Final
+
+from paxos.events import Line, node_key
+from paxos.lab._kv_operations import KvOperations
+from paxos.lab._timeouts import StepTimedOut
+from paxos.lab.world import SECOND, World
+from paxos.scenario import Lines
+from paxos.scenario._multi.actions import Applied, ClientAction
+from paxos.scenario.verb import RUNNING
+
+_GRACE_S: Final = 5.0
+"""How much later than its timeout a call may report that it timed out."""
+_ADVANCING: Final = frozenset(
+    {"multi_recovered", "slot_applied", "snapshot_installed", "epoch_started"}
+)
+_RESTARTED: Final = "it serves as incarnation "
+
+
+def run_client(world: World, clients: KvOperations, action: ClientAction, limit_s: float) -> None:
+    """Start a request or a workload, and wait for its end unless it runs in the background."""
+    operation = clients.send(action)
+    if world.manual:
+        world.hand.settle(operation.node, limit_s)
+    if action.background:
+        return
+    # A workload may take any time, as long as its requests keep ending.
+    limit_s = max(limit_s, action.timeout_ms / 1000 + _GRACE_S)
+    while not operation.outcome:
+        call_count = len(operation.calls)
+        clients.wait([operation], world.now_ns() + round(limit_s * SECOND))
+        if operation.ended_ns is None and len(operation.calls) == call_count:
+            raise StepTimedOut(f"the client had no reply from {operation.node} after {limit_s:g} s")
+
+
+class _Progress:
+    """How far each node has applied the replicated log, according to the events so far.
+
+    The events of a real node arrive later than its replies, and later than the news of its
+    restart. So the orchestrator's own events say what must have arrived before a wait can end.
+    """
+
+    def __init__(self) -> None:
+        self.last_slot = 0
+        self._read_count = 0
+        self._applied: dict[str, tuple[int, int]] = {}
+        self._incarnations: dict[str, int] = {}
+        self._replied_revision = self._logged_revision = 0
+
+    @property
+    def is_current(self) -> bool:
+        """Whether the nodes' events include every write that a client has had a reply to."""
+        return self._logged_revision >= self._replied_revision
+
+    def slot_of(self, node: str) -> int:
+        """Return the last slot that a node has applied since it last started."""
+        incarnation, slot = self._applied.get(node, (0, 0))
+        return slot if incarnation >= self._incarnations.get(node, 0) else 0
+
+    def read(self, lines: Lines) -> None:
+        """Take in the new events."""
+        for line in lines.all[self._read_count :]:
+            self._read_count += 1
+            self._take(line)
+
+    def _take(self, line: Line) -> None:
+        event = line["event"]
+        if event in _ADVANCING:
+            self._applied[line["node"]] = line["incarnation"], line["slot"]
+            self.last_slot = max(self.last_slot, line["slot"])
+        elif event == "command_completed":
+            self._replied_revision = max(self._replied_revision, line.get("revision", 0))
+        elif event == "commands_answered":
+            revisions = (result["revision"] for result in line["results"])
+            self._logged_revision = max(self._logged_revision, *revisions)
+        elif event == "fault_undone" and line["evidence"].startswith(_RESTARTED):
+            self._incarnations[line["targets"][0]] = int(line["evidence"][len(_RESTARTED) :])
+
+
+def wait_until_applied(world: World, applied: Applied, limit_s: float) -> None:
+    """Wait until nodes have applied a slot, or all that any node had applied when this began."""
+    present = (node for node in world.members if node not in world.absent)
+    nodes = applied.by or [node for node in present if world.condition(node) == RUNNING]
+    progress, wanted = _Progress(), applied.slot
+
+    def is_reached(lines: Lines) -> bool:
+        nonlocal wanted
+        progress.read(lines)
+        if wanted is None and progress.is_current:
+            wanted = progress.last_slot
+        return wanted is not None and all(progress.slot_of(node) >= wanted for node in nodes)
+
+    if not world.until_lines(is_reached, world.deadline(limit_s)):
+        found = (f"{node} is at {progress.slot_of(node)}" for node in sorted(nodes, key=node_key))
+        raise StepTimedOut(
+            f"after {limit_s:g} s not every node had applied slot "
+            f"{wanted or progress.last_slot}: {', '.join(found)}"
+        )

@@ -1,0 +1,1 @@
+"""The parts of the scenario format that only ``protocol: multi`` has."""

@@ -1,0 +1,100 @@
+"""Data classes for the steps and expectations that use the key-value store of Multi-Paxos."""
+
+from dataclasses import dataclass
+from typing import Final
+
+SINGLE: Final = "single"
+MULTI: Final = "multi"
+PROTOCOLS: Final = (SINGLE, MULTI)
+
+# The parser does not import the protocol, so these repeat its names. A test compares them.
+MESSAGE_KINDS: Final = (
+    *("prepare", "promise", "accept", "accepted", "nack"),
+    *("commit", "have", "entries", "snapshot", "forward"),
+)
+TIMERS: Final = ("election", "resend")
+MAX_KEY_BYTES: Final = 1024
+MAX_VALUE_BYTES: Final = 32 * 1024
+
+TIMEOUT_MS: Final = 30_000
+
+
+@dataclass(frozen=True, slots=True)
+class Request:
+    """A client's request to the store.
+
+    Attributes:
+        op: ``put``, ``get``, ``delete`` or ``cas``.
+        expected: for ``cas``, the value that the key must hold; ``None`` if it must not exist.
+        at: the node to call. With ``None`` the client tries one node after another.
+        name: how later steps and expectations refer to the request; may be empty.
+    """
+
+    op: str
+    key: str
+    value: str | None = None
+    expected: str | None = None
+    at: str | None = None
+    name: str = ""
+    background: bool = False
+    timeout_ms: int = TIMEOUT_MS
+
+
+@dataclass(frozen=True, slots=True)
+class Retry:
+    """The write named ``of``, sent again with the same session and number."""
+
+    of: str
+    at: str | None = None
+    name: str = ""
+    background: bool = False
+    timeout_ms: int = TIMEOUT_MS
+
+
+@dataclass(frozen=True, slots=True)
+class Workload:
+    """Concurrent clients, each of which sends one random request after another.
+
+    Attributes:
+        operation_count: the number of requests of all clients together.
+        at: the nodes to call; empty means all.
+        timeout_ms: how long a client keeps trying one request.
+    """
+
+    client_count: int = 4
+    operation_count: int = 40
+    key_count: int = 3
+    seed: int = 1
+    at: tuple[str, ...] = ()
+    name: str = ""
+    background: bool = False
+    timeout_ms: int = TIMEOUT_MS
+
+
+@dataclass(frozen=True, slots=True)
+class Applied:
+    """A wait for nodes to apply the replicated log.
+
+    Attributes:
+        by: the nodes; empty means all that are running.
+        slot: the slot to reach; ``None`` means the last one that any node has applied.
+    """
+
+    by: tuple[str, ...] = ()
+    slot: int | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Reply:
+    """The expected reply to the request named ``of``. A field that is ``None`` is not checked."""
+
+    of: str
+    outcomes: tuple[str, ...] = ("ok",)
+    value: str | None = None
+    found: bool | None = None
+    swapped: bool | None = None
+    revision: int | None = None
+    reason: str | None = None
+
+
+ClientAction = Request | Retry | Workload

@@ -1,0 +1,107 @@
+"""The steps that only Multi-Paxos has. Their required fields are the CLI's arguments, in order."""
+
+from typing import Final
+
+from paxos.scenario._multi import actions
+from paxos.scenario._multi.fields import KEY, SLOT, VALUE, VALUE_OR_NULL, or_only
+from paxos.scenario.shapes import MS, NODE, NODES, TEXT, TRUTH, Field, Shape, record, whole
+from paxos.scenario.verb import Place, Role, Verb
+
+_PLACES: Final = (Place.FILE, Place.LIVE)
+_KEY: Final = Field("key", KEY, "The key.")
+_NAME: Final = Field("name", TEXT, "A name by which other steps and expectations refer to it.", "")
+_CLIENT: Final = (
+    Field(
+        "at",
+        NODE,
+        "The node to call (default: a running node, and the next one if there is no reply).",
+        None,
+    ),
+    _NAME,
+    # With manual delivery, no reply can arrive until later steps deliver the messages.
+    Field(
+        "background",
+        TRUTH,
+        "Do not wait for the reply (default: true only with manual delivery).",
+        lambda _, names: names.manual,
+    ),
+    Field("timeout_ms", MS, "How long the client waits for the reply.", actions.TIMEOUT_MS),
+)
+
+
+def _request(op: str, does: str, content: Shape) -> Verb:
+    return Verb(op, Role.COMMAND, does, content, actions.Request, {"op": op}, only=_PLACES)
+
+
+_TABLE: Final = (
+    _request(
+        "put",
+        "Set a key to a value (Multi-Paxos).",
+        record(_KEY, Field("value", VALUE, "The new value."), *_CLIENT),
+    ),
+    _request("get", "Read a key (Multi-Paxos).", or_only(_KEY, *_CLIENT)),
+    _request("delete", "Delete a key (Multi-Paxos).", or_only(_KEY, *_CLIENT)),
+    _request(
+        "cas",
+        "Set a key only if it has the expected value (Multi-Paxos).",
+        record(
+            _KEY,
+            Field(
+                "expected",
+                VALUE_OR_NULL,
+                "The value that the key must have. In a file, null means that it must not exist.",
+            ),
+            Field("value", VALUE, "The new value."),
+            *_CLIENT,
+        ),
+    ),
+    Verb(
+        "retry",
+        Role.COMMAND,
+        "Send a write again under its session and number (Multi-Paxos).",
+        or_only(Field("of", TEXT, "The name of an earlier put, delete or cas."), *_CLIENT),
+        actions.Retry,
+        only=_PLACES,
+    ),
+    Verb(
+        "workload",
+        Role.COMMAND,
+        "Run concurrent clients with random requests (Multi-Paxos).",
+        record(
+            Field("clients", whole(1, 64), "The number of clients.", 4, "client_count"),
+            Field(
+                "operations",
+                whole(1, 100_000),
+                "The number of requests of all clients together.",
+                40,
+                "operation_count",
+            ),
+            Field("keys", whole(1, 1000), "The number of keys: k1, k2 and so on.", 3, "key_count"),
+            Field("seed", whole(0, 2**32), "The seed that selects the operations and keys.", 1),
+            Field("at", NODES, "The nodes over which the clients spread (default: all).", ()),
+            _NAME,
+            Field("background", TRUTH, "Do not wait for the clients to finish.", False),
+            Field("timeout_ms", MS, "How long a client tries one request.", actions.TIMEOUT_MS),
+        ),
+        actions.Workload,
+        manual=False,
+        only=_PLACES,
+    ),
+    Verb(
+        "applied",
+        Role.WAITS,
+        "Wait until nodes have applied the replicated log (Multi-Paxos).",
+        record(
+            Field("by", NODES, "The nodes to wait for (default: all that are running).", ()),
+            Field(
+                "slot",
+                SLOT,
+                "The slot that they must reach (default: the last that any node has applied).",
+                None,
+            ),
+        ),
+        actions.Applied,
+    ),
+)
+
+OWN_VERBS: Final = {verb.name: verb for verb in _TABLE}
