@@ -4,18 +4,30 @@ from dataclasses import replace
 
 from paxos.explorer import Accused
 from paxos.protocol import Settings
+from paxos.simulator._multi.world import MultiParts
 from paxos.simulator.parts import CORRECT, Parts
 from paxos.variants import UnknownVariant, load
+from paxos.variants._multi import VARIANTS as _MULTI_VARIANTS
 
 
-def parts_of(variant: str | None) -> Parts:
-    """Return the named broken variant, or the correct protocol for ``None``.
+def parts_of(variant: str | None, *, protocol: str = "single") -> Parts:
+    """Return the named broken variant of a protocol, or the correct protocol for ``None``.
 
     Raises:
         UnknownVariant: there is no such variant.
     """
     if variant is None:
         return CORRECT
+    if protocol == "multi":
+        if variant not in _MULTI_VARIANTS:
+            names = ", ".join(_MULTI_VARIANTS)
+            raise UnknownVariant(f"Multi-Paxos has no variant {variant!r}; choose from: {names}")
+        return MultiParts(name=variant, replica=_MULTI_VARIANTS[variant].replica)
+    if variant in _MULTI_VARIANTS:
+        raise UnknownVariant(
+            f"{variant} is a variant of Multi-Paxos, not of single-decree Paxos; "
+            f"run it with `paxos-lab fuzz --protocol multi --variant {variant}`"
+        )
     if Parts(name=variant).are_own:
         raise UnknownVariant(
             f"{variant} is not a variant: it marks a run of a user's own classes; "

@@ -26,5 +26,6 @@ def play_sim(scenario: Scenario, node_count: int, seed: int, run: str) -> tuple[
     Raises:
         LabError: there is no such variant.
     """
-    played = play_in_virtual_time(scenario, node_count, seed, parts_of(scenario.variant))
+    parts = parts_of(scenario.variant, protocol=scenario.protocol)
+    played = play_in_virtual_time(scenario, node_count, seed, parts)
     return Place(played.members), replace(played.record, run=run)

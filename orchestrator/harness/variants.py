@@ -17,13 +17,13 @@ def new_seed() -> int:
     return secrets.randbelow(MOST_SEED) + 1
 
 
-def parts_of(variant: str | None) -> Parts:
+def parts_of(variant: str | None, *, protocol: str = "single") -> Parts:
     """Return the classes of the correct protocol, or of the broken variant with this name.
 
     Raises:
         LabError: there is no such variant.
     """
     try:
-        return parts.parts_of(variant)
+        return parts.parts_of(variant, protocol=protocol)
     except UnknownVariant as unknown:
         raise LabError(str(unknown)) from unknown

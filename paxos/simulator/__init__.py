@@ -19,6 +19,7 @@ process, but its reply is never sent. A power loss also discards the write.
 - ``steps``: the cache of protocol transitions.
 - ``conditions``: latency, loss and sync times.
 - ``plan``, ``fuzz``, ``shrink``: the fuzzer.
+- ``_multi``: Multi-Paxos on the same clock, network and disks, and its fuzzer.
 """
 
 from paxos.simulator.conditions import CALM, Conditions

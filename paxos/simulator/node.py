@@ -346,11 +346,16 @@ class Node:
         )
         if armed is None or not more:
             return False
+        self._strike_on_arrival(armed, instance, act.to)
+        return True
+
+    def _strike_on_arrival(self, armed: Armed, instance: int, to: protocol.NodeId) -> None:
+        """Fire a failpoint when the message that was just sent has been handled or lost."""
         network, name = self.world.network, f"{self.prefix}{self.seq}"
         # Across a partition, the message is lost immediately, so there is nothing to wait for.
         if self.world.manual or network.last_lost == name:
             self._strike(armed, instance)
-            return True
+            return
         # The node keeps handling inputs until the message arrives, because the message may be to
         # the node itself. The remaining effects of this transition are never carried out.
         self.armed.remove(armed)
@@ -361,9 +366,8 @@ class Node:
             if self.up and self.incarnation == incarnation:
                 self._strike(armed, instance)
 
-        network.awaited[name] = act.to, strike
+        network.awaited[name] = to, strike
         self.busy = False
-        return True
 
     def _strike(self, armed: Armed, instance: int) -> None:
         if armed.power:

@@ -8,6 +8,8 @@ from paxos.lab.operations import Operation
 from paxos.lab.run import Player, RunRecord
 from paxos.scenario import Scenario
 from paxos.simulator import _legacy
+from paxos.simulator._multi.virtual import MultiVirtualWorld
+from paxos.simulator._multi.world import MultiWorld
 from paxos.simulator.conditions import CALM, Conditions
 from paxos.simulator.parts import CORRECT, Parts
 from paxos.simulator.virtual import VirtualWorld
@@ -66,21 +68,9 @@ def play(
         parts: the implementation to run. It must be the scenario's variant, if it has one.
     """
     assert parts.name == scenario.variant, f"{scenario.name} is for {scenario.variant}"
-    world = World(
-        seed,
-        node_count,
-        parts.core_settings(),
-        conditions,
-        parts.roles,
-        keeping=parts.keeping,
-        variant=parts.name,
-        manual=scenario.manual,
-    )
-    # As on every backend, the run begins once all nodes and links are ready.
-    world.run()
-    first = len(world.lines)
     instances = script.number_instances(scenario, 1)
-    virtual = VirtualWorld(world, instances)
+    world, virtual = _ready_cluster(scenario, node_count, seed, parts, conditions, instances)
+    first = len(world.lines)
     player = Player(virtual, script.rows_of(scenario))
     # The name has no timestamp, so the same seed and commands produce the same bytes.
     name = f"{scenario.name}-{node_count}-seed-{seed}"
@@ -108,6 +98,33 @@ def play(
     )
     played.record, record.elapsed_s = record, played.elapsed_s
     return played
+
+
+def _ready_cluster(
+    scenario: Scenario,
+    node_count: int,
+    seed: int,
+    parts: Parts,
+    conditions: Conditions,
+    instances: dict[str, int],
+) -> tuple[World, VirtualWorld]:
+    """Start a cluster. As on every backend, the run begins once all nodes and links are ready."""
+    if scenario.protocol == "multi":
+        multi = MultiWorld(seed, node_count, parts, conditions=conditions, manual=scenario.manual)
+        multi.run()
+        return multi, MultiVirtualWorld(multi, instances)
+    world = World(
+        seed,
+        node_count,
+        parts.core_settings(),
+        conditions,
+        parts.roles,
+        keeping=parts.keeping,
+        variant=parts.name,
+        manual=scenario.manual,
+    )
+    world.run()
+    return world, VirtualWorld(world, instances)
 
 
 # Old names, kept for compatibility.

@@ -77,17 +77,22 @@ class World:
         self.now_ns = 0
         self.on_answer: Callable[[Node, Answer], None] | None = None
         self.on_end: Callable[[Node], None] | None = None
-        self.network: Network = Network(self)
+        self.network: Network = self._new_network()
         self._seq = 0
         self._operations = 0
         self._event_count = 0
         self._agenda: list[tuple[int, int, Callable[..., None], tuple[Any, ...]]] = []
         self.nodes: dict[NodeId, Node] = {
-            member: Node(self, member, SimulatedDisk(keeping, member, self.members, self.chance))
-            for member in self.members
+            member: self._new_node(member, keeping) for member in self.members
         }
         for member in self.members:
             self.start(0, member)
+
+    def _new_network(self) -> Network:
+        return Network(self)
+
+    def _new_node(self, member: NodeId, keeping: Keeping) -> Node:
+        return Node(self, member, SimulatedDisk(keeping, member, self.members, self.chance))
 
     # --- commands: times are in milliseconds of virtual time ------------------------
 

@@ -1,0 +1,381 @@
+"""A simulated Multi-Paxos process: a replica, its storage and its clients' open calls."""
+
+from collections import deque
+from collections.abc import Callable
+from dataclasses import asdict, dataclass
+from typing import Final, Protocol
+
+from paxos._multi import effects, recorder
+from paxos._multi.calls import CallRefused, Calls
+from paxos._multi.commands import Command, InvalidCommand, Name, Result
+from paxos._multi.context import Context, Settings
+from paxos._multi.invariants import broken_invariants
+from paxos._multi.messages import KINDS
+from paxos._multi.records import Checkpoint, recover
+from paxos._multi.replica import Replica
+from paxos.events import Line
+from paxos.events.failpoints import SIMULATED_WORDS, Failpoint
+from paxos.faults.failpoints import Armed, due
+from paxos.protocol import NodeId, node_name
+from paxos.simulator.disk import CLUSTER, SimulatedDisk
+from paxos.simulator.node import EXIT_KILLED, EXIT_STATE_REFUSED, Node, Surroundings
+from paxos.simulator.steps import Given
+from paxos.storage import StorageError
+
+_MS: Final = 1_000_000
+_INPUT_KINDS: Final = {
+    effects.Requested: "propose",
+    effects.Abandoned: "abandoned",
+    effects.TimerFired: "timeout",
+    effects.LinkChanged: "link_up",
+}
+"""The names by which failpoints select the inputs that are not messages."""
+
+
+class MultiSurroundings(Surroundings, Protocol):
+    """The interface that a Multi-Paxos node needs from its world."""
+
+    replica_class: type[Replica]
+    replica_settings: Settings
+
+
+class Packet(Given):
+    """A message in the form that the network and its filter read, with the slot as the instance.
+
+    Multi-Paxos messages travel one way, so all of them pass the filter of their sender.
+    """
+
+    __slots__ = ("received",)
+
+    def __init__(self, received: effects.Received) -> None:
+        self.input = self.received = received  # type: ignore[assignment]
+        self.source, self.instance = received.source, received.message.slot
+        self.kind = KINDS[type(received.message)]
+        self.is_reply, self.timer = False, None
+
+
+@dataclass(frozen=True, slots=True)
+class NoResult:
+    """The end of a call without a result.
+
+    Attributes:
+        outcome: ``failed`` if the call had no effect, and otherwise ``unknown``.
+    """
+
+    outcome: str
+    reason: str
+
+
+@dataclass(slots=True, eq=False)
+class Call:
+    """A client's call to one node.
+
+    Attributes:
+        cause: the ID of its ``command_invoked`` event. An external client has none.
+        name: the command's name in the replicated log, once the node has taken it.
+    """
+
+    request: Command
+    cause: str | None
+    answer: Callable[[Result | NoResult], None]
+    name: Name | None = None
+    is_over: bool = False
+
+    def finish(self, result: Result | NoResult) -> None:
+        """Reply to the client, unless the call is already over."""
+        if not self.is_over:
+            self.is_over = True
+            self.answer(result)
+
+
+@dataclass(slots=True)
+class _Step:
+    """An input whose effects are being carried out.
+
+    Attributes:
+        kind, slot: what failpoints select it by. The slot is 0 if the input has none.
+        left: the effects that are not carried out yet.
+    """
+
+    kind: str
+    slot: int
+    cause: str | None
+    left: deque[effects.Effect]
+
+
+class MultiNode(Node):
+    """One Multi-Paxos process. It handles no further input while a sync is in progress.
+
+    Attributes:
+        replica: the protocol state; ``None`` while the node is down.
+    """
+
+    world: MultiSurroundings  # type: ignore[mutable-override]
+
+    def __init__(self, world: MultiSurroundings, node_id: NodeId, disk: SimulatedDisk) -> None:
+        super().__init__(world, node_id, disk)
+        self.replica: Replica | None = None
+        self._inputs: deque[tuple[effects.Input, str | None]] = deque()
+        self._calls: Calls[Call] = Calls(self.name, "", 0)
+        self._open_calls: dict[Call, None] = {}
+        self._command_causes: dict[Name, str] = {}
+        # The number distinguishes a running timer from an earlier one of the same kind.
+        self._timer_numbers: dict[effects.Timer, int] = {}
+
+    # --- inputs -----------------------------------------------------------------------
+
+    def give(self, given: Given, cause: str | None = None) -> None:
+        """Queue a message, with the ID of the event that sent it."""
+        assert isinstance(given, Packet), "a Multi-Paxos node receives only Multi-Paxos messages"
+        self._queue(given.received, cause)
+
+    def _queue(self, given: effects.Input, cause: str | None = None) -> None:
+        if self.up:
+            self._inputs.append((given, cause))
+            self.work()
+
+    def link_lost(self, peer: NodeId) -> None:
+        """Report that the link to a peer is down."""
+        self._queue(effects.LinkChanged(peer, is_up=False))
+
+    def link_gained(self, peer: NodeId) -> None:
+        """Report that the link to a peer is up."""
+        self._queue(effects.LinkChanged(peer, is_up=True))
+
+    def work(self) -> None:
+        """Handle queued inputs, unless the node is busy, paused or down."""
+        while self._inputs and self.replica and not self.busy and not self.paused:
+            given, cause = self._inputs.popleft()
+            done = self.replica.step(given)
+            if type(self.replica) is Replica:
+                broken = broken_invariants(self.replica)
+                assert not broken, f"{self.name} broke an invariant on {given}: {broken}"
+            self._log_input(given, done, cause)
+            if isinstance(given, effects.Received):
+                kind, slot = KINDS[type(given.message)], given.message.slot
+            else:
+                kind, slot = _INPUT_KINDS[type(given)], 0
+            self.busy = True
+            self._continue(_Step(kind, slot, cause, deque(done)))
+
+    def _log_input(
+        self, given: effects.Input, done: list[effects.Effect], cause: str | None
+    ) -> None:
+        if event := recorder.input_event(given, done, cause, self._command_causes):
+            self.write(event)
+        if isinstance(given, effects.Requested):
+            for command in given.commands:
+                self._command_causes.pop(command.name, None)
+        elif isinstance(given, effects.LinkChanged):
+            down = {"event": "link_down", "peer": node_name(given.peer), "reason": "no answer"}
+            self.write({"event": "link_up", "peer": down["peer"]} if given.is_up else down)
+
+    # --- clients ----------------------------------------------------------------------
+
+    def take(self, call: Call) -> None:
+        """Take a client's call. Calls that arrive while the node is busy become one input."""
+        if self.replica is None:
+            call.finish(NoResult("failed", f"{self.name} is down"))
+            return
+        self._open_calls[call] = None
+        if self.paused:
+            self.later(0, self._take_after_pause, (call,))
+            return
+        try:
+            command = self._calls.open(call.request, call, votes=self.replica.clients.votes)
+        except (InvalidCommand, CallRefused) as refusal:
+            del self._open_calls[call]
+            call.finish(NoResult("failed", str(refusal)))
+            return
+        call.name = command.name
+        earlier: tuple[Command, ...] = ()
+        if self._inputs and isinstance(last := self._inputs[-1][0], effects.Requested):
+            earlier = last.commands
+            self._inputs.pop()
+        if call.cause is not None:
+            self._command_causes[command.name] = call.cause
+        self._queue(effects.Requested(earlier if command in earlier else (*earlier, command)))
+
+    def _take_after_pause(self, call: Call) -> None:
+        if not call.is_over:
+            self.take(call)
+
+    def cancel(self, call: Call) -> None:
+        """End a call whose client has stopped waiting. Its command may still take effect."""
+        if call.is_over:
+            return
+        self._open_calls.pop(call, None)
+        if call.name is not None and self._calls.cancel(call.name, call):
+            self._queue(effects.Abandoned(call.name))
+        call.finish(NoResult("unknown", "no answer came in time"))
+
+    # --- effects ----------------------------------------------------------------------
+
+    def _continue(self, step: _Step) -> None:
+        """Carry out a step's remaining effects. Those after a write wait until it is durable."""
+        while step.left:
+            effect = step.left.popleft()
+            event = recorder.effect_event(effect, step.cause)
+            if event is None:
+                continue
+            if isinstance(effect, effects.Persist):
+                self._begin_write(step, effect, event)
+                return
+            if isinstance(effect, effects.SetTimer):
+                event["after_ms"] = self._start_timer(effect)
+            self.write(event)
+            if isinstance(effect, effects.Send):
+                packet = Packet(effects.Received(self.node_id, effect.message))
+                self.world.network.transmit(self, packet, effect.to, f"{self.prefix}{self.seq}")
+                if not self.up or (self.armed and self._fails_sending(step, packet, effect.to)):
+                    return
+            elif isinstance(effect, effects.Answer):
+                self._answer(effect)
+        self.busy = False
+        if step.cause is not None and self.world.network.awaited:
+            self.world.network.received(step.cause)
+        if self.stopping and self.up:
+            self._stop()
+
+    def _answer(self, answer: effects.Answer) -> None:
+        for name, result in answer.results:
+            for call in self._calls.close(name):
+                del self._open_calls[call]
+                call.finish(result)
+
+    def _begin_write(self, step: _Step, persist: effects.Persist, event: Line) -> None:
+        assert self._storage is not None, "only a node that is up carries out effects"
+        if self._fails_at(Failpoint.BEFORE_WRITE, step):
+            return
+        record = persist.record
+        if isinstance(record, Checkpoint):
+            # A checkpoint is atomic. Time passes before and after it becomes durable, so that a
+            # crash can leave either the old records or a checkpoint that was never logged.
+            if not self._fails_at(Failpoint.BEFORE_SYNC, step):
+                self.later(self.world.sync_ns(), self._write_checkpoint, (step, record, event))
+            return
+        try:
+            event["number"] = self._storage.append((record,))[0]
+        except StorageError as error:
+            self._fail(error)
+            return
+        if not self._fails_at(Failpoint.BEFORE_SYNC, step):
+            self.later(self.world.sync_ns(), self._sync, (step, event))
+
+    def _write_checkpoint(self, step: _Step, record: Checkpoint, event: Line) -> None:
+        assert self._storage is not None, "a node that is down writes nothing"
+        try:
+            event["number"] = self._storage.checkpoint(record)
+        except StorageError as error:
+            self._fail(error)
+            return
+        self.later(self.world.sync_ns(), self._end_write, (step, event))
+
+    def _sync(self, step: _Step, event: Line) -> None:
+        assert self._storage is not None, "a node that is down syncs nothing"
+        try:
+            self._storage.sync()
+        except StorageError as error:
+            self._fail(error)
+            return
+        self._end_write(step, event)
+
+    def _end_write(self, step: _Step, event: Line) -> None:
+        self.write(event)
+        if not self._fails_at(Failpoint.AFTER_SYNC, step):
+            self._continue(step)
+            self.work()
+
+    # --- timers -----------------------------------------------------------------------
+
+    def _start_timer(self, effect: effects.SetTimer) -> int:
+        after_ms = self.world.chance.between(effect.least_ms, effect.most_ms)
+        self._timer_count += 1
+        self._timer_numbers[effect.timer] = self._timer_count
+        if not self.world.manual:
+            self.later(after_ms * _MS, self._expire, (effect.timer, self._timer_count))
+        return after_ms
+
+    def _expire(self, timer: effects.Timer, number: int) -> None:
+        if self._timer_numbers.get(timer) == number:
+            self.fire_timer(timer)
+
+    def fire_timer(self, timer: effects.Timer) -> bool:
+        """Fire a timer now, and return whether it was running."""
+        if self._timer_numbers.pop(timer, None) is None:
+            return False
+        self._queue(effects.TimerFired(timer, self.world.network.reachable(self.node_id)))
+        return True
+
+    # --- start and exit ---------------------------------------------------------------
+
+    def start(self) -> bool:
+        """Start from the disk. Return ``False`` if the stored state is rejected."""
+        world = self.world
+        try:
+            self._storage, recovered = self.disk.open(list)
+        except StorageError as error:
+            self.exit = EXIT_STATE_REFUSED, str(error)
+            return False
+        self.up, self.exit, self.votes = True, None, recovered.votes
+        self.incarnation, self.seq = recovered.incarnation, 0
+        self.prefix = f"{self.name}/{self.incarnation}/"
+        stored = recover(recovered.checkpoint, recovered.instances)
+        context = Context(self.node_id, world.members, world.replica_settings, recovered.disk)
+        self.replica = world.replica_class(context, stored)
+        self._calls = Calls(self.name, recovered.disk, self.incarnation)
+        self.write(
+            {
+                "event": "node_started",
+                "cluster": CLUSTER,
+                "members": [node_name(member) for member in world.members],
+                "settings": asdict(world.replica_settings),
+                "variant": world.variant,
+                "protocol": "multi",
+                "disk": recovered.disk,
+            }
+        )
+        if recovered.torn is not None:
+            self.write(recovered.torn.line())
+        self.write(recorder.recovered_event(stored))
+        self.write({"event": "node_ready", "instance_count": len(stored.accepted)})
+        return True
+
+    def end(self, code: int, reason: str) -> None:
+        """End the process. Its clients cannot know whether their commands will take effect."""
+        calls, self._open_calls = self._open_calls, {}
+        self.replica = None
+        self._inputs.clear()
+        self._command_causes.clear()
+        self._timer_numbers.clear()
+        super().end(code, reason)
+        for call in calls:
+            call.finish(NoResult("unknown", f"{self.name} ended before it answered"))
+
+    # --- failpoints -------------------------------------------------------------------
+
+    def _fails_at(self, point: Failpoint, step: _Step) -> bool:
+        armed = due(self.armed, point, step.slot, step.kind)
+        if armed is not None:
+            self._strike(armed, step.slot)
+        return armed is not None
+
+    def _fails_sending(self, step: _Step, sent: Packet, to: NodeId) -> bool:
+        """Return whether a failpoint ends the process after this message is sent or arrives."""
+        later = [KINDS[type(one.message)] for one in step.left if isinstance(one, effects.Send)]
+        if not later:
+            return self._fails_at(Failpoint.AFTER_REPLY, step)
+        armed = due(self.armed, Failpoint.BETWEEN_SENDS, sent.instance, sent.kind)
+        if armed is None or sent.kind not in later:
+            return False
+        self._strike_on_arrival(armed, sent.instance, to)
+        return True
+
+    def _strike(self, armed: Armed, instance: int) -> None:
+        if armed.power:
+            self.disk.lose_power()
+        event = armed.hit_line(instance, SIMULATED_WORDS)
+        if not instance:
+            del event["instance"]
+        self.write(event)
+        self.end(EXIT_KILLED, "power loss" if armed.power else "SIGKILL")

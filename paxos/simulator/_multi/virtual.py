@@ -1,0 +1,103 @@
+"""The step runner's interface to a simulated Multi-Paxos cluster."""
+
+from collections.abc import Callable, Mapping
+from dataclasses import asdict
+from typing import Any, Self
+
+from paxos._multi.commands import Command, Result, Status
+from paxos._multi.effects import Timer
+from paxos.events import node_key
+from paxos.faults.failpoints import armed_at
+from paxos.lab._kv import KvReply, KvRequest
+from paxos.lab.errors import NotPossible
+from paxos.lab.world import ClientAnswer
+from paxos.scenario import model as do
+from paxos.simulator._multi.node import NoResult, Packet
+from paxos.simulator._multi.world import MultiWorld
+from paxos.simulator.network import Sent
+from paxos.simulator.virtual import VirtualWorld
+
+
+class MultiVirtualWorld(VirtualWorld):
+    """A simulated Multi-Paxos cluster from the current moment on."""
+
+    _world: MultiWorld  # type: ignore[mutable-override]
+
+    def __init__(self, world: MultiWorld, instances: Mapping[str, int] | None = None) -> None:
+        super().__init__(world, instances or {})
+        self.settings = dict.fromkeys(self.members, asdict(world.replica_settings))
+
+    @property
+    def _kv(self) -> Self:
+        return self
+
+    def call(self, request: KvRequest, cause: str, answer: Callable[[KvReply], None]) -> None:
+        """Send the request logged as event ``cause``. ``answer`` is called once, by its timeout."""
+        command = Command(
+            request.session,
+            request.number,
+            request.op,
+            request.key,
+            request.value,
+            request.compare,
+            request.expected,
+        )
+        self._world.call(
+            self._nodes[request.node].node_id,
+            command,
+            lambda result: answer(reply_of(result)),
+            timeout_ms=round(request.timeout_s * 1_000),
+            cause=cause,
+        )
+
+    def ask(self, wish: do.Propose, cause: str, answer: Callable[[ClientAnswer], None]) -> None:  # noqa: ARG002
+        raise NotPossible(f"{wish.at} runs Multi-Paxos and takes no proposal; use put instead")
+
+    def configure(self, changes: Mapping[str, Any]) -> None:
+        self._world.change_settings(changes)
+        for node in self._world.running():
+            node.write({"event": "settings_changed", "settings": dict(changes)})
+
+    def arm(self, failpoint: do.Failpoint) -> None:
+        armed = armed_at(failpoint.point, failpoint.slot or 0, failpoint.kind, failpoint.power)
+        self._up(failpoint.node).arm(armed)
+
+    def set_rule(self, rule: do.GateRule) -> int:
+        self._world.network.set_rule(rule, rule.slot or 0)
+        return len(self._world.running())
+
+    def fire(self, fire: do.Fire, limit_s: float) -> None:
+        node = self._world.processes[self._nodes[fire.node].node_id]
+        if not node.fire_timer(Timer(fire.timer)):
+            raise NotPossible(fire.lacking())
+        self.settle(fire.node, limit_s)
+
+    def _oldest(self, deliver: do.Deliver) -> Sent | None:
+        wanted = deliver.again, deliver.kind, node_key(deliver.source), node_key(deliver.to)
+        for sent in self._world.network.sent:
+            packet = sent.given
+            assert isinstance(packet, Packet), "all nodes of a cluster run the same protocol"
+            ballot = str(getattr(packet.received.message, "ballot", None))
+            if (
+                (sent.delivered, packet.kind, packet.source, sent.to) == wanted
+                and deliver.slot in (None, packet.instance)
+                and deliver.ballot in (None, ballot)
+            ):
+                return sent
+        return None
+
+
+def reply_of(result: Result | NoResult) -> KvReply:
+    """Return what a client learns from the end of its call."""
+    if isinstance(result, NoResult):
+        return KvReply(result.outcome, reason=result.reason)
+    match result.status:
+        case Status.OK | Status.MISMATCH:
+            value = None if result.entry is None else result.entry.value
+            return KvReply("ok", str(result.status), result.revision, result.found, value)
+        case Status.SUPERSEDED:
+            return KvReply("unknown", reason="its session has already sent a later write")
+        case Status.STORE_FULL:
+            return KvReply("failed", reason="the store is full")
+        case Status.TOO_MANY_SESSIONS:
+            return KvReply("failed", reason="the store has reached its limit of sessions")

@@ -1,0 +1,120 @@
+"""A simulated Multi-Paxos cluster, and its clients' calls."""
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, replace
+from typing import Any, Final
+
+from paxos._multi.commands import Command, Result
+from paxos._multi.context import Settings
+from paxos._multi.replica import Replica
+from paxos.protocol import NodeId
+from paxos.simulator._multi.node import Call, MultiNode, NoResult, Packet
+from paxos.simulator.conditions import CALM, Conditions
+from paxos.simulator.disk import SimulatedDisk
+from paxos.simulator.network import Network
+from paxos.simulator.node import Node
+from paxos.simulator.parts import CORRECT, Parts
+from paxos.simulator.steps import Given
+from paxos.simulator.world import World
+from paxos.storage import Keeping
+
+_MS: Final = 1_000_000
+
+
+@dataclass(frozen=True, slots=True)
+class MultiParts(Parts):
+    """A Multi-Paxos implementation: the correct replica, or that of a broken variant."""
+
+    replica: type[Replica] = Replica
+
+
+Intercept = Callable[[MultiNode, Packet, str], bool]
+"""A function of a message's receiver, the message and its ID that may take it from the network."""
+
+
+class _MultiNetwork(Network):
+    """The simulated network without the status exchange, because a replica asks by itself."""
+
+    _world: "MultiWorld"  # type: ignore[mutable-override]
+
+    def _arrive(self, node: Node, incarnation: int, given: Given, name: str) -> None:
+        assert isinstance(given, Packet), "all nodes of a cluster run the same protocol"
+        intercept, receiver = self._world.intercept, self._world.processes[node.node_id]
+        if intercept is None or not intercept(receiver, given, name):
+            super()._arrive(node, incarnation, given, name)
+
+    def _found(self, at: NodeId, peer: NodeId) -> None:
+        if not self._world.manual:
+            self._world.processes[at].link_gained(peer)
+
+
+class MultiWorld(World):
+    """A simulated cluster that keeps a replicated log. It has all the faults of :class:`World`.
+
+    Args:
+        settings: the settings that differ from the defaults, by name.
+
+    Attributes:
+        processes: the same nodes as ``nodes``, with their Multi-Paxos type.
+        intercept: if set, it sees each message on arrival, and returns whether it took it.
+    """
+
+    def __init__(
+        self,
+        seed: int,
+        node_count: int = 3,
+        parts: Parts = CORRECT,
+        *,
+        settings: Mapping[str, Any] | None = None,
+        conditions: Conditions = CALM,
+        manual: bool = False,
+    ) -> None:
+        assert isinstance(parts, MultiParts) or parts.name is None, f"{parts.name} is single-decree"
+        self.replica_class = parts.replica if isinstance(parts, MultiParts) else Replica
+        self.replica_settings = Settings(**{**parts.settings, **(settings or {})})
+        self.processes: dict[NodeId, MultiNode] = {}
+        self.intercept: Intercept | None = None
+        super().__init__(seed, node_count, conditions=conditions, variant=parts.name, manual=manual)
+
+    def _new_network(self) -> Network:
+        return _MultiNetwork(self)
+
+    def _new_node(self, member: NodeId, keeping: Keeping) -> Node:
+        disk = SimulatedDisk(keeping, member, self.members, self.chance, protocol="multi")
+        node = self.processes[member] = MultiNode(self, member, disk)
+        return node
+
+    def call(
+        self,
+        node: NodeId,
+        request: Command,
+        answer: Callable[[Result | NoResult], None],
+        *,
+        timeout_ms: int = 5_000,
+        cause: str | None = None,
+    ) -> None:
+        """Send a command to a node now. ``answer`` is called once, by the timeout at the latest.
+
+        With manual delivery there is no timeout, as no timer fires by itself.
+
+        Args:
+            request: the command, with an empty session if the client has none.
+            cause: the ID of the call's ``command_invoked`` event, if it has one.
+        """
+        process, call = self.processes[node], Call(request, cause, answer)
+        process.take(call)
+        if not (self.manual or call.is_over):
+            self.after(timeout_ms * _MS, process.cancel, call)
+
+    def change_settings(self, changes: Mapping[str, Any]) -> None:
+        """Change the settings of every node, also for its later starts."""
+        self.replica_settings = replace(self.replica_settings, **changes)
+        for node in self.processes.values():
+            if node.replica is not None:
+                node.replica.context.settings = self.replica_settings
+
+    def close(self) -> None:
+        """Free the nodes, disks and event queue. Only the log remains usable."""
+        super().close()
+        self.processes.clear()
+        self.intercept = None
