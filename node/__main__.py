@@ -18,6 +18,7 @@ from node import unsafe
 from node.config import (
     BadConfiguration,
     SentenceParser,
+    _parse_protocol,
     parse_cluster,
     parse_identity,
     parse_members,
@@ -121,12 +122,13 @@ def _format(arguments: list[str]) -> int:
     parser.add_argument(
         "--identity", default="", help="cluster identity: 16 random hex digits, equal on all nodes"
     )
+    _add_protocol(parser)
     given = parser.parse_args(arguments)
     members = _parsed("--members", parse_members, given.members)
     node = _member(given, members)
     identity = _parsed("--identity", parse_identity, given.identity)
     cluster = _parsed("--cluster", parse_cluster, given.cluster)
-    format_one(Path(given.state_dir), cluster, node, members, identity)
+    format_one(Path(given.state_dir), cluster, node, members, identity, protocol=_protocol(given))
     print(f"formatted {given.state_dir} for {given.node} of {cluster}")
     return 0
 
@@ -136,7 +138,20 @@ def _cluster_parser(command: str) -> SentenceParser:
     parser.add_argument("--cluster", required=True, help="cluster name")
     parser.add_argument("--members", required=True, help="all nodes, such as n1,n2,n3")
     parser.add_argument("--root", required=True, help="parent of the state directories n1, n2, …")
+    _add_protocol(parser)
     return parser
+
+
+def _add_protocol(parser: SentenceParser) -> None:
+    parser.add_argument(
+        "--protocol",
+        default=os.environ.get("PAXOS_PROTOCOL", "single"),
+        help="single (the default) or multi (PAXOS_PROTOCOL)",
+    )
+
+
+def _protocol(given: Namespace) -> str:
+    return _parsed("--protocol (or PAXOS_PROTOCOL)", _parse_protocol, given.protocol)
 
 
 def _disks(given: Namespace) -> tuple[Path, str, tuple[NodeId, ...]]:
@@ -166,11 +181,11 @@ def _format_all(arguments: list[str]) -> int:
     given = parser.parse_args(arguments)
     root, cluster, members = _disks(given)
     if given.majority or given.identity_file:
-        found = make_ready(root, cluster, members)
+        found = make_ready(root, cluster, members, protocol=_protocol(given))
         if given.identity_file:
             write_identity(Path(given.identity_file), found.identity)
         print(json.dumps(asdict(found)))
-    elif format_all(root, cluster, members):
+    elif format_all(root, cluster, members, protocol=_protocol(given)):
         print(f"formatted {len(members)} nodes of {cluster}")
     else:
         print(f"all {len(members)} nodes of {cluster} are already formatted")
@@ -179,7 +194,7 @@ def _format_all(arguments: list[str]) -> int:
 
 def _survey(arguments: list[str]) -> int:
     given = _cluster_parser("survey").parse_args(arguments)
-    print(json.dumps(asdict(survey(*_disks(given)))))
+    print(json.dumps(asdict(survey(*_disks(given), protocol=_protocol(given)))))
     return 0
 
 
@@ -196,7 +211,9 @@ def _recover(arguments: list[str]) -> int:
     root, cluster, members = _disks(given)
     if not 0 <= given.above <= INCARNATION_LIMIT:
         raise BadConfiguration(f"--above must be from 0 to {INCARNATION_LIMIT} (got {given.above})")
-    done = replace_disk(root, cluster, members, _member(given, members), given.above)
+    done = replace_disk(
+        root, cluster, members, _member(given, members), given.above, protocol=_protocol(given)
+    )
     print(json.dumps(asdict(done)))
     return 0
 

@@ -15,12 +15,14 @@ from ipaddress import IPv4Network, IPv6Network, ip_network
 from typing import Any, Final, NoReturn
 
 from node.codec import NUMBER_LIMIT
+from paxos._multi.context import Settings as ReplicaSettings
 from paxos.protocol import NodeId, NumberScheme, Settings, node_name
 from paxos.protocol.config import PUBLIC_NAMES
 from paxos.storage.records import IDENTITY_DIGIT_COUNT
 
 PREFIX: Final = "PAXOS_"
 _CORE: Final = Settings()
+_REPLICA: Final = ReplicaSettings()
 
 
 class BadConfiguration(Exception):
@@ -101,6 +103,7 @@ parse_cluster: Final = _text(
     "[A-Za-z0-9][A-Za-z0-9._-]{0,63}",
     "1 to 64 letters, digits, dots, dashes or underscores",
 )
+_parse_protocol: Final = _text("single|multi", "single or multi")
 parse_identity: Final = _text(
     f"([0-9a-f]{{{IDENTITY_DIGIT_COUNT}}})?", f"{IDENTITY_DIGIT_COUNT} lowercase hex digits"
 )
@@ -166,6 +169,12 @@ class Config:
     )
     cluster: str = _setting(
         parse_cluster, "Cluster name. It must match the name in the state directory."
+    )
+    protocol: str = _setting(
+        _parse_protocol,
+        "The protocol: single (single-decree Paxos) or multi (Multi-Paxos). "
+        "The state directory must be formatted for it.",
+        default="single",
     )
     identity: str = _setting(
         parse_identity,
@@ -353,6 +362,50 @@ class Config:
         default=_CORE.own_ballots,
     )
 
+    election_timeout_ms: int = _number(
+        "Multi-Paxos: how long a client waits without progress before its node starts an election.",
+        _REPLICA.election_timeout_ms,
+        1,
+        600_000,
+    )
+    resend_interval_ms: int = _number(
+        "Multi-Paxos: initial interval at which the leader repeats unanswered messages.",
+        _REPLICA.resend_interval_ms,
+        1,
+        600_000,
+    )
+    window_slot_count: int = _number(
+        "Multi-Paxos: maximum number of slots with new commands that are in phase 2 at once.",
+        _REPLICA.window_slot_count,
+        1,
+        1_024,
+    )
+    batch_command_count: int = _number(
+        "Multi-Paxos: maximum number of commands in one slot.",
+        _REPLICA.batch_command_count,
+        1,
+        4_096,
+    )
+    message_value_count: int = _number(
+        "Multi-Paxos: maximum number of values in one Promise or Entries message.",
+        _REPLICA.message_value_count,
+        1,
+        4_096,
+    )
+    checkpoint_slot_count: int = _number(
+        "Multi-Paxos: maximum number of applied slots between two checkpoints.",
+        _REPLICA.checkpoint_slot_count,
+        1,
+        100_000,
+    )
+    checkpoint_bytes: int = _number(
+        "Multi-Paxos: a checkpoint is written when the values since the last one are larger than "
+        "both this and the store.",
+        _REPLICA.checkpoint_bytes,
+        1,
+        2**30,
+    )
+
     def with_core(self, changed: Mapping[str, Any]) -> "Config":
         """Return a copy with some protocol settings changed, keyed by ``Settings`` field name."""
         return dataclasses.replace(self, **{PUBLIC_NAMES.get(k, k): v for k, v in changed.items()})
@@ -362,12 +415,13 @@ class Config:
         return Settings(**{name: getattr(self, public) for name, public in PUBLIC_NAMES.items()})
 
     def shown(self) -> dict[str, Any]:
-        """Return the settings logged in ``node_started``: no names, addresses or paths."""
+        """Return the settings that a single-decree node logs: no names, addresses or paths."""
         return {
             field.name: getattr(self, field.name)
             for field in dataclasses.fields(self)
             if isinstance(getattr(self, field.name), int | bool | NumberScheme)
             and field.name != "node"
+            and not hasattr(_REPLICA, field.name)
         }
 
 
@@ -462,6 +516,8 @@ def _check_consistency(config: Config) -> None:
             raise BadConfiguration(
                 f"PAXOS_PEERS lists {node_name(peer)}, which is not one of the other members"
             )
+    if config.protocol == "multi" and config.unsafe_classes:
+        raise BadConfiguration("PAXOS_UNSAFE_CLASSES requires PAXOS_PROTOCOL=single")
     if config.control_listen in config.listen:
         raise BadConfiguration(
             "PAXOS_CONTROL_LISTEN must differ from PAXOS_LISTEN, "

@@ -4,47 +4,41 @@ A request passes through ``paxos_service`` or ``peers_service``, ``codec`` and
 ``driver`` to the protocol core. ``effects`` then writes the disk and the log, and
 replies. The core's own requests leave through ``message_filter``, ``peer_client`` and
 ``stream``, and their replies return through ``codec`` and ``message_filter``.
+
+A Multi-Paxos node is assembled in ``node/_multi/node.py``.
 """
 
-import asyncio
-import os
-from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
-from typing import Final, NoReturn
+from typing import Final
 
 import grpc
-from grpc_health.v1 import health, health_pb2
+from grpc_health.v1 import health
 from grpc_health.v1.health_pb2_grpc import add_HealthServicer_to_server
 from grpc_reflection.v1alpha import reflection
 
+from node._base_node import BaseNode
+from node._multi.codec import stream_limit_bytes
+from node._multi.node import MultiNode
 from node.codec import Codec
 from node.config import Address, BadConfiguration, Config
-from node.log import STANDARD_OUTPUT, Log, Output
 from node.rpc.catchup import Catchup
 from node.rpc.control_service import CONTROL, ControlService
 from node.rpc.manual_transport import Hand
-from node.rpc.message_filter import Gate
 from node.rpc.paxos_service import PAXOS, PaxosService, handlers
 from node.rpc.peer_client import Carrier, Links, Peer
 from node.rpc.peers_service import PeersService
-from node.rpc.rejections import Refusals
-from node.runtime._signals import STOP_SIGNALS, allow_stop_signals
 from node.runtime.driver import Driver
-from node.runtime.failpoints import Failpoints
 from node.runtime.memory_limit import Room
-from node.runtime.shutdown import EXIT_STOPPED, Tasks
+from node.runtime.shutdown import EXIT_STOPPED
 from node.state.files import RealFiles
-from node.state.formatting import names_of
 from node.state.io_thread import DiskThread
-from node.unsafe import CORRECT, NodeParts
-from paxos.chance import Chance
+from node.unsafe import CORRECT, NodeParts, _replica_class
 from paxos.events import Line
-from paxos.protocol import ROLES, Roles, majority, node_name
+from paxos.protocol import ROLES, Roles, node_name
 from paxos.recorder import recovered_line
 from paxos.storage import (
     KEEPING,
-    ForeignDirectory,
     Keeping,
     NotFormatted,
     Recovered,
@@ -93,12 +87,23 @@ async def serve(config: Config, played: NodeParts = CORRECT) -> int:
         raise BadConfiguration(
             f"PAXOS_HEALTH_FILE must be in a directory that exists (got {config.health_file!r})"
         )
+    is_multi = config.protocol == "multi"
+    replica_class = _replica_class(config)
+    peer_config = config
+    if is_multi:
+        # A snapshot is one message, and may be larger than the configured limit.
+        limit_bytes = max(config.message_limit_bytes, stream_limit_bytes(len(config.members)))
+        peer_config = replace(config, message_limit_bytes=limit_bytes)
     # Bind first: opening the disk starts a new incarnation, which a busy port would waste.
-    public = _server(config, config.listen, "PAXOS_LISTEN", stream_count=len(config.peers))
+    public = _server(peer_config, config.listen, "PAXOS_LISTEN", stream_count=len(config.peers))
     control = _server(config, (config.control_listen,), "PAXOS_CONTROL_LISTEN")
     files = RealFiles(Path(config.state_dir))
     storage, recovered = _open(files, config, played.keeping)
-    node = Node(config, played.roles, files, storage, recovered)
+    node = (
+        MultiNode(peer_config, replica_class, files, storage, recovered)
+        if is_multi
+        else Node(config, played.roles, files, storage, recovered)
+    )
     try:
         await node.start(public, control)
         reason = await node.stop_reason
@@ -111,8 +116,8 @@ async def serve(config: Config, played: NodeParts = CORRECT) -> int:
     return EXIT_STOPPED
 
 
-class Node:
-    """A running node and its components.
+class Node(BaseNode):
+    """A running single-decree node and its components.
 
     Args:
         files: the state directory under ``storage``, for injecting disk faults.
@@ -126,25 +131,9 @@ class Node:
         storage: Storage,
         recovered: Recovered,
     ) -> None:
-        loop = asyncio.get_running_loop()
-        self.stop_reason: asyncio.Future[str] = loop.create_future()
-        self.refusal: ForeignDirectory | None = None
-        self._config = config
-        self._recovered = recovered
+        super().__init__(config, files, recovered)
         self._roles = roles
-        seed = config.seed
-        if seed is None:
-            seed = int.from_bytes(os.urandom(8), "big")
-        chance = Chance(seed)
-
-        self._log = Log(config.node, recovered.incarnation, Output(STANDARD_OUTPUT))
-        self._tasks = Tasks(self._log)
-        loop.set_exception_handler(self._tasks.on_loop_error)
         self._disk = DiskThread(storage, lambda: self._driver.is_calm)
-        self._gate = Gate(self._log.write, chance, config.held_limit_count)
-        self._files = files
-        self._failpoints = Failpoints(self._log.write, self._log.write_last, files)
-        self._refusals = Refusals(self._log, config.refusal_interval_ms)
         self._codec = Codec(config.node, config.members)
         self._peers = {
             peer: Peer(peer, address, config, recovered.identity) for peer, address in config.peers
@@ -167,7 +156,7 @@ class Node:
             self._log,
             self._disk,
             self._failpoints,
-            chance,
+            self._chance,
             self._hand or self._carrier,
             config.batch_limit_count,
             config.queue_limit_count,
@@ -208,11 +197,8 @@ class Node:
             self._tasks,
             needs_receipts=lambda: roles is not ROLES or bool(self._failpoints.armed),
         )
-        self._health = health.aio.HealthServicer()
-        self._driving: asyncio.Task[None] | None = None
 
-    async def start(self, public: grpc.aio.Server, control: grpc.aio.Server) -> None:
-        """Log the recovered state, then start serving."""
+    def _recover(self) -> None:
         config, log = self._config, self._log
         started: Line = {
             "event": "node_started",
@@ -238,69 +224,18 @@ class Node:
         # The driver owns these now. Drop the references so that their values can be freed.
         self._recovered.instances.clear()
 
-        for name in STOP_SIGNALS:
-            asyncio.get_running_loop().add_signal_handler(
-                name, self._ask_to_stop, f"received {name.name}"
-            )
-        allow_stop_signals()
-        self._driving = self._tasks.begin(self._driver.run())
-        self._add_services(public, with_control=False)
-        self._add_services(control, with_control=True)
-        await public.start()
-        await control.start()
-        for service in ("", PAXOS.full_name, CONTROL.full_name):
-            await self._health.set(service, health_pb2.HealthCheckResponse.SERVING)
-        for peer in self._peers.values():
-            self._tasks.spawn(self._links.watch(peer))
-            self._tasks.spawn(peer.stream.keep(self._tasks))
-        self._tasks.spawn(self._report_health())
+    async def _drive(self) -> None:
+        await self._driver.run()
 
-    async def stop(self, reason: str, servers: Iterable[grpc.aio.Server]) -> None:
-        """Finish the current batch, answer waiting callers and log ``node_stopped``."""
-        await self._health.enter_graceful_shutdown()
+    def _stop_driver(self) -> None:
         self._driver.stop()
-        assert self._driving is not None, "what stops has started"
-        await self._driving
-        for peer in self._peers.values():
-            peer.stream.hurry()
+
+    def _close_streams(self) -> None:
         self._streams.close()
-        grace_s = self._config.stop_grace_ms / 1000
-        await asyncio.gather(*(server.stop(grace_s) for server in servers))
-        await self._tasks.cancel_all()
-        for peer in self._peers.values():
-            await peer.close()
-        self._refusals.flush()
-        self._disk.close()
-        if self._config.health_file:
-            Path(self._config.health_file).unlink(missing_ok=True)  # noqa: ASYNC240 - on tmpfs
-        self._log.write_last({"event": "node_stopped", "reason": reason})
-
-    def end_for(self, error: Exception) -> NoReturn:
-        """Exit the process immediately because of an unexpected error."""
-        self._tasks.end_for(error)
-
-    def _ask_to_stop(self, reason: str) -> None:
-        if not self.stop_reason.done():
-            self.stop_reason.set_result(reason)
 
     def _on_link_up(self, peer: int) -> None:
         self._driver.link_up(peer)
         self._catchup.on_link_up(peer)
-
-    def _on_foreign(self, peer: Peer) -> None:
-        """Stop if a majority of the members share a cluster identity that is not this node's.
-
-        This node's disk then belongs to another cluster.
-        """
-        theirs = peer.other_identity
-        others = [number for number, one in self._peers.items() if one.other_identity == theirs]
-        if len(others) >= majority(len(self._config.members)):
-            self.refusal = ForeignDirectory(
-                f"{self._files}: this is the state of another cluster of the same name: its "
-                f"identity is {self._recovered.identity}, and that of {names_of(others)} is "
-                f"{theirs}. Give the node its own directory."
-            )
-            self._ask_to_stop(str(self.refusal))
 
     def _add_services(self, server: grpc.aio.Server, *, with_control: bool) -> None:
         served = [handlers(PAXOS, self._paxos.behaviours(), self._refusals, self._tasks)]
@@ -325,22 +260,6 @@ class Node:
         server.add_generic_rpc_handlers(served)
         add_HealthServicer_to_server(self._health, server)
         reflection.enable_server_reflection(names, server)
-
-    async def _report_health(self) -> None:
-        """Keep the health service and the health file up to date. A stalled disk is unhealthy."""
-        statuses = health_pb2.HealthCheckResponse
-        was_stalled = False
-        # Deliberately on the event loop, so that the file goes stale if the loop hangs.
-        while True:
-            is_stalled = self._disk.is_stalled()
-            if is_stalled != was_stalled:
-                was_stalled = is_stalled
-                status = statuses.NOT_SERVING if is_stalled else statuses.SERVING
-                for service in ("", PAXOS.full_name):
-                    await self._health.set(service, status)
-            if self._config.health_file and not is_stalled:
-                Path(self._config.health_file).touch()  # noqa: ASYNC240 - on tmpfs
-            await asyncio.sleep(self._config.health_interval_ms / 1000)
 
 
 def _server(
@@ -373,7 +292,9 @@ def _open(files: RealFiles, config: Config, keeping: Keeping) -> tuple[Storage, 
         raise StorageFailed(f"{files} can't be used: {error.strerror}") from error
     whose = config.cluster, config.node, config.members
     if keeping is KEEPING:
-        return open_storage(files, *whose, identity=config.identity, marks=True)
+        return open_storage(
+            files, *whose, identity=config.identity, marks=True, protocol=config.protocol
+        )
     storage, recovered = keeping.open(files, *whose)
     # A broken storage variant creates its own disks. Report no identity, so that peers
     # accept the node and the consequences of the bug can be observed.

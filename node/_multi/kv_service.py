@@ -15,6 +15,7 @@ import grpc
 from google.protobuf.message import DecodeError, Message
 
 from node._multi import kv_codec, kv_names
+from node._multi.inputs import OutcomeUnknown
 from node._multi.kv_codec import PreviousValueLost, Unsupported
 from node.wire import _kv_pb2 as wire
 from paxos._multi.calls import CallRefused, TooManyCalls
@@ -182,6 +183,8 @@ def _handler(
             failure = _CallError(_Code.INVALID_ARGUMENT, str(error), "failed")
         except Unsupported as error:
             failure = _CallError(_Code.UNIMPLEMENTED, str(error), "failed")
+        except OutcomeUnknown as error:
+            failure = _unknown(str(error))
         except TooManyCalls as error:
             failure = _CallError(_Code.RESOURCE_EXHAUSTED, str(error), "failed")
         except CallRefused as error:

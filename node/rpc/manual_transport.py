@@ -13,41 +13,30 @@ reaches the core as often as it is delivered: once, twice or never.
 
 import asyncio
 import contextlib
-import re
-from typing import Final
 
 from node.codec import WireError
 from node.log import LineName
+from node.rpc._mailbox import Mailbox, parse_event_id
 from node.rpc.manual_codec import message_in, message_out
 from node.runtime.driver import Driver
 from node.runtime.inputs import Arrival, Reply
 from node.wire import control_pb2 as wire
 from paxos.protocol import Message, NodeId, Received, Status, Timer, kinds
 
-_LINE: Final = re.compile(r"(n[1-9][0-9]*)/([1-9][0-9]*)/([1-9][0-9]*)")
 
-
-class Hand:
+class Hand(Mailbox):
     """Transport that stores outgoing messages and accepts deliveries and timer firings.
 
     Implements :class:`node.runtime.effects.Transport`.
     """
 
     def __init__(self, node_id: NodeId, members: tuple[NodeId, ...]) -> None:
-        self._node_id = node_id
-        self._members = members
+        super().__init__(node_id, members)
         self._driver: Driver | None = None
-        self._sent_count = 0
-        self._sent: dict[int, tuple[wire.HandedMessage, asyncio.Future[None]]] = {}
-        self._news = asyncio.Event()
 
     def serve(self, driver: Driver) -> None:
         """Set the driver that receives delivered messages."""
         self._driver = driver
-
-    def reachable(self) -> tuple[NodeId, ...]:
-        """Return all other members, because manual delivery can reach any node."""
-        return tuple(member for member in self._members if member != self._node_id)
 
     def send(self, to: NodeId, message: Message, line: LineName) -> asyncio.Future[None]:
         """Store a message for the orchestrator.
@@ -59,51 +48,14 @@ class Hand:
         self._keep(to, message, line, taken, answer=False)
         return taken
 
-    async def settled(self) -> None:
-        """Wait until the orchestrator has collected all sent messages."""
-        # A reply is stored one event loop iteration after it is produced.
-        await asyncio.sleep(0)
-        while self._sent:
-            await asyncio.wait([taken for _, taken in self._sent.values()])
-
-    async def settle(self, taken: int) -> tuple[list[wire.HandedMessage], bool]:
-        """Wait until there are uncollected messages or the core is idle, and return them.
-
-        Args:
-            taken: number of the last message that the orchestrator has received.
-
-        Returns:
-            The messages in the order sent, and whether the core is idle with no
-            messages left to collect.
-        """
-        driver = self._the_driver
-        for number in [number for number in self._sent if number <= taken]:
-            _, future = self._sent.pop(number)
-            future.set_result(None)
-        # Let tasks that waited for the collection, such as a failpoint, run first.
-        await asyncio.sleep(0)
-        self._news.clear()
-        if not self._sent and not driver.at_rest:
-            ends = [asyncio.ensure_future(wait) for wait in (self._news.wait(), driver.rest())]
-            await asyncio.wait(ends, return_when=asyncio.FIRST_COMPLETED)
-            for end in ends:
-                end.cancel()
-        # A reply is stored one event loop iteration after it is produced.
-        await asyncio.sleep(0)
-        messages = [message for message, _ in self._sent.values()]
-        return messages, driver.at_rest and not messages
-
     def deliver(self, handed: wire.HandedMessage) -> None:
         """Queue a message for the core, and return before its effects are carried out.
 
         Raises:
             WireError: the message is malformed or addressed to another node.
         """
-        if handed.to != self._node_id:
-            raise WireError("not ours", f"the message is for {handed.to}, not for this node")
-        if handed.source not in self._members:
-            raise WireError("unknown node", f"source is {handed.source}, which is no member")
-        message, cause = message_in(handed), _line_in(handed.line)
+        self._check_route(handed)
+        message, cause = message_in(handed), parse_event_id(handed.line)
         arrival = Arrival(Received(handed.source, message, answer=handed.answer), cause)
         if handed.kind in kinds.ANSWERED_BY:
             loop = asyncio.get_running_loop()
@@ -155,17 +107,6 @@ class Hand:
         *,
         answer: bool,
     ) -> None:
-        self._sent_count += 1
         handed = message_out(message)
-        handed.number, handed.line, handed.answer = self._sent_count, str(line), answer
-        handed.source, handed.to = self._node_id, to
-        self._sent[self._sent_count] = (handed, taken)
-        self._news.set()
-
-
-def _line_in(text: str) -> LineName | None:
-    """Parse the ID of the send event, which every manually delivered message must have."""
-    match = _LINE.fullmatch(text)
-    if match is None:
-        raise WireError("impossible line", f"line is {text!r}: it must be as n1/2/417")
-    return LineName(match[1], int(match[2]), int(match[3]))
+        handed.answer = answer
+        self._store(handed, to, str(line), taken)

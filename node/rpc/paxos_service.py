@@ -15,9 +15,10 @@ from google.protobuf.message import DecodeError
 from google.protobuf.message import Message as Protobuf
 from google.protobuf.message_factory import GetMessageClass
 
-from node.codec import IDENTITY_KEY, Asked, Codec, Question, WireError, may_be_one_cluster
+from node.codec import Asked, Codec, Question, WireError
 from node.config import Config
 from node.log import LineName, Log
+from node.rpc._identity import check_identity
 from node.rpc._stall_timeout import stall_timeout
 from node.rpc.rejections import Refusals, Refused
 from node.runtime.driver import Driver
@@ -245,14 +246,7 @@ class PaxosService:
 
     def check_cluster(self, context: Context) -> None:
         """Raise ``Refused`` if the caller sends the identity of another cluster."""
-        for key, theirs in context.invocation_metadata() or ():
-            if key == IDENTITY_KEY and not may_be_one_cluster(str(theirs), self._identity):
-                raise Refused(
-                    grpc.StatusCode.FAILED_PRECONDITION,
-                    "another cluster",
-                    f"the cluster of {self._name} has the identity {self._identity}, and the "
-                    f"caller's has {theirs!r:.40}",
-                )
+        check_identity(context, self._name, self._identity)
 
     def _check_not_manual(self) -> None:
         if self._config.unsafe_manual:

@@ -1063,7 +1063,7 @@ class HandedMessage(_message.Message):
     """true for a Learn that answers a Status"""
     multi: _builtins.bytes
     """A Multi-Paxos message, encoded as in OneWay.message of peers.proto. Its
-    slot is in `instance`, and fields 7 to 12 are empty.
+    kind, slot (as `instance`) and ballot are repeated above; Deliver ignores those.
     """
     @_builtins.property
     def ballot(self) -> _paxos_pb2.Ballot: ...

@@ -164,7 +164,9 @@ class OneWay(_message.Message):
     line: _builtins.str
     """ID of the send event, such as n1/2/417."""
     message: _builtins.bytes
-    """The kind and the fields, as a JSON array in UTF-8."""
+    """Lines of UTF-8: a JSON object with the kind and the fields, then one line
+    for each batch of commands, or for the store of a snapshot.
+    """
     def __init__(
         self,
         *,

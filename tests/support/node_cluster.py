@@ -285,7 +285,8 @@ class Cluster:
         for number in range(1, count + 1):
             name = f"n{number}"
             self.nodes[name] = Node(name, self, (ports[2 * number - 2], ports[2 * number - 1]))
-        format_all(root, "test", tuple(range(1, count + 1)))
+        protocol = settings.get("PAXOS_PROTOCOL", "single")
+        format_all(root, "test", tuple(range(1, count + 1)), protocol=protocol)
 
     def __getitem__(self, name: str) -> Node:
         return self.nodes[name]

@@ -1,0 +1,242 @@
+"""Encoding and validation of the messages between Multi-Paxos nodes.
+
+A message is lines of UTF-8. The first is a JSON object with the kind and the small fields. Each
+further line is a batch or a store, which is JSON already and so needs no escaping::
+
+    {"kind":"accept","slot":7,"ballot":[2,1],"chosen":6}
+    [{"session":"s","number":1,"op":"put","key":"a","value":"1"}]
+
+Incoming bytes either become a message that the core can handle, or raise ``WireError``. A member
+that sends a well-formed lie is not detected, because Paxos assumes that members do not lie.
+"""
+
+import json
+from dataclasses import dataclass
+from typing import Any, Final
+
+from node._multi.snapshots import check_store, snapshot_limit_bytes
+from node.codec import WireError
+from node.config import BOUNDS
+from node.rpc.outbox import BATCH_LIMIT_BYTES
+from paxos._multi import messages
+from paxos._multi.commands import InvalidCommand, decode_batch, encode_batch, to_json
+from paxos._multi.context import MAX_MESSAGE_BYTES
+from paxos._multi.messages import EPOCH_SLOT_COUNT, KINDS, Message, epoch_of
+from paxos.protocol import Ballot, NodeId, Proposal
+
+MAX_NUMBER: Final = 2**52
+"""The highest slot or round. It leaves room to count on below 2^53, where log readers are exact."""
+MAX_VALUE_COUNT: Final[int] = BOUNDS["message_value_count"][1]
+MAX_HEADER_BYTES: Final = 256 * 1024
+"""Enough for the slots and ballots of a Promise with ``MAX_VALUE_COUNT`` proposals."""
+MAX_LEAD_SLOT_COUNT: Final = 1_000_000
+"""How far a proposal may be ahead of the last applied slot.
+
+A new leader must fill every slot below a reported one, so a far higher slot would exhaust its
+memory. A node that really is this far behind catches up when it gets a Commit.
+"""
+
+_FIELDS: Final = {
+    "prepare": {"ballot"},
+    "promise": {"ballot", "accepted", "last"},
+    "accept": {"ballot", "chosen"},
+    "accepted": {"ballot"},
+    "nack": {"ballot", "promised"},
+    "commit": {"ballot"},
+    "have": {"lacks"},
+    "entries": {"more"},
+    "snapshot": set(),
+    "forward": {"relayed"},
+}
+_LINE_COUNTS: Final = {"accept": 1, "snapshot": 1, "forward": 1}
+_decode_json: Final = json.JSONDecoder().decode
+
+
+def stream_limit_bytes(member_count: int) -> int:
+    """Return the largest gRPC message on a stream: a nearly full batch, then a snapshot."""
+    return BATCH_LIMIT_BYTES + MAX_HEADER_BYTES + snapshot_limit_bytes(member_count)
+
+
+def encode(message: Message) -> bytes:
+    """Return the bytes of a message."""
+    header: dict[str, Any] = {"kind": KINDS[type(message)], "slot": message.slot}
+    lines: tuple[str, ...] = ()
+    match message:
+        case messages.Accept():
+            header |= {"ballot": _pair(message.ballot), "chosen": message.chosen}
+            lines = (message.value,)
+        case messages.Accepted() | messages.Commit() | messages.Prepare():
+            header["ballot"] = _pair(message.ballot)
+        case messages.Have():
+            header["lacks"] = message.lacks
+        case messages.Forward():
+            header["relayed"] = message.relayed
+            lines = (encode_batch(message.commands),)
+        case messages.Promise():
+            accepted = [(slot, _pair(proposal.ballot)) for slot, proposal in message.accepted]
+            header |= {"ballot": _pair(message.ballot), "accepted": accepted, "last": message.last}
+            lines = tuple(proposal.value for _, proposal in message.accepted)
+        case messages.Nack():
+            header |= {"ballot": _pair(message.ballot), "promised": _pair(message.promised)}
+        case messages.Entries():
+            header["more"] = message.more
+            lines = message.values
+        case messages.Snapshot():
+            lines = (message.store,)
+    return "\n".join((to_json(header), *lines)).encode()
+
+
+@dataclass(frozen=True, slots=True)
+class Decoder:
+    """The validator of the messages that one node receives."""
+
+    node_id: NodeId
+    members: tuple[NodeId, ...]
+
+    def decode(self, source: NodeId, data: bytes, applied: int) -> Message:
+        """Return the message that a member sent, or raise ``WireError``.
+
+        Args:
+            applied: the last slot that this node has applied.
+        """
+        header, lines = self._split(data)
+        kind = header["kind"]
+        slot = _number(header["slot"], "slot", least=0 if kind in ("have", "forward") else 1)
+        message: Message
+        match kind:
+            case "accept":
+                _check_lead(slot, applied)
+                ballot, chosen = self._ballot(header["ballot"], source), header["chosen"]
+                message = messages.Accept(
+                    slot, ballot, _batch(lines[0]), _number(chosen, "chosen", least=0)
+                )
+            case "accepted":
+                message = messages.Accepted(slot, self._ballot(header["ballot"], self.node_id))
+            case "commit":
+                message = messages.Commit(slot, self._ballot(header["ballot"], source))
+            case "have":
+                message = messages.Have(slot, _flag(header, "lacks"))
+            case "forward":
+                commands = decode_batch(_batch(lines[0]))
+                message = messages.Forward(slot, commands, _flag(header, "relayed"))
+            case "prepare":
+                message = messages.Prepare(slot, self._ballot(header["ballot"], source))
+            case "promise":
+                message = self._promise(slot, header, lines, applied)
+            case "nack":
+                ballot = self._ballot(header["ballot"], self.node_id)
+                message = messages.Nack(slot, ballot, self._ballot(header["promised"]))
+            case "entries":
+                if not lines:
+                    raise WireError("bad values", "this Entries message has no values")
+                message = messages.Entries(slot, tuple(map(_batch, lines)), _flag(header, "more"))
+            case _:
+                check_store(lines[0], MAX_NUMBER)
+                message = messages.Snapshot(slot, lines[0])
+        return message
+
+    def _split(self, data: bytes) -> tuple[dict[str, Any], list[str]]:
+        """Return the header and the further lines, after checking their sizes."""
+        first, newline, rest = data.partition(b"\n")
+        header = _header(first)
+        kind = header["kind"]
+        count = rest.count(b"\n") + 1 if newline else 0
+        if kind in ("promise", "entries"):
+            if count > MAX_VALUE_COUNT:
+                raise WireError("too large", f"{count} values; the limit is {MAX_VALUE_COUNT}")
+        elif count != (wanted := _LINE_COUNTS.get(kind, 0)):
+            raise WireError("bad values", f"{kind} needs {wanted} values, but has {count}")
+        size = len(rest) - max(count - 1, 0)
+        limit = snapshot_limit_bytes(len(self.members)) if kind == "snapshot" else MAX_MESSAGE_BYTES
+        if size > limit:
+            raise WireError("too large", f"{kind} carries {size:,} bytes; the limit is {limit:,}")
+        try:
+            return header, rest.decode().split("\n") if newline else []
+        except UnicodeDecodeError:
+            raise WireError("bad values", f"the values of this {kind} are not UTF-8") from None
+
+    def _ballot(self, pair: object, owner: NodeId | None = None) -> Ballot:
+        if type(pair) is not list or len(pair) != 2:
+            raise WireError("bad ballot", f"a ballot must be [round, node] (got {pair!r:.40})")
+        ballot = Ballot(_number(pair[0], "a round"), _number(pair[1], "a ballot's node"))
+        if ballot.node_id not in self.members:
+            raise WireError("bad ballot", f"the ballot {ballot} belongs to no member")
+        if owner is not None and ballot.node_id != owner:
+            raise WireError("bad ballot", f"the ballot {ballot} should belong to n{owner}")
+        return ballot
+
+    def _promise(
+        self, first: int, header: dict[str, Any], values: list[str], applied: int
+    ) -> messages.Promise:
+        reported, last = header["accepted"], header["last"]
+        if type(reported) is not list or len(reported) != len(values):
+            raise WireError("bad values", "a Promise needs one value for each accepted proposal")
+        pairs = []
+        least = first
+        for item, value in zip(reported, values, strict=True):
+            if type(item) is not list or len(item) != 2:
+                raise WireError("bad values", "an accepted proposal must be [slot, ballot]")
+            slot = _number(item[0], "the slot of an accepted proposal", least=least)
+            # The distance is from this node's epoch, because a leader fills the slots from there.
+            _check_lead(slot, applied, across_epochs=True)
+            pairs.append((slot, Proposal(self._ballot(item[1]), _batch(value))))
+            least = slot + 1
+        if last is not None:
+            last = _number(last, "last", least=max(first, least - 1))
+        ballot = self._ballot(header["ballot"], self.node_id)
+        return messages.Promise(first, ballot, tuple(pairs), last)
+
+
+def _header(data: bytes) -> dict[str, Any]:
+    if len(data) > MAX_HEADER_BYTES:
+        raise WireError("too large", f"the first line has more than {MAX_HEADER_BYTES:,} bytes")
+    try:
+        header = _decode_json(data.decode())
+    except (ValueError, RecursionError):
+        raise WireError("bad message", "the first line of the message is not JSON") from None
+    kind = header.get("kind") if type(header) is dict else None
+    if type(kind) is not str or kind not in _FIELDS:
+        raise WireError("bad message", f"there is no message of the kind {kind!r:.40}")
+    wanted = {"kind", "slot", *_FIELDS[kind]}
+    if header.keys() != wanted:
+        raise WireError("bad message", f"{kind} must have the fields {', '.join(sorted(wanted))}")
+    fields: dict[str, Any] = header
+    return fields
+
+
+def _pair(ballot: Ballot) -> tuple[int, int]:
+    return ballot.round, ballot.node_id
+
+
+def _number(number: object, what: str, least: int = 1) -> int:
+    if type(number) is not int or not least <= number <= MAX_NUMBER:
+        raise WireError(
+            "bad number", f"{what} must be a whole number from {least} to 2^52 (got {number!r:.40})"
+        )
+    return number
+
+
+def _flag(header: dict[str, Any], name: str) -> bool:
+    flag = header[name]
+    if type(flag) is not bool:
+        raise WireError("bad message", f"{name} must be true or false (got {flag!r:.40})")
+    return flag
+
+
+def _batch(value: str) -> str:
+    try:
+        decode_batch(value)
+    except InvalidCommand as error:
+        # The error may quote a field name, which can be long or invalid Unicode.
+        text = str(error)[:200].encode(errors="backslashreplace").decode()
+        raise WireError("bad batch", text) from None
+    return value
+
+
+def _check_lead(slot: int, applied: int, *, across_epochs: bool = False) -> None:
+    start = applied if across_epochs else max(applied, epoch_of(slot) * EPOCH_SLOT_COUNT)
+    if slot - start > MAX_LEAD_SLOT_COUNT:
+        raise WireError(
+            "too far ahead",
+            f"slot {slot} is more than {MAX_LEAD_SLOT_COUNT:,} slots ahead of this node",
+        )

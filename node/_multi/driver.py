@@ -1,0 +1,303 @@
+"""The driver: the single task that feeds inputs to the replica and carries out its effects.
+
+It steps the replica with the inputs that are queued, then syncs the records of all these steps at
+once (group commit). No input is handled during the sync. Three rules end such a batch early:
+
+- *A Prepare shares no sync with another step.* Otherwise its Promise could leave after a later
+  proposal is on disk, and not report it.
+- *An Accept shares a sync only with Accepts of the same ballot.* So a crash leaves at most one
+  unlogged change in each slot.
+- *A step with a checkpoint or two records is the last of its batch.* A checkpoint replaces all
+  earlier records, so it must not be overtaken by a later one.
+
+Handlers never step the replica. gRPC cancels a handler whose client has left, and a cancelled step
+would keep its new state but lose its record.
+"""
+
+import asyncio
+from typing import Final
+
+from node._multi.executor import Executor, Transport
+from node._multi.inputs import Arrival, InputQueue, OutcomeUnknown, Timers
+from node.config import Config
+from node.log import Log
+from node.runtime.failpoints import Failpoints
+from node.runtime.inputs import mark_done
+from node.state.io_thread import DiskThread
+from paxos._multi import effects
+from paxos._multi.calls import CallRefused, Calls
+from paxos._multi.commands import Command, Name, Result, split_into_batches
+from paxos._multi.messages import Accept, Prepare
+from paxos._multi.recorder import input_event
+from paxos._multi.records import Checkpoint
+from paxos._multi.replica import Replica
+from paxos.chance import Chance
+from paxos.protocol import AcceptorRecord
+
+BATCH_LIMIT_BYTES: Final = 1024 * 1024
+"""The size of the received values at which a batch ends."""
+CROWD_COUNT: Final = 8
+GATHER_S: Final = 0.002
+"""With ``CROWD_COUNT`` open calls, a new command waits this long for others to join its step.
+
+grpc.aio admits one call per event loop iteration, so each would otherwise get a step of its own.
+"""
+
+
+class Driver:
+    """Driver of one replica.
+
+    Attributes:
+        replica: the protocol state, which may be one batch ahead of the disk.
+        queue: the inputs other than client commands.
+    """
+
+    def __init__(
+        self,
+        config: Config,
+        replica: Replica,
+        log: Log,
+        disk: DiskThread,
+        failpoints: Failpoints,
+        chance: Chance,
+        transport: Transport,
+    ) -> None:
+        self.replica = replica
+        self.queue = InputQueue(config.queue_limit_count)
+        self.timers = Timers(self.put, transport.reachable, run=not config.unsafe_manual)
+        self._config = config
+        self._log = log
+        self._failpoints = failpoints
+        self._executor = Executor(
+            log, disk, transport, self.timers, chance, failpoints, self._answer
+        )
+        self._loop = asyncio.get_running_loop()
+        self._calls: Calls[asyncio.Future[Result]] = Calls(
+            log.node, replica.context.disk, log.incarnation
+        )
+        # The commands that the replica has not seen yet, and those that it should forget.
+        self._new: dict[Name, Command] = {}
+        self._causes: dict[Name, str] = {}
+        self._abandoned: dict[Name, None] = {}
+        self._open_names: set[Name] = set()
+        self._gathering: asyncio.TimerHandle | None = None
+        self._wake = asyncio.Event()
+        self._resting = asyncio.Event()
+        self._is_stopping = False
+
+    # --- inputs -----------------------------------------------------------------------
+
+    def put(self, arrival: Arrival) -> None:
+        """Queue an input. It is dropped if the node is stopping."""
+        if self._is_stopping:
+            _mark_handled(arrival)
+            return
+        self.queue.put(arrival)
+        self._wake_up()
+
+    async def submit(self, request: Command, cause: str | None) -> Result:
+        """Return a command's result once this node has applied it. Cancelling abandons it.
+
+        Args:
+            request: the command, with an empty session if the client has none.
+            cause: the ID of the client's ``command_invoked`` event.
+
+        Raises:
+            InvalidCommand: the command is malformed or too large.
+            CallRefused: the node did not take the command.
+            OutcomeUnknown: the node stops before the command has a result.
+        """
+        if self._is_stopping:
+            raise CallRefused(f"{self._log.node} is stopping; try another node")
+        call: asyncio.Future[Result] = self._loop.create_future()
+        command = self._calls.open(request, call, votes=self.replica.clients.votes)
+        name = command.name
+        self._new[name] = command
+        self._open_names.add(name)
+        self._abandoned.pop(name, None)
+        if cause is not None:
+            self._causes[name] = cause
+        if len(self._calls) < CROWD_COUNT or self._config.unsafe_manual:
+            self._wake_up()
+        elif self._gathering is None:
+            self._gathering = self._loop.call_later(GATHER_S, self._wake_up)
+        try:
+            return await call
+        except asyncio.CancelledError:
+            self._cancel(name, call)
+            raise
+
+    def _cancel(self, name: Name, call: asyncio.Future[Result]) -> None:
+        if not self._calls.cancel(name, call):
+            return
+        self._open_names.discard(name)
+        self._new.pop(name, None)
+        self._causes.pop(name, None)
+        if name in self.replica.clients.waiting:
+            self._abandoned[name] = None
+            self._wake_up()
+
+    def _answer(self, answer: effects.Answer) -> None:
+        for name, result in answer.results:
+            self._open_names.discard(name)
+            for call in self._calls.close(name):
+                if not call.done():
+                    call.set_result(result)
+
+    def _wake_up(self) -> None:
+        self._resting.clear()
+        self._wake.set()
+
+    # --- queries ----------------------------------------------------------------------
+
+    @property
+    def is_calm(self) -> bool:
+        """Whether the load is no higher than that of a single client."""
+        return len(self._calls) <= 1 and len(self.replica.leader.open) <= 1 and not self.queue
+
+    @property
+    def at_rest(self) -> bool:
+        """Whether all inputs are handled and all their effects carried out."""
+        return self._resting.is_set()
+
+    async def rest(self) -> None:
+        """Wait until the driver is :attr:`at_rest`."""
+        await self._resting.wait()
+
+    # --- the loop ---------------------------------------------------------------------
+
+    async def run(self) -> None:
+        """Handle batches until :meth:`stop` is called.
+
+        Raises:
+            StorageFailed: a disk operation failed. The process must exit.
+            LogBroken: the log cannot be written. The process must exit.
+        """
+        while not self._is_stopping:
+            self._wake.clear()
+            if self._failpoints.armed:
+                await self._run_one_step()
+            else:
+                await self._run_batch()
+            if self._has_input():
+                # Yield, so that a flood of inputs cannot starve other tasks.
+                await asyncio.sleep(0)
+            elif not self._wake.is_set():
+                if not self._executor.is_dying:
+                    self._resting.set()
+                await self._wake.wait()
+        self._end()
+
+    def stop(self) -> None:
+        """Stop after the current batch."""
+        self._is_stopping = True
+        self._wake.set()
+
+    def _has_input(self) -> bool:
+        has_commands = bool(self._abandoned or (self._new and self._gathering is None))
+        return bool(self.queue) or (has_commands and not self._executor.is_dying)
+
+    async def _run_batch(self) -> None:
+        executor = self._executor
+        handled: list[Arrival] = []
+        size_bytes = 0
+        arrival = self._next_from_clients() or self._next_from_queue()
+        while arrival is not None:
+            record_count = len(executor.records)
+            executor.add(self._step(arrival), arrival.cause)
+            handled.append(arrival)
+            size_bytes += _value_length(arrival)
+            if (
+                len(handled) >= self._config.batch_limit_count
+                or size_bytes >= BATCH_LIMIT_BYTES
+                or not self._may_follow(arrival, record_count)
+            ):
+                break
+            arrival = self._next_from_queue()
+        await executor.finish()
+        for arrival in handled:
+            _mark_handled(arrival)
+
+    def _may_follow(self, last: Arrival, earlier_record_count: int) -> bool:
+        """Return whether the next input may share the sync of the steps so far."""
+        records = self._executor.records
+        if not records or not self.queue:
+            return True
+        if len(records) > earlier_record_count + 1 or isinstance(records[-1], Checkpoint):
+            return False
+        if last.kind == "prepare":
+            return False
+        given = self.queue.first.given
+        message = given.message if isinstance(given, effects.Received) else None
+        if isinstance(message, Accept):
+            record = records[-1]
+            return isinstance(record, AcceptorRecord) and record.promised == message.ballot
+        return not isinstance(message, Prepare)
+
+    async def _run_one_step(self) -> None:
+        """Handle one input by itself, so that a failpoint hits an exact point."""
+        is_dying = self._executor.is_dying
+        arrival = (None if is_dying else self._next_from_clients()) or self._next_from_queue()
+        if arrival is None:
+            return
+        given = arrival.given
+        is_own = isinstance(given, effects.Received) and given.source == self._config.node
+        # A failpoint that has fired waits for its last messages, which may go to the node itself.
+        if not is_dying or (is_own and arrival.handled is not None):
+            await self._executor.run_with_failpoints(arrival, self._step(arrival))
+        _mark_handled(arrival)
+
+    def _next_from_clients(self) -> Arrival | None:
+        """Return an abandoned command, or else as many new commands as fit in one slot."""
+        if self._abandoned:
+            name = next(iter(self._abandoned))
+            del self._abandoned[name]
+            return Arrival(effects.Abandoned(name))
+        if self._gathering is not None:
+            self._gathering.cancel()
+            self._gathering = None
+        if not self._new:
+            return None
+        max_count = self.replica.context.settings.batch_command_count
+        commands = next(split_into_batches(self._new.values(), max_count))
+        for command in commands:
+            del self._new[command.name]
+        return Arrival(effects.Requested(commands))
+
+    def _next_from_queue(self) -> Arrival | None:
+        return self.queue.take() if self.queue else None
+
+    def _step(self, arrival: Arrival) -> list[effects.Effect]:
+        """Step the replica, log the input and return the effects."""
+        if self.timers.is_outdated(arrival):
+            return []
+        given = arrival.given
+        done = self.replica.step(given)
+        if event := input_event(given, done, arrival.cause, self._causes):
+            self._log.gather(event)
+        if self._causes and isinstance(given, effects.Requested):
+            for command in given.commands:
+                self._causes.pop(command.name, None)
+        return done
+
+    def _end(self) -> None:
+        self.timers.cancel_all()
+        while self.queue:
+            _mark_handled(self.queue.take())
+        for name in self._open_names:
+            for call in self._calls.close(name):
+                if not call.done():
+                    call.set_exception(OutcomeUnknown(f"{self._log.node} is stopping"))
+
+
+def _value_length(arrival: Arrival) -> int:
+    """Return about how much an input can add to the disk or the store."""
+    given = arrival.given
+    if isinstance(given, effects.Received) and isinstance(given.message, Accept):
+        return len(given.message.value)
+    return arrival.size_bytes
+
+
+def _mark_handled(arrival: Arrival) -> None:
+    if arrival.handled is not None:
+        mark_done(arrival.handled)

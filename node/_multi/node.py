@@ -1,0 +1,128 @@
+"""Assembly of a Multi-Paxos node.
+
+A client's command passes through ``kv_service`` to the ``driver``, which steps the replica. The
+``executor`` writes the disk and the event log, answers clients, and passes messages to ``network``
+and ``streams``. A peer's message returns through those two and ``codec``.
+"""
+
+from dataclasses import asdict, fields, replace
+
+import grpc
+from grpc_health.v1 import health
+from grpc_health.v1.health_pb2_grpc import add_HealthServicer_to_server
+from grpc_reflection.v1alpha import reflection
+
+from node._base_node import BaseNode
+from node._multi.driver import Driver
+from node._multi.kv_service import add_kv_services
+from node._multi.manual import ManualTransport
+from node._multi.network import Network
+from node._multi.services import MultiControl, paxos_behaviours
+from node.config import Config
+from node.rpc.control_service import CONTROL
+from node.rpc.paxos_service import PAXOS, handlers
+from node.state.files import RealFiles
+from node.state.io_thread import DiskThread
+from paxos._multi.context import Context, Settings
+from paxos._multi.recorder import recovered_event
+from paxos._multi.records import recover
+from paxos._multi.replica import Replica
+from paxos.protocol import node_name
+from paxos.storage import Recovered, Storage
+
+
+class MultiNode(BaseNode):
+    """A running Multi-Paxos node and its components.
+
+    Args:
+        replica_class: the correct replica or a broken variant.
+        files: the state directory under ``storage``, for injecting disk faults.
+    """
+
+    def __init__(
+        self,
+        config: Config,
+        replica_class: type[Replica],
+        files: RealFiles,
+        storage: Storage,
+        recovered: Recovered,
+    ) -> None:
+        super().__init__(config, files, recovered)
+        stored = recover(recovered.checkpoint, recovered.instances)
+        self._recovered_event = recovered_event(stored)
+        # The replica owns the values now. Drop the other references so that they can be freed.
+        recovered.instances.clear()
+        settings = Settings(**{one.name: getattr(config, one.name) for one in fields(Settings)})
+        context = Context(config.node, config.members, settings, recovered.disk)
+
+        self._disk = DiskThread(storage, lambda: self._driver.is_calm)
+        self._network = Network(
+            config, recovered.identity, self._gate, self._log, self._refusals, self._tasks
+        )
+        self._peers, self._links = self._network.peers, self._network.links
+        self._links.on_foreign = self._on_foreign
+        self._manual = ManualTransport(config.node, config.members) if config.unsafe_manual else None
+        self._driver: Driver = Driver(
+            config,
+            replica_class(context, stored),
+            self._log,
+            self._disk,
+            self._failpoints,
+            self._chance,
+            self._manual or self._network,
+        )
+        self._network.serve(self._driver)
+        if self._manual is not None:
+            self._manual.serve(self._driver)
+
+    def _recover(self) -> None:
+        config, log, replica = self._config, self._log, self._driver.replica
+        log.write(
+            {
+                "event": "node_started",
+                "cluster": config.cluster,
+                "members": [node_name(member) for member in config.members],
+                "settings": asdict(replica.context.settings),
+                "variant": config.unsafe_variant or None,
+                "protocol": "multi",
+                "disk": replica.context.disk,
+            }
+        )
+        if self._recovered.torn is not None:
+            log.write(self._recovered.torn.line())
+        log.write(self._recovered_event)
+        log.write({"event": "node_ready", "instance_count": len(replica.acceptor.accepted)})
+
+    async def _drive(self) -> None:
+        await self._driver.run()
+
+    def _stop_driver(self) -> None:
+        self._driver.stop()
+
+    def _close_streams(self) -> None:
+        self._network.incoming.close()
+
+    def _add_services(self, server: grpc.aio.Server, *, with_control: bool) -> None:
+        paxos = paxos_behaviours(self._config, self._log, self._recovered.identity)
+        served = [handlers(PAXOS, paxos, self._refusals, self._tasks)]
+        names = [health.SERVICE_NAME, reflection.SERVICE_NAME]
+        if with_control:
+            control = MultiControl(
+                self._config,
+                self._log,
+                self._driver.replica,
+                self._gate,
+                self._network,
+                self._failpoints,
+                self._files,
+                self._manual,
+                self._ask_to_stop,
+            )
+            served.append(handlers(CONTROL, control.behaviours(), self._refusals, self._tasks))
+            names.append(CONTROL.full_name)
+        else:
+            served.append(self._network.incoming.handler())
+        add_kv_services(server, self._driver)
+        server.add_generic_rpc_handlers(served)
+        add_HealthServicer_to_server(self._health, server)
+        reflection.enable_server_reflection(names, server)

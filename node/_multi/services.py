@@ -1,0 +1,154 @@
+"""The Control service of a Multi-Paxos node, and the little that it serves of the Paxos service."""
+
+import heapq
+from collections.abc import Callable
+from dataclasses import asdict, replace
+from typing import Any, Final
+
+import grpc
+
+from node._multi.inputs import OTHER_INPUTS
+from node._multi.manual import ManualTransport
+from node._multi.network import Network
+from node.codec import NUMBER_LIMIT, WireError
+from node.config import BOUNDS, Config
+from node.log import Log
+from node.rpc._base_control import BaseControl
+from node.rpc._identity import check_identity
+from node.rpc.message_filter import Gate
+from node.rpc.paxos_service import PAXOS, Behaviour, Context
+from node.rpc.rejections import Refused
+from node.runtime.failpoints import Failpoints
+from node.state.files import RealFiles
+from node.wire import control_pb2 as wire
+from node.wire import paxos_pb2
+from paxos._multi.messages import KINDS, epoch_of
+from paxos._multi.replica import Replica
+from paxos._multi.store import Store, entry_bytes
+from paxos.faults.gate import PROBE
+from paxos.protocol import Ballot, node_name
+
+ENTRIES_LIMIT_BYTES: Final = 1024 * 1024
+"""The total size of the keys and values in one reply of ``ReplicaState``."""
+
+
+class MultiControl(BaseControl):
+    """Handlers of the Control service."""
+
+    _message_kinds = frozenset({*KINDS.values(), PROBE})
+    _input_kinds = frozenset({*KINDS.values(), *OTHER_INPUTS.values()})
+
+    def __init__(
+        self,
+        config: Config,
+        log: Log,
+        replica: Replica,
+        gate: Gate,
+        network: Network,
+        failpoints: Failpoints,
+        files: RealFiles,
+        manual: ManualTransport | None,
+        stop: Callable[[str], None],
+    ) -> None:
+        links, peers = network.links, network.peers
+        super().__init__(config, log, gate, links, peers, failpoints, files, manual, stop)
+        self._replica = replica
+        self._first_settings = replica.context.settings
+
+    async def info(self, _request: wire.InfoRequest, _context: Context) -> wire.InfoReply:
+        """Report the node's identity, links and active faults."""
+        replica = self._replica
+        return self._info(max(replica.learner.applied, *replica.acceptor.accepted, 0))
+
+    async def configure(
+        self, _request: wire.ConfigureRequest, _context: Context
+    ) -> wire.ConfigureReply:
+        """Reject the call, which only a single-decree node answers."""
+        raise _another_protocol(self._log.node, "call ConfigureReplica instead of Configure")
+
+    async def replica_state(
+        self, request: wire.ReplicaStateRequest, _context: Context
+    ) -> wire.ReplicaStateReply:
+        """Report the replica's state from memory, which may be one batch ahead of the disk."""
+        replica = self._replica
+        leader, learner, store = replica.leader, replica.learner, replica.learner.store
+        names = map(node_name, self._config.members)
+        role = "follower" if leader.ballot is None else "leader" if leader.leads else "candidate"
+        return wire.ReplicaStateReply(
+            role=role,
+            highest=_ballot(replica.clients.highest),
+            promised=_ballot(replica.acceptor.promised),
+            applied_slot=learner.applied,
+            checkpoint_slot=learner.snapshot.slot,
+            accepted_slots=[slot for slot, _ in replica.acceptor.accepted_from(learner.applied + 1)],
+            epoch=epoch_of(learner.applied),
+            disk=replica.context.disk,
+            votes=replica.clients.votes,
+            voting_disks={name: store.voting_disk(name) for name in names},
+            revision=store.revision,
+            key_count=len(store.entries),
+            store_bytes=store.byte_count,
+            session_count=len(store.sessions),
+            entries=_first_entries(store, request.key_limit),
+            settings=asdict(replica.context.settings),
+        )
+
+    async def configure_replica(
+        self, request: wire.ConfigureReplicaRequest, _context: Context
+    ) -> wire.ConfigureReplicaReply:
+        """Change or restore the replica's settings. An invalid request changes nothing."""
+        context, known = self._replica.context, asdict(self._first_settings)
+        changes = dict(sorted(request.settings.items()))
+        for name, value in changes.items():
+            if name not in known:
+                raise WireError(
+                    "bad settings", f"unknown setting {name!r:.40}; choose from {', '.join(known)}"
+                )
+            least, most = BOUNDS[name]
+            if not least <= value <= most:
+                raise WireError("bad settings", f"{name} is {value}: it must be {least} to {most}")
+        if request.restore and context.settings != self._first_settings:
+            changes = known | changes
+        if changes:
+            context.settings = replace(context.settings, **changes)
+            slots = {"first_instance": 1, "last_instance": NUMBER_LIMIT}
+            self._log.write({"event": "settings_changed", **slots, "settings": changes})
+        return wire.ConfigureReplicaReply()
+
+
+def paxos_behaviours(config: Config, log: Log, identity: str) -> dict[str, Behaviour]:
+    """Return handlers that reject the single-decree calls, except for handshakes and probes."""
+
+    async def reject(_request: Any, _context: Context) -> paxos_pb2.StatusReply:
+        raise _another_protocol(log.node, "use the key-value API instead of the Paxos service")
+
+    async def status(request: paxos_pb2.StatusRequest, context: Context) -> paxos_pb2.StatusReply:
+        check_identity(context, log.node, identity)
+        if request.instance != NUMBER_LIMIT or request.source:
+            return await reject(request, context)
+        return paxos_pb2.StatusReply(
+            node_id=config.node, incarnation=log.incarnation, identity=identity
+        )
+
+    return {name: status if name == "Status" else reject for name in PAXOS.methods_by_name}
+
+
+def _another_protocol(node: str, advice: str) -> Refused:
+    sentence = f"{node} runs Multi-Paxos; {advice}"
+    return Refused(grpc.StatusCode.FAILED_PRECONDITION, "another protocol", sentence)
+
+
+def _ballot(ballot: Ballot) -> paxos_pb2.Ballot:
+    return paxos_pb2.Ballot(round=ballot.round, node_id=ballot.node_id)
+
+
+def _first_entries(store: Store, count: int) -> list[wire.StoreEntry]:
+    entries = []
+    size_bytes = 0
+    for key in heapq.nsmallest(count, store.entries):
+        entry = store.entries[key]
+        size_bytes += entry_bytes(key, entry.value)
+        if size_bytes > ENTRIES_LIMIT_BYTES:
+            break
+        entries.append(wire.StoreEntry(key=key, **entry._asdict()))
+    return entries

@@ -1,0 +1,20 @@
+"""Rejection of calls from the nodes of another cluster."""
+
+from typing import Any
+
+import grpc
+
+from node.codec import IDENTITY_KEY, may_be_one_cluster
+from node.rpc.rejections import Refused
+
+
+def check_identity(context: grpc.aio.ServicerContext[Any, Any], name: str, identity: str) -> None:
+    """Raise ``Refused`` if the caller sends another cluster identity than this node's."""
+    for key, theirs in context.invocation_metadata() or ():
+        if key == IDENTITY_KEY and not may_be_one_cluster(str(theirs), identity):
+            raise Refused(
+                grpc.StatusCode.FAILED_PRECONDITION,
+                "another cluster",
+                f"the cluster of {name} has the identity {identity}, and the "
+                f"caller's has {theirs!r:.40}",
+            )

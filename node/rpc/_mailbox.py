@@ -1,0 +1,115 @@
+"""The part of manual delivery that does not depend on the protocol."""
+
+import asyncio
+import re
+from abc import ABC, abstractmethod
+from typing import Final, Protocol
+
+from node.codec import WireError
+from node.log import LineName
+from node.wire import control_pb2 as wire
+from paxos.protocol import NodeId
+
+_LINE: Final = re.compile(r"(n[1-9][0-9]*)/([1-9][0-9]*)/([1-9][0-9]*)")
+
+
+class Resting(Protocol):
+    """A driver that reports when it has carried out all effects."""
+
+    @property
+    def at_rest(self) -> bool:
+        """Whether the driver is idle."""
+        ...
+
+    async def rest(self) -> None:
+        """Wait until the driver is idle."""
+        ...
+
+
+class Mailbox(ABC):
+    """The messages that a node has sent and the orchestrator has not collected yet."""
+
+    def __init__(self, node_id: NodeId, members: tuple[NodeId, ...]) -> None:
+        self._node_id = node_id
+        self._members = members
+        self._sent_count = 0
+        self._sent: dict[int, tuple[wire.HandedMessage, asyncio.Future[None]]] = {}
+        self._news = asyncio.Event()
+
+    @abstractmethod
+    def deliver(self, handed: wire.HandedMessage) -> None:
+        """Queue a message for the core, or raise ``WireError``."""
+
+    @abstractmethod
+    def fire(self, instance: int, timer: str, token: int) -> None:
+        """Fire a timer, or raise ``WireError`` if it is not set."""
+
+    @property
+    @abstractmethod
+    def timers(self) -> list[wire.HandedTimer]:
+        """The pending timers, in the order in which they were set."""
+
+    @property
+    @abstractmethod
+    def _the_driver(self) -> Resting: ...
+
+    def reachable(self) -> tuple[NodeId, ...]:
+        """Return all other members, because manual delivery can reach any node."""
+        return tuple(member for member in self._members if member != self._node_id)
+
+    async def settled(self) -> None:
+        """Wait until the orchestrator has collected all sent messages."""
+        # A reply is stored one event loop iteration after it is produced.
+        await asyncio.sleep(0)
+        while self._sent:
+            await asyncio.wait([taken for _, taken in self._sent.values()])
+
+    async def settle(self, taken: int) -> tuple[list[wire.HandedMessage], bool]:
+        """Wait until there are uncollected messages or the core is idle, and return them.
+
+        Args:
+            taken: number of the last message that the orchestrator has received.
+
+        Returns:
+            The messages in the order sent, and whether the core is idle with no
+            messages left to collect.
+        """
+        driver = self._the_driver
+        for number in [number for number in self._sent if number <= taken]:
+            _, future = self._sent.pop(number)
+            future.set_result(None)
+        # Let tasks that waited for the collection, such as a failpoint, run first.
+        await asyncio.sleep(0)
+        self._news.clear()
+        if not self._sent and not driver.at_rest:
+            ends = [asyncio.ensure_future(wait) for wait in (self._news.wait(), driver.rest())]
+            await asyncio.wait(ends, return_when=asyncio.FIRST_COMPLETED)
+            for end in ends:
+                end.cancel()
+        # A reply is stored one event loop iteration after it is produced.
+        await asyncio.sleep(0)
+        messages = [message for message, _ in self._sent.values()]
+        return messages, driver.at_rest and not messages
+
+    def _check_route(self, handed: wire.HandedMessage) -> None:
+        if handed.to != self._node_id:
+            raise WireError("not ours", f"the message is for {handed.to}, not for this node")
+        if handed.source not in self._members:
+            raise WireError("unknown node", f"source is {handed.source}, which is no member")
+
+    def _store(
+        self, handed: wire.HandedMessage, to: NodeId, line: str, taken: asyncio.Future[None]
+    ) -> None:
+        self._sent_count += 1
+        handed.number, handed.line = self._sent_count, line
+        handed.source, handed.to = self._node_id, to
+        self._sent[self._sent_count] = (handed, taken)
+        self._news.set()
+
+
+def parse_event_id(text: str) -> LineName:
+    """Parse the ID of the send event, which every manually delivered message must have."""
+    match = _LINE.fullmatch(text)
+    if match is None:
+        raise WireError("impossible line", f"line is {text!r}: it must be as n1/2/417")
+    return LineName(match[1], int(match[2]), int(match[3]))
