@@ -138,7 +138,9 @@ class Timers:
     def is_outdated(self, arrival: Arrival) -> bool:
         """Return whether an input comes from a timer that was restarted after it expired."""
         given = arrival.given
-        return isinstance(given, effects.TimerFired) and self._expired.get(given.timer) is not arrival
+        return (
+            isinstance(given, effects.TimerFired) and self._expired.get(given.timer) is not arrival
+        )
 
     def cancel_all(self) -> None:
         """Cancel all timers."""

@@ -115,7 +115,9 @@ class Network:
 
     # --- receiving --------------------------------------------------------------------
 
-    def receive(self, source: NodeId, message: OneWay, handled: asyncio.Future[None] | None) -> None:
+    def receive(
+        self, source: NodeId, message: OneWay, handled: asyncio.Future[None] | None
+    ) -> None:
         """Validate and queue a peer's message, or raise ``WireError``."""
         if self._config.unsafe_manual:
             raise WireError("manual mode", "this node takes messages only through Deliver")

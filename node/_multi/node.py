@@ -5,7 +5,7 @@ A client's command passes through ``kv_service`` to the ``driver``, which steps 
 and ``streams``. A peer's message returns through those two and ``codec``.
 """
 
-from dataclasses import asdict, fields, replace
+from dataclasses import asdict, fields
 
 import grpc
 from grpc_health.v1 import health
@@ -61,7 +61,9 @@ class MultiNode(BaseNode):
         )
         self._peers, self._links = self._network.peers, self._network.links
         self._links.on_foreign = self._on_foreign
-        self._manual = ManualTransport(config.node, config.members) if config.unsafe_manual else None
+        self._manual = (
+            ManualTransport(config.node, config.members) if config.unsafe_manual else None
+        )
         self._driver: Driver = Driver(
             config,
             replica_class(context, stored),

@@ -80,7 +80,9 @@ class MultiControl(BaseControl):
             promised=_ballot(replica.acceptor.promised),
             applied_slot=learner.applied,
             checkpoint_slot=learner.snapshot.slot,
-            accepted_slots=[slot for slot, _ in replica.acceptor.accepted_from(learner.applied + 1)],
+            accepted_slots=[
+                slot for slot, _ in replica.acceptor.accepted_from(learner.applied + 1)
+            ],
             epoch=epoch_of(learner.applied),
             disk=replica.context.disk,
             votes=replica.clients.votes,

@@ -30,7 +30,7 @@ def check_store(text: str, max_number: int) -> None:
     except (ValueError, RecursionError):
         raise WireError("bad snapshot", "the snapshot's store is not JSON") from None
 
-    def need(is_valid: bool, part: str) -> None:  # noqa: FBT001 - reads like assert
+    def need(is_valid: bool, part: str) -> None:
         if not is_valid:
             raise WireError("bad snapshot", f"the snapshot's store has invalid {part}")
 

@@ -35,7 +35,9 @@ _EXCHANGE: Final = f"/{PEERS.full_name}/Exchange"
 class Receiver(Protocol):
     """The destination of the messages that arrive on any stream."""
 
-    def receive(self, source: NodeId, message: OneWay, handled: asyncio.Future[None] | None) -> None:
+    def receive(
+        self, source: NodeId, message: OneWay, handled: asyncio.Future[None] | None
+    ) -> None:
         """Validate and queue a message, or raise ``WireError``."""
         ...
 
@@ -51,7 +53,9 @@ class Connection:
         heard_s: the event loop's time when the last batch arrived.
     """
 
-    def __init__(self, peer: NodeId, config: Config, receiver: Receiver, refusals: Refusals) -> None:
+    def __init__(
+        self, peer: NodeId, config: Config, receiver: Receiver, refusals: Refusals
+    ) -> None:
         self.outbox = Outbox()
         self.heard_s = -math.inf
         self._peer = peer
