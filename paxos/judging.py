@@ -29,6 +29,7 @@ from paxos.conformance._shards import conform_in_shards
 from paxos.events import Line
 
 _MIXED: Final = "the log mixes several runs that use the same event IDs"
+_SINGLE_ONLY: Final = "the replay applies only to single-decree Paxos, and this is Multi-Paxos"
 
 _LONG_BYTES: Final = 50_000_000
 """A larger log is checked in shards. At about this size, both ways need the same memory."""
@@ -54,6 +55,8 @@ def judge_lines(
         LogFormatError: an event or ``table`` is malformed.
     """
     verdict = check_lines(lines, table, trusted=trusted)
+    if verdict._multi is not None:
+        return verdict.with_conformance(_not_applicable())
     run = run_told(lines) if table is None else Run.parse(table)
     return verdict.with_conformance(conform(lines, replay_table(run)).as_json())
 
@@ -81,6 +84,8 @@ def judge_path(*paths: str | Path) -> Verdict:
     else:
         log = load(*paths)
         verdict = judge(log)
+    if verdict._multi is not None:
+        return verdict.with_conformance(_not_applicable())
     run, strangers = log.run, frozenset(log.strangers)
     if log.is_mixed:
         mixed = Conformance(SKIPPED, (_MIXED,), 0, 0, 0, ())
@@ -88,6 +93,11 @@ def judge_path(*paths: str | Path) -> Verdict:
     # The replay reads the events again, so free the memory first.
     del log
     return verdict.with_conformance(_replayed(log_files(*paths), run, strangers))
+
+
+def _not_applicable() -> dict[str, Any]:
+    """Return the ``conformance`` of a Multi-Paxos log."""
+    return Conformance(SKIPPED, (_SINGLE_ONLY,), 0, 0, 0, ()).as_json()
 
 
 def by_the_rules(log: Log) -> tuple[Verdict, dict[str, Any]]:

@@ -18,7 +18,7 @@ from typing import Any, Final
 from orchestrator.results import worker
 from orchestrator.utils import interpreter
 from paxos.checker import Verdict
-from paxos.judging import _rules_of_path, conformance_of
+from paxos.judging import _not_applicable, _rules_of_path, conformance_of
 
 _LEAST_PAUSE_S: Final = 0.4
 
@@ -37,6 +37,8 @@ def judge_and_explain(folder: Path, *, is_long: bool) -> tuple[Verdict, dict[str
     """
     with begun(worker.CONFORMANCE, folder) if is_long else contextlib.nullcontext() as replay:
         verdict, whys = _rules_of_path(folder)
+        if verdict._multi is not None:
+            return verdict.with_conformance(_not_applicable()), whys
         found = None if replay is None else replay.result()
     return verdict.with_conformance(found or conformance_of(folder)), whys
 

@@ -10,7 +10,7 @@ from paxos.checker.log import ORCHESTRATOR
 from paxos.checker.table import TOO_LARGE
 from paxos.events.lines import KINDS
 
-_NAMES: Final = ("cause", "message", "ballot", "promised", "reported_ballot")
+_NAMES: Final = ("cause", "message", "ballot", "promised", "reported_ballot", "learned_from")
 _PAIRS: Final = ("accepted", "learned")
 _NO_PAIR: Final = {"ballot": ""}
 # No valid ID or ballot is longer: rounds, seqs and incarnations have at most 18 digits.
@@ -75,7 +75,11 @@ def _more_problems(line: events.Line) -> list[str]:
         if len(line.get(name) or "") > _NAME_CHARACTERS:
             return [f"{line['event']}.{name} is too long to be an event ID or a ballot"]
     for name in _PAIRS:
-        if len((line.get(name) or _NO_PAIR)["ballot"]) > _NAME_CHARACTERS:
+        pair = line.get(name) or _NO_PAIR
+        # Multi-Paxos lists a pair for each slot.
+        if type(pair) is list:
+            pair = max(pair, key=lambda one: len(one["ballot"]))
+        if len(pair["ballot"]) > _NAME_CHARACTERS:
             return [f"{line['event']}.{name}.ballot is too long to be a ballot"]
     return _disk_problems(line) if line["event"] == "disk_read" else []
 

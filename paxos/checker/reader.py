@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import Final
 
 from paxos._limits import how_to_raise, read_json, scaled
+from paxos.checker._multi import kinds as _multi_kinds
 from paxos.checker.collector import Collector
 from paxos.checker.log import ORCHESTRATOR, Log
 from paxos.checker.log import Span as Span  # noqa: PLC0414 - it was released here
@@ -53,6 +54,7 @@ USED: Final = frozenset(
         "node_exited",
         "disk_read",
         "expectation_checked",
+        *_multi_kinds.USED,
     }
 )
 """The types of event that a rule or the completeness check depends on."""

@@ -88,6 +88,7 @@ class Run:
     variant: str | None = None
     told: Bookends | None = None
     previous_part: str = ""
+    _protocol: str = field(default="single", repr=False)
 
     @property
     def is_told(self) -> bool:
@@ -160,6 +161,7 @@ class Run:
             settings={node: dict(known) for node, known in table.get("settings", {}).items()},
             variant=None if variant is None else str(variant),
             previous_part=str(table.get("previous_part") or ""),
+            _protocol=str(table.get("protocol", "single")),
         )
 
 

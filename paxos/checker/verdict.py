@@ -9,21 +9,25 @@ in a log in which nothing happened.
 import json
 import textwrap
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from itertools import islice
 from pathlib import Path
 from typing import Any, Final
 
+from paxos.checker._multi.check import RULE_NAMES, Checked, check
+from paxos.checker._multi.kinds import is_multi
+from paxos.checker._multi.summary import Summary
 from paxos.checker.gaps import ALL_RULES, Doubt, doubts_of_other_runs
 from paxos.checker.history import Chosen, History
 from paxos.checker.judged import Judged, apply_rules
 from paxos.checker.log import Log
+from paxos.checker.order import Order
 from paxos.checker.reader import collect, decoded, load
 from paxos.checker.rules import RULES, Violation
 from paxos.checker.sight import why_not_judged
 from paxos.checker.table import Run
 from paxos.events import Line, line_id, node_key, show
-from paxos.events.rules import rule_label
+from paxos.events.rules import _LOG_RULES, rule_label
 from paxos.events.witnessed import NOT_JUDGED
 
 OK: Final = "ok"
@@ -77,6 +81,8 @@ class Verdict:
         other_line_count: the number of events of other instances, which were not checked.
         outside_count: the number of events of checked instances from before or after the
             run, which were not checked.
+
+    For Multi-Paxos, read *slot* for *instance*. Its verdict has more rules and more JSON fields.
     """
 
     verdict: str
@@ -99,6 +105,7 @@ class Verdict:
     other_line_count: int = 0
     other_instance_count: int = 0
     outside_count: int = 0
+    _multi: Summary | None = field(default=None, repr=False)
 
     @property
     def ok(self) -> bool:
@@ -165,6 +172,7 @@ class Verdict:
             "coverage": dict(self.coverage),
             "conformance": None if self.conformance is None else dict(self.conformance),
             "expectations": [dict(expectation) for expectation in self.expectations],
+            **({} if self._multi is None else self._multi.as_json()),
         }
 
     def write(self, path: Path) -> None:
@@ -195,7 +203,9 @@ class Verdict:
         self, most: int = _SHOWN, rest: str = "in verdict.json", width: int = _WIDTH
     ) -> str:
         """Format the first violations with their evidence; return "" if there are none."""
-        parts = [_violation_text(violation, width) for violation in self.violations[:most]]
+        parts = [
+            _violation_text(violation, width, self._multi) for violation in self.violations[:most]
+        ]
         hidden = len(self.violations) - most
         if hidden > 0:
             parts.append(f"{hidden} more {rest}.")
@@ -210,6 +220,15 @@ class Verdict:
         """Return one clause that says whether safety held, and over how many events."""
         events, skipped = _counted(self.event_count, "event"), self._not_judged_text()
         unseen = [name for name, rule in self.rules.items() if rule.verdict == NOT_JUDGED]
+        if self._multi is not None:
+            events = f"{self._multi.scope()} and {events}"
+        if self.verdict == OK and self._multi is not None and self._multi.omissions:
+            held = _counted(len(self.rules) - len(unseen), "rule")
+            omitted = {rule for one in self._multi.omissions for rule in one.rules}
+            partly = [name for name in self.rules if name in omitted and name not in unseen]
+            skipped += f"; checked in part: {_rule_list(partly)}" if partly else ""
+            skipped += f"; not checked: {_rule_list(unseen)}" if unseen else ""
+            return f"safety held as far as the log shows: {held} checked over {events}{skipped}"
         if self.verdict == OK and unseen:
             held = _counted(len(self.rules) - len(unseen), "rule")
             return (
@@ -253,7 +272,8 @@ class Verdict:
 
     def _table(self, width: int) -> str:
         rows = []
-        for name, rule in self.rules.items():
+        for short, rule in self.rules.items():
+            name = short.ljust(max(map(len, self.rules)))
             judged = f"{rule.judged:,} checked" if rule.judged else "nothing to check"
             row = f"{name:<10} {rule.title:<28} {rule.verdict:<9} {judged:>16}"
             if rule.verdict == NOT_JUDGED:
@@ -264,6 +284,11 @@ class Verdict:
         return "\n".join(rows)
 
     def _unseen_text(self, width: int) -> str:
+        if self._multi is not None:
+            return "\n".join(
+                _wrapped(f"Not checked ({', '.join(one.rules)}): {one.reason}.", width, "  ")
+                for one in self._multi.omissions
+            )
         return "\n".join(
             _wrapped(f"Not checked ({', '.join(rules)}): {reason}.", width, "  ")
             for reason, rules in self.not_judged.items()
@@ -292,9 +317,9 @@ class Verdict:
 
     def _chosen_text(self, width: int) -> str:
         names = self.names or {}
-        rows = []
+        rows, unit = [], "instance" if self._multi is None else "slot"
         for number, chosen in islice(self.chosen.items(), _SHOWN):
-            label = f"instance {number}" + (f" ({names[number]})" if number in names else "")
+            label = f"{unit} {number}" + (f" ({names[number]})" if number in names else "")
             if chosen is None:
                 rows.append(f"{label}: no value is chosen")
                 continue
@@ -309,7 +334,7 @@ class Verdict:
             )
         if len(self.chosen) > _SHOWN:
             count = sum(chosen is not None for chosen in self.chosen.values())
-            rows.append(f"in total: a value is chosen in {count} of {len(self.chosen)} instances")
+            rows.append(f"in total: a value is chosen in {count} of {len(self.chosen)} {unit}s")
         return "\n".join(rows)
 
     def _coverage_text(self, width: int) -> str:
@@ -357,6 +382,8 @@ def check_lines(
 
 def judge(log: Log) -> Verdict:
     """Apply every rule to a log."""
+    if is_multi(log):
+        return _multi_verdict(log, check(log))
     judged = apply_rules(log)
     return _verdict(log, judged, _totals_of(judged.history))
 
@@ -404,7 +431,7 @@ def _verdict(log: Log, judged: Judged, totals: _Totals) -> Verdict:
     for name, rule in rules.items():
         if rule.verdict == OK and (reason := why_not_judged(history, name, rule.judged)):
             rules[name] = RuleVerdict(NOT_JUDGED, rule.title, 0, reason)
-    started = _run_started(history)
+    started = _run_started(log, history.order)
     return Verdict(
         verdict=VIOLATED if broken else UNKNOWN if doubted else OK,
         rules=rules,
@@ -424,10 +451,48 @@ def _verdict(log: Log, judged: Judged, totals: _Totals) -> Verdict:
         title=started["title"],
         world=started["world"],
         names={number: name for name, number in started["instances"].items()},
-        expectations=tuple(
-            {name: line[name] for name in ("expectation", "met", "evidence")}
-            for line in history.order.of_event("expectation_checked")
-        ),
+        expectations=_expectations(history.order),
+    )
+
+
+def _multi_verdict(log: Log, checked: Checked) -> Verdict:
+    broken = {violation.rule for violation in checked.violations}
+    doubted = {rule for doubt in checked.doubts for rule in doubt.rules}
+    omitted = {rule: one.reason for one in checked.summary.omissions for rule in one.rules}
+    rules = {}
+    for name in RULE_NAMES:
+        title, count = _LOG_RULES.get(name) or RULES[name][0], checked.counts.get(name, 0)
+        result = VIOLATED if name in broken else UNKNOWN if name in doubted else OK
+        if result == OK and name in omitted and not count:
+            rules[name] = RuleVerdict(NOT_JUDGED, title, 0, omitted[name])
+        else:
+            rules[name] = RuleVerdict(result, title, count)
+    started = _run_started(log, checked.order)
+    return Verdict(
+        verdict=VIOLATED if broken else UNKNOWN if doubted else OK,
+        rules=rules,
+        chosen=checked.chosen,
+        violations=tuple(checked.violations),
+        unknown=tuple(checked.doubts),
+        coverage=checked.coverage,
+        members=checked.members,
+        quorum=len(checked.members) // 2 + 1 if checked.members else 0,
+        line_count=log.line_count,
+        event_count=checked.event_count,
+        outside_count=log.outside_count,
+        run=started["run"],
+        scenario=started["scenario"],
+        title=started["title"],
+        world=started["world"],
+        expectations=_expectations(checked.order),
+        _multi=checked.summary,
+    )
+
+
+def _expectations(order: Order) -> tuple[Mapping[str, Any], ...]:
+    return tuple(
+        {name: line[name] for name in ("expectation", "met", "evidence")}
+        for line in order.of_event("expectation_checked")
     )
 
 
@@ -435,9 +500,9 @@ _EMPTY: Final = "the log is empty"
 _NOTHING: Final = "the log has no event of any instance to check"
 
 
-def _run_started(history: History) -> Mapping[str, Any]:
+def _run_started(log: Log, order: Order) -> Mapping[str, Any]:
     """Return the run's names, from ``run.json`` or else from the ``run_started`` event."""
-    run = history.run
+    run = log.run
     if run is not None:
         return {
             "run": run.run,
@@ -446,7 +511,7 @@ def _run_started(history: History) -> Mapping[str, Any]:
             "world": run.world,
             "instances": run.instances,
         }
-    for line in history.order.of_event("run_started"):
+    for line in order.of_event("run_started"):
         return line
     return {"run": "", "scenario": "", "title": "", "world": "", "instances": {}}
 
@@ -589,10 +654,20 @@ def _rule_list(names: Sequence[str]) -> str:
     return show("rules", [rule_label(name) if is_short else name for name in names])
 
 
-def _violation_text(violation: Violation, width: int) -> str:
+def _violation_text(violation: Violation, width: int, multi: Summary | None = None) -> str:
     rule = rule_label(violation.rule) + (f", part {violation.part}," if violation.part else "")
     heading = f"{rule} was violated in instance {violation.instance}"
+    if multi is not None:
+        heading = f"{rule} was violated" + f" in slot {violation.instance}" * bool(
+            violation.instance
+        )
     rows = [_wrapped(f"{heading}: {violation.sentence}.", width, "  ")]
+    if multi and (conflict := multi.conflicts.get((line_id(violation.at), violation.sentence))):
+        rows += [
+            _wrapped(f"  - {text}" + f" ({' to '.join(names)})" * bool(names), width, "    ")
+            for text, names in conflict.operations
+        ]
+        return "\n".join(rows)
     rows += [
         _wrapped(f"  {line_id(line):<10} {violation.tell(line)}", width, " " * 13)
         for line in violation.lines

@@ -13,13 +13,18 @@ The time is linear in the number of events. Above a limit, the least informative
 explanation are dropped and counted.
 """
 
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
+from operator import itemgetter
 from pathlib import Path
-from typing import Any, Final
+from typing import IO, Any, Final
 
 from paxos.checker import facts
 from paxos.checker._evidence import Evidence
+from paxos.checker._multi.check import Checked, check
+from paxos.checker._multi.kinds import is_multi
+from paxos.checker._multi.slot_history import SlotHistory
 from paxos.checker.history import (
     Chosen,
     Durable,
@@ -40,7 +45,7 @@ from paxos.checker.rules.proposers import _justified, _requests_by_value
 from paxos.checker.stuck import find_stuck
 from paxos.checker.table import Run
 from paxos.events import Line, line_id, show
-from paxos.events.rules import RULEBOOK
+from paxos.events.rules import _LOG_RULES, RULEBOOK
 
 LIMIT: Final = 20_000
 """The default maximum number of explanations."""
@@ -103,6 +108,7 @@ _KIND_OF_EVENT: Final = {
     "state_recovered": "recovered",
     "disk_read": "recovered",
 }
+_KIND_OF_LOG_RULE: Final = {"L1": "learned", "L2": "recovered", "L4": "accept"}
 _MESSAGE_NAMES: Final = {
     "prepare_received": "Prepare",
     "promise_received": "Promise",
@@ -177,6 +183,8 @@ def explain_log(log: Log, limit: int = LIMIT) -> dict[str, Any]:
     if log.is_mixed:
         # Event IDs are ambiguous, so neither the writer nor the order of an event is known.
         return {"v": SCHEMA_VERSION, "whys": [], "left_out": {}}
+    if is_multi(log):
+        return _check_and_explain_slots(log, None, limit)[1]
     judged = apply_rules(log, tells=True)
     kept, left_out = _bounded(_answers(judged), limit)
     broadcasts = _broadcasts(judged.history)
@@ -187,6 +195,67 @@ def explain_log(log: Log, limit: int = LIMIT) -> dict[str, Any]:
     }
 
 
+def _check_and_explain_slots(
+    log: Log, file: IO[bytes] | None, limit: int
+) -> tuple[Checked, dict[str, Any]]:
+    """Check a Multi-Paxos log, and explain each slot through its projection."""
+    attempts: list[_SlotExplanations] = []
+
+    def start() -> Callable[[list[Judged]], None]:
+        attempts[:] = [_SlotExplanations(limit)]
+        return attempts[0].add_shard
+
+    checked = check(log, file, start)
+    attempts[0].add_violations(checked.violations)
+    return checked, attempts[0].as_json()
+
+
+class _SlotExplanations:
+    """The most informative explanations of the slots so far. ``instance`` is the slot."""
+
+    def __init__(self, limit: int) -> None:
+        self._limit = limit
+        self._counts: Counter[str] = Counter()
+        # The rank of each explanation, the index of its event in the merged log, and its JSON.
+        self._kept: list[tuple[tuple[bool, int], int, Any]] = []
+
+    def add_shard(self, slots: list[Judged]) -> None:
+        answers: list[_Explanation] = []
+        broadcasts: dict[Broadcast, list[str]] = {}
+        for judged in slots:
+            answers += _answers(judged)
+            broadcasts |= _broadcasts(judged.history)
+        self._add(answers, broadcasts)
+
+    def add_violations(self, violations: Iterable[Violation]) -> None:
+        """Add the violations that the projection of no slot has shown."""
+        known = {(one["line"], one["rule"]) for _, _, one in self._kept if not one["ok"]}
+        new = [one for one in violations if (line_id(one.at), one.rule) not in known]
+        self._add([_of_violation(one) for one in new if one.rule in _LOG_RULES or one.part], {})
+
+    def _add(
+        self, answers: list[_Explanation], broadcasts: Mapping["Broadcast", list[str]]
+    ) -> None:
+        self._counts.update(answer.kind for answer in answers)
+        ranked = self._kept + [
+            ((one.is_ok, KINDS.index(one.kind)), one.place, one) for one in answers
+        ]
+        ranked.sort(key=itemgetter(0))
+        self._kept = [
+            (rank, place, one if isinstance(one, dict) else _as_json(one, broadcasts))
+            for rank, place, one in ranked[: self._limit]
+        ]
+
+    def as_json(self) -> dict[str, Any]:
+        whys = [one for _, _, one in sorted(self._kept, key=itemgetter(1))]
+        left_out = self._counts - Counter(one["kind"] for one in whys)
+        return {
+            "v": SCHEMA_VERSION,
+            "whys": whys,
+            "left_out": {kind: left_out[kind] for kind in KINDS if kind in left_out},
+        }
+
+
 def _answers(judged: Judged) -> list[_Explanation]:
     history = judged.history
     evidence = Evidence(history)
@@ -194,7 +263,8 @@ def _answers(judged: Judged) -> list[_Explanation]:
         *(_of_violation(violation) for violation in judged.violations),
         *(_of_fact(evidence, fact) for fact in judged.facts),
         *_ignored(history),
-        *_stuck(history),
+        # In Multi-Paxos a client waits for a command, not for one slot.
+        *(() if isinstance(history, SlotHistory) else _stuck(history)),
     ]
 
 
@@ -252,6 +322,10 @@ def _as_json(answer: _Explanation, broadcasts: Mapping[Broadcast, list[str]]) ->
 def _of_violation(violation: Violation) -> _Explanation:
     if (violation.rule, violation.part) == ("R6", "b"):
         kind = "recovered"
+    elif violation.rule in _LOG_RULES:
+        kind = _KIND_OF_LOG_RULE.get(violation.rule, "answer")
+    elif violation.at["event"].startswith("multi_"):
+        kind = "durable"
     else:
         kind = RULEBOOK[violation.rule].kind or _KIND_OF_EVENT[violation.at["event"]]
     return _Explanation(
@@ -330,6 +404,9 @@ def _explain_fact(evidence: Evidence, fact: facts.Fact) -> tuple[str, Iterable[L
             return _explain_recovery(line, back, record)
         case facts.OneChosen(chosen):
             return _explain_choice(evidence, line, chosen)
+        case facts.Wished(opened, value) if isinstance(evidence.history, SlotHistory):
+            text = f"{opened['node']} had opened this slot with {quoted(value)} ({line_id(opened)})"
+            return text, [opened]
         case facts.Wished(client_request, value):
             return f"a client had proposed {quoted(value)} before ({line_id(client_request)})", [
                 client_request
@@ -413,6 +490,8 @@ def _explain_ballot(
         side = "above" if order_of(request["ballot"]) > order_of(before["ballot"]) else "below"
         used = f"{before['ballot']}, which it used before ({line_id(before)})"
         return f"{subject}, {side} {used}", [before]
+    if isinstance(evidence.history, SlotHistory):
+        return f"{subject}, its first ballot that concerns this slot", ()
     if evidence.shows_all_before(request):
         return f"{subject}, its first ballot", ()
     return f"{subject}, the first ballot that it was seen to send to another node", ()

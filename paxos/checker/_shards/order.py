@@ -78,10 +78,14 @@ class ShardedOrder(Order):
                 cause = named(line["cause"])
                 self.causes.append(({name: line[name] for name in _OF_CAUSE}, cause))
                 self._everyone[cause[0]] = None
-            if "instance" in line and line["event"] not in cluster.EVENTS:
-                shard_of[line["instance"]].append((place, line))
-            else:
-                self._shared.append((place, line))
+            self._keep((place, line), shard_of)
+
+    def _keep(self, placed: Placed, shard_of: Mapping[int, Spool[Placed]]) -> None:
+        line = placed[1]
+        if "instance" in line and line["event"] not in cluster.EVENTS:
+            shard_of[line["instance"]].append(placed)
+        else:
+            self._shared.append(placed)
 
     def load(self, shard: int) -> None:
         """Replace the events in memory with those of another shard."""

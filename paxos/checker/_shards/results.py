@@ -1,26 +1,30 @@
 """The verdict and the explanations of a long log, combined from those of its shards."""
 
-import marshal
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable
 from functools import partial
 from operator import itemgetter
 from typing import IO, Any, Final, Protocol, TypeVar
 
 from paxos.checker import why
+from paxos.checker._multi.check import check
+from paxos.checker._multi.kinds import is_multi
+from paxos.checker._shards.choices import PackedChoices
 from paxos.checker._shards.history import ShardedLog, spooled
-from paxos.checker.history import Chosen, History
+from paxos.checker.history import History
 from paxos.checker.judged import Judged
 from paxos.checker.log import Log
 from paxos.checker.rules import RULES
 from paxos.checker.rules.findings import Findings
-from paxos.checker.verdict import _PER_RUN, Verdict, _Totals, _totals_of, _verdict
+from paxos.checker.verdict import _PER_RUN, Verdict, _multi_verdict, _Totals, _totals_of, _verdict
 
 _RULE_ORDER: Final = {name: at for at, name in enumerate(RULES)}
 
 
 def judge_in_shards(log: Log, file: IO[bytes], shard_events: int) -> Verdict:
     """Return what ``judge`` returns, for a spooled log."""
+    if is_multi(log):
+        return _multi_verdict(log, check(log, file))
     return _combined(ShardedLog(log, file, shard_events), _Verdicts, tells=False).verdict(log)
 
 
@@ -28,6 +32,9 @@ def judge_and_explain_in_shards(
     log: Log, file: IO[bytes], shard_events: int, limit: int = why.LIMIT
 ) -> tuple[Verdict, dict[str, Any]]:
     """Return the verdict and the explanations of a spooled log that was read with ``ALSO``."""
+    if is_multi(log) and not log.is_mixed:
+        checked, whys = why._check_and_explain_slots(log, file, limit)
+        return _multi_verdict(log, checked), whys
     verdict = judge_in_shards(log._without(why.ALSO, partial(spooled, file)), file, shard_events)
     if log.is_mixed:
         return verdict, why.explain_log(log)
@@ -59,36 +66,13 @@ def _combined(log: ShardedLog, new: Callable[[], _Result], *, tells: bool) -> _R
     return result
 
 
-class _PackedChoices(Mapping[int, Chosen | None]):
-    """The chosen value of each instance. As bytes, its evidence takes a fifth of the memory."""
-
-    def __init__(self) -> None:
-        self._packed: dict[int, bytes | None] = {}
-
-    def add(self, choices: Mapping[int, Chosen | None]) -> None:
-        for number, one in choices.items():
-            self._packed[number] = (
-                None if one is None else marshal.dumps((one.ballot, one.value, one.acceptances))
-            )
-
-    def __getitem__(self, number: int) -> Chosen | None:
-        packed = self._packed[number]
-        return None if packed is None else Chosen(*marshal.loads(packed))  # noqa: S302 - see add
-
-    def __iter__(self) -> Iterator[int]:
-        return iter(self._packed)
-
-    def __len__(self) -> int:
-        return len(self._packed)
-
-
 class _Verdicts:
     """The sum of the shards' findings."""
 
     def __init__(self) -> None:
         self._history: History | None = None
         self._findings: list[Findings] = []
-        self._chosen = _PackedChoices()
+        self._chosen = PackedChoices()
         self._event_count = 0
         self._coverage: dict[str, int] = {}
 

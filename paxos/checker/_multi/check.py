@@ -1,0 +1,269 @@
+"""The check of a Multi-Paxos log: all rules, one shard of slots at a time."""
+
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import dataclass, replace
+from typing import IO, Final
+
+from paxos.checker._multi import client_rules, store_rules
+from paxos.checker._multi.client_rules import ClientRules
+from paxos.checker._multi.node_rules import NodeRules
+from paxos.checker._multi.operations import Conflict, check_history
+from paxos.checker._multi.projection import Placed, Slot, project, slots_named
+from paxos.checker._multi.shards import Shards, SpooledOrder
+from paxos.checker._multi.slot_history import (
+    SLOT_RULES,
+    Setting,
+    apply_slot_rules,
+    has_earlier_ballot,
+)
+from paxos.checker._multi.store_rules import StoreRules
+from paxos.checker._multi.summary import Omission, Summary, counted
+from paxos.checker._multi.survey import Survey
+from paxos.checker._multi.tally import Tally
+from paxos.checker._shards.choices import PackedChoices
+from paxos.checker.facts import Fact
+from paxos.checker.gaps import ALL_RULES, Doubt, Gaps, doubts_of_other_runs
+from paxos.checker.history import Chosen, History, _find
+from paxos.checker.judged import Judged
+from paxos.checker.log import ORCHESTRATOR, Log
+from paxos.checker.order import Order, name_at
+from paxos.checker.rules.findings import Violation
+from paxos.events import Line, line_id, show
+from paxos.events.rules import _LOG_RULES
+
+RULE_NAMES: Final = (*SLOT_RULES, *_LOG_RULES)
+
+_EARLIER: Final = "began before this log"
+_NO_MODEL: Final = "this log does not show all commands from slot 1 on"
+_SLOTS, _BALLOTS = "slot", "ballot"
+_OMISSIONS: Final = {
+    # The noun for one and for many, and the sentence.
+    _SLOTS: ("slot", "", "the earlier events of {} that " + _EARLIER),
+    _BALLOTS: ("slot", "", "the Promises for {} whose leader's election " + _EARLIER),
+    store_rules.STORES: ("checkpoint", "", "the content of {}, because " + _NO_MODEL),
+    store_rules.ANSWERS: ("answer", "", "the results in {}, because " + _NO_MODEL),
+    client_rules.REPLIES: ("reply", "replies", "{} for which the log has no node's answer"),
+    client_rules.COMMANDS: ("command", "", "the origin of {} whose arrival is not in this log"),
+}
+_COVERAGE: Final[Mapping[str, tuple[str, Callable[[Line], bool]]]] = {
+    "slot_applied": ("a node applied a slot", bool),
+    "commands_answered": ("a node answered commands", bool),
+    "multi_nack_sent": ("an acceptor refused", bool),
+    "multi_round_persisted": ("a node started an election", bool),
+    "multi_promise_sent": ("a promise reported a value", lambda line: bool(line["accepted"])),
+    "slot_opened": ("a leader filled a gap", lambda line: line["origin"] == "gap"),
+    "checkpoint_persisted": ("a node wrote a checkpoint", bool),
+    "snapshot_installed": ("a node installed a snapshot", bool),
+    "epoch_started": ("a node started a new epoch", bool),
+    "node_started": ("a node started again", lambda line: line["incarnation"] > 1),
+}
+
+OnShard = Callable[[list[Judged]], None]
+"""A callback that receives the evidence for explanations of each slot in a shard."""
+
+
+@dataclass(frozen=True, slots=True)
+class Checked:
+    """The findings for a Multi-Paxos log.
+
+    Attributes:
+        counts: the number of checks that each rule made.
+        violations: in merged order, with real events as evidence.
+    """
+
+    order: Order
+    members: tuple[str, ...]
+    counts: Mapping[str, int]
+    violations: list[Violation]
+    doubts: list[Doubt]
+    chosen: Mapping[int, Chosen | None]
+    coverage: Mapping[str, int]
+    event_count: int
+    summary: Summary
+
+
+def check(
+    log: Log, file: IO[bytes] | None = None, explainer: Callable[[], OnShard] | None = None
+) -> Checked:
+    """Apply all rules to a log.
+
+    Args:
+        file: the temporary file of a spooled log.
+        explainer: returns a callback for explanations. It is called again if the check starts
+            over, which it does for the same reason as ``apply_rules``.
+    """
+    order = Order(log.lines) if file is None else SpooledOrder(log.lines, file)
+    gaps = Gaps(log, order)
+    checked = _Check(log, order, gaps, explainer and explainer()).run(file)
+    if gaps.silent and checked.violations:
+        gaps = Gaps(log, order, silence_hides=True)
+        checked = _Check(log, order, gaps, explainer and explainer()).run(file)
+    return checked
+
+
+def survey_of(log: Log) -> Survey:
+    """Return an empty survey that knows where the nodes' logs begin."""
+    return Survey(
+        {
+            node: (min(spans), spans[min(spans)].numbers[0])
+            for node, spans in log.spans.items()
+            if spans and node != ORCHESTRATOR
+        }
+    )
+
+
+class _Check:
+    def __init__(self, log: Log, order: Order, gaps: Gaps, on_shard: OnShard | None) -> None:
+        self._log, self._order, self._gaps, self._on_shard = log, order, gaps, on_shard
+        self._survey = survey_of(log)
+        self._tally = Tally(order, gaps)
+        self._setting = Setting(log, order, gaps, self._survey)
+        self._store = StoreRules(self._tally, self._survey)
+        self._doubts: list[Doubt] = []
+        self._chosen = PackedChoices()
+        self._coverage = Counter({"a value was chosen": 0})
+        self._coverage.update({fact: 0 for fact, _ in _COVERAGE.values()})
+
+    def _merged(self) -> Iterable[Line]:
+        return self._order.merged if isinstance(self._order, SpooledOrder) else self._order.lines
+
+    def run(self, file: IO[bytes] | None) -> Checked:
+        for numbers, events in self._read(file):
+            self._check_shard(numbers, events)
+        operation_count, conflicts = self._check_operations()
+        violations = [] if self._log.is_mixed else self._tally.violations
+        return Checked(
+            self._order,
+            self._gaps.members,
+            self._tally.checked,
+            sorted(violations, key=lambda one: (one.place, RULE_NAMES.index(one.rule))),
+            self._all_doubts(),
+            self._chosen,
+            dict(self._coverage),
+            self._log.line_count,
+            Summary(
+                len(self._chosen),
+                operation_count,
+                tuple(self._omissions()),
+                conflicts if violations else {},
+            ),
+        )
+
+    def _read(self, file: IO[bytes] | None) -> Shards:
+        """Read the merged log once, with the rules that do not work slot by slot."""
+        shards, survey = Shards(file), self._survey
+        nodes, clients = NodeRules(self._tally), ClientRules(self._tally, survey)
+        for placed in enumerate(self._merged()):
+            line = placed[1]
+            survey.add(line)
+            shards.add(placed)
+            nodes.add(placed)
+            clients.add(placed)
+            if (fact := _COVERAGE.get(line["event"])) is not None:
+                self._coverage[fact[0]] += fact[1](line)
+        clients.finish()
+        return shards
+
+    def _check_shard(self, numbers: range, events: list[Placed]) -> None:
+        named: set[int] = set()
+        by_slot: defaultdict[int, list[Placed]] = defaultdict(list)
+        for placed in events:
+            line = placed[1]
+            named.update(slots_named(line))
+            if line["event"] in store_rules.EVENTS and line["slot"] in numbers:
+                by_slot[line["slot"]].append(placed)
+        slots = project(events, filter(numbers.__contains__, named), self._survey)
+        for slot in slots:
+            self._check_slot(slot)
+        for number in sorted(by_slot):
+            self._store.check_slot(number, by_slot[number])
+        if self._on_shard is not None:
+            self._on_shard([self._explained(slot) for slot in slots])
+
+    def _check_slot(self, slot: Slot) -> None:
+        tally = self._tally
+        history, findings = apply_slot_rules(self._setting, slot)
+        for found in findings:
+            tally.checked[found.rule] += found.judged
+            tally.violations += map(self._with_real_events, found.violations)
+            self._doubts += found.doubts
+        if slot.began_earlier:
+            tally.skipped.update((rule, _SLOTS) for rule in SLOT_RULES)
+        elif has_earlier_ballot(slot, self._survey):
+            tally.skipped["R4", _BALLOTS] += 1
+        if slot.proposed or slot.opened:
+            self._chosen.add({slot.number: _first_choice(history, slot)})
+            self._coverage["a value was chosen"] += bool(history.instances[slot.number].chosen)
+
+    def _explained(self, slot: Slot) -> Judged:
+        facts: list[Fact] = []
+        return Judged(*apply_slot_rules(self._setting, slot, facts.append), facts)
+
+    def _real(self, name: str) -> Line:
+        line = _find(self._log, name)
+        assert line is not None, "evidence consists of events of the log"
+        return line
+
+    def _with_real_events(self, violation: Violation) -> Violation:
+        names = dict.fromkeys(map(line_id, violation.lines))
+        lines = tuple(map(self._real, names))
+        return replace(violation, lines=lines, at=self._real(line_id(violation.at)))
+
+    def _check_operations(self) -> tuple[int, dict[tuple[str, str], Conflict]]:
+        tally = self._tally
+        # A log may begin after the nodes' start and still show every command.
+        shows_all = not (tally.skipped or self._store.has_lost_track)
+        starts_empty = not self._survey.has_past or shows_all
+        found = check_history(self._merged(), starts_empty=starts_empty)
+        tally.checked["linearizable"] = found.operation_count
+        self._doubts += [Doubt(("linearizable",), reason) for reason in found.undecided]
+        conflicts = {}
+        for conflict in found.conflicts:
+            at = self._real((conflict.operations[-1][1] or conflict.events)[-1])
+            if not tally.shows_all_before(at):
+                reason = f"a write to {show('value', conflict.key)} may be among the missing events"
+                self._doubts.append(Doubt(("linearizable",), reason))
+                continue
+            sentence = conflict.sentence[0].lower() + conflict.sentence[1:].removesuffix(".")
+            lines = tuple(sorted(map(self._real, conflict.events), key=self._order.place))
+            place = self._order.place(at)
+            tally.violations.append(
+                Violation("linearizable", "", at.get("slot", 0), sentence, lines, at, place)
+            )
+            conflicts[line_id(at), sentence] = conflict
+        return found.operation_count, conflicts
+
+    def _all_doubts(self) -> list[Doubt]:
+        open_ends = {own.open_end for own in self._gaps.nodes.values()}
+        doubts = [one for one in self._gaps.doubts if one.reason not in open_ends] + self._doubts
+        doubts[:0] = doubts_of_other_runs(self._log, doubts)
+        # Whatever hides events from all single-decree rules hides them from the others too.
+        return [
+            replace(one, rules=RULE_NAMES) if one.rules == ALL_RULES else one
+            for one in dict.fromkeys(doubts)
+        ]
+
+    def _omissions(self) -> Iterator[Omission]:
+        # With gaps the verdict is unknown, and the gaps are the reason for all that was skipped.
+        skipped = self._tally.skipped if self._tally.is_whole else {}
+        for what, (one, many, sentence) in _OMISSIONS.items():
+            if rules := tuple(rule for rule in RULE_NAMES if (rule, what) in skipped):
+                yield Omission(rules, sentence.format(counted(skipped[rules[0], what], one, many)))
+        # A write that was never logged was never reported either, so no other node relies on it.
+        for node, own in self._gaps.nodes.items():
+            if own.open_end is not None and own.is_whole:
+                end = name_at(node, own.ends_at)
+                reason = f"the disk of {node}, which went down at {end} and did not restart"
+                yield Omission(("R6",), reason)
+
+
+def _first_choice(history: History, slot: Slot) -> Chosen | None:
+    """Return a slot's first chosen value. Of its evidence, only the headers are kept."""
+    for chosen in history.instances[slot.number].chosen:
+        acceptances = {
+            node: {name: line[name] for name in ("node", "incarnation", "seq", "at_ns")}
+            for node, line in chosen.acceptances.items()
+        }
+        return replace(chosen, acceptances=acceptances)
+    return None

@@ -1,0 +1,144 @@
+"""The checks that follow a command between its client and a slot: L4, and the rest of L3."""
+
+from typing import Final
+
+from paxos.checker._multi.model import COMMAND_FIELDS, batch_text, can_run
+from paxos.checker._multi.projection import Placed
+from paxos.checker._multi.survey import Process, Survey, process_of
+from paxos.checker._multi.tally import Tally, command_text, result_text
+from paxos.checker.history import value_key
+from paxos.events import Line, line_id
+
+COMMANDS: Final = "command"
+REPLIES: Final = "reply"
+"""What L4 and L3 count as skipped if the log lacks the event to compare with."""
+
+
+def _fingerprint(command: Line) -> int:
+    """Return a number that identifies a command, whether its long values are in full or not."""
+    fields = map(command.get, COMMAND_FIELDS)
+    return hash(tuple(value_key(one) if isinstance(one, str | dict) else one for one in fields))
+
+
+class ClientRules:
+    """A reader of the merged log that matches commands, answers and the clients' replies.
+
+    The merged order does not always put a node's answer before the client's event for it, so
+    either of the two waits for the other.
+    """
+
+    def __init__(self, tally: Tally, survey: Survey) -> None:
+        self._tally, self._survey = tally, survey
+        self._received: set[int] = set()
+        self._not_received: dict[int, tuple[Placed, Line]] = {}
+        self._invoked: dict[int, Line] = {}
+        # The IDs of the ``command_invoked`` events that wait for each command at each process.
+        self._waiting: dict[tuple[Process, str, int], list[str]] = {}
+        # By the ID of a ``command_invoked``: the node's answer, and the client's two events.
+        self._answers: dict[str, tuple[Line, Line]] = {}
+        self._completed: dict[str, tuple[Line, Placed]] = {}
+
+    def add(self, placed: Placed) -> None:
+        """Take the next event."""
+        line = placed[1]
+        match line["event"]:
+            case "slot_opened":
+                self._check_batch(placed)
+            case "commands_received":
+                for command in line["commands"]:
+                    self._receive(line, command)
+            case "commands_answered" if self._waiting:
+                for result in line["results"]:
+                    for call in self._waiting.pop(_command_at(line, result), ()):
+                        self._answers[call] = line, result
+                        self._compare(call)
+            case "command_abandoned":
+                self._waiting.pop(_command_at(line, line), None)
+            case "command_invoked":
+                self._invoked[line["operation"]] = line
+            case "command_completed" if line["operation"] in self._invoked:
+                invoked = self._invoked.pop(line["operation"])
+                self._completed[line_id(invoked)] = invoked, placed
+                self._compare(line_id(invoked))
+
+    def finish(self) -> None:
+        """Report what is still unmatched at the end of the log."""
+        tally = self._tally
+        for placed, command in self._not_received.values():
+            line = placed[1]
+            if self._survey.joined_late or not tally.shows_all_before(line):
+                tally.checked["L4"] -= 1
+                tally.skipped["L4", COMMANDS] += 1
+                continue
+            sentence = (
+                f"{line['node']} proposed {command_text(command)} ({line_id(line)}), but no node "
+                "had received that command from a client"
+            )
+            tally.broken("L4", "invented", placed, sentence)
+        for _, (_, line) in self._completed.values():
+            if line["outcome"] == "ok":
+                tally.skipped["L3", REPLIES] += 1
+
+    def _receive(self, line: Line, command: Line) -> None:
+        key = _fingerprint(command)
+        self._received.add(key)
+        early = self._not_received.get(key)
+        # A Forward without a cause leaves the two events unordered.
+        if early is not None and not self._tally.order.before(early[0][1], line):
+            del self._not_received[key]
+        if "cause" in command:
+            self._waiting.setdefault(_command_at(line, command), []).append(command["cause"])
+
+    def _check_batch(self, placed: Placed) -> None:
+        """Check L4: a batch is what its event lists, and holds only commands of clients."""
+        line, commands = placed[1], placed[1]["commands"]
+        is_listed = value_key(batch_text(commands)) == value_key(line["value"])
+        if not is_listed or not all(map(can_run, commands)):
+            wrong = "holds an invalid command" if is_listed else "is not the commands that it lists"
+            sentence = f"{line['node']} proposed a value that {wrong} ({line_id(line)})"
+            self._tally.broken("L4", "malformed", placed, sentence)
+        # A reported batch was checked when it was first proposed; validity traces it there.
+        elif line["origin"] != "reported":
+            self._tally.checked["L4"] += len(commands)
+            for command in commands:
+                if (key := _fingerprint(command)) not in self._received:
+                    self._not_received.setdefault(key, (placed, command))
+
+    def _compare(self, call: str) -> None:
+        """Check L3: a client received what its node answered."""
+        if call not in self._answers or call not in self._completed:
+            return
+        (answered, result), (invoked, placed) = self._answers.pop(call), self._completed.pop(call)
+        reply = placed[1]
+        if reply["outcome"] == "ok":
+            is_wrong, received = not _agrees(reply, result), result_text(reply)
+        elif reply["outcome"] == "failed":
+            had_effect = result["status"] == "ok" and not result.get("repeated")
+            is_wrong = had_effect and invoked["op"] in {"put", "delete", "cas"}
+            received = "a failure"
+        else:
+            return
+        self._tally.checked["L3"] += 1
+        if is_wrong:
+            sentence = (
+                f"{answered['node']} answered {command_text(invoked)} with {result_text(result)} "
+                f"({line_id(answered)}), but its client received {received} ({line_id(reply)})"
+            )
+            self._tally.broken(
+                "L3", "reply", placed, sentence, answered, invoked, slot=answered["slot"]
+            )
+
+
+def _command_at(line: Line, named: Line) -> tuple[Process, str, int]:
+    return process_of(line), named["session"], named["number"]
+
+
+def _agrees(reply: Line, result: Line) -> bool:
+    """Return whether each field that a client's reply has is that of the node's result."""
+    if any(reply.get(name, result[name]) != result[name] for name in ("revision", "found")):
+        return False
+    if "value" in reply and (
+        "entry" not in result or value_key(reply["value"]) != value_key(result["entry"]["value"])
+    ):
+        return False
+    return result["status"] in ({reply["status"]} if "status" in reply else {"ok", "mismatch"})

@@ -1,0 +1,63 @@
+"""The events of Multi-Paxos that the checker reads, and how it recognises such a log."""
+
+from typing import Final
+
+from paxos.checker.log import Log
+
+EPOCH_SLOT_COUNT: Final = 1_000_000_000
+ORIGINAL_DISK: Final = "original"
+NO_PROMISE: Final = "0.n0"
+
+PHASE_1: Final = frozenset(
+    f"multi_{kind}_{way}" for kind in ("prepare", "promise") for way in ("sent", "received")
+)
+PHASE_2: Final = frozenset(
+    f"multi_{kind}_{way}" for kind in ("accept", "accepted", "nack") for way in ("sent", "received")
+)
+WHOLE_DISK: Final = frozenset({"multi_recovered", "checkpoint_persisted"})
+"""The events that list everything on a disk."""
+
+OF_ONE_SLOT: Final = PHASE_2 | {
+    "multi_persisted",
+    "slot_opened",
+    "slot_learned",
+    "slot_applied",
+    "snapshot_installed",
+    "epoch_started",
+    "commands_answered",
+}
+
+USED: Final = frozenset(
+    {
+        *PHASE_1,
+        *WHOLE_DISK,
+        *OF_ONE_SLOT,
+        "multi_round_persisted",
+        "commands_received",
+        "command_abandoned",
+        "command_invoked",
+        "command_completed",
+        # These matter only for the happened-before relation.
+        *(
+            f"multi_{kind}_{way}"
+            for kind in ("commit", "have", "entries", "snapshot", "forward")
+            for way in ("sent", "received")
+        ),
+    }
+)
+
+
+def epoch_of(slot: int) -> int:
+    """Return the epoch of a slot."""
+    return slot // EPOCH_SLOT_COUNT
+
+
+def is_multi(log: Log) -> bool:
+    """Return whether a log is of Multi-Paxos, going by each writer's first telling event."""
+    for lines in log.lines.values():
+        for line in lines:
+            if line["event"] in USED or line.get("protocol") == "multi":
+                return True
+            if "instance" in line:
+                break
+    return log.run is not None and log.run._protocol == "multi"

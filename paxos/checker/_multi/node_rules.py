@@ -1,0 +1,108 @@
+"""The checks that follow one node through all slots: the order of L1, and the promise of R6."""
+
+from paxos.checker._multi.kinds import EPOCH_SLOT_COUNT
+from paxos.checker._multi.projection import Placed
+from paxos.checker._multi.survey import Process, process_of
+from paxos.checker._multi.tally import Tally
+from paxos.checker.history import order_of
+from paxos.events import Line, line_id
+
+
+class NodeRules:
+    """A reader of the merged log that knows how far each process has applied the slots."""
+
+    def __init__(self, tally: Tally) -> None:
+        self._tally = tally
+        self._disks: dict[Process, object] = {}
+        # The event that brought each process to its current slot.
+        self._positions: dict[Process, Line] = {}
+        # By node and disk: the last checkpoint, and the record of the highest promise.
+        self._checkpoints: dict[tuple[str, object], Line] = {}
+        self._promises: dict[tuple[str, object], Line] = {}
+
+    def add(self, placed: Placed) -> None:
+        """Take the next event."""
+        line = placed[1]
+        match line["event"]:
+            case "slot_applied" | "snapshot_installed" | "epoch_started":
+                self._advance(placed)
+            case "multi_persisted":
+                self._note_promise(line)
+            case "commands_answered":
+                self._expect_position(placed, "L3", "answered commands")
+            case "checkpoint_persisted":
+                self._expect_position(placed, "L2", "wrote a checkpoint")
+                self._note_promise(line)
+                self._checkpoints[self._disk(line)] = line
+            case "node_started":
+                self._disks[process_of(line)] = line.get("disk", "")
+            case "multi_recovered":
+                self._check_recovery(placed)
+                self._positions[process_of(line)] = line
+
+    def _disk(self, line: Line) -> tuple[str, object]:
+        # A disk whose name the log does not show is not compared with any other.
+        return line["node"], self._disks.get(process_of(line), line["incarnation"])
+
+    def _advance(self, placed: Placed) -> None:
+        line, tally = placed[1], self._tally
+        before = self._positions.get(process_of(line))
+        self._positions[process_of(line)] = line
+        tally.checked["L1"] += 1
+        if before is None:
+            return
+        slot, event = line["slot"], line["event"]
+        if slot < before["slot"] or (slot == before["slot"] and event != "snapshot_installed"):
+            case = "went back"
+        elif event == "slot_applied" and slot > before["slot"] + 1 and tally.is_whole_until(line):
+            case = "skipped a slot"
+        elif event == "epoch_started" and slot != line["epoch"] * EPOCH_SLOT_COUNT:
+            case = "started an epoch in the wrong slot"
+        else:
+            return
+        deed = {
+            "slot_applied": f"applied slot {slot}",
+            "snapshot_installed": f"installed a snapshot of slot {slot}",
+        }.get(event, f"moved to slot {slot}")
+        sentence = (
+            f"{line['node']} {case}: it had reached slot {before['slot']} ({line_id(before)}), "
+            f"then {deed} ({line_id(line)})"
+        )
+        tally.broken("L1", case, placed, sentence, before)
+
+    def _expect_position(self, placed: Placed, rule: str, deed: str) -> None:
+        line = placed[1]
+        before = self._positions.get(process_of(line))
+        if before and line["slot"] > before["slot"] and self._tally.is_whole_until(line):
+            sentence = (
+                f"{line['node']} {deed} as of slot {line['slot']} ({line_id(line)}), but it had "
+                f"only reached slot {before['slot']} ({line_id(before)})"
+            )
+            self._tally.broken(rule, "ahead", placed, sentence, before)
+
+    def _note_promise(self, line: Line) -> None:
+        disk = self._disk(line)
+        known = self._promises.get(disk)
+        if known is None or order_of(line["promised"]) > order_of(known["promised"]):
+            self._promises[disk] = line
+
+    def _check_recovery(self, placed: Placed) -> None:
+        line = placed[1]
+        disk, subject = self._disk(line), f"{line['node']} recovered"
+        promise, checkpoint = self._promises.pop(disk, line), self._checkpoints.get(disk, line)
+        self._tally.checked["R6"] += 1
+        if order_of(line["promised"]) < order_of(promise["promised"]):
+            sentence = (
+                f"{subject} the promise {line['promised']} ({line_id(line)}), but its disk had "
+                f"held the promise {promise['promised']} ({line_id(promise)})"
+            )
+            self._tally.broken("R6", "promise", placed, sentence, promise, slot=line["slot"] + 1)
+        if line["slot"] < checkpoint["slot"]:
+            sentence = (
+                f"{subject} the store of slot {line['slot']} ({line_id(line)}), but its disk had "
+                f"held a checkpoint of slot {checkpoint['slot']} ({line_id(checkpoint)})"
+            )
+            self._tally.broken(
+                "R6", "checkpoint", placed, sentence, checkpoint, slot=checkpoint["slot"]
+            )
+        self._promises[disk] = self._checkpoints[disk] = line

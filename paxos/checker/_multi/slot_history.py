@@ -1,0 +1,158 @@
+"""The single-decree rules' view of one projected slot."""
+
+import copy
+from dataclasses import replace
+from functools import cached_property
+from typing import Final
+
+from paxos.checker._multi.kinds import epoch_of
+from paxos.checker._multi.projection import Slot
+from paxos.checker._multi.survey import Survey
+from paxos.checker.facts import Tell
+from paxos.checker.gaps import Gaps
+from paxos.checker.history import Durable, History, InstanceHistory
+from paxos.checker.log import Log
+from paxos.checker.order import START, Order
+from paxos.checker.rules import RULES
+from paxos.checker.rules.findings import Findings
+from paxos.events import Line, line_id
+
+SLOT_RULES: Final = tuple(name for name in RULES if name != "R7")
+"""R7 is about the answer to a proposal. For the answer to a command, L3 takes its place."""
+
+
+class _SlotOrder(Order):
+    """The happened-before relation of the real log, applied to the events of one slot."""
+
+    def __init__(self, real: Order, lines: list[Line]) -> None:
+        self.lines = lines
+        self._count_up_to = real._count_up_to
+        self._changes, self._index = real._changes, real._index
+
+    def place(self, line: Line) -> int:
+        place: int = line["place"]
+        return place
+
+
+class Setting:
+    """What the histories of all slots share."""
+
+    def __init__(self, log: Log, order: Order, gaps: Gaps, survey: Survey) -> None:
+        self.log, self.order, self.survey = log, order, survey
+        self.gaps = gaps
+        # With these gaps, a rule reports only what the events that are present prove.
+        self.gaps_at_start = copy.copy(gaps)
+        self.gaps_at_start.nodes = {
+            node: replace(own, gaps=[(START, "the log begins later"), *own.gaps])
+            for node, own in gaps.nodes.items()
+        }
+        self._voteless: dict[int, dict[str, Line | None]] = {}
+
+    def voteless(self, epoch: int) -> dict[str, Line | None]:
+        """Return each node's first start on a disk that has no vote in an epoch."""
+        if epoch not in self._voteless:
+            found = self._voteless[epoch] = {}
+            for process, line in self.survey.starts.items():
+                if not self.survey.may_vote(process, epoch):
+                    found.setdefault(process[0], line)
+        return self._voteless[epoch]
+
+
+class SlotHistory(History):
+    """The history of one slot, as the only instance of a run.
+
+    Args:
+        is_partial: whether events from before the log may matter.
+    """
+
+    def __init__(self, setting: Setting, slot: Slot, *, is_partial: bool) -> None:
+        self._setting, self._slot, self._is_partial = setting, slot, is_partial
+        self._epoch = epoch_of(slot.number)
+        self.held_to_the_paper = frozenset()
+        self.tells_requests = True
+        self.asks_inside = set()
+        super().__init__(setting.log)
+
+    def _survey(self, log: Log, *, silence_hides: bool) -> tuple[Order, Gaps, list[int]]:
+        del log, silence_hides
+        setting = self._setting
+        gaps = copy.copy(setting.gaps_at_start if self._is_partial else setting.gaps)
+        gaps.voteless = setting.voteless(self._epoch)
+        return _SlotOrder(setting.order, self._slot.events), gaps, [self._slot.number]
+
+    def _fill(self) -> None:
+        number = self._slot.number
+        for line in self._slot.events:
+            if line["event"] in {"state_persisted", "state_recovered"}:
+                durable = Durable(line, line["promised"], line["accepted"])
+                self._take_durable(line["node"], number, durable)
+            else:
+                self._take(line)
+        instance = self.instances[number]
+        instance.hearsay_without_cause |= any(map(_has_no_source, instance.learned))
+
+    def votes_at(self, node: str, step: Line | Durable) -> bool:
+        """Return whether the disk on which a node took a step votes in this slot's epoch."""
+        if node not in self.voteless:
+            return True
+        line = step.line if type(step) is Durable else step
+        return self._setting.survey.may_vote((node, line["incarnation"]), self._epoch)
+
+    def had_nothing_before(self, node: str, line: Line) -> bool:
+        """Return whether the log accounts for everything that a disk holds in this slot."""
+        survey = self._setting.survey
+        return not self._is_partial and (node, line["incarnation"]) not in survey.joined_late
+
+    @cached_property
+    def _sent(self) -> dict[str, Line]:
+        return {line_id(line): line for line in self._slot.events if "to" in line}
+
+    def find(self, name: str) -> Line | None:
+        """Return the message that the event with this ID sent in this slot, if any."""
+        return self._sent.get(name)
+
+
+def _has_no_source(learned: Line) -> bool:
+    return not learned["acceptors"] and "learned_from" not in learned
+
+
+def has_earlier_ballot(slot: Slot, survey: Survey) -> bool:
+    """Return whether a value was proposed at a ballot whose phase 1 began before the log."""
+    epoch = epoch_of(slot.number)
+    return survey.has_past and any((epoch, one) not in survey.begun for one in slot.proposed)
+
+
+def apply_slot_rules(
+    setting: Setting, slot: Slot, tell: Tell | None = None
+) -> tuple[History, list[Findings]]:
+    """Apply the single-decree rules to a slot. The findings are in the order of ``SLOT_RULES``."""
+    history = SlotHistory(setting, slot, is_partial=slot.began_earlier)
+    _supply_quorums(history.instances[slot.number])
+    findings = []
+    for name in SLOT_RULES:
+        if name == "R4" and not slot.began_earlier and has_earlier_ballot(slot, setting.survey):
+            found = RULES[name][1](SlotHistory(setting, slot, is_partial=True), tell)
+            found.judged = 0
+        else:
+            found = RULES[name][1](history, tell)
+        if name == "R5":
+            found.violations = [one for one in found.violations if _is_proven(history, one.at)]
+        findings.append(found)
+    return history, findings
+
+
+def _supply_quorums(instance: InstanceHistory) -> None:
+    """Give a learned value without a known quorum the first quorum that chose that value."""
+    for line in instance.learned:
+        if line["acceptors"]:
+            continue
+        for chosen in instance.chosen:
+            if chosen.value == line["value"]:
+                line["ballot"], line["acceptors"] = chosen.ballot, sorted(chosen.acceptances)
+                break
+
+
+def _is_proven(history: History, learned: Line) -> bool:
+    """Return whether a violation of R5 stands even if the sender's quorum is among lost events."""
+    is_direct = "learned_from" not in learned and learned["acceptors"]
+    return bool(is_direct or (history.all_whole and history.lost_before(learned) is None))

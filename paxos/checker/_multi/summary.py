@@ -1,0 +1,62 @@
+"""What the verdict on a Multi-Paxos log says besides the results of its rules."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from paxos.checker._multi.operations import Conflict
+
+
+def counted(count: int, one: str, many: str = "") -> str:
+    """Format a count with its noun."""
+    return f"{count:,} {one if count == 1 else many or one + 's'}"
+
+
+@dataclass(frozen=True, slots=True)
+class Omission:
+    """A part of a log that some rules could not check, although no event of the run is missing."""
+
+    rules: tuple[str, ...]
+    reason: str
+
+
+@dataclass(frozen=True, slots=True)
+class Summary:
+    """The size of a Multi-Paxos run, the parts that were not checked, and its conflicts.
+
+    Attributes:
+        slot_count: the slots in which a value was proposed.
+        operation_count: the answered operations that were checked for linearizability.
+        conflicts: the operations that violate linearizability, by the ID of the violating event
+            and the violation's sentence.
+    """
+
+    slot_count: int
+    operation_count: int
+    omissions: tuple[Omission, ...]
+    conflicts: Mapping[tuple[str, str], Conflict]
+
+    def scope(self) -> str:
+        """Return a phrase such as ``12 slots, 30 operations``."""
+        return f"{counted(self.slot_count, 'slot')}, {counted(self.operation_count, 'operation')}"
+
+    def as_json(self) -> dict[str, Any]:
+        """Return the fields that only the ``verdict.json`` of a Multi-Paxos run has."""
+        return {
+            "protocol": "multi",
+            "slots": self.slot_count,
+            "operations": self.operation_count,
+            "not_checked": [
+                {"rules": list(one.rules), "reason": one.reason} for one in self.omissions
+            ],
+            "conflicts": [
+                {
+                    "key": one.key,
+                    "sentence": one.sentence,
+                    "operations": [
+                        {"text": text, "lines": list(names)} for text, names in one.operations
+                    ],
+                }
+                for one in self.conflicts.values()
+            ],
+        }

@@ -1,0 +1,127 @@
+"""The facts about a whole Multi-Paxos log that the projection of any slot needs."""
+
+from functools import cached_property
+
+from paxos.checker._multi.kinds import NO_PROMISE, ORIGINAL_DISK, epoch_of
+from paxos.checker.history import order_of
+from paxos.checker.order import Key, key_at, named
+from paxos.events import Line
+
+Process = tuple[str, int]
+"""A node and one of its incarnations."""
+
+
+def process_of(line: Line) -> Process:
+    """Return the process that wrote an event."""
+    return line["node"], line["incarnation"]
+
+
+class Survey:
+    """Ballots, disks and the beginning of a log. Add all events before the first query.
+
+    Args:
+        begins: the incarnation and ``seq`` of each node's first event in the log.
+
+    Attributes:
+        starts: the ``node_started`` of each process.
+        joined_late: the processes that were already running when the log began.
+        has_past: whether a node may have voted or served clients before the log began.
+        begun: the ballots whose phase 1 began in this log, each with its epoch.
+        proposing: the ballots that were used in phase 2, each with its epoch.
+    """
+
+    def __init__(self, begins: dict[str, tuple[int, int]]) -> None:
+        self._begins: dict[str, Key] = {node: key_at(*at) for node, at in begins.items()}
+        self.starts: dict[Process, Line] = {}
+        self.joined_late = {(node, at[0]) for node, at in begins.items() if at[1] > 1}
+        self.has_past = bool(self.joined_late)
+        self.begun: set[tuple[int, str]] = set()
+        self.proposing: set[tuple[int, str]] = set()
+        self._last_slots: dict[tuple[int, str], int] = {}
+        self._disks_read: set[tuple[str, str | None]] = set()
+        self._admitted: dict[int, dict[str, str]] = {0: {}}
+        # The epochs in which each process has voted, as an ordered set.
+        self._votes: dict[tuple[Process, int], None] = {}
+
+    def add(self, line: Line) -> None:
+        """Take the next event of the merged log."""
+        match line["event"]:
+            case "multi_accept_sent" | "multi_accept_received":
+                self.proposing.add((epoch_of(line["slot"]), line["ballot"]))
+                self._reach(line["slot"], line["ballot"])
+            case "multi_persisted":
+                self._votes[process_of(line), epoch_of(line["slot"])] = None
+            case "multi_prepare_sent" | "multi_prepare_received":
+                self._reach(line["slot"], line["ballot"], last=0)
+            case "multi_promise_sent" | "multi_promise_received":
+                self._reach(line["slot"], line["ballot"], last=0)
+                for pair in line["accepted"]:
+                    self._reach(pair["slot"], pair["ballot"])
+            case "multi_round_persisted":
+                self.begun.add((epoch_of(line["slot"]), f"{line['round']}.{line['node']}"))
+            case "node_started":
+                self.starts[process_of(line)] = line
+            case "multi_recovered":
+                self._add_recovery(line)
+            case "epoch_started" if isinstance(line["disks"], dict):
+                self._admitted.setdefault(epoch_of(line["slot"]), line["disks"])
+
+    def _reach(self, slot: int, ballot: str, last: int | None = None) -> None:
+        key = epoch_of(slot), ballot
+        self._last_slots[key] = max(self._last_slots.get(key, 0), slot if last is None else last)
+
+    def _add_recovery(self, line: Line) -> None:
+        disk = line["node"], self._named_disk(process_of(line))
+        is_blank = not (line["slot"] or line["round"] or line["accepted"])
+        if disk not in self._disks_read and not (is_blank and line["promised"] == NO_PROMISE):
+            self.has_past = True
+        self._disks_read.add(disk)
+        for pair in line["accepted"]:
+            self._reach(pair["slot"], pair["ballot"])
+
+    @cached_property
+    def last_slots(self) -> dict[tuple[int, str], int]:
+        """By epoch and ballot: the last slot in which it, or a lower ballot, proposed a value."""
+        found, last = {}, 0
+        for key in sorted(self._last_slots, key=lambda key: (key[0], order_of(key[1]))):
+            last = found[key] = max(last, self._last_slots[key])
+        return found
+
+    def is_before_log(self, name: str) -> bool:
+        """Return whether an event ID refers to an event from before the log began."""
+        node, key = named(name)
+        return key < self._begins.get(node, 0)
+
+    def _named_disk(self, process: Process) -> str | None:
+        start = self.starts.get(process)
+        return None if start is None else str(start.get("disk", ORIGINAL_DISK))
+
+    def voting_disk(self, node: str, epoch: int) -> str | None:
+        """Return the only disk with which a node may vote in an epoch, if the log shows it."""
+        if epoch in self._admitted:
+            return str(self._admitted[epoch].get(node, ORIGINAL_DISK))
+        return self._first_voters.get((node, epoch))
+
+    @cached_property
+    def _first_voters(self) -> dict[tuple[str, int], str]:
+        """The first disk of each node to vote in each epoch, for epochs that began earlier."""
+        found: dict[tuple[str, int], str] = {}
+        for process, epoch in self._votes:
+            if (disk := self._named_disk(process)) is not None:
+                found.setdefault((process[0], epoch), disk)
+        return found
+
+    @cached_property
+    def _disks(self) -> dict[Process, str | None]:
+        # A process whose start is not in the log is taken to have had the right to vote.
+        found = {one: self.voting_disk(one[0], epoch) for one, epoch in self._votes}
+        return found | {one: self._named_disk(one) for one in self.starts}
+
+    def disk_of(self, process: Process) -> str | None:
+        """Return the name of a process's disk, if the log shows it."""
+        return self._disks.get(process)
+
+    def may_vote(self, process: Process, epoch: int) -> bool:
+        """Return false if the log shows that a process's disk has no vote in an epoch."""
+        disk = self._disks.get(process)
+        return disk is None or self.voting_disk(process[0], epoch) in {None, disk}

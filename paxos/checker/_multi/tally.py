@@ -1,0 +1,90 @@
+"""The findings of all rules for a Multi-Paxos log, and short descriptions for their sentences."""
+
+from collections import Counter
+from collections.abc import Hashable
+
+from paxos.checker._multi.projection import Placed
+from paxos.checker.gaps import Gaps
+from paxos.checker.order import START, Order, key_of
+from paxos.checker.rules.findings import Violation
+from paxos.events import Line, show
+
+
+class Tally:
+    """The violations so far, and how many checks each rule made or had to skip.
+
+    Attributes:
+        skipped: the number of skipped checks, by rule and by what was not checked.
+        is_whole: whether no event of any member is missing.
+    """
+
+    def __init__(self, order: Order, gaps: Gaps) -> None:
+        self.order, self._nodes = order, gaps.nodes
+        self.is_whole = bool(gaps.members) and all(one.is_whole for one in gaps.nodes.values())
+        self.checked: Counter[str] = Counter()
+        self.skipped: Counter[tuple[str, str]] = Counter()
+        self.violations: list[Violation] = []
+        self._reported: set[Hashable] = set()
+
+    def is_whole_until(self, line: Line) -> bool:
+        """Return whether the writer's log is complete up to an event."""
+        own = self._nodes.get(line["node"])
+        return own is not None and own.is_whole_until(key_of(line))
+
+    def shows_all_before(self, line: Line) -> bool:
+        """Return whether the log has every event that happened before this one."""
+        return self.is_whole and not any(
+            self.order.reach(line, node) > own.ends_at > START for node, own in self._nodes.items()
+        )
+
+    def broken(
+        self, rule: str, case: str, at: Placed, sentence: str, *evidence: Line, slot: int = 0
+    ) -> None:
+        """Report the first violation of each case by each node. Later ones usually follow from it.
+
+        Args:
+            slot: the slot concerned, if it is not that of the event.
+        """
+        place, line = at
+        if (key := (rule, case, line["node"])) in self._reported:
+            return
+        self._reported.add(key)
+        others = [one for one in evidence if one != line]
+        lines = (*sorted([*others[:1], line], key=self.order.place), *others[1:])
+        part = "b" if rule == "R6" else ""
+        # A log from another program can have control characters in any text.
+        sentence = show("sentence", sentence)
+        slot = slot or line.get("slot", 0)
+        self.violations.append(Violation(rule, part, slot, sentence, lines, line, place))
+
+
+def name_text(command: Line) -> str:
+    """Format the name of a command or of its result."""
+    return f"command {command['number']} of session {show('value', command['session'])}"
+
+
+def command_text(command: Line) -> str:
+    """Format a command, for example ``put "a" = "1"``."""
+    value = f" = {show('value', command['value'])}" if "value" in command else ""
+    return f"{command['op']:.20} {show('value', command['key'])}{value}"
+
+
+def result_text(result: Line) -> str:
+    """Format a result of the store, or what a client received."""
+    parts = [f"{result.get('status', 'ok'):.40}"]
+    if "revision" in result:
+        parts.append(f"revision {result['revision']}")
+    if entry := result.get("entry"):
+        parts.append(
+            f"found {show('value', entry['value'])} (version {entry['version']}, "
+            f"created {entry['created']}, modified {entry['modified']})"
+        )
+    elif "value" in result:
+        parts.append(f"found {show('value', result['value'])}")
+    elif "key_count" in result:
+        parts.append(f"{result['key_count']} keys with the digest {result.get('digest', ''):.12}")
+    elif "found" in result:
+        parts.append("key found" if result["found"] else "nothing found")
+    if result.get("repeated"):
+        parts.append("as a repeat")
+    return f"[{', '.join(parts)}]"
