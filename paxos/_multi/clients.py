@@ -20,12 +20,12 @@ from paxos._multi.messages import Forward, Have
 from paxos.protocol import Ballot, NodeId, node_name
 
 DETOUR_COMMAND_COUNT: Final = 1000
-"""After a command was overdue, this many are sent through all peers before a direct attempt."""
+"""After a timeout, this many commands go to all peers before the leader alone is tried again."""
 _MAX_TIMEOUT_DOUBLING_COUNT: Final = 3
 
 
 class Clients:
-    """The commands that wait at one node, and its guess at who leads.
+    """The commands that wait at one node, and the node that it believes to be the leader.
 
     Attributes:
         waiting: the commands of this node's clients that have no result yet.
@@ -46,7 +46,7 @@ class Clients:
         self._links_down: set[NodeId] = set()
         self._has_lost_leader = False
         self._detour_count = 0
-        # The commands passed on for peers, and the last slot that each such peer has.
+        # The peer that sent each command passed on to the leader, and that peer's last slot.
         self._relayed: dict[Name, NodeId] = {}
         self._relayed_applied: dict[NodeId, int] = {}
 
@@ -81,7 +81,10 @@ class Clients:
             self.context.emit(Answer(self.learner.applied, due))
 
     def on_applied(self, value: str) -> None:
-        """Send the log to the peers for which this node passed on a command of the batch."""
+        """Send the new slots to each peer for which this node passed on a command of the batch.
+
+        Such a peer may be cut off from the leader, and would then not learn the result.
+        """
         self._election_count = 0
         if not self._relayed:
             return
@@ -107,7 +110,7 @@ class Clients:
             self.forward(commands, [believed])
 
     def _should_lead(self) -> bool:
-        """Return whether there is no other leader that this node could wait for."""
+        """Return whether this node votes and knows of no other leader that it can reach."""
         return self.votes and (
             self.highest.node_id not in self.context.peers or self._has_lost_leader
         )
@@ -135,12 +138,15 @@ class Clients:
             self._relayed.update({command.name: source for command in message.commands})
             self._relayed_applied[source] = message.slot
             self.forward(message.commands, [self.highest.node_id], relayed=True)
+            if Timer.ELECTION not in self.context.timers:
+                self._restart_timer()
 
     def hear_of(self, ballot: Ballot) -> None:
         """Follow the owner of a ballot, if it is the highest so far."""
         if ballot > self.highest:
             self.highest = ballot
             self._has_lost_leader, self._detour_count = False, 0
+            self._relayed.clear()
             self.resign(f"it heard of the higher ballot {ballot}")
 
     def resign(self, reason: str) -> None:
@@ -156,7 +162,7 @@ class Clients:
         self._must_resubmit = False
 
     def on_link_changed(self, peer: NodeId, *, is_up: bool) -> None:
-        """Note the state of a link. Losing the leader's link saves the wait for a timeout."""
+        """Note the state of a link. If the leader's link is down, an election needs no timeout."""
         is_leader = peer == self.highest.node_id
         if is_up:
             self._links_down.discard(peer)
@@ -174,6 +180,7 @@ class Clients:
         self.highest = self.leader.start_election(self.highest)
         self.leader.enqueue(self.waiting.values(), self.context.node_id)
         self._has_lost_leader = self._must_resubmit = False
+        self._relayed.clear()
         self._election_count += 1
         self._restart_timer()
 
@@ -184,13 +191,17 @@ class Clients:
         that these commands do not reach, and an election would only disturb it.
         """
         context = self.context
+        should_take_over = self.votes and self.learner.applied == self._applied_before
         if not self.waiting:
             if self.leader.election is not None:
                 self.leader.resign("its election timed out, and none of its clients is waiting")
+            elif self._relayed and should_take_over:
+                # The peer that sent these commands cannot start an election if it does not vote.
+                self.start_election()
             return
         overdue = [one for name, one in self.waiting.items() if name in self._waiting_before]
         if overdue and not self.leader.leads:
-            if self.learner.applied == self._applied_before and self.votes:
+            if should_take_over:
                 self.start_election()
                 return
             self.take_detour(overdue, context.peers)
@@ -198,10 +209,7 @@ class Clients:
                 context.send(peer, Have(self.learner.applied, lacks=True))
         elif overdue:
             # The queue may have been full.
-            proposed = {
-                c.name for slot in self.leader.open.values() for c in decode_batch(slot.value)
-            }
-            self._submit([command for command in overdue if command.name not in proposed])
+            self._submit(overdue)
         self._restart_timer()
 
     def take_detour(self, commands: Iterable[Command], peers: Iterable[NodeId]) -> None:

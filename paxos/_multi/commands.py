@@ -34,6 +34,7 @@ _ARGUMENTS: Final = {
     "admit": ({"value", "expected"}, set[str]()),
 }
 _SESSION: Final = re.compile(r"[A-Za-z0-9._/-]{1,64}")
+_NODE_OR_DISK: Final = re.compile(r"[A-Za-z0-9._-]{1,32}")
 _encoder: Final = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"))
 
 
@@ -142,6 +143,11 @@ def validate(command: Command) -> None:
         raise InvalidCommand("the key is empty")
     if command.value is not None:
         _validate_text("value", command.value, MAX_VALUE_BYTES)
+    if command.op == "admit" and not all(
+        _NODE_OR_DISK.fullmatch(str(name)) for name in (command.key, command.value)
+    ):
+        # Both become part of the names of the sessions that the node lends.
+        raise InvalidCommand("a node or disk name has 1 to 32 letters, digits, dots, - or _")
     if command.end is not None:
         _validate_text("end of the range", command.end, MAX_KEY_BYTES)
     if command.compare is not None and command.compare not in COMPARED:

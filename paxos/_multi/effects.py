@@ -17,7 +17,7 @@ class Timer(StrEnum):
     """A replica's two timers. Neither runs while the cluster is idle."""
 
     ELECTION = "election"
-    """A client has waited for a full election timeout."""
+    """A command has waited for a full election timeout."""
     RESEND = "resend"
     """The leader repeats the messages that were not answered."""
 
@@ -57,7 +57,10 @@ class TimerFired:
 
 @dataclass(frozen=True, slots=True)
 class LinkChanged:
-    """The connection to a peer came up or went down. This is a hint; safety does not need it."""
+    """The connection to a peer came up or went down. Safety does not depend on it.
+
+    Progress does: a leader resends only to reachable peers, and resumes when a link comes up.
+    """
 
     peer: NodeId
     is_up: bool
@@ -141,7 +144,7 @@ class Opened:
 
 @dataclass(frozen=True, slots=True)
 class Learned:
-    """The node knows a slot's value: from a quorum, or without a ballot, from the input."""
+    """The node knows a slot's value. ``ballot`` is set only if it counted the votes itself."""
 
     slot: int
     value: str

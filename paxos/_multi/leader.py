@@ -26,7 +26,7 @@ from paxos.protocol import Ballot, NodeId, Proposal, RoundRecord
 
 MAX_QUEUED_COMMAND_COUNT: Final = 4096
 RECOVERY_WINDOW_SLOT_COUNT: Final = 16
-"""How many slots of earlier leaders may be in phase 2 at once."""
+"""How many of the slots that earlier leaders left unfinished may be in phase 2 at once."""
 _MAX_RESEND_DOUBLING_COUNT: Final = 4
 
 
@@ -50,11 +50,13 @@ class OpenSlot:
     """A slot in phase 2.
 
     Attributes:
+        names: the names of the commands in ``value``.
         senders: the nodes whose clients wait for it.
         acceptors: the nodes that have accepted it.
     """
 
     value: str
+    names: frozenset[Name]
     senders: set[NodeId]
     acceptors: set[NodeId] = field(default_factory=set)
 
@@ -66,7 +68,7 @@ class Leader:
         round: the highest round that this node has used.
         ballot: the current ballot, if the node is a candidate or the leader.
         election: the state of phase 1, while the node is a candidate.
-        backlog: the values that phase 1 dictated for the next slots.
+        backlog: the reported values and no-ops that must be proposed before any new command.
         queue: the commands that wait for a slot, each with the node that sent it.
         open: the slots that are proposed and not yet applied.
         peers_applied: the last slot that each peer has reported as applied.
@@ -157,10 +159,19 @@ class Leader:
     # --- phase 2 ----------------------------------------------------------------------
 
     def enqueue(self, commands: Iterable[Command], sender: NodeId) -> None:
-        """Queue commands for a slot. Beyond the limit they are dropped; their node resends them."""
+        """Queue the commands that are not in an open slot yet.
+
+        If the queue is full, a command is dropped. Its node sends it again after a timeout.
+        """
         for command in commands:
-            if len(self.queue) < MAX_QUEUED_COMMAND_COUNT:
-                self.queue[command.name] = command, sender
+            name = command.name
+            for slot in self.open.values():
+                if name in slot.names:
+                    slot.senders.add(sender)
+                    break
+            else:
+                if len(self.queue) < MAX_QUEUED_COMMAND_COUNT:
+                    self.queue[name] = command, sender
 
     def propose(self) -> None:
         """Open as many slots as the window allows.
@@ -182,16 +193,17 @@ class Leader:
     def _open_slot(self, value: str, origin: Origin, senders: set[NodeId]) -> None:
         assert self.ballot is not None, "only the leader opens a slot"
         slot, self.next_slot = self.next_slot, self.next_slot + 1
-        self.open[slot] = OpenSlot(value, senders)
+        names = frozenset(command.name for command in decode_batch(value))
+        self.open[slot] = OpenSlot(value, names, senders)
         self.context.emit(Opened(slot, self.ballot, value, origin))
         accept = Accept(slot, self.ballot, value, chosen=self.learner.applied)
         for member in self.context.members:
             self.context.send(member, accept)
         self._expect_replies()
         if origin is Origin.REPORTED:
-            # The clients of the old leader have sent these commands again. One slot is enough.
-            for command in decode_batch(value):
-                if queued := self.queue.pop(command.name, None):
+            # Nodes resubmit their commands to a new leader, so these may be in the queue too.
+            for name in names:
+                if queued := self.queue.pop(name, None):
                     senders.add(queued[1])
 
     def on_accepted(self, source: NodeId, message: Accepted) -> None:
@@ -208,7 +220,7 @@ class Leader:
                 self.context.emit(Learned(message.slot, slot.value, self.ballot, acceptors))
 
     def counts(self, vote: Accepted) -> bool:
-        """Return whether a vote is for the current ballot. An older one may be for another value."""
+        """Return whether a vote is for the current ballot, and so for the value proposed now."""
         return vote.ballot == self.ballot
 
     def _is_chosen(self, slot: OpenSlot) -> bool:
@@ -256,7 +268,7 @@ class Leader:
             delay_ms = context.settings.resend_interval_ms << doubling_count
             context.set_timer(Timer.RESEND, delay_ms, delay_ms)
             self._resend_count += 1
-        # A slot is repeated only when it has been open for a full interval.
+        # An Accept is repeated only when its slot has been open for a full interval.
         self._resend_below = self.next_slot
 
     def _unanswered(self, member: NodeId) -> list[Prepare | Accept | Commit]:

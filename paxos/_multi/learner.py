@@ -54,7 +54,7 @@ class Learner:
         return results
 
     def has_epoch_ended(self) -> bool:
-        """Return whether the last slot admitted a new disk."""
+        """Return whether the slot that was just applied admitted a new disk."""
         return self.store.epoch > epoch_of(self.applied)
 
     def skip_to_next_epoch(self) -> None:
@@ -66,7 +66,7 @@ class Learner:
         self.context.emit(EpochStarted(self.applied, tuple(sorted(self.store.disks.items()))))
 
     def catch_up(self, peer: NodeId, peer_applied: int) -> int:
-        """Send a peer what follows the last slot that it has applied. Return the last slot sent."""
+        """Send a peer the slots after ``peer_applied``, or a snapshot. Return the last slot sent."""
         if peer_applied >= self.applied:
             return peer_applied
         first = peer_applied + 1

@@ -1,4 +1,4 @@
-"""One Multi-Paxos node: it routes each input to its roles, and holds the rules between them."""
+"""One Multi-Paxos node. It routes each input to a role, and coordinates the roles."""
 
 from typing import ClassVar
 
@@ -63,6 +63,7 @@ class Replica:
                 if is_up:
                     self.leader.on_link_up(peer)
                     self._ask_for_entries(peer)
+        self._apply_chosen_slots()
         self.restart_outdated_election()
         self.clients.resubmit()
         self.leader.propose()
@@ -78,7 +79,6 @@ class Replica:
                 self.leader.on_promise(source, message)
             case Accepted():
                 self.leader.on_accepted(source, message)
-                self._apply_chosen_slots()
             case Nack():
                 self.clients.hear_of(message.promised)
             case Commit():
@@ -139,7 +139,7 @@ class Replica:
     # --- learning ---------------------------------------------------------------------
 
     def on_commit(self, source: NodeId, message: Commit) -> None:
-        """Apply what the leader declares chosen, and report how far that got this node."""
+        """Apply the slots that the leader declares chosen, and reply with the last applied slot."""
         self.clients.hear_of(message.ballot)
         # In another epoch the same ballot may have belonged to another disk of the same node.
         if epoch_of(message.slot) == epoch_of(self.learner.applied):
@@ -155,7 +155,10 @@ class Replica:
             self._learn(proposal.value)
 
     def is_committed(self, proposal: Proposal, ballot: Ballot) -> bool:
-        """Return whether a Commit at ``ballot`` covers a proposal. Any other may have lost."""
+        """Return whether a Commit at ``ballot`` covers a proposal.
+
+        A proposal with another ballot may hold a value that was not chosen.
+        """
         return proposal.ballot == ballot
 
     def on_entries(self, source: NodeId, message: Entries) -> None:
@@ -171,7 +174,8 @@ class Replica:
         elif not has_advanced:
             self.context.ignore("this node has already applied these slots")
         if has_advanced and self.leader.election is not None and self.clients.waiting:
-            # A busy leader that this node cannot reach would keep it behind in every election.
+            # The log is growing, so there is a leader, perhaps one that this node cannot reach.
+            # Each new Prepare would be outdated again, so let the sender pass the commands on.
             self.clients.take_detour(self.clients.waiting.values(), [source])
 
     def on_snapshot(self, source: NodeId, message: Snapshot) -> None:
@@ -179,8 +183,11 @@ class Replica:
         if not self.learner.is_ahead(message):
             self.context.ignore("this node has already applied these slots")
             return
-        # A leader cannot tell whether the skipped slots hold the values that it proposed.
-        self.clients.resign("it fell behind and installed a snapshot")
+        # A follower does not resubmit its commands here, but waits for its timer. Otherwise their
+        # new slots could make it need the next snapshot, and so on without end.
+        if self.leader.ballot is not None:
+            # A leader cannot tell whether the skipped slots hold the values that it proposed.
+            self.clients.resign("it fell behind and installed a snapshot")
         self.learner.install(message)
         self._write_checkpoint()
         self.clients.answer_from_sessions(list(self.clients.waiting.values()))
@@ -198,6 +205,7 @@ class Replica:
         self._apply(value)
 
     def _apply_chosen_slots(self) -> None:
+        """Apply the leader's chosen slots. Any message may have filled the gap before them."""
         while (value := self.leader.chosen_value(self.learner.applied + 1)) is not None:
             self._apply(value)
 
@@ -213,7 +221,7 @@ class Replica:
             self._write_checkpoint()
 
     def start_next_epoch(self) -> None:
-        """Move to the first slot of the new set of disks, for which phase 1 has not run yet."""
+        """Move to the next epoch. Other disks vote there, so it needs a new phase 1."""
         was_leader = self.leader.leads
         self.clients.resign("the epoch ended")
         self.learner.skip_to_next_epoch()
@@ -229,7 +237,7 @@ class Replica:
         self.context.emit(effects.Persist(self.checkpoint(snapshot)))
 
     def checkpoint(self, snapshot: Snapshot) -> Checkpoint:
-        """Return the record that replaces all older ones, so it must repeat what they still hold."""
+        """Return the record that replaces all older ones, including their promise and votes."""
         return Checkpoint(
             snapshot.slot,
             snapshot.store,

@@ -73,7 +73,7 @@ class Store:
         if command.number == number:
             return result
         lender = lender_of(command.session)
-        # The sessions of a replaced disk are deleted, so its writes could not be recognised.
+        # A replaced disk's sessions are deleted, so a repeat of its write would look new.
         if command.number < number or (lender and self.voting_disk(lender[0]) != lender[1]):
             return Result(Status.SUPERSEDED, self.revision)
         return None
@@ -121,6 +121,9 @@ class Store:
 
         The command names its epoch. Otherwise a delayed ``admit`` from an abandoned attempt could
         undo a later replacement. This also makes a repeat harmless, so it needs no session.
+
+        The caller must not admit a disk again after it was replaced. Its sessions are gone, so a
+        delayed repeat of one of its writes would run a second time.
         """
         node, disk = command.key, str(command.value)
         if self.is_current(command) and disk not in (ORIGINAL_DISK, self.voting_disk(node)):

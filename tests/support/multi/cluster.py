@@ -1,7 +1,7 @@
 """Multi-Paxos replicas whose messages and timers are driven by a test, one at a time."""
 
 import random
-from collections import defaultdict
+from collections import Counter, defaultdict
 from typing import NamedTuple
 
 from paxos._multi import effects, recorder
@@ -118,16 +118,24 @@ class Cluster:
 
     def settle(self):
         """Deliver messages and fire timers until the cluster is idle."""
+        fired = Counter()
         for _ in range(1000):
             self.flush()
-            if not self.timers():
+            timers = self.timers()
+            if not timers:
                 return
-            self.fire(*self.timers()[0])
+            # Nodes take turns, so that a timer that is always restarted cannot hold up another.
+            due = min((one for one in timers if one[1] is timers[0][1]), key=fired.__getitem__)
+            fired[due] += 1
+            self.fire(*due)
         raise AssertionError("the cluster does not become idle")
 
-    def step(self, node, given, cause=None):
-        """Pass an input to a node, carry out its effects and return them."""
-        done = self[node].step(given)
+    def step(self, node, given, cause=None, *, crash_after=None):
+        """Pass an input to a node, carry out its effects and return them.
+
+        With ``crash_after``, the node carries out only that many effects and then restarts.
+        """
+        done = self[node].step(given)[:crash_after]
         if self.replica_class is Replica:
             assert broken_invariants(self[node]) == []
         self._log(node, recorder.input_event(given, done, cause))
@@ -145,6 +153,8 @@ class Cluster:
                 for name, result in effect.results:
                     self.calls[node].close(name)
                     self.results[name] = result
+        if crash_after is not None:
+            self.start(node)
         return done
 
     def _write(self, node, record):

@@ -1,0 +1,84 @@
+"""Building blocks for hand-written Multi-Paxos schedules."""
+
+from paxos._multi.commands import Command, decode_batch, encode_batch
+from paxos._multi.effects import Timer
+from paxos._multi.messages import Prepare, Promise
+from paxos._multi.replica import Replica
+from paxos.protocol import node_name
+from paxos.variants._multi import VARIANTS
+from tests.support.multi.cluster import Cluster
+
+
+def variant(name):
+    """Return the replica class of a broken variant."""
+    return VARIANTS[name].replica
+
+
+def led_by_n1(size=3, replica_class=Replica, **settings):
+    """Return an idle cluster in which n1 leads and every node has applied slot 1, a read."""
+    cluster = Cluster(size, replica_class, **settings)
+    cluster.request(1, "get", "first")
+    cluster.settle()
+    return cluster
+
+
+def among(*nodes):
+    """Return a filter for ``Cluster.flush`` that loses every message to or from other nodes."""
+    return lambda packet: packet.source not in nodes or packet.to not in nodes
+
+
+def campaign(cluster, node, *command):
+    """Send a command to a follower, lose its Forward, and time out until it is a candidate."""
+    name = cluster.request(node, *command)
+    while cluster[node].leader.ballot is None:
+        cluster.take(source=node)
+        cluster.fire(node, Timer.ELECTION)
+    return name
+
+
+def elect(cluster, node, *voters):
+    """Complete a candidate's phase 1 with these voters. The other Prepares are lost."""
+    for voter in voters:
+        cluster.deliver(cluster.take(Prepare, node, voter))
+    cluster.take(Prepare, source=node)
+    cluster.deliver(cluster.take(Promise, to=node))
+    assert cluster[node].leader.leads
+
+
+def read(cluster, node, key):
+    """Read a key through a node, with no faults, and return its value or ``None``."""
+    name = cluster.request(node, "get", key)
+    cluster.settle()
+    entry = cluster.results[name].entry
+    return entry and entry.value
+
+
+def admit(cluster, via, node, disk, epoch=0):
+    """Ask the node ``via`` to give the vote of ``node`` to a disk."""
+    return cluster.request(via, "admit", node_name(node), disk, expected=epoch)
+
+
+def events(cluster, event, node=None):
+    """Return the log events of one kind, optionally those of one node."""
+    return [
+        line
+        for line in cluster.lines
+        if line["event"] == event and (node is None or line["node"] == node_name(node))
+    ]
+
+
+def disputed_slots(cluster):
+    """Return the slots in which two different values were applied."""
+    applied = {(line["slot"], line["value"]) for line in events(cluster, "slot_applied")}
+    slots = [slot for slot, _ in applied]
+    return sorted({slot for slot in slots if slots.count(slot) > 1})
+
+
+def keys_in(value):
+    """Return the keys of the commands in a batch."""
+    return [command.key for command in decode_batch(value)]
+
+
+def batch(key, value="1"):
+    """Return a slot's value that holds one put."""
+    return encode_batch([Command(f"writer-{key}", 1, "put", key, value)])

@@ -1,0 +1,84 @@
+"""Schedules that are safe in any case, but in which a client could wait forever."""
+
+import pytest
+
+from paxos._multi.effects import LinkChanged, Timer
+from paxos._multi.messages import Accept, Accepted, Commit, Forward, Have, Snapshot
+from tests.support.multi.schedules import among, campaign, elect, events, led_by_n1, read
+
+
+def test_a_late_commit_of_the_old_leader_releases_the_slots_that_wait_behind_it():
+    """Every node has voted in slot 3, so no further Accepted would prompt the leader."""
+    cluster = led_by_n1()
+    cluster.request(1, "put", "a", "1")
+    cluster.flush(among(1, 2))
+    cluster.fire(1, Timer.RESEND)
+    late_commit = cluster.take(Commit, to=2)
+    cluster.take()
+
+    # n2 proposes slot 2 again, without success. All nodes accept its own command in slot 3.
+    name = campaign(cluster, 2, "put", "b", "2")
+    elect(cluster, 2, 2, 3)
+    cluster.take(Accept, slot=2)
+    cluster.deliver(cluster.take(Accept))
+    cluster.deliver(cluster.take(Accepted))
+    assert name not in cluster.results
+
+    cluster.deliver(late_commit)
+    assert name in cluster.results
+
+
+@pytest.mark.parametrize("fate", ["lost its disk", "is dead"])
+def test_a_node_that_cannot_vote_gets_a_voter_to_replace_the_leader(fate):
+    """No voter has a client, and none is told that a link went down."""
+    cluster = led_by_n1(5)
+    cluster.request(1, "put", "a", "1")
+    cluster.settle()
+    if fate == "is dead":
+        cluster.kill(1)
+    reader = 5 if fate == "is dead" else 1
+    cluster.replace_disk(reader, "new")
+    assert read(cluster, reader, "a") == "1"
+
+
+def test_a_node_that_passes_commands_to_a_working_leader_starts_no_election():
+    """Its election timer finds that the log has grown."""
+    cluster = led_by_n1()
+    cluster.replace_disk(3, "new")
+    assert read(cluster, 3, "a") is None
+    assert [line["node"] for line in events(cluster, "multi_round_persisted")] == ["n1"]
+
+
+def test_the_leader_does_not_propose_a_command_that_is_in_an_open_slot():
+    """After a timeout a node sends each command through all peers, so copies are common."""
+    cluster = led_by_n1()
+    name = cluster.request(2, "get", "a")
+    cluster.deliver(cluster.take(Forward) * 2)
+    assert list(cluster[1].leader.open) == [2]
+    cluster.flush()
+    assert name in cluster.results
+
+
+def test_reads_that_snapshots_skip_do_not_keep_the_cluster_busy():
+    """If both nodes resubmitted at once, their two slots would need the next snapshot."""
+    cluster = led_by_n1(5, checkpoint_slot_count=1)
+    for node in (4, 5):
+        cluster.replace_disk(node, "new")
+        read(cluster, node, "a")
+    names = [cluster.request(node, "get", "a") for node in (4, 5)]
+    cluster.flush()
+    assert events(cluster, "snapshot_installed", 4)[-1]["slot"] == cluster[1].learner.applied
+    cluster.settle()
+    assert set(names) <= cluster.results.keys()
+
+
+def test_a_node_asks_for_a_lost_snapshot_again():
+    """The sender does not repeat a snapshot by itself."""
+    cluster = led_by_n1(checkpoint_slot_count=1)
+    cluster.request(1, "put", "a", "1")
+    cluster.settle()
+    cluster.replace_disk(3, "new")
+    cluster.step(3, LinkChanged(1, is_up=True))
+    cluster.deliver(cluster.take(Have))
+    assert len(cluster.take(Snapshot)) == 1
+    assert read(cluster, 3, "a") == "1"
