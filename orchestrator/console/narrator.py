@@ -32,6 +32,14 @@ _INDENT: Final = " " * 11
 
 _STYLES: Final = {
     "value_learned": "green",
+    "slot_learned": "green",
+    "leader_elected": "bold green",
+    "leader_resigned": "red",
+    "multi_nack_sent": "red",
+    "multi_nack_received": "red",
+    "multi_persisted": "cyan",
+    "checkpoint_persisted": "cyan",
+    "commands_answered": "bold",
     "nack_sent": "red",
     "nack_received": "red",
     "message_dropped": "red",
@@ -104,6 +112,7 @@ class Narrator:
         self._console = console
         self._detail = detail
         self._told: Collection[int] = ()
+        self._is_multi = False
         self._has_own_clock = False
         self._began_ns = 0
         self._latest_ns = 0
@@ -128,6 +137,9 @@ class Narrator:
         """Queue events for printing. Any thread may call this."""
         came_ns = time.monotonic_ns()
         with self._changed:
+            for line in lines:
+                if line["event"] == "run_started":
+                    self._is_multi = line.get("protocol") == "multi"
             for line in lines:
                 # A hidden event may be the link between a printed event and its cause.
                 if "cause" in line or self._is_told(line):
@@ -165,7 +177,8 @@ class Narrator:
         if line["event"] in _TOLD_ELSEWHERE or level > self._detail:
             return False
         instance = line.get("instance")
-        return instance is None or instance in self._told
+        # A Multi-Paxos run has no instances of its own. Some of its events call a slot so.
+        return instance is None or instance in self._told or self._is_multi
 
     def _run(self) -> None:
         try:

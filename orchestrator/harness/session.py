@@ -14,6 +14,7 @@ from orchestrator.backends.rpc import Clients, NodeSilent
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.console import report
 from orchestrator.console._flow_text import account_of
+from orchestrator.console._multi.account import multi_account_of
 from orchestrator.console.narrator import Narrator, make_console
 from orchestrator.harness.preflight import ONLY_VIRTUAL, NodesUnavailable, cast, is_virtual
 from orchestrator.harness.runner import Runner, _Aborted
@@ -215,7 +216,8 @@ class Session:
 
     def _print_flow(self, played: RunRecord, result: Result) -> str:
         """Print the message flow of a run, and return a sentence on what it leaves out."""
-        account = account_of(
+        describe = multi_account_of if played.scenario.protocol == "multi" else account_of
+        account = describe(
             played.scenario,
             [line for own in played.world.logs().values() for line in own],
             self.rows or SCREEN,

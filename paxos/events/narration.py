@@ -17,7 +17,7 @@ _PLACEHOLDER: Final = re.compile(r"\{([a-z_.]+)\}")
 _TURN_PLACEHOLDER: Final = re.compile(r"\{([A-Za-z_]+)\}")
 # Values are always quoted. They come from untrusted clients, and must not be able
 # to imitate one of these sentences.
-_QUOTED: Final = frozenset({"value", "wanted"})
+_QUOTED: Final = frozenset({"value", "wanted", "key"})
 # A log is untrusted input, so bound the time that a regular expression can take.
 _MAX_REWORDED_CHARS: Final = 300
 
@@ -88,18 +88,34 @@ def show(path: str, field: Any) -> str:
     """Format a field for a sentence. ``path`` determines whether it is quoted as a value."""
     if field is None:
         return "nothing"
-    if path.rsplit(".", 1)[-1] in _QUOTED:
+    if path.rsplit(".", 1)[-1] in _QUOTED or (path == "expected" and not isinstance(field, int)):
         if isinstance(field, dict) and {"bytes", "sha256"} <= field.keys():
             return f"a value of {field['bytes']} bytes (sha256 {str(field['sha256'])[:8]}…)"
         # Escape quotes so that the value cannot end its quotation. Use `str`, because an
         # untrusted log can hold any type in nested state that the schema does not check.
         return "'" + _printable(str(field).replace("\\", "\\\\").replace("'", "\\'")) + "'"
+    if path in {"commands", "results"} and isinstance(field, list):
+        return _batch(path, field)
     if field == []:
         return "nobody"
     if isinstance(field, list):
         names = [str(name) for name in field]
         return names[0] if len(names) == 1 else ", ".join(names[:-1]) + " and " + names[-1]
     return _printable(str(field))
+
+
+def _batch(path: str, entries: list[Line]) -> str:
+    """Describe the first of a list of Multi-Paxos commands or results, and count the others."""
+    if not entries:
+        return "nothing"
+    first = entries[0]
+    if path == "results":
+        text = f"{show('status', first.get('status'))} at revision {first.get('revision')}"
+        text += " (the stored result of an earlier attempt)" if first.get("repeated") else ""
+    else:
+        text = f"{show('op', first.get('op'))} {show('key', first.get('key'))}"
+        text += f" = {show('value', first['value'])}" if "value" in first else ""
+    return text if len(entries) == 1 else f"{text} and {len(entries) - 1} more"
 
 
 def _printable(text: str) -> str:

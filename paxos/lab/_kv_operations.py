@@ -174,7 +174,8 @@ class KvOperations(Operations):
         label = f"{CLIENT_PREFIX}{self._workload_count}"
         # On disks that earlier runs have used, the suffix keeps the values apart from theirs.
         first = self._world._first_command_number
-        suffix = f"-{self._workload_count}" + ("" if first == 1 else f"-{first % 16**4:04x}")
+        suffix = "" if self._workload_count == 1 else f".{self._workload_count}"
+        suffix += "" if first == 1 else f"-{first % 16**4:04x}"
 
         def send_next(client: WorkloadClient, session: str, own_nodes: deque[str]) -> None:
             action = client.next_request()

@@ -192,8 +192,10 @@ class Lines:
 
 
 def look(line: Any, path: str) -> Any:
-    """Return the field at a dotted path, or ``None`` if it is missing."""
+    """Return the field at a dotted path, or ``None``. A number selects from a list."""
     for name in path.split("."):
+        if isinstance(line, list):
+            line = {str(position): entry for position, entry in enumerate(line)}
         if not isinstance(line, dict) or name not in line:
             return None
         line = line[name]

@@ -9,7 +9,7 @@ import { logWords } from "./words.js";
 const HOLE = /\{([a-z_.]+)\}/g;
 // Values are untrusted, so they are always quoted. Otherwise a value could be mistaken for part of
 // the narration.
-const QUOTED = new Set(["value", "wanted"]);
+const QUOTED = new Set(["value", "wanted", "key"]);
 const UNPRINTABLE = /\p{C}|(?! )\p{Z}/gu;
 // A log is untrusted input, so bound the time that a regular expression can take.
 const MAX_REWORDED_CHARS = 300;
@@ -58,18 +58,35 @@ function choiceFor(catalogue, line) {
  * @param {string} path @param {any} field @returns {string}
  */
 export function show(path, field) {
-  if (QUOTED.has(path.slice(path.lastIndexOf(".") + 1)) && field !== null) {
+  const isQuoted = QUOTED.has(path.slice(path.lastIndexOf(".") + 1)) || (path === "expected" && typeof field !== "number");
+  if (isQuoted && field !== null) {
     if (typeof field === "object") return logWords.longValue(field.bytes, field.sha256.slice(0, 8));
     // Escape quotes, so that the value cannot end its own quotation.
     return `'${printable(field.replace(/[\\']/g, "\\$&"))}'`;
   }
   if (field === null) return logWords.nothing;
   if (Array.isArray(field)) {
+    if (path === "commands" || path === "results") return batch(path, field);
     if (field.length === 0) return logWords.nobody;
     const names = field.map(String);
     return names.length === 1 ? names[0] : logWords.both(names.slice(0, -1).join(", "), names[names.length - 1]);
   }
   return printable(String(field));
+}
+
+/**
+ * Describe the first of a list of Multi-Paxos commands or results, and count the others.
+ * @param {string} path @param {any[]} entries @returns {string}
+ */
+function batch(path, entries) {
+  if (entries.length === 0) return logWords.nothing;
+  const first = entries[0];
+  const value = "value" in first ? ` = ${show("value", first.value)}` : "";
+  const text =
+    path === "results"
+      ? logWords.result(show("status", first.status), first.revision, first.repeated === true)
+      : `${show("op", first.op)} ${show("key", first.key)}${value}`;
+  return entries.length === 1 ? text : logWords.andMore(text, entries.length - 1);
 }
 
 /**

@@ -45,6 +45,11 @@ export const logWords = {
   tooManyNodes: (most) => `more than ${most} nodes`,
   /** A value that was too long for the log. @param {number} bytes @param {string} digest */
   longValue: (bytes, digest) => `a value of ${bytes} bytes (sha256 ${digest}…)`,
+  /** The result of a Multi-Paxos command. @param {string} status @param {number} revision @param {boolean} isRepeated */
+  result: (status, revision, isRepeated) =>
+    `${status} at revision ${revision}${isRepeated ? " (the stored result of an earlier attempt)" : ""}`,
+  /** @param {string} first @param {number} count */
+  andMore: (first, count) => `${first} and ${count} more`,
 
   /** Validation errors, worded as in paxos/events/lines.py. */
   format: {

@@ -1,0 +1,111 @@
+"""What the message flow must know about a whole run before it places the first row."""
+
+from collections import Counter
+from collections.abc import Sequence
+from typing import Final
+
+from orchestrator.console._multi.labels import batch_label, counted, slot_range
+from paxos.events import Line, line_id
+from paxos.lab._workload import CLIENT_PREFIX
+
+FATES: Final = {"message_held": "held", "message_dropped": "lost"}
+
+
+def kind_of(event: Line, suffix: str) -> str | None:
+    """Return the kind of message that an event sends or receives, such as ``prepare``."""
+    name: str = event["event"]
+    is_message = name.startswith("multi_") and name.endswith(suffix)
+    return name.removeprefix("multi_").removesuffix(suffix) if is_message else None
+
+
+def workload_of(invoked: Line) -> str | None:
+    """Return the workload that a ``command_invoked`` event belongs to, if any."""
+    client: str = invoked["client"]
+    return client.partition(".")[0] if client.startswith(CLIENT_PREFIX) else None
+
+
+class Facts:
+    """Indexes of a run's events.
+
+    Attributes:
+        sent: the events that send a message, by their ID.
+        received: the IDs of those whose message arrived.
+        useful: the IDs of those from which a node learned a slot or installed a snapshot.
+        fates: what a message filter did to a message, by the same ID.
+        calls: the ``command_invoked`` events, by operation number.
+        counted_votes: each slot and ballot whose leader counted a majority.
+    """
+
+    def __init__(self, events: Sequence[Line]) -> None:
+        self._by_type: dict[str, list[Line]] = {}
+        for event in events:
+            self._by_type.setdefault(event["event"], []).append(event)
+        started = self.of("run_started")
+        self.members: list[str] = list(started[0]["members"]) if started else []
+        self.quorum = len(self.members) // 2 + 1
+        self.sent = {line_id(one): one for one in events if kind_of(one, "_sent")}
+        self.received = {one.get("cause") for one in events if kind_of(one, "_received")}
+        learned = self.of("slot_learned", "snapshot_installed")
+        self.useful = {one["learned_from"] for one in learned if "learned_from" in one}
+        self.counted_votes = {(one["slot"], one.get("ballot")) for one in learned}
+        self.fates = {one["message"]: FATES[one["event"]] for one in self.of(*FATES)}
+        self.calls = {one["operation"]: one for one in self.of("command_invoked")}
+        self._batches = {str(one["value"]): one["commands"] for one in self.of("slot_opened")}
+        causes = {line_id(one): workload_of(one) for one in self.calls.values()}
+        self._workloads = {
+            (command["session"], command["number"]): causes.get(command.get("cause"))
+            for one in self.of("commands_received")
+            for command in one["commands"]
+        }
+
+    def of(self, *types: str) -> list[Line]:
+        """Return the events of these types. Those of one type are in order."""
+        return [event for name in types for event in self._by_type.get(name, ())]
+
+    def commands(self, value: object) -> list[Line] | None:
+        """Return the commands of a logged batch, if the run includes its proposal."""
+        return self._batches.get(str(value))
+
+    def label(self, value: object) -> str:
+        """Return the short name of a logged batch."""
+        commands = self.commands(value)
+        return "an earlier batch" if commands is None else batch_label(commands)
+
+    def workload_of_command(self, command: Line) -> str | None:
+        """Return the workload that sent a command, if any."""
+        return self._workloads.get((command["session"], command["number"]))
+
+    def workload_of_batch(self, value: object) -> str | None:
+        """Return a batch's workload, if no other client has a command in it."""
+        found = [self.workload_of_command(one) for one in self.commands(value) or ()]
+        return found[0] if found and all(found) else None
+
+    def workload_summary(self, workload: str) -> str:
+        """Describe a workload's calls, their results, and the slots that they filled."""
+        calls = {n: one for n, one in self.calls.items() if workload_of(one) == workload}
+        ends = [one for one in self.of("command_completed") if one["operation"] in calls]
+        clients = counted(len({one["client"] for one in calls.values()}), "client")
+        operations = _tally([one["op"] for one in calls.values()], ("put", "get", "cas", "delete"))
+        outcomes = _tally([one["outcome"] for one in ends], ("ok", "failed", "unknown"))
+        text = f"Workload: {clients} made {counted(len(calls), 'call')} ({operations}): {outcomes}."
+        applied = {one["slot"]: one["value"] for one in self.of("slot_applied")}
+        sizes = {
+            slot: len(self.commands(value) or ())
+            for slot, value in applied.items()
+            if self.workload_of_batch(value) == workload
+        }
+        if not sizes:
+            return text
+        text += (
+            f" They went into {slot_range(min(sizes), max(sizes))},"
+            f" with up to {counted(max(sizes.values()), 'command')} in a slot."
+        )
+        checkpoints = {one["slot"] for one in self.of("checkpoint_persisted")} & sizes.keys()
+        if checkpoints:
+            text += f" Checkpoints: {len(checkpoints)}, the last at slot {max(checkpoints)}."
+        return text
+
+
+def _tally(words: Sequence[str], order: Sequence[str]) -> str:
+    counts = Counter(words)
+    return ", ".join(f"{counts[one]:,} {one}" for one in order if counts[one])

@@ -1,0 +1,436 @@
+"""The message flow of a Multi-Paxos run, as rows with equal messages grouped.
+
+As in the single-decree flow, a request is listed when it is sent and a reply when it is received.
+A message that spreads chosen values is listed only if its receiver learned something from it.
+The slots of a workload get one summary instead of rows.
+"""
+
+from collections import Counter
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass
+from typing import Final
+
+from orchestrator.console._flow import _CRASHES, Kind, Row, names
+from orchestrator.console._multi import labels
+from orchestrator.console._multi.facts import FATES, Facts, kind_of, workload_of
+from paxos.events import Line, line_id, narrate
+from paxos.events.narration import show
+
+_REPLIES: Final = frozenset({"promise", "accepted", "nack"})
+_PHASE_2: Final = frozenset({"accept", "accepted", "commit"})
+_INPUTS: Final = frozenset({"commands_received", "multi_timer_fired", "link_up", "node_started"})
+"""Besides the ``*_received`` events, those that can make a node act."""
+_SIDE_EFFECTS: Final = frozenset({"command_completed", "node_exited"})
+"""The orchestrator's events that a fault can cause before the fault itself is logged."""
+_MAX_REPORTED_COUNT: Final = 3
+
+
+@dataclass(eq=False, slots=True)
+class SlotRow(Row):
+    """A row of the flow. ``slot`` is set if it is a routine part of that slot's phase 2."""
+
+    slot: int | None = None
+
+
+class MultiFlow:
+    """The rows of a run.
+
+    Args:
+        events: the run's events in merged order.
+        required: the IDs of events that must have a row, even if their kind is usually hidden.
+    """
+
+    def __init__(self, events: Sequence[Line], facts: Facts, required: Collection[str]) -> None:
+        self._facts = facts
+        self._required = required
+        # Each step and each fault starts a section. Rows are grouped only within a section.
+        self._sections: list[list[SlotRow]] = [[]]
+        self._section = self._sections[0]
+        self._section_of: dict[object, int] = {}
+        self._groups: dict[tuple[int, str, str, str], SlotRow] = {}
+        self._has_step_just_started = False
+        self._fault_count = 0
+        self._down: set[str] = set()
+        # The latest crash, and the calls that have failed since the scenario last did something.
+        self._crash: SlotRow | None = None
+        self._failures: list[SlotRow] = []
+        self._unreached: dict[SlotRow, dict[str, str]] = {}
+        self._first_sends: dict[tuple[str, str, str], str] = {}
+        self._last_replies: dict[str, SlotRow] = {}
+        self._opened: dict[tuple[int, str], Line] = {}
+        self._votes: dict[tuple[int, str], set[str]] = {}
+        self._applied: dict[str, int] = {}
+        self._commands: dict[tuple[str, int], Line] = {}
+        self._open_calls: set[int] = set()
+        self._writes: Counter[tuple[str, int]] = Counter()
+        self._workloads: set[str] = set()
+        self._workload_slots: set[int] = set()
+        self._requests: dict[str, Line] = {}
+        for event in events:
+            self._add(event)
+        for row, fates in self._unreached.items():
+            for peer, fate in fates.items():
+                if fate:
+                    row.remarks.setdefault(fate, set()).add(peer)
+
+    def rows(self) -> Iterator[SlotRow]:
+        """Yield the rows in order."""
+        for section in self._sections:
+            yield from section
+
+    def _add(self, event: Line) -> None:
+        self._section = self._sections[self._place(event)]
+        row = self._message(event) or self._client(event) or self._change(event)
+        if row is None and line_id(event) in self._required:
+            row = self._note(narrate(event))
+        if row is not None:
+            row.events.add(line_id(event))
+        if event["node"] == "orchestrator" and event["event"] not in _SIDE_EFFECTS:
+            self._has_step_just_started = event["event"] == "step_started"
+            self._crash = row if row is not None and row.text in _CRASHES.values() else None
+            self._failures = []
+
+    def _place(self, event: Line) -> int:
+        """Return an event's section. A message stays with the step that caused it."""
+        name, node, latest = event["event"], event["node"], len(self._sections) - 1
+        section = self._section_of.get(node, 0)
+        if name == "message_released":
+            self._section_of[event["message"]] = latest
+        elif node == "orchestrator" or name in _INPUTS:
+            section = latest
+        elif kind_of(event, "_received"):
+            section = max(section, self._section_of.get(event.get("cause"), latest))
+        self._section_of[node] = self._section_of[line_id(event)] = section
+        return section
+
+    def _append(self, row: SlotRow) -> SlotRow:
+        self._section.append(row)
+        return row
+
+    def _note(self, text: str, kind: Kind = Kind.NOTE) -> SlotRow:
+        return self._append(SlotRow(kind, text))
+
+    def _group(self, row: SlotRow, *, moves: bool = False) -> SlotRow:
+        """Merge a row into an equal one of this section, which may move to the end."""
+        kept = self._groups.setdefault((id(self._section), row.hub, row.text, row.fate), row)
+        kept.peers |= row.peers
+        if kept is not row and moves:
+            self._section.remove(kept)
+        return self._append(kept) if kept is row or moves else kept
+
+    # --- messages ---------------------------------------------------------------------
+
+    def _message(self, event: Line) -> SlotRow | None:
+        if kind := kind_of(event, "_sent"):
+            return self._sent(event, kind)
+        if kind := kind_of(event, "_received"):
+            return self._received(event, kind)
+        sent = self._facts.sent.get(event["message"]) if event["event"] in FATES else None
+        kind = sent and kind_of(sent, "_sent")
+        if sent is None or kind not in _REPLIES or self._is_hidden(sent, kind):
+            return None
+        row = self._row(sent, kind, sent["node"], sent["to"])
+        row.fate = FATES[event["event"]]
+        row = self._group(row)
+        row.remarks[row.fate] = set()
+        row.messages.add(event["message"])
+        return row
+
+    def _sent(self, sent: Line, kind: str) -> SlotRow | None:
+        facts, name, peer = self._facts, line_id(sent), sent["to"]
+        if kind in {"entries", "snapshot"} and name in facts.useful:
+            self._show_request_for_slots(sent)
+        elif kind not in {"prepare", "accept", "forward"}:
+            return None
+        if self._is_hidden(sent, kind):
+            return None
+        row = self._row(sent, kind, sent["node"], peer)
+        first = self._first_sends.setdefault((row.hub, row.text, peer), name)
+        if kind != "forward" and self._section_of[first] != self._section_of[name]:
+            # The leader repeats a message until it is answered. Show the copy that got through.
+            if first in facts.received or name not in facts.received:
+                return None
+            self._first_sends[row.hub, row.text, peer] = name
+        elif kind == "forward" and self._is_new_forward(sent):
+            self._groups.pop((id(self._section), row.hub, row.text, ""), None)
+        row = self._group(row)
+        row.messages.add(name)
+        fate = facts.fates.get(name, "")
+        if not fate and self._fault_count and name not in facts.received and peer not in self._down:
+            fate = "never reached"
+        fates = self._unreached.setdefault(row, {})
+        fates[peer] = fate and fates.get(peer, fate)
+        return row
+
+    def _is_new_forward(self, sent: Line) -> bool:
+        """Return whether a Forward starts a row, rather than continuing a broadcast."""
+        last = self._section[-1] if self._section else None
+        return last is None or last.hub != sent["node"] or sent["to"] in last.peers
+
+    def _show_request_for_slots(self, reply: Line) -> None:
+        request = self._requests.get(reply["node"])
+        if request is not None and request["source"] == reply["to"] and request.get("lacks"):
+            row = self._group(self._row(request, "have", reply["to"], reply["node"]))
+            row.messages |= {request["cause"]} if "cause" in request else set()
+
+    def _received(self, event: Line, kind: str) -> SlotRow | None:
+        self._requests[event["node"]] = event
+        self._last_replies.pop(event["node"], None)
+        is_shown = (
+            kind == "nack"
+            or (kind in _REPLIES and "ignored" not in event)
+            or (kind == "commit" and event.get("cause") in self._facts.useful)
+        )
+        if not is_shown or self._is_hidden(event, kind):
+            return None
+        row = self._row(event, kind, event["source"], event["node"])
+        row = self._last_replies[event["node"]] = self._group(
+            row, moves=kind in {"promise", "accepted"}
+        )
+        row.messages |= {event["cause"]} if "cause" in event else set()
+        return row
+
+    def _is_hidden(self, event: Line, kind: str) -> bool:
+        """Return whether a message serves only a workload."""
+        if line_id(event) in self._required:
+            return False
+        if kind == "forward":
+            return bool(self._workloads) and not self._open_calls
+        return kind in _PHASE_2 and event["slot"] in self._workload_slots
+
+    def _row(self, event: Line, kind: str, source: str, to: str) -> SlotRow:
+        is_reply = kind in _REPLIES
+        hub, peer = (to, source) if is_reply else (source, to)
+        row = SlotRow(Kind.MESSAGE, self._message_text(event, kind), None, hub, is_reply)
+        row.peers.add(peer)
+        opened = self._opened.get((event["slot"], event.get("ballot", "")))
+        if kind in _PHASE_2 and opened is not None and opened["origin"] == "clients":
+            row.slot = event["slot"]
+        return row
+
+    def _message_text(self, event: Line, kind: str) -> str:
+        slot, ballot = event["slot"], event.get("ballot")
+        match kind:
+            case "prepare":
+                return f"Prepare({ballot}) for all slots from {slot}"
+            case "promise":
+                return f"Promise({ballot}), {self._report_text(event)}"
+            case "accept":
+                return f"Accept({ballot}, slot {slot}, {self._facts.label(event['value'])})"
+            case "nack":
+                return f"Nack({ballot}), already promised {event['promised']}"
+            case "forward":
+                return f"Forward({labels.counted(event['command_count'], 'command')})"
+            case _:
+                contents = {
+                    "accepted": f"{ballot}, slot {slot}",
+                    "commit": f"{ballot}, up to slot {slot}",
+                    "entries": f"chosen values of {labels.slot_range(slot, event.get('last', 0))}",
+                    "snapshot": f"the store after slot {slot}",
+                    "have": f"up to slot {slot}" if slot else "no slots",
+                }
+                return f"{kind.title()}({contents[kind]})" + ", asks for more" * (kind == "have")
+
+    def _report_text(self, promise: Line) -> str:
+        pairs = promise["accepted"]
+        if len(pairs) > _MAX_REPORTED_COUNT:
+            return f"reports {len(pairs)} slots, {pairs[0]['slot']} to {pairs[-1]['slot']}"
+        reports = (
+            f"({one['ballot']}, slot {one['slot']}, {self._facts.label(one['value'])})"
+            for one in pairs
+        )
+        return f"reports {', '.join(reports)}" if pairs else "nothing accepted"
+
+    # --- clients ----------------------------------------------------------------------
+
+    def _client(self, event: Line) -> SlotRow | None:
+        match event["event"]:
+            case "command_invoked":
+                return self._invoked(event)
+            case "commands_received":
+                self._commands |= {(c["session"], c["number"]): c for c in event["commands"]}
+            case "commands_answered":
+                rows = [self._answered(event["node"], result) for result in event["results"]]
+                return next(filter(None, rows), None)
+            case "command_completed" if event["operation"] in self._open_calls:
+                self._open_calls.remove(event["operation"])
+                if event["outcome"] != "ok":
+                    self._failures.append(self._note(self._failure_text(event)))
+                    return self._failures[-1]
+            case _:
+                pass
+        return None
+
+    def _invoked(self, event: Line) -> SlotRow | None:
+        if workload := workload_of(event):
+            if workload in self._workloads:
+                return None
+            self._workloads.add(workload)
+            return self._note(self._facts.workload_summary(workload))
+        self._open_calls.add(event["operation"])
+        row = SlotRow(Kind.MESSAGE, labels.command_label(event), None, "client")
+        row.peers.add(event["to"])
+        if "session" in event:
+            name = event["session"], event["number"]
+            self._writes[name] += 1
+            if self._writes[name] > 1:
+                row.remarks["retry: same session and number"] = set()
+        return self._append(row)
+
+    def _answered(self, node: str, result: Line) -> SlotRow | None:
+        command = self._commands.get((result["session"], result["number"]))
+        if command is None or self._facts.workload_of_command(command):
+            return None
+        row = SlotRow(Kind.MESSAGE, labels.result_label(command, result), None, node)
+        row.peers.add("client")
+        if result.get("repeated"):
+            row.remarks["stored result"] = set()
+        return self._append(row)
+
+    def _failure_text(self, completed: Line) -> str:
+        call = self._facts.calls[completed["operation"]]
+        label, node = labels.command_label(call), call["to"]
+        if completed["outcome"] == "failed":
+            return f"{label} failed at {node}: {show('reason', completed.get('reason'))}."
+        return f"{label}: no result from {node}{'; outcome unknown' * (call['op'] != 'get')}."
+
+    # --- leaders, slots and faults ----------------------------------------------------
+
+    def _change(self, event: Line) -> SlotRow | None:
+        match event["event"]:
+            case "step_started":
+                self._sections.append([SlotRow(Kind.STEP, narrate(event))])
+                return self._sections[-1][0]
+            case "fault_applied" | "fault_undone" | "failpoint_hit":
+                return self._fault(event)
+            case "leader_elected":
+                return self._remark_on_reply(event, f"{event['node']} leads")
+            case "leader_resigned" | "epoch_started":
+                return self._note(narrate(event))
+            case "multi_recovered" | "checkpoint_persisted" | "snapshot_installed":
+                return self._storage(event)
+            case _:
+                return self._slot_change(event)
+
+    def _slot_change(self, event: Line) -> SlotRow | None:
+        match event["event"]:
+            case "slot_opened":
+                return self._slot_opened(event)
+            case "multi_persisted" if event["accepted"] is not None:
+                return self._voted(event)
+            case "slot_learned" if "acceptors" in event:
+                return self._chosen(event)
+            case "slot_applied":
+                self._applied[event["node"]] = event["slot"]
+            case _:
+                pass
+        return None
+
+    def _slot_opened(self, event: Line) -> SlotRow | None:
+        node, slot = event["node"], event["slot"]
+        self._opened[slot, event["ballot"]] = event
+        if self._facts.workload_of_batch(event["value"]):
+            self._workload_slots.add(slot)
+            return None
+        self._workload_slots.discard(slot)
+        if event["origin"] == "gap":
+            return self._note(
+                f"No Promise reported slot {slot}: {node} fills the gap with a no-op."
+            )
+        if event["origin"] == "reported":
+            label = self._facts.label(event["value"])
+            return self._note(
+                f"{node} must propose {label} in slot {slot} again: it may be chosen."
+            )
+        return None
+
+    def _voted(self, event: Line) -> SlotRow | None:
+        """Point out a value that is chosen although its leader never finds out."""
+        facts, slot, ballot = self._facts, event["slot"], event["accepted"]["ballot"]
+        votes = self._votes.setdefault((slot, ballot), set())
+        is_new = event["node"] not in votes
+        votes.add(event["node"])
+        is_shown = (slot, ballot) not in facts.counted_votes and slot not in self._workload_slots
+        if not (is_new and is_shown and len(votes) == facts.quorum):
+            return None
+        text = f"Slot {slot} is chosen: {names(votes)} have accepted it. No node knows that yet."
+        return self._note(text, Kind.CHOSEN)
+
+    def _chosen(self, event: Line) -> SlotRow | None:
+        node, slot = event["node"], event["slot"]
+        row = self._remark_on_reply(event, "chosen")
+        if row is not None:
+            row.kind = Kind.CHOSEN
+            awaited = self._applied.get(node, slot) + 1
+            if slot > awaited and (awaited, event["ballot"]) not in self._facts.counted_votes:
+                self._note(f"{node} cannot apply slot {slot} before slot {awaited}.")
+        return row
+
+    def _remark_on_reply(self, event: Line, remark: str) -> SlotRow | None:
+        """Mark the reply that completed a quorum."""
+        row = self._last_replies.get(event["node"])
+        if row is not None:
+            count, total = len(event["acceptors"]), len(self._facts.members)
+            remark += " without a majority" * (count < self._facts.quorum)
+            row.remarks[f"{count} of {total}: {remark}"] = set()
+        return row
+
+    def _storage(self, event: Line) -> SlotRow | None:
+        node, slot = event["node"], event["slot"]
+        if event["event"] == "checkpoint_persisted":
+            if slot in self._workload_slots:
+                return None
+            text = f"wrote a checkpoint at slot {slot}"
+        elif event["event"] == "snapshot_installed":
+            self._applied[node] = slot
+            text = f"installed the snapshot and jumped to slot {slot}"
+        else:
+            self._applied[node] = slot
+            self._down.discard(node)
+            text = f"restarted from disk: {_disk_text(event)}"
+        return self._group(SlotRow(Kind.NOTE, text, peers={node}))
+
+    def _fault(self, event: Line) -> SlotRow | None:
+        fault, is_undone = event.get("fault", ""), event["event"] == "fault_undone"
+        if event.get("mechanism") == "failpoint":
+            return None
+        self._fault_count += -1 if is_undone else 1
+        # The rows of the affected messages show a rule for some kinds, and a restart has its own.
+        is_selective = fault in {"hold", "cut one way"} and "kinds" in event["detail"]
+        if (is_selective and not (is_undone and fault == "hold")) or (
+            is_undone and fault in _CRASHES
+        ):
+            return None
+        if fault in _CRASHES:
+            return self._crashed(_CRASHES[fault], event["targets"])
+        is_release = is_undone and fault == "hold"
+        row = SlotRow(
+            Kind.FAULT, "The held messages are released." if is_release else narrate(event)
+        )
+        if is_undone and self._has_step_just_started:
+            # A repair is logged once it is verified, which can be after its first effects.
+            self._sections[-1].insert(1, row)
+        else:
+            self._sections.append([row])
+        return row
+
+    def _crashed(self, text: str, nodes: list[str]) -> SlotRow:
+        self._down.update(nodes)
+        if self._crash is not None and self._crash.text == text:
+            self._crash.peers.update(nodes)
+            return self._crash
+        # A client notices a crash before the orchestrator has confirmed it.
+        noticed = [row for row in self._section if row in self._failures]
+        self._section[:] = [row for row in self._section if row not in noticed]
+        self._sections.append([SlotRow(Kind.FAULT, text, peers=set(nodes)), *noticed])
+        return self._sections[-1][0]
+
+
+def _disk_text(recovered: Line) -> str:
+    slots = [pair["slot"] for pair in recovered["accepted"]]
+    parts = [f"checkpoint at slot {recovered['slot']}" if recovered["slot"] else "no checkpoint"]
+    if slots and slots[-1] - slots[0] >= len(slots):
+        parts.append(f"accepted {len(slots)} of {labels.slot_range(slots[0], slots[-1])}")
+    elif slots:
+        parts.append(f"accepted {labels.slot_range(slots[0], slots[-1])}")
+    return ", ".join(parts)

@@ -1,0 +1,78 @@
+"""Short names for commands, batches, results and ranges of slots."""
+
+import re
+from collections.abc import Sequence
+from typing import Final
+
+from paxos.events import Line
+from paxos.events.narration import show
+
+_BARE: Final = re.compile(r"[A-Za-z0-9_./-]+")
+_MAX_CHARS: Final = 20
+_REFUSALS: Final = {
+    "store_full": "refused, the store is full",
+    "too_many_sessions": "refused, the store has no room for another session",
+    "superseded": "outcome unknown, its session has sent a later write",
+}
+
+
+def word(text: object) -> str:
+    """Return a key or a value: bare if it is one short word, or else quoted and shortened."""
+    if isinstance(text, dict):
+        return f"<{text['bytes']:,} bytes>"
+    text = str(text)
+    if len(text) > _MAX_CHARS:
+        return show("value", text[:_MAX_CHARS]) + "..."
+    return text if _BARE.fullmatch(text) else show("value", text)
+
+
+def counted(count: int, noun: str) -> str:
+    """Return a number with its noun, such as ``2 slots``."""
+    return f"{count:,} {noun}{'s' * (count != 1)}"
+
+
+def slot_range(first: int, last: int) -> str:
+    """Return ``slot 3`` or ``slots 3 to 5``."""
+    return f"slot {first}" if first == last else f"slots {first} to {last}"
+
+
+def command_label(command: Line) -> str:
+    """Return a command as a client would write it, such as ``put fruit=apple``."""
+    label = f"{word(command['op'])} {word(command['key'])}"
+    if "value" in command:
+        label += f"={word(command['value'])}"
+    elif command["op"] == "cas":
+        label += " (delete)"
+    if "compare" not in command:
+        return label
+    compare, expected = command["compare"], command.get("expected")
+    if compare == "value":
+        return f"{label} if {word(expected)}"
+    return f"{label} if {'missing' if expected == 0 else f'{word(compare)} is {word(expected)}'}"
+
+
+def batch_label(commands: Sequence[Line]) -> str:
+    """Return a batch's first command and the number of others, such as ``fruit=apple +3``."""
+    if not commands:
+        return "no-op"
+    first = {name: field for name, field in commands[0].items() if name != "compare"}
+    label = command_label(first).removeprefix("put ")
+    return label if len(commands) == 1 else f"{label} +{len(commands) - 1}"
+
+
+def result_label(command: Line, result: Line) -> str:
+    """Return a command with the result that a node replied, from ``commands_answered``."""
+    op, status = command["op"], result["status"]
+    held = word(result["entry"]["value"]) if "entry" in result else None
+    if status in _REFUSALS:
+        text = _REFUSALS[status]
+    elif status == "mismatch":
+        text = "not swapped" + (f", the value is {held}" if held else "")
+        text += "" if result["found"] else ", no such key"
+    elif op == "range":
+        text = counted(result.get("key_count", 0), "key")
+    elif op in {"get", "delete"} and not result["found"]:
+        text = "no such key"
+    else:
+        text = str(held) if op == "get" else f"ok, revision {result['revision']}"
+    return f"{command_label(command)}: {text}"

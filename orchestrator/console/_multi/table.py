@@ -1,0 +1,142 @@
+"""The closing table of a Multi-Paxos run: what each node has of each slot, and the store."""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from itertools import groupby
+from typing import Final
+
+from rich.text import Text
+
+from orchestrator.console._flow import names
+from orchestrator.console._multi.facts import Facts
+from orchestrator.console._multi.labels import counted, word
+from orchestrator.utils.wrapping import wrapped
+from paxos._multi.commands import Command
+from paxos._multi.store import Store
+from paxos.events import Line
+
+_MAX_ROW_COUNT: Final = 12
+"""With more rows than this, neighbouring slots that look alike on all nodes share a row."""
+_MAX_KEY_COUNT: Final = 10
+
+
+@dataclass(slots=True)
+class _Node:
+    """One node's replicated log, according to the events since its last start.
+
+    Attributes:
+        last: the last slot that its store includes.
+        jumps: each slot up to which it got the store in one piece, and how.
+        applied, accepted: the logged batch of each slot.
+    """
+
+    last: int = 0
+    jumps: list[tuple[int, str]] = field(default_factory=list)
+    applied: dict[int, object] = field(default_factory=dict)
+    accepted: dict[int, object] = field(default_factory=dict)
+    is_down: bool = False
+
+    def take(self, event: Line) -> None:
+        match event["event"]:
+            case "multi_recovered":
+                self.last, self.applied = event["slot"], {}
+                self.jumps = [(self.last, "checkpoint")]
+                self.accepted = {pair["slot"]: pair["value"] for pair in event["accepted"]}
+            case "snapshot_installed" | "epoch_started":
+                self.last = event["slot"]
+                self.jumps.append((self.last, "snapshot" if "digest" in event else "skipped"))
+            case "slot_applied":
+                self.last = event["slot"]
+                self.applied[self.last] = event["value"]
+            case "multi_persisted" if event["accepted"] is not None:
+                self.accepted[event["slot"]] = event["accepted"]["value"]
+            case _:
+                pass
+
+    def cell(self, slot: int, value: object) -> str:
+        if slot in self.applied:
+            return "applied" if self.applied[slot] == value else "DIFFERENT"
+        if slot <= self.last:
+            return next((how for last, how in self.jumps if slot <= last), "applied")
+        if slot in self.accepted:
+            return "accepted" if self.accepted[slot] == value else "other value"
+        return "-"
+
+
+def closing_table(events: Sequence[Line], facts: Facts, width: int) -> Iterator[Text]:
+    """Yield the table of slots and nodes, then the store that the applied slots produce."""
+    nodes = {name: _Node() for name in facts.members}
+    for event in events:
+        if event["node"] in nodes:
+            nodes[event["node"]].take(event)
+        if event["event"] == "node_exited" and event["of"] in nodes:
+            nodes[event["of"]].is_down = True
+        elif event["event"] == "node_started" and event["node"] in nodes:
+            nodes[event["node"]].is_down = False
+    applied = {one["slot"]: one["value"] for one in reversed(facts.of("slot_applied"))}
+    values = {one["slot"]: one["value"] for one in facts.of("slot_opened")} | applied
+    if not values:
+        return
+    yield Text("Replicated log at the end", "bold cyan")
+    yield from _aligned(_slot_rows(nodes, values, facts), list(nodes), width)
+    up = {name: node for name, node in nodes.items() if not node.is_down}
+    sentences = list(_stores(up, applied, facts))
+    if down := nodes.keys() - up.keys():
+        sentences.append(f"Down, and shown as before the crash: {names(down)}")
+    for sentence in sentences:
+        yield from map(Text, wrapped(sentence, width, "  ", "    "))
+
+
+def _slot_rows(nodes: dict[str, _Node], values: dict[int, object], facts: Facts) -> list[list[str]]:
+    cells = {slot: [node.cell(slot, values[slot]) for node in nodes.values()] for slot in values}
+    own = [slot for slot in sorted(values) if not facts.workload_of_batch(values[slot])]
+    single = set(own if len(own) <= _MAX_ROW_COUNT else own[:3] + own[-3:])
+
+    def likeness(slot: int) -> tuple[object, ...]:
+        return slot in single and slot, facts.workload_of_batch(values[slot]), cells[slot]
+
+    rows = []
+    for (is_single, workload, shown), group in groupby(sorted(values), likeness):
+        slots = list(group)
+        count = sum(len(facts.commands(values[slot]) or ()) for slot in slots)
+        label = "workload: " * bool(workload) + counted(count, "command")
+        span = str(slots[0]) if len(slots) == 1 else f"{slots[0]}-{slots[-1]}"
+        assert isinstance(shown, list), "it is an entry of `cells`"
+        rows.append([span, facts.label(values[slots[0]]) if is_single else label, *shown])
+    return rows
+
+
+def _aligned(rows: list[list[str]], nodes: list[str], width: int) -> Iterator[Text]:
+    """Yield the rows in columns. If they are too wide, nodes with equal columns share one."""
+    slots, batches, *cells = zip(*rows, strict=True)
+    fixed = [("slot", *slots), ("batch", *batches)]
+    columns = [*fixed, *((node, *own) for node, own in zip(nodes, cells, strict=True))]
+    if sum(max(map(len, column)) + 2 for column in columns) > width:
+        alike: dict[tuple[str, ...], list[str]] = {}
+        for node, own in zip(nodes, cells, strict=True):
+            alike.setdefault(own, []).append(node)
+        columns = [*fixed, *((names(group), *own) for own, group in alike.items())]
+    widths = [max(map(len, column)) for column in columns]
+    for number, row in enumerate(zip(*columns, strict=True)):
+        text = "".join(f"  {cell:<{size}}" for cell, size in zip(row, widths, strict=True))
+        yield Text(text.rstrip(), "" if number else "dim")
+
+
+def _stores(nodes: dict[str, _Node], applied: dict[int, object], facts: Facts) -> Iterator[str]:
+    """Replay the applied slots, and describe the store at each slot at which a node stopped."""
+    store, slots = Store(), sorted(applied, reverse=True)
+    if slots and slots[-1] != 1:
+        return
+    for last in sorted({node.last for node in nodes.values()}):
+        while slots and slots[-1] <= last:
+            commands = facts.commands(applied[slots.pop()])
+            if commands is None:
+                return
+            for command in commands:
+                store.run(Command(**command))
+        keys = sorted(store.entries)
+        shown = [f"{word(key)}={word(store.entries[key].value)}" for key in keys[:_MAX_KEY_COUNT]]
+        if more := len(keys) - len(shown):
+            shown.append(f"and {more:,} more")
+        holders = names([name for name, node in nodes.items() if node.last == last])
+        yield f"Store on {holders} (revision {store.revision}): {', '.join(shown) or 'empty'}"
