@@ -235,15 +235,27 @@ def scenario(
 @_SEED
 @_detail
 @JSON
+@click.option(
+    "--protocol",
+    type=click.Choice(["single", "multi"]),
+    default="single",
+    help="Run the scenarios of single-decree Paxos (the default) or of Multi-Paxos.",
+)
 def scenarios(
-    world: str | None, nodes: str | None, seed: int | None, detail: int, *, as_json: bool
+    world: str | None,
+    nodes: str | None,
+    seed: int | None,
+    detail: int,
+    *,
+    as_json: bool,
+    protocol: str = "single",
 ) -> None:
     """Run all built-in scenarios of correct Paxos, one after another."""
     with Loading():
         from orchestrator.cli.commands.scenario import run_scenarios
-        from orchestrator.scenarios.catalog import scenario_names
+        from orchestrator.scenarios.catalog import _multi_paths, scenario_names
 
-    names = scenario_names()
+    names = list(_multi_paths()) if protocol == "multi" else scenario_names()
     sys.exit(run_scenarios(names, world, _counts(nodes), None, detail, seed, as_json=as_json))
 
 

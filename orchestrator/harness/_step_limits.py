@@ -8,6 +8,7 @@ from typing import Final
 
 from orchestrator.backends._timeouts import WAIT_LIMIT_S
 from paxos.scenario import model as do
+from paxos.scenario._multi.actions import TIMEOUT_MS, Reply, Request, Retry, Workload
 
 _CLIENT_TIMEOUT_MS: Final = 120_000
 """A background proposal may have to outlast several restarts of nodes."""
@@ -19,7 +20,19 @@ def steps_for_real_nodes(scenario: do.Scenario) -> list[do.Step]:
     must_succeed = {
         one.of for one in expected if isinstance(one, do.Answer) and one.outcomes == ("ok",)
     }
-    return [_longer_limit(_longer_client_timeout(step, must_succeed)) for step in scenario.steps]
+    replies = (one.what for one in scenario.expectations if isinstance(one.what, Reply))
+    may_time_out = {one.of for one in replies if one.outcomes != ("ok",)}
+    steps = (_longer_request_timeout(step, may_time_out) for step in scenario.steps)
+    return [_longer_limit(_longer_client_timeout(step, must_succeed)) for step in steps]
+
+
+def _longer_request_timeout(step: do.Step, may_time_out: set[str]) -> do.Step:
+    action = step.action
+    if not isinstance(action, Request | Retry | Workload) or action.name in may_time_out:
+        return step
+    if action.timeout_ms != TIMEOUT_MS:
+        return step
+    return replace(step, action=replace(action, timeout_ms=_CLIENT_TIMEOUT_MS))
 
 
 def _longer_client_timeout(step: do.Step, must_succeed: set[str]) -> do.Step:

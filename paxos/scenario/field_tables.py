@@ -5,6 +5,11 @@ from itertools import groupby
 from typing import Final
 
 from paxos.scenario import contents, patterns, steps
+from paxos.scenario._multi import fields as multi_fields
+from paxos.scenario._multi.actions import MULTI
+from paxos.scenario._multi.protocols import verbs_of
+from paxos.scenario._multi.replies import REPLY
+from paxos.scenario._multi.verbs import OWN_VERBS
 from paxos.scenario.parse import EXPECTATION, FILE, MUST_HAPPEN
 from paxos.scenario.shapes import REQUIRED, Field, Shape
 from paxos.scenario.verb import Verb
@@ -62,9 +67,23 @@ def _paragraphs() -> Iterator[str]:
     yield from ("### Patterns", _table(patterns.OWN))
     yield (
         "Any other key names a field of the event, or a nested field such as "
-        "`accepted.value`. Its value is a condition:"
+        "`accepted.value` or `commands.0.key` (the first entry of a list). Its value is a condition:"
     )
     yield _rows(("Condition", "Matches if the field"), patterns.CONDITIONS.items())
+    yield from _multi_paragraphs()
+
+
+def _multi_paragraphs() -> Iterator[str]:
+    yield from ("### Multi-Paxos settings", _table(multi_fields.SETTINGS.fields))
+    yield from (
+        "### Multi-Paxos steps",
+        "With `protocol: multi`, these actions are added or differ from those above.",
+    )
+    for verb in (*OWN_VERBS.values(), verbs_of(MULTI)["deliver"], verbs_of(MULTI)["fire"]):
+        does = _does(verb).replace(" (Multi-Paxos)", "")
+        yield from (f"**`{verb.name}`**: {does}", _table(verb.fields))
+    yield from ("### Multi-Paxos expectations", "The only kind is `answer`, with these fields:")
+    yield _table(REPLY.fields)
 
 
 def _does(verb: Verb) -> str:

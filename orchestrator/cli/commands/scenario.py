@@ -14,7 +14,7 @@ from orchestrator.console.report import show_caught, show_next, show_places
 from orchestrator.harness.session import BRIEF, SCREEN, Session, counts_for, show_end
 from orchestrator.harness.variants import new_seed
 from orchestrator.results._stopped import StoppedResult
-from orchestrator.scenarios.catalog import broken_names
+from orchestrator.scenarios.catalog import _multi_paths, broken_names
 from orchestrator.scenarios.files import find_scenario, read_scenario
 from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
@@ -156,6 +156,9 @@ def _replay(names: Sequence[str], counts: Sequence[int], variant: str | None, se
         file = shlex.quote(os.path.relpath(os.path.realpath(names[0])))
         flags = (f"--{name.lower()} {value}" for name, value in given.items())
         return command(" ".join(["paxos-lab scenario", file, *flags]))
+    if len(names) > 1 and set(names) <= _multi_paths().keys():
+        flags = (f"--{name.lower()} {value}" for name, value in given.items())
+        return command(" ".join(["paxos-lab scenarios --protocol multi", *flags]))
     target = "scenarios" if len(names) > 1 else f"scenario-{names[0]}"
     return command(" ".join(["make", target, *(f"{name}={it}" for name, it in given.items())]))
 

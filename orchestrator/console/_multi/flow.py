@@ -13,8 +13,8 @@ from typing import Final
 from orchestrator.console._flow import _CRASHES, Kind, Row, names
 from orchestrator.console._multi import labels
 from orchestrator.console._multi.facts import FATES, Facts, kind_of, workload_of
+from orchestrator.console._multi.texts import disk_text, failure_text, message_text
 from paxos.events import Line, line_id, narrate
-from paxos.events.narration import show
 
 _REPLIES: Final = frozenset({"promise", "accepted", "nack"})
 _PHASE_2: Final = frozenset({"accept", "accepted", "commit"})
@@ -22,7 +22,6 @@ _INPUTS: Final = frozenset({"commands_received", "multi_timer_fired", "link_up",
 """Besides the ``*_received`` events, those that can make a node act."""
 _SIDE_EFFECTS: Final = frozenset({"command_completed", "node_exited"})
 """The orchestrator's events that a fault can cause before the fault itself is logged."""
-_MAX_REPORTED_COUNT: Final = 3
 
 
 @dataclass(eq=False, slots=True)
@@ -201,45 +200,12 @@ class MultiFlow:
     def _row(self, event: Line, kind: str, source: str, to: str) -> SlotRow:
         is_reply = kind in _REPLIES
         hub, peer = (to, source) if is_reply else (source, to)
-        row = SlotRow(Kind.MESSAGE, self._message_text(event, kind), None, hub, is_reply)
+        row = SlotRow(Kind.MESSAGE, message_text(event, kind, self._facts), None, hub, is_reply)
         row.peers.add(peer)
         opened = self._opened.get((event["slot"], event.get("ballot", "")))
         if kind in _PHASE_2 and opened is not None and opened["origin"] == "clients":
             row.slot = event["slot"]
         return row
-
-    def _message_text(self, event: Line, kind: str) -> str:
-        slot, ballot = event["slot"], event.get("ballot")
-        match kind:
-            case "prepare":
-                return f"Prepare({ballot}) for all slots from {slot}"
-            case "promise":
-                return f"Promise({ballot}), {self._report_text(event)}"
-            case "accept":
-                return f"Accept({ballot}, slot {slot}, {self._facts.label(event['value'])})"
-            case "nack":
-                return f"Nack({ballot}), already promised {event['promised']}"
-            case "forward":
-                return f"Forward({labels.counted(event['command_count'], 'command')})"
-            case _:
-                contents = {
-                    "accepted": f"{ballot}, slot {slot}",
-                    "commit": f"{ballot}, up to slot {slot}",
-                    "entries": f"chosen values of {labels.slot_range(slot, event.get('last', 0))}",
-                    "snapshot": f"the store after slot {slot}",
-                    "have": f"up to slot {slot}" if slot else "no slots",
-                }
-                return f"{kind.title()}({contents[kind]})" + ", asks for more" * (kind == "have")
-
-    def _report_text(self, promise: Line) -> str:
-        pairs = promise["accepted"]
-        if len(pairs) > _MAX_REPORTED_COUNT:
-            return f"reports {len(pairs)} slots, {pairs[0]['slot']} to {pairs[-1]['slot']}"
-        reports = (
-            f"({one['ballot']}, slot {one['slot']}, {self._facts.label(one['value'])})"
-            for one in pairs
-        )
-        return f"reports {', '.join(reports)}" if pairs else "nothing accepted"
 
     # --- clients ----------------------------------------------------------------------
 
@@ -255,7 +221,7 @@ class MultiFlow:
             case "command_completed" if event["operation"] in self._open_calls:
                 self._open_calls.remove(event["operation"])
                 if event["outcome"] != "ok":
-                    self._failures.append(self._note(self._failure_text(event)))
+                    self._failures.append(self._note(failure_text(event, self._facts)))
                     return self._failures[-1]
             case _:
                 pass
@@ -286,13 +252,6 @@ class MultiFlow:
         if result.get("repeated"):
             row.remarks["stored result"] = set()
         return self._append(row)
-
-    def _failure_text(self, completed: Line) -> str:
-        call = self._facts.calls[completed["operation"]]
-        label, node = labels.command_label(call), call["to"]
-        if completed["outcome"] == "failed":
-            return f"{label} failed at {node}: {show('reason', completed.get('reason'))}."
-        return f"{label}: no result from {node}{'; outcome unknown' * (call['op'] != 'get')}."
 
     # --- leaders, slots and faults ----------------------------------------------------
 
@@ -387,7 +346,7 @@ class MultiFlow:
         else:
             self._applied[node] = slot
             self._down.discard(node)
-            text = f"restarted from disk: {_disk_text(event)}"
+            text = f"restarted from disk: {disk_text(event)}"
         return self._group(SlotRow(Kind.NOTE, text, peers={node}))
 
     def _fault(self, event: Line) -> SlotRow | None:
@@ -424,13 +383,3 @@ class MultiFlow:
         self._section[:] = [row for row in self._section if row not in noticed]
         self._sections.append([SlotRow(Kind.FAULT, text, peers=set(nodes)), *noticed])
         return self._sections[-1][0]
-
-
-def _disk_text(recovered: Line) -> str:
-    slots = [pair["slot"] for pair in recovered["accepted"]]
-    parts = [f"checkpoint at slot {recovered['slot']}" if recovered["slot"] else "no checkpoint"]
-    if slots and slots[-1] - slots[0] >= len(slots):
-        parts.append(f"accepted {len(slots)} of {labels.slot_range(slots[0], slots[-1])}")
-    elif slots:
-        parts.append(f"accepted {labels.slot_range(slots[0], slots[-1])}")
-    return ", ".join(parts)

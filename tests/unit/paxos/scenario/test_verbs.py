@@ -38,7 +38,7 @@ def test_bundled_scenario_matches_the_schema_and_round_trips(path):
     scenario, data = read_with_data(path)
     SCHEMA.validate(data)
     members = tuple(f"n{n + 1}" for n in range(min(scenario.node_counts)))
-    names = Names(members, scenario.instances, scenario.manual)
+    names = Names(members, scenario.instances, scenario.manual, protocol=scenario.protocol)
     for step in scenario.steps:
         assert read_step(write_step(step, names), names) == step
 
