@@ -10,13 +10,14 @@ from tempfile import TemporaryFile
 from typing import Any, Final
 
 from paxos.checker import Run, Verdict, check_lines, load_run, log_files, run_told, whole_lines
+from paxos.checker._multi.kinds import is_multi
 from paxos.checker._shards.history import load_spooled
 from paxos.checker._shards.results import judge_and_explain_in_shards, judge_in_shards
 from paxos.checker.log import Log
 from paxos.checker.reader import load
 from paxos.checker.sources import GZ
 from paxos.checker.verdict import judge
-from paxos.checker.why import ALSO, explain, explain_log
+from paxos.checker.why import ALSO, LIMIT, _check_and_explain_slots, explain, explain_log
 from paxos.conformance import (
     SKIPPED,
     Conformance,
@@ -111,6 +112,16 @@ def _rules_of_path(*paths: str | Path) -> tuple[Verdict, dict[str, Any]]:
         return by_the_rules(load(*paths, also=ALSO))
     with TemporaryFile() as file:
         return judge_and_explain_in_shards(load_spooled(paths, file, ALSO), file, _SHARD_EVENTS)
+
+
+def _why_of_slot(slot: int, *paths: str | Path) -> dict[str, Any] | None:
+    """Return all explanations of one slot, or ``None`` if the log is not of Multi-Paxos."""
+    with TemporaryFile() as file:
+        is_long = _is_long(log_files(*paths))
+        log = load_spooled(paths, file) if is_long else load(*paths)
+        if not is_multi(log) or log.is_mixed:
+            return None
+        return _check_and_explain_slots(log, file if is_long else None, LIMIT, slot)[1]
 
 
 def _is_long(files: list[Path]) -> bool:

@@ -286,7 +286,9 @@ def broken(detail: int, *, as_json: bool) -> None:
 @app.command()
 @click.argument("path", nargs=-1, type=click.Path(path_type=Path))
 @click.option(
-    "--why", metavar="EVENT", help="Explain why an event happened: an ID (n1/1/20), or all."
+    "--why",
+    metavar="EVENT",
+    help="Explain why an event happened: an ID (n1/1/20), a Multi-Paxos slot (slot:3), or all.",
 )
 @JSON
 def check(path: tuple[Path, ...], why: str | None, *, as_json: bool) -> None:

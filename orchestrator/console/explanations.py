@@ -1,5 +1,6 @@
 """The output of ``check --why``: the checker's explanations of one event, or of all events."""
 
+import re
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any, Final
@@ -7,11 +8,14 @@ from typing import Any, Final
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.wrapping import WIDTH, wrapped
 from paxos.checker import LogFormatError
+from paxos.checker._multi.kinds import is_multi
 from paxos.checker.reader import load
 from paxos.checker.why import ALSO, explain_log
 from paxos.events.rules import rule_label
+from paxos.judging import _why_of_slot
 
 ALL: Final = "all"
+_SLOT: Final = re.compile(r"slot:([0-9]{1,18})")
 _INDENT: Final = " " * 13
 
 
@@ -20,11 +24,13 @@ def why_text(paths: Sequence[str | Path], wanted: str, width: int = WIDTH) -> st
 
     Args:
         paths: as for ``check``.
-        wanted: an event ID such as ``n1/2/41``, or ``all``.
+        wanted: an event ID such as ``n1/2/41``, a slot such as ``slot:3``, or ``all``.
 
     Raises:
         LabError: the paths are not a log, or there is no explanation for that event.
     """
+    if slot := _SLOT.fullmatch(wanted):
+        return _slot_text(paths, int(slot[1]), width)
     try:
         log = load(*paths, also=ALSO)
     except LogFormatError as error:
@@ -33,22 +39,39 @@ def why_text(paths: Sequence[str | Path], wanted: str, width: int = WIDTH) -> st
         raise LabError("cannot explain this log: it mixes several runs; check each run separately")
     found = explain_log(log)
     whys = [why for why in found["whys"] if wanted in {ALL, why["line"], *why["also"]}]
-    rows = [_row(why, width) for why in whys]
+    has_slots = is_multi(log)
+    rows = [_row(why, width, has_slots=has_slots) for why in whys]
     if not whys and wanted != ALL:
         cited = [why for why in found["whys"] if wanted in why["events"]]
         if not cited:
             raise LabError(
                 f"there is no explanation for the event {wanted!r}; `--why all` lists the events that have one"
             )
-        rows = [f"{wanted} is evidence for:", *(_row(why, width) for why in cited)]
+        rows = [
+            f"{wanted} is evidence for:",
+            *(_row(why, width, has_slots=has_slots) for why in cited),
+        ]
     left_out = sum(found["left_out"].values())
     if wanted == ALL and left_out:
         rows.append(f"and {left_out:,} more")
     return "\n".join(rows)
 
 
-def _row(why: dict[str, Any], width: int) -> str:
+def _slot_text(paths: Sequence[str | Path], slot: int, width: int) -> str:
+    try:
+        found = _why_of_slot(slot, *paths)
+    except LogFormatError as error:
+        raise LabError(str(error)) from error
+    if found is None:
+        raise LabError("only the log of one Multi-Paxos run has slots; give an event ID or `all`")
+    if not found["whys"]:
+        raise LabError(f"no event of slot {slot} has an explanation; `--why all` lists the slots")
+    return "\n".join([f"Slot {slot}:", *(_row(why, width) for why in found["whys"])])
+
+
+def _row(why: dict[str, Any], width: int, *, has_slots: bool = False) -> str:
+    slot = f"slot {why['instance']}: " if has_slots and why["instance"] else ""
     sign = " " if why["ok"] else "!"
     rule = f" [{rule_label(why['rule'])}]" if why["rule"] else ""
-    text = f"{why['line']:<10} {sign} {why['sentence']}{rule}"
+    text = f"{why['line']:<10} {sign} {slot}{why['sentence']}{rule}"
     return "\n".join(wrapped(text, width, later=_INDENT))

@@ -160,9 +160,10 @@ class _Known:
     def __init__(self, writers: dict[str, list[Line]]) -> None:
         self.asked: dict[int, str] = {}
         for line in writers[_LAB]:
-            if line["event"] == "propose_invoked":
+            if line["event"] in {"propose_invoked", "command_invoked"}:
                 self.asked.setdefault(line["operation"], line_id(line))
         requests: dict[tuple[str, int, int], str] = {}
+        calls: dict[tuple[str, str, int], list[str]] = {}
         self.answers: dict[str, tuple[str, Key]] = {}
         self.released: dict[str, tuple[str, Key]] = {}
         for node, own in writers.items():
@@ -176,6 +177,20 @@ class _Known:
                         self.answers.setdefault(cause, (node, key_of(line)))
                 elif event == "message_released" and line["message"] is not None:
                     self.released.setdefault(line["message"], (node, key_of(line)))
+                elif event in {"commands_received", "commands_answered"}:
+                    self._follow_commands(line, calls)
+
+    def _follow_commands(self, line: Line, calls: dict[tuple[str, str, int], list[str]]) -> None:
+        """Note the Multi-Paxos calls that an event receives, or the answer to those it answers."""
+        node = line["node"]
+        for command in line.get("commands", ()):
+            if "cause" in command:
+                name = f"{node}/{line['incarnation']}", command["session"], command["number"]
+                calls.setdefault(name, []).append(command["cause"])
+        for result in line.get("results", ()):
+            name = f"{node}/{line['incarnation']}", result["session"], result["number"]
+            for cause in calls.pop(name, ()):
+                self.answers.setdefault(cause, (node, key_of(line)))
 
 
 class _Merge:
@@ -221,7 +236,10 @@ class _Merge:
         more = self._known.released.get(line.get("cause", ""))
         # A client with a definite outcome received the node's reply. A client with an
         # unknown outcome may not have.
-        if line["event"] == "propose_completed" and line["outcome"] != "unknown":
+        if (
+            line["event"] in {"propose_completed", "command_completed"}
+            and line["outcome"] != "unknown"
+        ):
             more = self._known.answers.get(self._known.asked.get(line["operation"], ""))
         return found if more is None else [*found, more]
 

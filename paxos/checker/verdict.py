@@ -324,9 +324,10 @@ class Verdict:
                 rows.append(f"{label}: no value is chosen")
                 continue
             acceptors = show("acceptors", sorted(chosen.acceptances, key=node_key))
+            value = (self._multi and self._multi.labels.get(number)) or show("value", chosen.value)
             rows.append(
                 _wrapped(
-                    f"{label}: {show('value', chosen.value)} is chosen at {chosen.ballot}, "
+                    f"{label}: {value} is chosen at {chosen.ballot}, "
                     f"accepted by {acceptors} ({line_id(chosen.moment)})",
                     width,
                     "  ",

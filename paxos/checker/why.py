@@ -22,8 +22,9 @@ from typing import IO, Any, Final
 
 from paxos.checker import facts
 from paxos.checker._evidence import Evidence
-from paxos.checker._multi.check import Checked, check
+from paxos.checker._multi.check import Checked, OnShard, check
 from paxos.checker._multi.kinds import is_multi
+from paxos.checker._multi.projection import Slot
 from paxos.checker._multi.slot_history import SlotHistory
 from paxos.checker.history import (
     Chosen,
@@ -196,13 +197,13 @@ def explain_log(log: Log, limit: int = LIMIT) -> dict[str, Any]:
 
 
 def _check_and_explain_slots(
-    log: Log, file: IO[bytes] | None, limit: int
+    log: Log, file: IO[bytes] | None, limit: int, only: int | None = None
 ) -> tuple[Checked, dict[str, Any]]:
-    """Check a Multi-Paxos log, and explain each slot through its projection."""
+    """Check a Multi-Paxos log, and explain each slot, or ``only`` one, through its projection."""
     attempts: list[_SlotExplanations] = []
 
-    def start() -> Callable[[list[Judged]], None]:
-        attempts[:] = [_SlotExplanations(limit)]
+    def start() -> OnShard:
+        attempts[:] = [_SlotExplanations(limit, only)]
         return attempts[0].add_shard
 
     checked = check(log, file, start)
@@ -213,36 +214,44 @@ def _check_and_explain_slots(
 class _SlotExplanations:
     """The most informative explanations of the slots so far. ``instance`` is the slot."""
 
-    def __init__(self, limit: int) -> None:
-        self._limit = limit
+    def __init__(self, limit: int, only: int | None) -> None:
+        self._limit, self._only = limit, only
         self._counts: Counter[str] = Counter()
         # The rank of each explanation, the index of its event in the merged log, and its JSON.
         self._kept: list[tuple[tuple[bool, int], int, Any]] = []
 
-    def add_shard(self, slots: list[Judged]) -> None:
+    def add_shard(self, slots: list[Slot], judge: Callable[[Slot], Judged]) -> None:
         answers: list[_Explanation] = []
         broadcasts: dict[Broadcast, list[str]] = {}
-        for judged in slots:
+        histories: dict[int, History] = {}
+        for judged in (judge(slot) for slot in slots if self._only in {None, slot.number}):
             answers += _answers(judged)
+            histories |= dict.fromkeys(judged.history.instances, judged.history)
             broadcasts |= _broadcasts(judged.history)
-        self._add(answers, broadcasts)
+
+        def as_json(answer: _Explanation) -> dict[str, Any]:
+            found, history = _as_json(answer, broadcasts), histories[answer.instance]
+            assert isinstance(history, SlotHistory), "it is that of a slot"
+            return found | {"sentence": history.reworded(found["sentence"])}
+
+        self._add(answers, as_json)
 
     def add_violations(self, violations: Iterable[Violation]) -> None:
         """Add the violations that the projection of no slot has shown."""
         known = {(one["line"], one["rule"]) for _, _, one in self._kept if not one["ok"]}
         new = [one for one in violations if (line_id(one.at), one.rule) not in known]
-        self._add([_of_violation(one) for one in new if one.rule in _LOG_RULES or one.part], {})
+        new = [one for one in new if one.rule in _LOG_RULES or one.part == "b"]
+        answers = [_of_violation(one) for one in new if self._only in {None, one.instance}]
+        self._add(answers, lambda answer: _as_json(answer, {}))
 
-    def _add(
-        self, answers: list[_Explanation], broadcasts: Mapping["Broadcast", list[str]]
-    ) -> None:
+    def _add(self, answers: list[_Explanation], as_json: Callable[[_Explanation], Any]) -> None:
         self._counts.update(answer.kind for answer in answers)
         ranked = self._kept + [
             ((one.is_ok, KINDS.index(one.kind)), one.place, one) for one in answers
         ]
         ranked.sort(key=itemgetter(0))
         self._kept = [
-            (rank, place, one if isinstance(one, dict) else _as_json(one, broadcasts))
+            (rank, place, one if isinstance(one, dict) else as_json(one))
             for rank, place, one in ranked[: self._limit]
         ]
 
@@ -324,8 +333,6 @@ def _of_violation(violation: Violation) -> _Explanation:
         kind = "recovered"
     elif violation.rule in _LOG_RULES:
         kind = _KIND_OF_LOG_RULE.get(violation.rule, "answer")
-    elif violation.at["event"].startswith("multi_"):
-        kind = "durable"
     else:
         kind = RULEBOOK[violation.rule].kind or _KIND_OF_EVENT[violation.at["event"]]
     return _Explanation(

@@ -76,6 +76,8 @@ def find_moment(
         raise WhatIfError(f"the log is invalid: {error}") from error
     if not merged:
         raise WhatIfError("the log is empty")
+    if known._multi is not None:
+        raise WhatIfError("whatif does not support Multi-Paxos, which this run used")
     if known.not_judged:
         raise WhatIfError(
             "this run was recorded from network traffic, which does not show what the "

@@ -88,7 +88,7 @@ class Indexer(Draft):
         value = line.get("value")
         if value is not None:
             self.value_of(value)
-        if line.get("accepted") is not None:
+        if isinstance(line.get("accepted"), dict):
             self.value_of(line["accepted"]["value"])
         sent = event.endswith("_sent")
         joins = sent and last is not None and _same_fan_out(last, line)

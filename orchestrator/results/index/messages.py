@@ -25,7 +25,8 @@ class Flights:
     def sent(self, line: Line, at: int, node: int, kind: str, answers: str) -> None:
         """Record a sent message. ``answers`` is the ID of the message it replies to, or ""."""
         instance = line.get("instance", 0)
-        accepted = line.get("accepted")
+        # A Multi-Paxos Promise has a list of pairs, for which there is no column.
+        accepted = line["accepted"] if isinstance(line.get("accepted"), dict) else None
         row = self._draft.flights
         place = len(row["sent"])
         row["sent"].append(at)

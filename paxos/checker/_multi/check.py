@@ -7,6 +7,7 @@ from typing import IO, Final
 
 from paxos.checker._multi import client_rules, store_rules
 from paxos.checker._multi.client_rules import ClientRules
+from paxos.checker._multi.kinds import SINGLE_DECREE, USED
 from paxos.checker._multi.node_rules import NodeRules
 from paxos.checker._multi.operations import Conflict, check_history
 from paxos.checker._multi.projection import Placed, Slot, project, slots_named
@@ -14,6 +15,7 @@ from paxos.checker._multi.shards import Shards, SpooledOrder
 from paxos.checker._multi.slot_history import (
     SLOT_RULES,
     Setting,
+    SlotHistory,
     apply_slot_rules,
     has_earlier_ballot,
 )
@@ -24,7 +26,7 @@ from paxos.checker._multi.tally import Tally
 from paxos.checker._shards.choices import PackedChoices
 from paxos.checker.facts import Fact
 from paxos.checker.gaps import ALL_RULES, Doubt, Gaps, doubts_of_other_runs
-from paxos.checker.history import Chosen, History, _find
+from paxos.checker.history import Chosen, History, _find, quoted
 from paxos.checker.judged import Judged
 from paxos.checker.log import ORCHESTRATOR, Log
 from paxos.checker.order import Order, name_at
@@ -34,9 +36,12 @@ from paxos.events.rules import _LOG_RULES
 
 RULE_NAMES: Final = (*SLOT_RULES, *_LOG_RULES)
 
+_LABEL_COUNT: Final = 5
+"""How many slots the text of a verdict lists."""
 _EARLIER: Final = "began before this log"
 _NO_MODEL: Final = "this log does not show all commands from slot 1 on"
-_SLOTS, _BALLOTS = "slot", "ballot"
+_SLOTS: Final = "slot"
+_BALLOTS: Final = "ballot"
 _OMISSIONS: Final = {
     # The noun for one and for many, and the sentence.
     _SLOTS: ("slot", "", "the earlier events of {} that " + _EARLIER),
@@ -59,8 +64,8 @@ _COVERAGE: Final[Mapping[str, tuple[str, Callable[[Line], bool]]]] = {
     "node_started": ("a node started again", lambda line: line["incarnation"] > 1),
 }
 
-OnShard = Callable[[list[Judged]], None]
-"""A callback that receives the evidence for explanations of each slot in a shard."""
+OnShard = Callable[[list[Slot], Callable[[Slot], Judged]], None]
+"""A callback that receives a shard's slots, and a function that finds a slot's evidence."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -102,25 +107,27 @@ def check(
     return checked
 
 
-def survey_of(log: Log) -> Survey:
+def _survey_of(log: Log) -> Survey:
     """Return an empty survey that knows where the nodes' logs begin."""
     return Survey(
         {
             node: (min(spans), spans[min(spans)].numbers[0])
             for node, spans in log.spans.items()
             if spans and node != ORCHESTRATOR
-        }
+        },
+        is_later_part=bool(log.run and log.run.previous_part),
     )
 
 
 class _Check:
     def __init__(self, log: Log, order: Order, gaps: Gaps, on_shard: OnShard | None) -> None:
         self._log, self._order, self._gaps, self._on_shard = log, order, gaps, on_shard
-        self._survey = survey_of(log)
+        self._survey = _survey_of(log)
         self._tally = Tally(order, gaps)
         self._setting = Setting(log, order, gaps, self._survey)
         self._store = StoreRules(self._tally, self._survey)
         self._doubts: list[Doubt] = []
+        self._labels: dict[int, str] = {}
         self._chosen = PackedChoices()
         self._coverage = Counter({"a value was chosen": 0})
         self._coverage.update({fact: 0 for fact, _ in _COVERAGE.values()})
@@ -147,6 +154,7 @@ class _Check:
                 operation_count,
                 tuple(self._omissions()),
                 conflicts if violations else {},
+                self._labels,
             ),
         )
 
@@ -154,8 +162,12 @@ class _Check:
         """Read the merged log once, with the rules that do not work slot by slot."""
         shards, survey = Shards(file), self._survey
         nodes, clients = NodeRules(self._tally), ClientRules(self._tally, survey)
+        stray: Line | None = None
         for placed in enumerate(self._merged()):
             line = placed[1]
+            if _is_misplaced(line):
+                stray = stray or line
+                continue
             survey.add(line)
             shards.add(placed)
             nodes.add(placed)
@@ -163,6 +175,9 @@ class _Check:
             if (fact := _COVERAGE.get(line["event"])) is not None:
                 self._coverage[fact[0]] += fact[1](line)
         clients.finish()
+        if stray is not None:
+            reason = f"{line_id(stray)} is not an event that its writer has in a Multi-Paxos run"
+            self._doubts.append(Doubt(ALL_RULES, reason))
         return shards
 
     def _check_shard(self, numbers: range, events: list[Placed]) -> None:
@@ -179,22 +194,25 @@ class _Check:
         for number in sorted(by_slot):
             self._store.check_slot(number, by_slot[number])
         if self._on_shard is not None:
-            self._on_shard([self._explained(slot) for slot in slots])
+            self._on_shard(slots, self._explained)
 
     def _check_slot(self, slot: Slot) -> None:
         tally = self._tally
         history, findings = apply_slot_rules(self._setting, slot)
         for found in findings:
             tally.checked[found.rule] += found.judged
-            tally.violations += map(self._with_real_events, found.violations)
+            tally.violations += [self._for_real_log(one, history) for one in found.violations]
             self._doubts += found.doubts
         if slot.began_earlier:
             tally.skipped.update((rule, _SLOTS) for rule in SLOT_RULES)
         elif has_earlier_ballot(slot, self._survey):
             tally.skipped["R4", _BALLOTS] += 1
         if slot.proposed or slot.opened:
-            self._chosen.add({slot.number: _first_choice(history, slot)})
-            self._coverage["a value was chosen"] += bool(history.instances[slot.number].chosen)
+            chosen = _first_choice(history, slot)
+            self._chosen.add({slot.number: chosen})
+            self._coverage["a value was chosen"] += chosen is not None
+            if chosen is not None and len(self._labels) < _LABEL_COUNT:
+                self._labels[slot.number] = history.reworded(quoted(chosen.value))
 
     def _explained(self, slot: Slot) -> Judged:
         facts: list[Fact] = []
@@ -205,10 +223,11 @@ class _Check:
         assert line is not None, "evidence consists of events of the log"
         return line
 
-    def _with_real_events(self, violation: Violation) -> Violation:
+    def _for_real_log(self, violation: Violation, history: SlotHistory) -> Violation:
         names = dict.fromkeys(map(line_id, violation.lines))
         lines = tuple(map(self._real, names))
-        return replace(violation, lines=lines, at=self._real(line_id(violation.at)))
+        at, sentence = self._real(line_id(violation.at)), history.reworded(violation.sentence)
+        return replace(violation, sentence=sentence, lines=lines, at=at)
 
     def _check_operations(self) -> tuple[int, dict[tuple[str, str], Conflict]]:
         tally = self._tally
@@ -256,6 +275,14 @@ class _Check:
                 end = name_at(node, own.ends_at)
                 reason = f"the disk of {node}, which went down at {end} and did not restart"
                 yield Omission(("R6",), reason)
+
+
+def _is_misplaced(line: Line) -> bool:
+    """Return whether an event is of single-decree Paxos, or a node's but by the orchestrator."""
+    event = line["event"]
+    if line["node"] == ORCHESTRATOR and event in USED:
+        return event not in {"command_invoked", "command_completed"}
+    return event in SINGLE_DECREE
 
 
 def _first_choice(history: History, slot: Slot) -> Chosen | None:

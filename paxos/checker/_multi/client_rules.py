@@ -2,10 +2,11 @@
 
 from typing import Final
 
+from paxos.checker._multi.labels import command_text, result_text
 from paxos.checker._multi.model import COMMAND_FIELDS, batch_text, can_run
 from paxos.checker._multi.projection import Placed
 from paxos.checker._multi.survey import Process, Survey, process_of
-from paxos.checker._multi.tally import Tally, command_text, result_text
+from paxos.checker._multi.tally import Tally
 from paxos.checker.history import value_key
 from paxos.events import Line, line_id
 

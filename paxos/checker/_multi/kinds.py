@@ -46,6 +46,12 @@ USED: Final = frozenset(
     }
 )
 
+SINGLE_DECREE: Final = frozenset(
+    {"propose_invoked", "propose_received", "state_recovered", "state_persisted", "value_learned"}
+    | {one.removeprefix("multi_") for one in PHASE_1 | PHASE_2}
+)
+"""Events that only single-decree Paxos has."""
+
 
 def epoch_of(slot: int) -> int:
     """Return the epoch of a slot."""
@@ -53,11 +59,11 @@ def epoch_of(slot: int) -> int:
 
 
 def is_multi(log: Log) -> bool:
-    """Return whether a log is of Multi-Paxos, going by each writer's first telling event."""
+    """Return whether a log is of Multi-Paxos. Each writer's first protocol event decides."""
     for lines in log.lines.values():
         for line in lines:
             if line["event"] in USED or line.get("protocol") == "multi":
                 return True
-            if "instance" in line:
+            if line["event"] in SINGLE_DECREE:
                 break
     return log.run is not None and log.run._protocol == "multi"

@@ -37,14 +37,14 @@ class Slot:
             real event. A ``value_learned`` keeps ``learned_from``, and has no acceptors if the
             log does not show who counted its quorum.
         began_earlier: whether some of the slot's events are from before the log began.
-        opened: the ballots at which a leader opened the slot in this log.
+        opened: the real ``slot_opened`` events.
         proposed: the ballots at which a value was proposed, with that value.
     """
 
     number: int
     events: list[Line] = field(default_factory=list)
     began_earlier: bool = False
-    opened: set[str] = field(default_factory=set)
+    opened: list[Line] = field(default_factory=list)
     proposed: dict[str, Any] = field(default_factory=dict)
 
 
@@ -117,7 +117,7 @@ class _Projection:
             if (handler := handlers.get(line["event"])) is not None:
                 handler(place, line)
         for slot in self._slots.values():
-            slot.began_earlier |= not slot.proposed.keys() <= slot.opened
+            slot.began_earlier |= not slot.proposed.keys() <= {one["ballot"] for one in slot.opened}
             slot.began_earlier &= self._survey.has_past
         return list(self._slots.values())
 
@@ -272,7 +272,7 @@ class _Projection:
     def _on_opened(self, place: int, line: Line) -> None:
         if (slot := self._slots.get(line["slot"])) is None:
             return
-        slot.opened.add(line["ballot"])
+        slot.opened.append(line)
         # A reported value is not a new request: validity traces it to the leader that made it.
         if line["origin"] != "reported":
             fields = {"request": line["seq"], "value": line["value"], "timeout_ms": 0}

@@ -6,6 +6,7 @@ from functools import cached_property
 from typing import Final
 
 from paxos.checker._multi.kinds import epoch_of
+from paxos.checker._multi.labels import with_batch_labels
 from paxos.checker._multi.projection import Slot
 from paxos.checker._multi.survey import Survey
 from paxos.checker.facts import Tell
@@ -15,7 +16,7 @@ from paxos.checker.log import Log
 from paxos.checker.order import START, Order
 from paxos.checker.rules import RULES
 from paxos.checker.rules.findings import Findings
-from paxos.events import Line, line_id
+from paxos.events import Line, line_id, node_key
 
 SLOT_RULES: Final = tuple(name for name in RULES if name != "R7")
 """R7 is about the answer to a proposal. For the answer to a command, L3 takes its place."""
@@ -103,6 +104,10 @@ class SlotHistory(History):
         survey = self._setting.survey
         return not self._is_partial and (node, line["incarnation"]) not in survey.joined_late
 
+    def reworded(self, sentence: str) -> str:
+        """Return a rule's sentence with this slot's batches in their short form."""
+        return with_batch_labels(sentence, self._slot.opened)
+
     @cached_property
     def _sent(self) -> dict[str, Line]:
         return {line_id(line): line for line in self._slot.events if "to" in line}
@@ -124,7 +129,7 @@ def has_earlier_ballot(slot: Slot, survey: Survey) -> bool:
 
 def apply_slot_rules(
     setting: Setting, slot: Slot, tell: Tell | None = None
-) -> tuple[History, list[Findings]]:
+) -> tuple[SlotHistory, list[Findings]]:
     """Apply the single-decree rules to a slot. The findings are in the order of ``SLOT_RULES``."""
     history = SlotHistory(setting, slot, is_partial=slot.began_earlier)
     _supply_quorums(history.instances[slot.number])
@@ -148,7 +153,10 @@ def _supply_quorums(instance: InstanceHistory) -> None:
             continue
         for chosen in instance.chosen:
             if chosen.value == line["value"]:
-                line["ballot"], line["acceptors"] = chosen.ballot, sorted(chosen.acceptances)
+                line["ballot"], line["acceptors"] = (
+                    chosen.ballot,
+                    sorted(chosen.acceptances, key=node_key),
+                )
                 break
 
 

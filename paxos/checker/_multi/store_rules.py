@@ -4,10 +4,11 @@ from collections import defaultdict
 from typing import Final
 
 from paxos.checker._multi.kinds import EPOCH_SLOT_COUNT
+from paxos.checker._multi.labels import command_text, name_text, result_text, with_batch_labels
 from paxos.checker._multi.model import Model, can_run, sha256
 from paxos.checker._multi.projection import Placed
 from paxos.checker._multi.survey import Survey, process_of
-from paxos.checker._multi.tally import Tally, command_text, name_text, result_text
+from paxos.checker._multi.tally import Tally
 from paxos.checker.history import quoted, value_key
 from paxos.events import Line, line_id
 
@@ -39,6 +40,7 @@ class StoreRules:
         self._model = Model()
         self._at = 0
         self._epoch_end: Line | None = None
+        self._opened: list[Line] = []
         self.has_lost_track = False
 
     def check_slot(self, slot: int, events: list[Placed]) -> None:
@@ -48,8 +50,9 @@ class StoreRules:
             event = placed[1]["event"]
             by_type["store" if event in _STORE_DEEDS else event].append(placed)
         applied = by_type["slot_applied"]
+        self._opened = [line for _, line in by_type["slot_opened"]]
         self._check_values(applied, by_type["slot_learned"])
-        opened = _opening(applied, by_type["slot_opened"])
+        opened = _opening(applied, self._opened)
         results = self._run(slot, applied, opened)
         self._check_stores(slot, by_type["store"] + by_type["epoch_started"])
         for placed in by_type["commands_answered"]:
@@ -65,15 +68,19 @@ class StoreRules:
             (place, line), first = placed, applied[0][1]
             process, value = process_of(line), value_key(line["value"])
             if value != value_key(first["value"]):
-                sentence = f"{_applied_text(first)}, but {_applied_text(line)}"
+                sentence = f"{self._applied_text(first)}, but {self._applied_text(line)}"
                 self._tally.broken("L1", "other value", placed, sentence, first)
             elif (
                 known.get((process, value), place) >= place
                 and process not in self._survey.joined_late
                 and self._tally.is_whole_until(line)
             ):
-                sentence = f"{_applied_text(line)}, but had not learned that it is chosen"
+                sentence = f"{self._applied_text(line)}, but had not learned that it is chosen"
                 self._tally.broken("L1", "not learned", placed, sentence)
+
+    def _applied_text(self, line: Line) -> str:
+        value = with_batch_labels(quoted(line["value"]), self._opened)
+        return f"{line['node']} applied {value} ({line_id(line)})"
 
     def _run(self, slot: int, applied: list[Placed], opened: Line | None) -> _Results | None:
         """Run a slot's commands and return their results, if the model is ready for that slot."""
@@ -82,7 +89,7 @@ class StoreRules:
         if slot <= self._at and (end := self._epoch_end) is not None:
             for placed in applied:
                 sentence = (
-                    f"{_applied_text(placed[1])}, but the epoch ended with slot {end['slot']}, "
+                    f"{self._applied_text(placed[1])}, but the epoch ended with slot {end['slot']}, "
                     f"which admitted a disk ({line_id(end)})"
                 )
                 self._tally.broken("L1", "past the end", placed, sentence, end)
@@ -170,13 +177,9 @@ class StoreRules:
             tally.broken("L3", "not in the log", placed, sentence, *evidence)
 
 
-def _opening(applied: list[Placed], opened: list[Placed]) -> Line | None:
+def _opening(applied: list[Placed], opened: list[Line]) -> Line | None:
     """Return the event that lists the commands of the value that was applied first."""
     if not applied:
         return None
     value = value_key(applied[0][1]["value"])
-    return next((line for _, line in opened if value_key(line["value"]) == value), None)
-
-
-def _applied_text(line: Line) -> str:
-    return f"{line['node']} applied {quoted(line['value'])} ({line_id(line)})"
+    return next((line for line in opened if value_key(line["value"]) == value), None)

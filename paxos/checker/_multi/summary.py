@@ -29,12 +29,14 @@ class Summary:
         operation_count: the answered operations that were checked for linearizability.
         conflicts: the operations that violate linearizability, by the ID of the violating event
             and the violation's sentence.
+        labels: the chosen batch of each of the first slots, in its short form.
     """
 
     slot_count: int
     operation_count: int
     omissions: tuple[Omission, ...]
     conflicts: Mapping[tuple[str, str], Conflict]
+    labels: Mapping[int, str]
 
     def scope(self) -> str:
         """Return a phrase such as ``12 slots, 30 operations``."""
@@ -44,8 +46,8 @@ class Summary:
         """Return the fields that only the ``verdict.json`` of a Multi-Paxos run has."""
         return {
             "protocol": "multi",
-            "slots": self.slot_count,
-            "operations": self.operation_count,
+            "slot_count": self.slot_count,
+            "operation_count": self.operation_count,
             "not_checked": [
                 {"rules": list(one.rules), "reason": one.reason} for one in self.omissions
             ],

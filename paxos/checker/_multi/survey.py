@@ -21,6 +21,7 @@ class Survey:
 
     Args:
         begins: the incarnation and ``seq`` of each node's first event in the log.
+        is_later_part: whether the log continues another part of the same run.
 
     Attributes:
         starts: the ``node_started`` of each process.
@@ -30,11 +31,11 @@ class Survey:
         proposing: the ballots that were used in phase 2, each with its epoch.
     """
 
-    def __init__(self, begins: dict[str, tuple[int, int]]) -> None:
+    def __init__(self, begins: dict[str, tuple[int, int]], *, is_later_part: bool = False) -> None:
         self._begins: dict[str, Key] = {node: key_at(*at) for node, at in begins.items()}
         self.starts: dict[Process, Line] = {}
         self.joined_late = {(node, at[0]) for node, at in begins.items() if at[1] > 1}
-        self.has_past = bool(self.joined_late)
+        self.has_past = is_later_part or bool(self.joined_late)
         self.begun: set[tuple[int, str]] = set()
         self.proposing: set[tuple[int, str]] = set()
         self._last_slots: dict[tuple[int, str], int] = {}
@@ -90,7 +91,7 @@ class Survey:
     def is_before_log(self, name: str) -> bool:
         """Return whether an event ID refers to an event from before the log began."""
         node, key = named(name)
-        return key < self._begins.get(node, 0)
+        return node not in self._begins or key < self._begins[node]
 
     def _named_disk(self, process: Process) -> str | None:
         start = self.starts.get(process)

@@ -1,4 +1,4 @@
-"""The findings of all rules for a Multi-Paxos log, and short descriptions for their sentences."""
+"""The findings of all rules for a Multi-Paxos log."""
 
 from collections import Counter
 from collections.abc import Hashable
@@ -56,35 +56,3 @@ class Tally:
         sentence = show("sentence", sentence)
         slot = slot or line.get("slot", 0)
         self.violations.append(Violation(rule, part, slot, sentence, lines, line, place))
-
-
-def name_text(command: Line) -> str:
-    """Format the name of a command or of its result."""
-    return f"command {command['number']} of session {show('value', command['session'])}"
-
-
-def command_text(command: Line) -> str:
-    """Format a command, for example ``put "a" = "1"``."""
-    value = f" = {show('value', command['value'])}" if "value" in command else ""
-    return f"{command['op']:.20} {show('value', command['key'])}{value}"
-
-
-def result_text(result: Line) -> str:
-    """Format a result of the store, or what a client received."""
-    parts = [f"{result.get('status', 'ok'):.40}"]
-    if "revision" in result:
-        parts.append(f"revision {result['revision']}")
-    if entry := result.get("entry"):
-        parts.append(
-            f"found {show('value', entry['value'])} (version {entry['version']}, "
-            f"created {entry['created']}, modified {entry['modified']})"
-        )
-    elif "value" in result:
-        parts.append(f"found {show('value', result['value'])}")
-    elif "key_count" in result:
-        parts.append(f"{result['key_count']} keys with the digest {result.get('digest', ''):.12}")
-    elif "found" in result:
-        parts.append("key found" if result["found"] else "nothing found")
-    if result.get("repeated"):
-        parts.append("as a repeat")
-    return f"[{', '.join(parts)}]"

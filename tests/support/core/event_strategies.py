@@ -62,9 +62,31 @@ _rules = st.fixed_dictionaries(
     },
 )
 _acceptors = st.fixed_dictionaries({"promised": _ballots, "accepted": st.none() | _proposals})
+_ints = st.integers(-1, 3) | st.just(2**53)
+_line_ids = st.sampled_from(("n1/1/1", "g2/3/417", "orchestrator/1/9"))
+_pairs = st.fixed_dictionaries({"slot": st.integers(1, 3), "ballot": _ballots, "value": _values})
+_name = {"session": _texts, "number": _ints}
+_ops = st.sampled_from(("put", "get", "delete", "cas", "range", "admit")) | _texts
+_commands = st.fixed_dictionaries(
+    _name | {"op": _ops, "key": _texts},
+    optional={
+        "value": _values,
+        "compare": st.just("value") | _texts,
+        "expected": _values | _ints,
+        "end": _texts,
+        "cause": _line_ids,
+    },
+)
+_entries = st.fixed_dictionaries(
+    {"value": _values, **dict.fromkeys(("created", "modified", "version"), _ints)}
+)
+_results = st.fixed_dictionaries(
+    _name | {"status": st.just("ok") | _texts, "revision": _ints, "found": st.booleans()},
+    optional={"entry": _entries, "key_count": _ints, "digest": _texts, "repeated": st.booleans()},
+)
 
 KINDS: dict[str, st.SearchStrategy[Any]] = {
-    "int": st.integers(-1, 3) | st.just(2**53),
+    "int": _ints,
     "instance": st.integers(1, 3),
     "bool": st.booleans(),
     "text": _texts,
@@ -74,11 +96,16 @@ KINDS: dict[str, st.SearchStrategy[Any]] = {
     "value": _values,
     "proposal": _proposals,
     "learned": _learned,
-    "line": st.sampled_from(("n1/1/1", "g2/3/417", "orchestrator/1/9")),
+    "line": _line_ids,
     "state": st.fixed_dictionaries({}, optional={"acceptor": _acceptors}),
     "fault": _faults,
     "rules": st.lists(_rules, max_size=3),
     "numbers": st.dictionaries(st.sampled_from(("fruit", "")), st.integers(1, 3)),
+    "slot": st.integers(0, 3),
+    "pairs": st.lists(_pairs, max_size=2),
+    "expected": _values | _ints,
+    "commands": st.lists(_commands, max_size=2),
+    "results": st.lists(_results, max_size=2),
     "object": st.just({"sides": [["n1"], ["n2"]]}) | st.just([]),
 }
 

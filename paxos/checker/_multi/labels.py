@@ -1,0 +1,67 @@
+"""Short descriptions of commands, results and batches, for the sentences of a verdict."""
+
+from collections import Counter
+from collections.abc import Iterable
+from typing import Final
+
+from paxos.checker.history import quoted
+from paxos.events import Line, logged_value, show
+
+_LISTED_COUNT: Final = 2
+"""How many commands of a batch are shown."""
+
+
+def name_text(command: Line) -> str:
+    """Format the name of a command or of its result."""
+    return f"command {command['number']} of session {show('value', command['session'])}"
+
+
+def command_text(command: Line) -> str:
+    """Format a command, for example ``put 'a' = '1'``."""
+    value = command.get("value")
+    if isinstance(value, str):
+        value = logged_value(value)
+    value = "" if value is None else f" = {quoted(value)}"
+    return f"{show('op', command['op']):.20} {show('value', command['key'])}{value}"
+
+
+def result_text(result: Line) -> str:
+    """Format a result of the store, or what a client received."""
+    parts = [f"{result.get('status', 'ok'):.40}"]
+    if "revision" in result:
+        parts.append(f"revision {result['revision']}")
+    if entry := result.get("entry"):
+        parts.append(
+            f"found {show('value', entry['value'])} (version {entry['version']}, "
+            f"created {entry['created']}, modified {entry['modified']})"
+        )
+    elif "value" in result:
+        parts.append(f"found {show('value', result['value'])}")
+    elif "key_count" in result:
+        parts.append(f"{result['key_count']} keys with the digest {result.get('digest', ''):.12}")
+    elif "found" in result:
+        parts.append("key found" if result["found"] else "nothing found")
+    if result.get("repeated"):
+        parts.append("as a repeat")
+    return f"[{', '.join(parts)}]"
+
+
+def with_batch_labels(sentence: str, opened: Iterable[Line]) -> str:
+    """Replace a slot's values in a sentence with their commands, such as ``[get 'a']``.
+
+    Args:
+        opened: the slot's ``slot_opened`` events. Two values that would look alike stay in full.
+    """
+    labels = {quoted(line["value"]): _label(line["commands"]) for line in opened}
+    counts = Counter(labels.values())
+    for text, label in labels.items():
+        if counts[label] == 1:
+            sentence = sentence.replace(text, label)
+    return sentence
+
+
+def _label(commands: list[Line]) -> str:
+    listed = [command_text(command) for command in commands[:_LISTED_COUNT]]
+    if len(commands) > _LISTED_COUNT:
+        listed.append(f"and {len(commands) - _LISTED_COUNT} more")
+    return f"[{', '.join(listed) or 'no-op'}]"
