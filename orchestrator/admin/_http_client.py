@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any, Final
 
 from orchestrator.utils._container import IN_CONTAINER
+from orchestrator.utils._protocols import SINGLE
 from orchestrator.utils.errors import LabError
 
 TOKEN_HEADER: Final = "X-Paxos-Lab-Token"  # noqa: S105 - the name of a header
@@ -28,6 +29,8 @@ class KeeperPlan:
         lender: the process ID of the web UI server that started the daemon, or 0. The daemon
             exits with that server, unless it has received a command from a terminal.
         unsafe: ``disk-faults`` or ``manual``. Nodes and disks are then created for this run only.
+        protocol: the protocol of the nodes that the daemon starts. Containers that are already
+            up keep theirs.
     """
 
     world: str
@@ -35,6 +38,7 @@ class KeeperPlan:
     port_base: int | None = None
     lender: int = 0
     unsafe: str = ""
+    protocol: str = field(default=SINGLE, kw_only=True)
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,6 +57,7 @@ class LiveClient:
     port: int
     token: str = field(repr=False)
     unsafe: str = ""
+    protocol: str = field(default=SINGLE, kw_only=True)
 
     @property
     def cluster(self) -> str:

@@ -25,6 +25,7 @@ from orchestrator.admin._http_client import KeeperPlan as KeeperPlan
 from orchestrator.admin._http_client import LiveClient as LiveClient
 from orchestrator.utils import interpreter
 from orchestrator.utils._container import IN_CONTAINER
+from orchestrator.utils._protocols import SINGLE, other_is_running
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import lock, writing
 from orchestrator.utils.paths import HOME_VARIABLE, Places
@@ -56,7 +57,11 @@ def noted(places: Places, holder: LiveClient) -> Iterator[Path]:
     path = Path(draft)
     try:
         lock(handle, fcntl.LOCK_EX)
-        os.write(handle, json.dumps(asdict(holder)).encode())
+        fields = asdict(holder)
+        if holder.protocol == SINGLE:
+            # Older releases reject a field that they do not know.
+            del fields["protocol"]
+        os.write(handle, json.dumps(fields).encode())
         path = path.rename(f"{draft}{suffix}")
         yield path
     finally:
@@ -162,6 +167,9 @@ def keep(places: Places, plan: KeeperPlan) -> LiveClient:
         found = keeper_of(places, plan.world, plan.node_count)
     if found is None:
         raise LabError(f"the daemon exited at once; check that {folder} supports file locks")
+    starts_nodes = plan.world == "local" or plan.unsafe
+    if starts_nodes and found.protocol != plan.protocol:
+        raise other_is_running(found.cluster, found.protocol, plan.protocol)
     if found.unsafe != plan.unsafe:
         how = f"with --{found.unsafe}" if found.unsafe else f"without --{plan.unsafe}"
         raise LabError(f"{found.cluster} are already running {how}; stop them with `make down`")

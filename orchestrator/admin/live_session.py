@@ -10,6 +10,7 @@ import click
 
 from orchestrator.admin.live_client import KeeperPlan, LiveClient, keep, keeper_of
 from orchestrator.console.spinner import waiting
+from orchestrator.utils._protocols import SINGLE
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
@@ -63,19 +64,21 @@ def as_seen_here(places: Places, holder: LiveClient, ended: Mapping[str, Any]) -
 
 @contextlib.contextmanager
 def borrowed(
-    places: Places, clusters: Iterable[tuple[str, int]], *, but_for: str = ""
+    places: Places, clusters: Iterable[tuple[str, int]], *, but_for: str = "", protocol: str = SINGLE
 ) -> Iterator[None]:
     """End the live runs on these clusters for the block, and restart the local ones afterwards.
 
     Args:
         clusters: the world and size of each cluster.
         but_for: a node that is about to be recovered, so its being down needs no confirmation.
+        protocol: a live run with the other protocol has other disks, and is left alone.
 
     Raises:
         LabError: injected faults are active, and the user did not agree to undo them.
     """
     real = [one for one in dict.fromkeys(clusters) if one[0] != "sim"]
     keepers = [found for one in real if (found := keeper_of(places, *one)) and not found.unsafe]
+    keepers = [keeper for keeper in keepers if keeper.protocol == protocol]
     for keeper in keepers:
         orders = [one for one in keeper.look()["standing"] if one != f"{but_for} is down"]
         if orders:
@@ -103,7 +106,7 @@ def _confirm_undo(keeper: LiveClient, orders: list[str]) -> None:
 
 def _restart_daemon(places: Places, keeper: LiveClient) -> None:
     try:
-        keep(places, KeeperPlan(keeper.world, keeper.node_count, keeper.port_base))
+        keep(places, KeeperPlan(keeper.world, keeper.node_count, keeper.port_base, protocol=keeper.protocol))
     except LabError as error:
         # This error must not replace the verdict of the run that used the cluster.
         tell(f"The {keeper.cluster} could not be restarted: {error}.", aside=True)

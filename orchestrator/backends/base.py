@@ -7,12 +7,13 @@ their names in the log (``n1``).
 """
 
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import StrEnum
 from pathlib import Path
 from typing import Any, Protocol
 
 from orchestrator.backends.membership import Membership
+from orchestrator.utils._protocols import MULTI, SINGLE, node_environment
 from paxos.events import Line
 from paxos.lab.world import Exit
 from paxos.scenario import Scenario
@@ -37,6 +38,8 @@ class Unsafe:
         faults: whether disk syncs can be made to fail.
         apart: the name of a run that injects disk faults and so gets a cluster to itself.
         classes: a Python file with custom roles. A scenario cannot set this.
+        protocol: the protocol of that separate cluster. A Multi-Paxos scenario always gets
+            one, because its replicated log must start at slot 1.
     """
 
     variant: str = ""
@@ -44,17 +47,22 @@ class Unsafe:
     faults: bool = False
     apart: str = ""
     classes: str = ""
+    protocol: str = field(default=SINGLE, kw_only=True)
 
     @classmethod
     def of(cls, scenario: Scenario) -> "Unsafe":
         """Return the settings that a scenario needs."""
         faults = any(isinstance(step.action, DiskFault) for step in scenario.steps)
-        return cls(scenario.variant or "", scenario.manual, faults, scenario.name if faults else "")
+        protocol = getattr(scenario, "protocol", SINGLE)
+        apart = scenario.name if faults or protocol == MULTI else ""
+        return cls(scenario.variant or "", scenario.manual, faults, apart, protocol=protocol)
 
     @classmethod
-    def live(cls, flag: str) -> "Unsafe":
+    def live(cls, flag: str, *, protocol: str = SINGLE) -> "Unsafe":
         """Return the settings of a live run; ``flag`` is ``disk-faults``, ``manual`` or empty."""
-        return cls(manual=flag == "manual", faults=True, apart="live") if flag else SAFE
+        if not flag:
+            return SAFE
+        return cls(manual=flag == "manual", faults=True, apart="live", protocol=protocol)
 
     def __bool__(self) -> bool:
         return self != SAFE
@@ -73,6 +81,7 @@ class Unsafe:
             "PAXOS_UNSAFE_CLASSES": self.classes,
             "PAXOS_UNSAFE_MANUAL": "yes" if self.manual else "",
             "PAXOS_UNSAFE_FAULTS": "yes" if self.faults else "",
+            **node_environment(self.protocol),
         }
         return {name: text for name, text in variables.items() if text}
 

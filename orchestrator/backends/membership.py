@@ -4,6 +4,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Final, Self
 
+from orchestrator.utils._protocols import SINGLE, make_setting
 from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
 from paxos.protocol import majority, node_name
@@ -40,15 +41,17 @@ class Membership:
         members: all nodes, in order. A quorum is a majority of these.
         out: the nodes that are not started.
         voteless: the non-voting nodes, whose disks were replaced.
+        protocol: ``single`` or ``multi``.
     """
 
     world: str
     members: tuple[str, ...]
     out: Mapping[str, Absence] = field(default_factory=dict)
     voteless: tuple[str, ...] = ()
+    protocol: str = field(default=SINGLE, kw_only=True)
 
     @classmethod
-    def of(cls, world: str, disks: "Survey", removed: Collection[str] = ()) -> Self:
+    def of(cls, world: str, disks: "Survey", removed: Collection[str] = (), *, protocol: str = SINGLE) -> Self:
         """Derive the membership from a disk survey and the nodes that have no container."""
         found = {node_name(one.node_id): one for one in disks.findings}
         out = {}
@@ -58,7 +61,7 @@ class Membership:
             elif node in removed:
                 out[node] = Absence(NO_CONTAINER, "its container was removed")
         voteless = (node for node, one in found.items() if one not in disks.out and not one.votes)
-        return cls(world, tuple(found), out, tuple(voteless))
+        return cls(world, tuple(found), out, tuple(voteless), protocol=protocol)
 
     @property
     def present(self) -> tuple[str, ...]:
@@ -157,7 +160,8 @@ class Membership:
 
     @property
     def _start(self) -> str:
-        return f"make {'scenario-sizes' if self.world == 'local' else 'up'} {self._cluster}"
+        target = "scenario-sizes" if (self.world, self.protocol) == ("local", SINGLE) else "up"
+        return f"make {target} {self._cluster}{make_setting(self.protocol)}"
 
     @property
     def _clean(self) -> str:
@@ -180,7 +184,8 @@ class Membership:
             return self._start, "Make the disk readable, then run {}."
         if cause == "unwritable":
             return self._start, "Free some space on the disk, or make it writable, then run {}."
-        if len(self._still_to_vote) < self.quorum:
+        # `recover` does not support Multi-Paxos.
+        if len(self._still_to_vote) < self.quorum or self.protocol != SINGLE:
             return (
                 self._clean,
                 "Restore its disk exactly as it last was, or delete all disks with {}.",

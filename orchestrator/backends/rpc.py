@@ -16,6 +16,7 @@ from node.codec import NUMBER_LIMIT
 from node.wire import control_pb2, control_pb2_grpc, paxos_pb2, paxos_pb2_grpc
 from orchestrator.backends._timeouts import WAIT_LIMIT_S
 from orchestrator.backends.base import Cluster, Condition
+from orchestrator.utils._protocols import MULTI
 from paxos.events import node_key
 from paxos.lab._timeouts import TimedOut
 from paxos.lab.world import ClientAnswer
@@ -27,7 +28,7 @@ CALL_TIMEOUT_S: Final = 5.0
 _WIRE_GRACE_S: Final = 3.0
 _MANUAL_LIMIT_S: Final = 24 * 3600.0
 
-_REPEATABLE: Final = frozenset({"Info", "Held", "Probe", "DisarmFailpoints"})
+_REPEATABLE: Final = frozenset({"Info", "Held", "Probe", "DisarmFailpoints", "ReplicaState"})
 """The Control methods that are safe to retry. The others get one attempt of ``WAIT_LIMIT_S``."""
 _ATTEMPTS_S: Final = (1.0, 2.0, 4.0, 8.0, 15.0, 30.0)
 """The deadline of each attempt. The first are short, so that an exit is noticed early."""
@@ -177,7 +178,12 @@ class Clients:
         self._control(node, "Fire", control_pb2.FireRequest(timer=timer))
 
     def configure(self, node: str, first: int, last: int, settings: dict[str, Any]) -> None:
-        """Change the settings for a range of instances."""
+        """Change the settings for a range of instances, or those of a Multi-Paxos replica."""
+        if self._is_multi:
+            self._control(
+                node, "ConfigureReplica", control_pb2.ConfigureReplicaRequest(settings=settings)
+            )
+            return
         request = control_pb2.ConfigureRequest(
             first_instance=first,
             last_instance=last,
@@ -187,10 +193,33 @@ class Clients:
 
     def restore_settings(self, node: str, first: int = 1, last: int = NUMBER_LIMIT) -> None:
         """Restore the node's own settings for a range of instances, by default for all."""
+        if self._is_multi:
+            self._control(
+                node, "ConfigureReplica", control_pb2.ConfigureReplicaRequest(restore=True)
+            )
+            return
         request = control_pb2.ConfigureRequest(
             first_instance=first, last_instance=last, restore=True
         )
         self._control(node, "Configure", request)
+
+    @property
+    def _is_multi(self) -> bool:
+        return self._cluster.roster.protocol == MULTI
+
+    def _replica_state(
+        self, node: str, key_limit: int = 0, timeout_s: float | None = None
+    ) -> control_pb2.ReplicaStateReply:
+        """Return a Multi-Paxos node's role, slots, settings and first keys.
+
+        Raises:
+            NodeSilent: the node did not answer in time.
+        """
+        request = control_pb2.ReplicaStateRequest(key_limit=key_limit)
+        reply: control_pb2.ReplicaStateReply = self._control(
+            node, "ReplicaState", request, timeout_s
+        )
+        return reply
 
     def probe(self, node: str, to: str, timeout_ms: int) -> control_pb2.ProbeReply:
         """Make one call from ``node`` to a peer, and return its outcome."""

@@ -1,5 +1,6 @@
 """Selection of the world in which a scenario runs, and detection of a Docker engine."""
 
+import contextlib
 import socket
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -7,6 +8,7 @@ from typing import Final
 
 from orchestrator.backends.base import Unsafe
 from orchestrator.backends.docker.context import engine_address
+from orchestrator.utils._protocols import MULTI
 from orchestrator.utils.errors import LabError
 from paxos.scenario import Scenario
 
@@ -28,6 +30,8 @@ class Choice:
 
 def choose_world(world: str | None, scenario: Scenario, counts: Sequence[int]) -> Choice:
     """Choose the requested world, or else Docker if a suitable cluster is up, or else local."""
+    if Unsafe.of(scenario).protocol == MULTI and world is None:
+        return Choice("local", counts, "World: local processes, on new disks.")
     if Unsafe.of(scenario) and world is None:
         return Choice("local", counts, "World: local processes, the default for unsafe nodes.")
     if world == "docker" and not counts and not Unsafe.of(scenario):
@@ -39,6 +43,8 @@ def choose_world(world: str | None, scenario: Scenario, counts: Sequence[int]) -
         return Choice(
             "local", counts, "World: local processes (no containers are up; `make up` starts them)."
         )
+    if not (up := [count for count in up if _containers_protocol(count) != MULTI]):
+        return Choice("local", counts, "World: local processes (the containers run Multi-Paxos).")
     why = f"World: docker (a cluster of {', '.join(map(str, up))} is up)."
     return Choice("docker", up, why, "" if counts else _left_out(scenario, up))
 
@@ -83,6 +89,15 @@ def clusters_up() -> list[int]:
     from orchestrator.backends.docker.cluster import clusters_up as found  # noqa: PLC0415 - slow to load
 
     return found()
+
+
+def _containers_protocol(node_count: int) -> str | None:
+    """Return the protocol of the containers of `make up`, or ``None`` if there are none."""
+    from orchestrator.backends.docker import engine  # noqa: PLC0415 - slow to load
+
+    with contextlib.suppress(LabError), engine.connect() as api:
+        return engine._protocol_of(api, engine.layout_of(node_count))
+    return None
 
 
 def _ping() -> bool:

@@ -10,11 +10,12 @@ and whose ports are published on 127.0.0.1 only.
 import os
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from ipaddress import IPv4Address, IPv4Network
 from itertools import combinations
 from typing import Final, Self
 
+from orchestrator.utils._protocols import SINGLE
 from orchestrator.utils.errors import LabError
 
 NODE_COUNTS: Final = (3, 5, 7, 9)
@@ -48,6 +49,9 @@ HEALTH_FILE: Final = "/run/paxos/healthy"
 
 _LAB_LABEL: Final = "lab.paxos.lab"
 """The label of the ``lab`` service's containers and network. Its value is the project name."""
+
+_PROTOCOL_LABEL: Final = "lab.paxos.protocol"
+"""The label of a node's container that names its protocol, unless that is single-decree Paxos."""
 
 _PROJECT: Final = re.compile(r"[a-z][a-z0-9-]{0,30}[a-z0-9]")
 _CABLE_PREFIX_BITS: Final = 29
@@ -165,11 +169,14 @@ class Layout:
         unsafe: The environment variables that make its nodes unsafe. An unsafe
             cluster has its own names, addresses and ports, so it can run next to
             the cluster that `make up` starts.
+        protocol: ``single`` or ``multi``. The two clusters differ only in their volumes
+            and in the nodes' environment, so only one of them can run at a time.
     """
 
     node_count: int
     settings: ComposeSettings = DEFAULT_SETTINGS
     unsafe: tuple[tuple[str, str], ...] = ()
+    protocol: str = field(default=SINGLE, kw_only=True)
 
     def __post_init__(self) -> None:
         """Reject an unsupported number of nodes."""
@@ -259,7 +266,8 @@ class Layout:
 
     def volume_name(self, node_id: int) -> str:
         """Return the name of the volume that holds a node's state directory."""
-        return f"{self.project}_n{node_id}"
+        kind = "" if self.protocol == SINGLE else f"{self.protocol}-"
+        return f"{self.project}_{kind}n{node_id}"
 
     def network_name(self, cable: Cable) -> str:
         """Return the name of a link's Docker network."""

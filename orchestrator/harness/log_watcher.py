@@ -50,8 +50,8 @@ class Watch:
         with self._changed:
             if not self._begun:
                 self._early.extend(lines)
-                return
-            self._take(lines)
+            else:
+                self._take(lines)
             self._changed.notify_all()
 
     def begin(self, starts: Mapping[str, Start]) -> None:
@@ -83,6 +83,17 @@ class Watch:
             return True if at >= (incarnation, seq) else None
 
         return self.wait_for(there, limit_s) is not None
+
+    def _events_up_to(self, node: str, start: Start, limit_s: float) -> list[Line]:
+        """Before :meth:`begin`, wait for an event; return its incarnation's events up to it."""
+
+        def look(_lines: Lines) -> list[Line] | None:
+            process = node, start.incarnation
+            own = [line for line in self._early if (line["node"], line["incarnation"]) == process]
+            has_arrived = own and own[-1]["seq"] >= start.seq
+            return [line for line in own if line["seq"] <= start.seq] if has_arrived else None
+
+        return self.wait_for(look, limit_s) or []
 
     def of_node(self, node: str) -> list[Line]:
         """Return one node's events so far."""

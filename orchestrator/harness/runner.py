@@ -17,11 +17,12 @@ from orchestrator.harness.instances import first_free
 from orchestrator.harness.log_watcher import Start, Watch
 from orchestrator.harness.world import RealWorld, write_disk_read
 from orchestrator.results.journal import NODE as LAB
+from orchestrator.utils._protocols import MULTI
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import Brake, braked
 from paxos.events import Line, closing_fields, ends_together
 from paxos.lab._timeouts import is_timeout
-from paxos.lab.run import Player, RunRecord
+from paxos.lab.run import Player, RunRecord, Starts
 from paxos.lab.script import number_instances, rows_of
 from paxos.scenario import Scenario
 
@@ -58,6 +59,19 @@ def _was_read(played: RealRun, node: str) -> bool:
         line["event"] == "disk_read" and line["of"] == node and line["incarnation_read"] >= last
         for line in played.watch.of_node(LAB)
     )
+
+
+def _is_first_run(watch: Watch, starts: Starts) -> bool:
+    """Return whether all events since the nodes started have arrived, and no other run has any.
+
+    A Multi-Paxos run then includes them, because the checker needs each node's recovered state.
+    An earlier run's events would cite client requests that this run does not have.
+    """
+    for node, start in starts.items():
+        own = watch._events_up_to(node, Start(*start), _DRAIN_LIMIT_S)
+        if not own or own[0]["seq"] != 1 or any("identity" in line for line in own[:-1] if line["event"] == "gate_changed"):
+            return False
+    return True
 
 
 class Runner:
@@ -145,7 +159,14 @@ class Runner:
         # run's part of the node's log, and identifies the run.
         identity = secrets.token_hex(8)
         seqs = at_once(lambda node: self._clients.set_gate(node, [], identity), self._present)
-        infos = self._number_instances(played)
+        is_multi = self._cluster.roster.protocol == MULTI
+        if is_multi:
+            infos = at_once(self._clients.info, self._present)
+            # Read before the run changes them.
+            settings = [dict(one.settings) for one in at_once(self._clients._replica_state, self._present)]
+        else:
+            infos = self._number_instances(played)
+            settings = [{field.name: value for field, value in info.settings.ListFields()} for info in infos]
         on_begin([played.instances[name] for name in played.scenario.instances])
         # Change the settings after the run's first event, so that a replay sees the change.
         if played.scenario.settings:
@@ -154,11 +175,10 @@ class Runner:
             node: (info.incarnation, seq)
             for node, info, seq in zip(self._present, infos, seqs, strict=True)
         }
+        if is_multi and _is_first_run(played.watch, starts):
+            starts = {node: (incarnation, 1) for node, (incarnation, _) in starts.items()}
         # A replay needs the settings, and the run may not include the event that lists them.
-        played.settings = {
-            node: {field.name: value for field, value in info.settings.ListFields()}
-            for node, info in zip(self._present, infos, strict=True)
-        }
+        played.settings = dict(zip(self._present, settings, strict=True))
         roster = self._cluster.roster
         for node in played.settings.keys() & roster.voteless:
             played.settings[node]["votes"] = False
@@ -186,7 +206,8 @@ class Runner:
 
     def _restore_settings(self, played: RealRun) -> None:
         """Undo the run's settings. A node that is down has already lost them."""
-        first, last = min(played.instances.values()), max(played.instances.values())
+        numbers = played.instances.values()
+        first, last = min(numbers, default=1), max(numbers, default=1)
         restore = partial(self._clients.restore_settings, first=first, last=last)
         # If this fails, the next run restores the settings before it starts.
         with contextlib.suppress(LabError, NodeSilent):

@@ -20,6 +20,7 @@ from orchestrator.harness.preflight import ONLY_VIRTUAL, NodesUnavailable, cast,
 from orchestrator.harness.runner import Runner, _Aborted
 from orchestrator.results._stopped import StoppedResult
 from orchestrator.results.writer import Result, collect, new_run_name
+from orchestrator.utils._protocols import MULTI, need_single
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import UNDONE, braked
@@ -36,6 +37,7 @@ BRIEF: Final = 0
 SCREEN: Final = 45
 """The number of rows above which the message flow of a run leaves out whole ballots."""
 
+_WITHOUT_CONTAINERS: Final = "run it on local processes (WORLD=local)"
 _FAILED_STARTS_COUNT: Final = 3
 """A series stops when this many runs in a row could not start."""
 
@@ -318,13 +320,14 @@ class Session:
         if unsafe:
             from orchestrator.backends.docker.provision import UnsafeDockerCluster  # noqa: PLC0415
 
-            self.say(
-                f"Starting {node_count} temporary containers with unsafe settings, for this run only."
-            )
+            kind = "new disks" if unsafe.protocol == MULTI else "unsafe settings"
+            self.say(f"Starting {node_count} temporary containers with {kind}, for this run only.")
             return UnsafeDockerCluster(self.places, node_count, unsafe, lambda _sentence: None)
         from orchestrator.backends.docker.cluster import DockerCluster  # noqa: PLC0415
 
-        return DockerCluster(self.places, node_count)
+        self._cluster = DockerCluster(self.places, node_count)
+        need_single("this scenario", self._cluster.roster.protocol, _WITHOUT_CONTAINERS)
+        return self._cluster
 
 
 def _reading(world: str, node_count: int, unsafe: Unsafe) -> str:

@@ -8,6 +8,7 @@ import socket
 import tarfile
 import tempfile
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from datetime import datetime
 from pathlib import Path
 from typing import Any, Final
@@ -30,6 +31,7 @@ from orchestrator.backends.rpc import Clients, NodeSilent, at_once
 from orchestrator.backends.state_directory import read_state_directory
 from orchestrator.backends.topology import CONTROL_PORT, DEFAULT_PROJECT, PAXOS_PORT, Layout
 from orchestrator.utils._container import IN_CONTAINER
+from orchestrator.utils._protocols import MULTI, SINGLE, suffix
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import own_folder
 from orchestrator.utils.paths import Places
@@ -47,6 +49,8 @@ _END_LIMIT_S: Final = WAIT_LIMIT_S
 _REACH_LIMIT_S: Final = 5.0
 _COPY_COUNT: Final = 3
 _CONFLICT: Final = 409
+_SINCE_START_COUNT: Final = 2_000
+"""The most earlier events of a Multi-Paxos node that a run can include."""
 
 
 def clusters_up() -> list[int]:
@@ -103,14 +107,13 @@ class DockerCluster:
     ) -> None:
         self._layout = layout or engine.layout_of(node_count)
         self.members = self._layout.members
-        self.roster = Membership(self.world, self.members)
-        self.state_place = (
-            f"the volumes {self._layout.volume_name(1)} to {self._layout.volume_name(node_count)}"
-        )
         self._lock = None if only_look else own(places, self._layout)
         try:
             self._api = engine.connect()
             self._removed = self._find_removed()
+            protocol = engine._protocol_of(self._api, self._layout) or self._layout.protocol
+            self._layout = replace(self._layout, protocol=protocol)
+            self.roster = Membership(self.world, self.members, protocol=protocol)
             self._endpoints = {node: self._endpoints_of(node) for node in self.members}
             self._published = self._endpoints
             if IN_CONTAINER:
@@ -120,6 +123,9 @@ class DockerCluster:
         except LabError:
             self._give_up_lock()
             raise
+        self.state_place = (
+            f"the volumes {self._layout.volume_name(1)} to {self._layout.volume_name(node_count)}"
+        )
         self.cables: Cables | None = DockerCables(self._api, self._layout, self._removed)
 
     def muster(self) -> Membership:
@@ -131,7 +137,9 @@ class DockerCluster:
         # An "unsafe" cluster is one that allows disk faults. Its disks are not checked here,
         # because a scenario may damage a disk on purpose to see how the node reacts at start-up.
         if not self._layout.unsafe:
-            self.roster = self._by_nodes() or self._by_volumes()
+            # A Multi-Paxos node does not serve the call that reports its identity.
+            asked = self._by_nodes() if self._layout.protocol == SINGLE else None
+            self.roster = asked or self._by_volumes()
         return self.roster
 
     def _by_nodes(self) -> Membership | None:
@@ -155,7 +163,7 @@ class DockerCluster:
 
         disks = _survey_with(self._api, self._layout, self._image(nodes[0]))
         disks = disks or _survey_copies(self._layout, [*map(node_key, nodes)], copy)
-        return Membership.of(self.world, disks, self._removed)
+        return Membership.of(self.world, disks, self._removed, protocol=self._layout.protocol)
 
     def _image(self, node: str) -> str:
         """Return the image for a helper container that works on a node's volume."""
@@ -231,9 +239,10 @@ class DockerCluster:
 
     def follow(self, sink: Sink) -> ContainerFollower:
         """Stream all future events to ``sink``."""
-        return ContainerFollower(
-            self._api, {node: self._container(node) for node in self.roster.present}, sink
-        )
+        containers = {node: self._container(node) for node in self.roster.present}
+        if self._layout.protocol == MULTI:
+            return ContainerFollower(self._api, containers, sink, _SINCE_START_COUNT)
+        return ContainerFollower(self._api, containers, sink)
 
     def read_disk(self, node: str) -> dict[str, Any]:
         """Return the contents of a node's volume."""
@@ -398,7 +407,8 @@ def need_answer(node: str, address: str) -> None:
 def disk_folder(places: Places, layout: Layout) -> Path:
     """Return the directory for copies of a container cluster's disks."""
     default = layout.settings.project == DEFAULT_PROJECT and not layout.unsafe
-    return places.state / "docker" / (str(layout.node_count) if default else layout.project)
+    name = str(layout.node_count) if default else layout.project
+    return places.state / "docker" / f"{name}{suffix(layout.protocol)}"
 
 
 def own(places: Places, layout: Layout) -> contextlib.ExitStack:
@@ -415,7 +425,8 @@ def own(places: Places, layout: Layout) -> contextlib.ExitStack:
         held.enter_context(_lock.locked(places, layout))
         # Older releases know only this file lock. It also protects the copies of the disks.
         what = f"the cluster {layout.project}"
-        held.enter_context(own_folder(places, disk_folder(places, layout), what))
+        folder = disk_folder(places, replace(layout, protocol=SINGLE))
+        held.enter_context(own_folder(places, folder, what))
         return held.pop_all()
 
 

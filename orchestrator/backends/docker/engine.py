@@ -24,7 +24,8 @@ from orchestrator.backends.docker.context import (
     engine_address,
     other_machine,
 )
-from orchestrator.backends.topology import NODE_COUNTS, ComposeSettings, Layout
+from orchestrator.backends.topology import _PROTOCOL_LABEL, NODE_COUNTS, ComposeSettings, Layout
+from orchestrator.utils._protocols import SINGLE
 from orchestrator.utils.errors import LabError
 
 LABEL: Final = "lab.paxos"
@@ -150,7 +151,8 @@ def unsafe_layout_of(node_count: int, unsafe: Unsafe) -> Layout:
     Raises:
         LabError: a setting is invalid.
     """
-    return replace(layout_of(node_count), unsafe=tuple(sorted(unsafe.environment.items())))
+    variables = tuple(sorted(unsafe.environment.items()))
+    return replace(layout_of(node_count), unsafe=variables, protocol=unsafe.protocol)
 
 
 def layouts_of(node_count: int) -> list[Layout]:
@@ -173,6 +175,15 @@ def containers_of(api: docker.APIClient, layout: Layout) -> dict[str, dict[str, 
         found = api.containers(all=True, filters={"label": f"{LABEL}=1"})
     named = {name.removeprefix("/"): entry for entry in found for name in entry["Names"]}
     return {name: entry for name, entry in named.items() if _is_of(layout, name, entry)}
+
+
+def _protocol_of(api: docker.APIClient, layout: Layout) -> str | None:
+    """Return the protocol of a cluster's node containers, or ``None`` if it has none."""
+    found = containers_of(api, layout)
+    for name in map(layout.container_name, layout.node_ids):
+        if name in found:
+            return str(found[name]["Labels"].get(_PROTOCOL_LABEL, SINGLE))
+    return None
 
 
 def inspect(api: docker.APIClient, container: str, called: str = "") -> dict[str, Any]:

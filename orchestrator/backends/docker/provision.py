@@ -3,6 +3,7 @@
 import contextlib
 import socket
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import Final
 
 import docker
@@ -22,6 +23,7 @@ from orchestrator.backends.readiness import await_serving, make_whole
 from orchestrator.backends.rpc import Clients
 from orchestrator.backends.topology import Layout
 from orchestrator.utils._container import need_host
+from orchestrator.utils._protocols import SINGLE, other_is_running
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import PROJECT, Places
 
@@ -39,7 +41,7 @@ def bring_up(places: Places, node_count: int, say: Say) -> Layout:
     return engine.layout_of(node_count)
 
 
-def start_majority(places: Places, node_count: int, say: Say) -> Membership:
+def start_majority(places: Places, node_count: int, say: Say, *, protocol: str = SINGLE) -> Membership:
     """Start the nodes that have usable disks, and wait until they and their links are ready.
 
     Raises:
@@ -47,11 +49,23 @@ def start_majority(places: Places, node_count: int, say: Say) -> Membership:
             start. The containers are kept for inspection, unless Compose failed to create a
             cluster that did not exist before.
     """
-    layout = engine.layout_of(node_count)
+    layout = replace(engine.layout_of(node_count), protocol=protocol)
     with _own_for_start(places, layout, say), engine.connect() as api:
+        _need_same_protocol(api, layout)
         _need_supported_engine(api)
         build_images(PROJECT, say, [layout.target])
         return start_cluster(api, places, layout, say)
+
+
+def _need_same_protocol(api: docker.APIClient, layout: Layout) -> None:
+    """Check that the cluster has no containers of the other protocol, which Compose would replace.
+
+    Raises:
+        LabError: it has some.
+    """
+    running = engine._protocol_of(api, layout) or layout.protocol
+    if running != layout.protocol:
+        raise other_is_running(f"{layout.node_count} containers", running, layout.protocol)
 
 
 def _own_for_start(places: Places, layout: Layout, say: Say) -> contextlib.ExitStack:

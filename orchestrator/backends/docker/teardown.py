@@ -20,6 +20,7 @@ from orchestrator.backends.docker.trial_resources import abandoned
 from orchestrator.backends.rpc import at_once
 from orchestrator.backends.topology import _LAB_LABEL, Layout
 from orchestrator.utils._container import IN_CONTAINER
+from orchestrator.utils._protocols import TITLES
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import WAIT_FOR_IT, in_use
 from orchestrator.utils.paths import PROJECT, Places
@@ -264,7 +265,7 @@ def _folders(places: Places, layouts: Sequence[Layout]) -> list[Path]:
         # The pattern includes the disks of variants, such as 5-promise-forgotten.
         found += sorted((places.state / "local").glob(f"{count}*"))
         found += sorted((places.state / "live").glob(f"*-{count}.stderr"))
-        found.append(disk_folder(places, layout))
+        found += [disk_folder(places, replace(layout, protocol=name)) for name in TITLES]
         found.append(made_path(PROJECT, layout))
     return [path for path in dict.fromkeys(found) if path.exists()]
 

@@ -21,6 +21,7 @@ from node.state.recovery import Replacement
 from orchestrator.backends.docker.engine import COUNT_LABEL, LABEL, doing, volumes_of
 from orchestrator.backends.membership import _NOT_INSPECTED
 from orchestrator.backends.topology import STATES_FOLDER, Layout
+from orchestrator.utils._protocols import node_environment
 from orchestrator.utils.errors import LabError
 
 _LIMIT_S: Final = 300
@@ -64,7 +65,8 @@ def _survey_copies(
         def survey_after_copying(numbers: Collection[int]) -> Survey:
             for number in numbers:
                 copy(number, Path(folder, f"n{number}"))
-            return survey(Path(folder), layout.project, tuple(layout.node_ids))
+            members = tuple(layout.node_ids)
+            return survey(Path(folder), layout.project, members, protocol=layout.protocol)
 
         found = survey_after_copying(node_ids)
         for _ in range(_COPY_COUNT - 1):
@@ -139,6 +141,7 @@ def _run(api: docker.APIClient, layout: Layout, image: str, words: Sequence[str]
                 image,
                 command=[*words, *layout.disk_flags],
                 name=name,
+                environment=node_environment(layout.protocol) or None,
                 labels={LABEL: "1", COUNT_LABEL: str(layout.node_count)},
                 host_config=api.create_host_config(
                     binds=binds,

@@ -21,6 +21,7 @@ from orchestrator.backends.log_files import FileFollower
 from orchestrator.backends.membership import Membership
 from orchestrator.backends.state_directory import read_state_directory
 from orchestrator.backends.topology import PORT_BASE_VARIABLE
+from orchestrator.utils._protocols import MULTI, SINGLE, node_environment, suffix
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import own_folder
 from orchestrator.utils.paths import HOME_VARIABLE, Places
@@ -51,6 +52,7 @@ class LocalCluster:
         keeps_disks: whether the disks are kept after :meth:`close`.
         port_base: node *i* serves clients on ``port_base + i``, and its Control service 100
             ports higher. ``None`` selects free ports.
+        protocol: the protocol of the nodes, unless ``unsafe`` is set and names its own.
     """
 
     world = "local"
@@ -66,15 +68,18 @@ class LocalCluster:
         *,
         keeps_disks: bool = True,
         port_base: int | None = None,
+        protocol: str = SINGLE,
     ) -> None:
         self.members = tuple(f"n{number}" for number in range(1, node_count + 1))
-        self.roster = Membership(self.world, self.members)
+        self._protocol = unsafe.protocol if unsafe else protocol
+        self.roster = Membership(self.world, self.members, protocol=self._protocol)
+        self._log_starts: dict[str, int] = {}
         self._identity = ""
         self._places = places
         self._unsafe = unsafe
         self._keeps_disks = keeps_disks
         # Unsafe nodes get separate disks: a correct node must never load what a variant wrote.
-        name = f"{node_count}-{unsafe.name}" if unsafe else str(node_count)
+        name = f"{node_count}{suffix(self._protocol)}{f'-{unsafe.name}' if unsafe else ''}"
         self._folder = places.state / "local" / name
         # Leave out the scenario's name, because a cluster name has a length limit.
         self._cluster = f"paxos-lab-local-{node_count}{'-unsafe' if unsafe else ''}"
@@ -116,6 +121,8 @@ class LocalCluster:
         self._format()
         for node in self.members:
             self._roll_log(node)
+            if self._protocol == MULTI:
+                self._log_starts[node] = self._log_path(node).stat().st_size
         self.start(self.roster.present)
 
     def muster(self) -> Membership:
@@ -194,8 +201,12 @@ class LocalCluster:
         return ""
 
     def follow(self, sink: base.Sink) -> FileFollower:
-        """Stream all future events to ``sink``."""
-        return FileFollower({node: self._log_path(node) for node in self.members}, sink)
+        """Stream all future events to ``sink``.
+
+        The first stream of a Multi-Paxos cluster also has the events since :meth:`open`.
+        """
+        starts, self._log_starts = self._log_starts, {}
+        return FileFollower({node: self._log_path(node) for node in self.members}, sink, starts)
 
     def read_disk(self, node: str) -> dict[str, Any]:
         """Return the contents of a node's state directory."""
@@ -238,14 +249,15 @@ class LocalCluster:
 
     def _format(self) -> None:
         try:
-            found = make_ready(*self.disks)
+            found = make_ready(*self.disks, protocol=self._protocol)
         except NoLock as error:
             raise LabError(f"{error}, {_NAMED}") from error
         except DiskLost as error:
             raise LabError(f"{error}. `make clean` deletes all disks") from error
         except StorageError as error:
             raise LabError(str(error)) from error
-        self.roster, self._identity = Membership.of(self.world, found), found.identity
+        self.roster = Membership.of(self.world, found, protocol=self._protocol)
+        self._identity = found.identity
 
     def _choose_ports(self) -> None:
         if self._has_fixed_ports:
@@ -275,7 +287,7 @@ class LocalCluster:
             "PAXOS_CONTROL_LISTEN": self._endpoints[node].control,
             "PAXOS_PEERS": ",".join(peers),
         }
-        return {**given, **self._unsafe.environment}
+        return {**given, **node_environment(self._protocol), **self._unsafe.environment}
 
     def _log_path(self, node: str) -> Path:
         return self._folder / f"{node}.log"

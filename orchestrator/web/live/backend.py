@@ -11,6 +11,7 @@ from orchestrator.admin.live_client import LiveClient
 from orchestrator.backends.base import Cluster, Unsafe
 from orchestrator.backends.selection import clusters_up, engine_answers
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
+from orchestrator.utils._protocols import SINGLE
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
@@ -38,6 +39,7 @@ class LabWorld:
             Temporary local processes always allow them.
         port_base: local processes listen on ports above this one, and keep their disks.
         unsafe: the value of ``KeeperPlan.unsafe``.
+        protocol: the protocol of the nodes that a run creates.
     """
 
     def __init__(
@@ -49,6 +51,7 @@ class LabWorld:
         disk_faults: bool = False,
         port_base: int | None = None,
         unsafe: str = "",
+        protocol: str = SINGLE,
     ) -> None:
         self._places = places
         self._world = world
@@ -56,7 +59,8 @@ class LabWorld:
         self._disk_faults = disk_faults or bool(unsafe)
         is_made = disk_faults or (world != "docker" and port_base is None)
         # This applies only to nodes that a run creates, never to the containers of `make up`.
-        self._unsafe = Unsafe.live(unsafe or ("disk-faults" if is_made else ""))
+        self._unsafe = Unsafe.live(unsafe or ("disk-faults" if is_made else ""), protocol=protocol)
+        self._protocol = protocol
         self._port_base = port_base
 
     def means(self, holder: LiveClient) -> bool:
@@ -141,7 +145,7 @@ class LabWorld:
             return MadeContainers(self._places, count, self._unsafe)
         from orchestrator.backends.local.cluster import LocalCluster
 
-        cluster = LocalCluster(self._places, count, self._unsafe, port_base=self._port_base)
+        cluster = LocalCluster(self._places, count, self._unsafe, port_base=self._port_base, protocol=self._protocol)
         try:
             cluster.open()
         except BaseException:

@@ -89,4 +89,4 @@ def _pinned(api: docker.APIClient, layout: Layout, removed: Collection[str] = ()
         }
     except (LabError, KeyError) as error:
         raise LabError(f"a container of {layout.project} has just been removed: {error}") from error
-    return _Pinned(layout.node_count, layout.settings, layout.unsafe, ids)
+    return _Pinned(layout.node_count, layout.settings, layout.unsafe, ids, protocol=layout.protocol)

@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
 from orchestrator.admin.live_client import KeeperPlan, LiveClient, noted
+from orchestrator.utils._protocols import SINGLE
 from orchestrator.utils.paths import Places
 from orchestrator.web.live.backend import LabWorld
 from orchestrator.web.live.controller import AtWork, LiveController, Offer
@@ -76,6 +77,7 @@ class SharedWorld:
                 os.getpid(),
                 *self.address,
                 plan.unsafe if plan else "",
+                protocol=state.get("protocol", SINGLE),
             )
             self._note = self._noting.enter_context(noted(self.places, holder))
         except BaseException:
