@@ -29,6 +29,7 @@ fuzz_world := $(if $(and $(real_world),$(findstring command,$(origin WORLD))),$(
 # Run on all cores, report progress and list the slowest tests. Bytecode caching must be on,
 # because the tests start hundreds of interpreters, and each would recompile everything.
 paced := env -u PYTHONDONTWRITEBYTECODE $(PY) -m pytest --numprocesses=auto --pace --durations=15
+cluster_protocol := $(if $(PROTOCOL), --protocol '$(PROTOCOL)')
 disk_faults := $(if $(filter-out 0,$(DISK_FAULTS)),--disk-faults)
 
 ##@ Get started
@@ -79,8 +80,8 @@ variants: setup ## Check that the bug in each broken variant is caught
 ##@ Manage a live cluster
 
 .PHONY: up
-up: setup ## Start a live cluster (WORLD=docker|local NODES=5)
-	@$(LAB) up $(real_world) $(nodes)
+up: setup ## Start a live cluster (WORLD= NODES=5 PROTOCOL=multi)
+	@$(LAB) up $(real_world) $(nodes)$(cluster_protocol)
 
 .PHONY: down
 down: setup ## Stop the cluster and check the live run; keeps the disks
@@ -106,15 +107,15 @@ compose: setup ## Regenerate the Docker Compose file (NODES=5)
 
 .PHONY: state
 state: setup ## Show each acceptor's state, on disk and in memory
-	@$(LAB) state $(world) $(nodes)
+	@$(LAB) state $(world) $(nodes)$(cluster_protocol)
 
 .PHONY: logs
 logs: setup ## Follow the merged log of all nodes
-	@$(LAB) logs $(world) $(nodes)
+	@$(LAB) logs $(world) $(nodes)$(cluster_protocol)
 
 .PHONY: status
 status: setup ## Show nodes, links and faults
-	@$(LAB) status $(world) $(nodes)
+	@$(LAB) status $(world) $(nodes)$(cluster_protocol)
 
 .PHONY: bench
 bench: setup ## Benchmark the nodes against etcd (WORLD= NODES=)

@@ -2,7 +2,7 @@
 
 import contextlib
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
 import docker
@@ -16,12 +16,16 @@ from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.membership import NO_CONTAINER
 from orchestrator.backends.selection import engine_answers
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, NODE_COUNTS, Layout
+from orchestrator.utils._protocols import MULTI, SINGLE, TITLES, make_setting, suffix
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from paxos.events import node_key
 
 NO_PROCESS: Final = "no process"
 IN_A_RUN: Final = "in a run"
+
+_Candidate = tuple[str, int, str]
+"""A cluster's world, size and protocol."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,62 +36,93 @@ class FoundCluster:
         world: ``docker`` or ``local``.
         why: a sentence for the user that names the cluster.
         keeper: the client for the daemon that controls a live run on it, if there is one.
+        protocol: ``single`` or ``multi``.
     """
 
     world: str
     node_count: int
     why: str
     keeper: LiveClient | None = None
+    protocol: str = field(default=SINGLE, kw_only=True)
 
     @property
     def unsafe(self) -> Unsafe:
         """The settings that make its nodes unsafe for real data, if any."""
-        return Unsafe.live(self.keeper.unsafe if self.keeper else "")
+        return Unsafe.live(self.keeper.unsafe if self.keeper else "", protocol=self.protocol)
 
     def local(self, places: Places) -> LocalCluster:
         """Return the local cluster, for inspection."""
         base = self.keeper.port_base if self.keeper else None
-        return LocalCluster(places, self.node_count, self.unsafe, port_base=base)
+        return LocalCluster(
+            places, self.node_count, self.unsafe, port_base=base, protocol=self.protocol
+        )
 
 
-def find(places: Places, world: str | None, node_count: int | None) -> FoundCluster:
+def find(
+    places: Places, world: str | None, node_count: int | None, *, protocol: str | None = None
+) -> FoundCluster:
     """Find the cluster to inspect. Prefer one with a daemon, then Docker, then local disks.
+
+    Args:
+        protocol: by default that of the running nodes, or else the first one that has disks.
 
     Raises:
         LabError: there is no cluster.
     """
-    if keeper := keeper_of(places, world, node_count):
-        what = "docker" if keeper.world == "docker" else "local processes"
-        why = f"World: {what}, {keeper.node_count} nodes."
-        return FoundCluster(keeper.world, keeper.node_count, why, keeper)
+    protocols = [protocol] if protocol else list(TITLES)
+    if (keeper := keeper_of(places, world, node_count)) and keeper.protocol in protocols:
+        return _first([(keeper.world, keeper.node_count, keeper.protocol)], keeper)
     # Try the default size first.
     all_counts = sorted(NODE_COUNTS, key=lambda count: (count != DEFAULT_NODE_COUNT, count))
     counts = all_counts if node_count is None else [node_count]
     if world != "local" and (world == "docker" or engine_answers()):
-        for count in _in_docker(counts):
-            return FoundCluster("docker", count, f"World: docker, {count} nodes.")
+        if found := _in_docker(counts, protocols):
+            return _first(found)
         if world == "docker":
-            raise LabError("no Docker cluster found; start one with `make up`")
-    for count in counts:
-        if any((places.state / "local" / str(count)).glob("n*/segment-*")):
-            return FoundCluster("local", count, f"World: local processes, {count} nodes.")
+            up = f"make up{make_setting(protocols[0])}"
+            raise LabError(f"no Docker cluster found; start one with `{up}`")
+    found = [
+        ("local", count, name)
+        for name in protocols
+        for count in counts
+        if any((places.state / "local" / f"{count}{suffix(name)}").glob("n*/segment-*"))
+    ]
+    if found:
+        return _first(found)
     size = "" if node_count is None else f" of {node_count} nodes"
+    if protocol == MULTI:
+        raise LabError(f"found no Multi-Paxos cluster{size}; `make up PROTOCOL=multi` starts one")
     raise LabError(
         f"found no running cluster{size} and no state directories; "
         "`make demo` runs local processes, and `make up` starts containers"
     )
 
 
-def _in_docker(counts: Sequence[int]) -> list[int]:
-    """List the sizes that have containers or volumes, running clusters first."""
+def _first(found: Sequence[_Candidate], keeper: LiveClient | None = None) -> FoundCluster:
+    """Return the first cluster, and mention if Multi-Paxos disks were passed over for it."""
+    world, count, protocol = found[0]
+    what = "docker" if world == "docker" else "local processes"
+    why = f"World: {what}, {count} nodes{', Multi-Paxos' if protocol == MULTI else ''}."
+    if protocol == SINGLE and any(other == MULTI for _, _, other in found):
+        why += " For the Multi-Paxos disks, add --protocol multi."
+    return FoundCluster(world, count, why, keeper, protocol=protocol)
+
+
+def _in_docker(counts: Sequence[int], protocols: Sequence[str]) -> list[_Candidate]:
+    """List the clusters that have containers or volumes, running ones first."""
     with engine.connect() as api:
-        running, left = [], []
+        running: list[_Candidate] = []
+        left: list[_Candidate] = []
         for layout in map(engine.layout_of, counts):
             there = engine.containers_of(api, layout).values()
-            if any(container["State"] in {"running", "paused"} for container in there):
-                running.append(layout.node_count)
-            elif there or engine.volumes_of(api, layout):
-                left.append(layout.node_count)
+            is_up = any(container["State"] in {"running", "paused"} for container in there)
+            own = engine._protocol_of(api, layout) if there else None
+            volumes = set(engine.volumes_of(api, layout))
+            for name in sorted(protocols, key=lambda name: name != own):
+                disks = map(replace(layout, protocol=name).volume_name, layout.node_ids)
+                if name == own or not volumes.isdisjoint(disks):
+                    found = "docker", layout.node_count, name
+                    (running if is_up and name == own else left).append(found)
     return running + left
 
 
@@ -157,15 +192,20 @@ class ClusterInspector:
 
 
 @contextlib.contextmanager
-def inside(node_count: int, unsafe: Unsafe = SAFE) -> Iterator[ClusterInspector]:
+def inside(
+    node_count: int, unsafe: Unsafe = SAFE, *, protocol: str = SINGLE
+) -> Iterator[ClusterInspector]:
     """Open an inspector for a cluster of containers.
 
     Raises:
         LabError: the Docker engine does not answer.
     """
     layout = engine.unsafe_layout_of(node_count, unsafe) if unsafe else engine.layout_of(node_count)
+    layout = layout if unsafe else replace(layout, protocol=protocol)
     with engine.connect() as api:
-        there = engine.containers_of(api, layout)
+        # Containers of the other protocol have the same names, but other volumes.
+        is_ours = engine._protocol_of(api, layout) == layout.protocol
+        there = engine.containers_of(api, layout) if is_ours else {}
         found = ClusterInspector(api, layout, layout.members)
         for node in layout.members:
             name = layout.container_name(node_key(node))

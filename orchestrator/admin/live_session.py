@@ -64,7 +64,11 @@ def as_seen_here(places: Places, holder: LiveClient, ended: Mapping[str, Any]) -
 
 @contextlib.contextmanager
 def borrowed(
-    places: Places, clusters: Iterable[tuple[str, int]], *, but_for: str = "", protocol: str = SINGLE
+    places: Places,
+    clusters: Iterable[tuple[str, int]],
+    *,
+    but_for: str = "",
+    protocol: str = SINGLE,
 ) -> Iterator[None]:
     """End the live runs on these clusters for the block, and restart the local ones afterwards.
 
@@ -106,7 +110,10 @@ def _confirm_undo(keeper: LiveClient, orders: list[str]) -> None:
 
 def _restart_daemon(places: Places, keeper: LiveClient) -> None:
     try:
-        keep(places, KeeperPlan(keeper.world, keeper.node_count, keeper.port_base, protocol=keeper.protocol))
+        keep(
+            places,
+            KeeperPlan(keeper.world, keeper.node_count, keeper.port_base, protocol=keeper.protocol),
+        )
     except LabError as error:
         # This error must not replace the verdict of the run that used the cluster.
         tell(f"The {keeper.cluster} could not be restarted: {error}.", aside=True)

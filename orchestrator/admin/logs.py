@@ -65,7 +65,7 @@ class Printer:
     def _print(self, line: Line, sentence: str) -> None:
         at = time.strftime("%H:%M:%S", time.localtime(line["at_ns"] // 1_000_000_000))
         part = line["at_ns"] // 1_000_000 % 1000
-        instance = line.get("instance")
+        instance = line.get("instance", line.get("slot"))
         about = f"[{instance}]" if instance is not None else ""
         self._console.print(
             Text(f"{at}.{part:03} {about:>6} ", "dim") + Text(sentence), soft_wrap=True
@@ -97,7 +97,7 @@ def follow(
 def _of_docker(
     _places: Places, found: FoundCluster, sink: Sink, last_count: int
 ) -> Iterator[Follower]:
-    with inside(found.node_count, found.unsafe) as cluster:
+    with inside(found.node_count, found.unsafe, protocol=found.protocol) as cluster:
         containers = {
             node: entry["Name"].removeprefix("/") for node, entry in cluster.containers.items()
         }

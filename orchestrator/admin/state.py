@@ -12,13 +12,14 @@ from rich.table import Column, Table
 from rich.text import Text
 
 from node.state.inspection import Health, survey
-from node.wire import paxos_pb2
+from node.wire import control_pb2, paxos_pb2
 from orchestrator.admin.discovery import IN_A_RUN, NO_PROCESS, FoundCluster, inside
 from orchestrator.backends.base import Cluster, Condition
 from orchestrator.backends.docker.cluster import DockerCluster, copy_steadily, disk_folder
-from orchestrator.backends.rpc import Clients, NodeSilent, at_once
+from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
 from orchestrator.backends.state_directory import read_state_directory
 from orchestrator.console.report import new_table, paragraph, show_table
+from orchestrator.utils._protocols import MULTI
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import in_use
 from orchestrator.utils.paths import Places
@@ -26,6 +27,8 @@ from paxos.events import logged_value, show
 from paxos.protocol import node_name
 
 _VALUE_WIDTH: Final = 18
+_KEY_LIMIT: Final = 1000
+"""The most keys of a Multi-Paxos store that are read."""
 _COMPARED: Final = ("promised", "accepted", "learned")
 
 
@@ -47,10 +50,15 @@ class NodeState:
     disk: dict[int, dict[str, Any]] = field(default_factory=dict)
     memory: dict[int, dict[str, Any]] | None = None
     remark: str = ""
+    # Multi-Paxos only: everything on the disk, and the node's own report.
+    _contents: Mapping[str, Any] = field(default_factory=dict, init=False)
+    _replica: control_pb2.ReplicaStateReply | None = field(default=None, init=False)
 
     def take_disk(self, found: Mapping[str, Any]) -> None:
         """Store the state that was read from the node's disk."""
         self.incarnation = found["incarnation"]
+        if found.get("protocol") == MULTI:
+            self._contents = found
         self.disk = {entry["instance"]: entry for entry in found["instances"]}
 
 
@@ -114,7 +122,7 @@ def _of_local(places: Places, found: FoundCluster) -> ClusterState:
     nodes = [NodeState(node, condition, folder / node) for node in cluster.members]
     for node in nodes:
         _take_disk(node, partial(read_state_directory, folder / node.node))
-    _leave_out_foreign(folder, name, nodes)
+    _leave_out_foreign(folder, name, nodes, found.protocol)
     if found.keeper is not None:
         conditions = found.keeper.look()["conditions"]
         for node in nodes:
@@ -124,7 +132,7 @@ def _of_local(places: Places, found: FoundCluster) -> ClusterState:
 
 
 def _of_docker(places: Places, found: FoundCluster) -> ClusterState:
-    with inside(found.node_count, found.unsafe) as cluster:
+    with inside(found.node_count, found.unsafe, protocol=found.protocol) as cluster:
         folder = disk_folder(places, cluster.layout)
 
         def look(name: str) -> NodeState:
@@ -139,18 +147,19 @@ def _of_docker(places: Places, found: FoundCluster) -> ClusterState:
 
         nodes = at_once(look, cluster.members)
         name = cluster.layout.project
-    _leave_out_foreign(folder, name, nodes)
+    _leave_out_foreign(folder, name, nodes, found.protocol)
     if cluster.runs:
         _ask(DockerCluster(places, found.node_count, only_look=True, layout=cluster.layout), nodes)
     return ClusterState(found, name, nodes)
 
 
-def _leave_out_foreign(folder: Path, cluster: str, nodes: list[NodeState]) -> None:
+def _leave_out_foreign(folder: Path, cluster: str, nodes: list[NodeState], protocol: str) -> None:
     """Drop disks of other clusters, because their values would look like a disagreement."""
-    disks = survey(folder, cluster, tuple(range(1, len(nodes) + 1)))
+    disks = survey(folder, cluster, tuple(range(1, len(nodes) + 1)), protocol=protocol)
     for node, found in zip(nodes, disks.findings, strict=True):
         if found.health is Health.FOREIGN and not node.remark:
             node.disk, node.incarnation, node.remark = {}, None, found.reason
+            node._contents = {}
 
 
 def _take_disk(node: NodeState, read: Any) -> None:
@@ -167,6 +176,9 @@ def _ask(cluster: Cluster, nodes: list[NodeState]) -> None:
             if node.condition != Condition.RUNNING:
                 return
             try:
+                if cluster.roster.protocol == MULTI:
+                    node._replica = clients._replica_state(node.node, _KEY_LIMIT, CALL_TIMEOUT_S)
+                    return
                 told = clients.status(node.node)
             except NodeSilent as silent:
                 node.remark = str(silent)

@@ -9,6 +9,7 @@ from rich.text import Text
 
 from node.state.inspection import survey
 from node.wire import control_pb2
+from orchestrator.admin import _replicas
 from orchestrator.admin.discovery import (
     IN_A_RUN,
     NO_PROCESS,
@@ -24,6 +25,7 @@ from orchestrator.backends.membership import Membership
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
 from orchestrator.backends.state_directory import read_state_directory
 from orchestrator.console.report import new_table, paragraph, show_table
+from orchestrator.utils._protocols import MULTI, make_setting
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import in_use
@@ -60,7 +62,7 @@ def read_status(places: Places, found: FoundCluster) -> dict[str, Any]:
         }
         for node in cluster.members
     ]
-    roster = Membership.of("local", survey(*cluster.disks))
+    roster = _local_roster(places, found)
     return {**_of_running(cluster, cluster.disks[1], nodes, roster, []), **live}
 
 
@@ -74,28 +76,44 @@ def _of_local(places: Places, found: FoundCluster) -> dict[str, Any]:
         with contextlib.suppress(LabError):
             disk = read_state_directory(folder / f"n{number}")
             node["incarnation"] = disk["incarnation"]
-            node["highest_instance"] = max((i["instance"] for i in disk["instances"]), default=0)
+            if disk.get("protocol") == MULTI:
+                node["on_disk"] = _replicas.on_disk(disk)
+            elif found.protocol != MULTI:
+                node["highest_instance"] = max(
+                    (i["instance"] for i in disk["instances"]), default=0
+                )
         nodes.append(node)
-    roster = Membership.of("local", survey(*found.local(places).disks))
-    return {"world": "local", **_at_rest(nodes, roster)}
+    return {"world": "local", **_at_rest(nodes, _local_roster(places, found))}
+
+
+def _local_roster(places: Places, found: FoundCluster) -> Membership:
+    disks = survey(*found.local(places).disks, protocol=found.protocol)
+    return Membership.of("local", disks, protocol=found.protocol)
 
 
 def _at_rest(nodes: list[dict[str, Any]], roster: Membership) -> dict[str, Any]:
     links: dict[str, list[str]] = {"ready": [], "missing": []}
-    return {"nodes": nodes, "links": links, "faults": [], "ports": {}, **_of_roster(roster)}
+    return {"nodes": nodes, "links": links, "faults": [], "ports": {}, **_of_roster(roster, nodes)}
 
 
-def _of_roster(roster: Membership) -> dict[str, Any]:
-    return {**roster.as_json(), "remarks": [typed(text) for text in roster.sentences()]}
+def _of_roster(roster: Membership, nodes: list[dict[str, Any]]) -> dict[str, Any]:
+    found = {**roster.as_json(), "remarks": [typed(text) for text in roster.sentences()]}
+    if roster.protocol == MULTI:
+        found |= {"protocol": MULTI, "leader": _replicas.leader_of(_memories(nodes))}
+    return found
+
+
+def _memories(nodes: list[dict[str, Any]]) -> dict[str, _replicas.Data]:
+    return {node["node"]: node["in_memory"] for node in nodes if "in_memory" in node}
 
 
 def _of_docker(places: Places, found: FoundCluster) -> dict[str, Any]:
-    with inside(found.node_count, found.unsafe) as cluster:
+    with inside(found.node_count, found.unsafe, protocol=found.protocol) as cluster:
         nodes = [_outside(cluster, node) for node in cluster.members]
         name = cluster.layout.project
         if not cluster.runs:
             disks = survey_volumes(cluster.api, cluster.layout, cluster.layout.image)
-            roster = Membership.of("docker", disks)
+            roster = Membership.of("docker", disks, protocol=found.protocol)
             return {"world": "docker", "cluster": name, **_at_rest(nodes, roster)}
         unplugged = DockerCables(cluster.api, cluster.layout, cluster.removed).unplugged()
     with contextlib.closing(
@@ -129,7 +147,7 @@ def _of_running(
             *_of_gates(infos),
         ],
         "ports": {node["node"]: _ports(node) for node in nodes},
-        **_of_roster(roster),
+        **_of_roster(roster, nodes),
     }
 
 
@@ -164,12 +182,16 @@ def _ask(cluster: Cluster, nodes: list[dict[str, Any]]) -> dict[str, control_pb2
                 return
             try:
                 info = clients.info(name, CALL_TIMEOUT_S)
+                if cluster.roster.protocol == MULTI:
+                    reply = clients._replica_state(name, 0, CALL_TIMEOUT_S)
+                    node["in_memory"] = _replicas.in_memory(reply)
             except NodeSilent as silent:
                 node["remark"] = str(silent)
                 return
             infos[name] = info
             node["incarnation"] = info.incarnation
-            node["highest_instance"] = info.highest_instance
+            if cluster.roster.protocol != MULTI:
+                node["highest_instance"] = info.highest_instance
             node["links_up"] = [f"n{peer}" for peer in sorted(info.links_up)]
             node["failpoints"] = list(info.failpoints)
 
@@ -217,7 +239,13 @@ def rule_in_words(rule: control_pb2.GateRule) -> str:
 
 def show_status(console: Console, status: dict[str, Any]) -> None:
     """Print the nodes, the links and the faults."""
-    headings = "condition", "incarnation", "highest\ninstance", "links ready"
+    is_multi = status.get("protocol") == MULTI
+    headings = (
+        "condition",
+        "incarnation",
+        "role and\nlast slot" if is_multi else "highest\ninstance",
+        "links ready",
+    )
     table = new_table("", *headings, "client\nport", "control\nport")
     out = {absent["node"] for absent in status["out"]}
     for node in status["nodes"]:
@@ -225,13 +253,21 @@ def show_status(console: Console, status: dict[str, Any]) -> None:
         is_out = node["node"] in out and not is_up
         table.add_row(*_row({"node": node["node"], "condition": _OUT} if is_out else node))
     show_table(console, table)
+    if memories := _memories(status["nodes"]):
+        newest = max(memories.values(), key=lambda memory: memory["applied_slot"])
+        paragraph(console, _replicas.leader_sentence(memories))
+        paragraph(
+            console,
+            f"Store in memory: revision {newest['revision']}, {newest['key_count']:,} "
+            f"key{'s' * (newest['key_count'] != 1)}, after slot {newest['applied_slot']}.",
+        )
     for remark in status["remarks"]:
         paragraph(console, remark, "yellow")
     if status["world"] == "local" and "run" not in status:
         paragraph(
             console,
             "Local nodes exit when their run ends, so this table was read from their disks. "
-            "`make up WORLD=local` starts nodes that keep running.",
+            f"`make up WORLD=local{make_setting(MULTI) * is_multi}` starts nodes that keep running.",
         )
         return
     links = status["links"]
@@ -264,12 +300,21 @@ def _row(node: dict[str, Any]) -> list[Text]:
     ports = _ports(node)
     cells = [
         str(node.get("incarnation", "-")),
-        str(node.get("highest_instance", "-")),
+        _progress(node),
         "-" if links is None else " ".join(links) or "none",
         str(ports.get("client", "-")),
         str(ports.get("control", "-")),
     ]
     return [Text(node["node"]), Text(text, _STYLES.get(condition, "")), *map(Text, cells)]
+
+
+def _progress(node: dict[str, Any]) -> str:
+    """Return a node's highest instance, or its Multi-Paxos role and last slot."""
+    if memory := node.get("in_memory"):
+        return f"{memory['role']} {memory['applied_slot']}"
+    if disk := node.get("on_disk"):
+        return f"on disk {max([disk['checkpoint_slot'], *disk['accepted_slots']])}"
+    return str(node.get("highest_instance", "-"))
 
 
 def _fault_in_words(fault: dict[str, Any]) -> str:

@@ -51,7 +51,9 @@ class Membership:
     protocol: str = field(default=SINGLE, kw_only=True)
 
     @classmethod
-    def of(cls, world: str, disks: "Survey", removed: Collection[str] = (), *, protocol: str = SINGLE) -> Self:
+    def of(
+        cls, world: str, disks: "Survey", removed: Collection[str] = (), *, protocol: str = SINGLE
+    ) -> Self:
         """Derive the membership from a disk survey and the nodes that have no container."""
         found = {node_name(one.node_id): one for one in disks.findings}
         out = {}

@@ -14,10 +14,12 @@ from statistics import median
 from orchestrator.backends.base import Cluster
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.rpc import Clients
+from orchestrator.backends.selection import _containers_protocol
 from orchestrator.benchmarks import latency, throughput
 from orchestrator.benchmarks.etcd import NoEtcd, etcd
 from orchestrator.benchmarks.throughput import Contender, Rate
 from orchestrator.harness.instances import first_free
+from orchestrator.utils._protocols import SINGLE, need_single
 from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import interruptible_once, undisturbed
 
@@ -110,6 +112,8 @@ def _opened(
     if world == "docker":
         from orchestrator.backends.docker.cluster import DockerCluster  # noqa: PLC0415 - slow to load
 
+        protocol = _containers_protocol(size) or SINGLE
+        need_single("this benchmark", protocol, "use local processes (WORLD=local)")
         cluster = DockerCluster(places, size)
     else:
         cluster = LocalCluster(Places(folder), size, keeps_disks=False)

@@ -69,7 +69,11 @@ def _is_first_run(watch: Watch, starts: Starts) -> bool:
     """
     for node, start in starts.items():
         own = watch._events_up_to(node, Start(*start), _DRAIN_LIMIT_S)
-        if not own or own[0]["seq"] != 1 or any("identity" in line for line in own[:-1] if line["event"] == "gate_changed"):
+        if (
+            not own
+            or own[0]["seq"] != 1
+            or any("identity" in line for line in own[:-1] if line["event"] == "gate_changed")
+        ):
             return False
     return True
 
@@ -163,10 +167,14 @@ class Runner:
         if is_multi:
             infos = at_once(self._clients.info, self._present)
             # Read before the run changes them.
-            settings = [dict(one.settings) for one in at_once(self._clients._replica_state, self._present)]
+            settings = [
+                dict(one.settings) for one in at_once(self._clients._replica_state, self._present)
+            ]
         else:
             infos = self._number_instances(played)
-            settings = [{field.name: value for field, value in info.settings.ListFields()} for info in infos]
+            settings = [
+                {field.name: value for field, value in info.settings.ListFields()} for info in infos
+            ]
         on_begin([played.instances[name] for name in played.scenario.instances])
         # Change the settings after the run's first event, so that a replay sees the change.
         if played.scenario.settings:

@@ -11,6 +11,7 @@ from rich.text import Text
 from orchestrator.backends.base import Cluster, Unsafe
 from orchestrator.backends.readiness import make_whole
 from orchestrator.backends.rpc import Clients, NodeSilent
+from orchestrator.backends.selection import _containers_protocol
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.console import report
 from orchestrator.console._flow_text import account_of
@@ -37,7 +38,6 @@ BRIEF: Final = 0
 SCREEN: Final = 45
 """The number of rows above which the message flow of a run leaves out whole ballots."""
 
-_WITHOUT_CONTAINERS: Final = "run it on local processes (WORLD=local)"
 _FAILED_STARTS_COUNT: Final = 3
 """A series stops when this many runs in a row could not start."""
 
@@ -325,9 +325,11 @@ class Session:
             return UnsafeDockerCluster(self.places, node_count, unsafe, lambda _sentence: None)
         from orchestrator.backends.docker.cluster import DockerCluster  # noqa: PLC0415
 
-        self._cluster = DockerCluster(self.places, node_count)
-        need_single("this scenario", self._cluster.roster.protocol, _WITHOUT_CONTAINERS)
-        return self._cluster
+        if _containers_protocol(node_count) == MULTI:
+            need_single(
+                "a single-decree scenario", MULTI, "run it on local processes (WORLD=local)"
+            )
+        return DockerCluster(self.places, node_count)
 
 
 def _reading(world: str, node_count: int, unsafe: Unsafe) -> str:

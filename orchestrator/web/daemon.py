@@ -36,7 +36,12 @@ def _hold(plan: KeeperPlan, prepare: Callable[[SharedWorld], None]) -> None:
     os.dup2(2, 1)
     clear_leftovers(places.logs)
     world = LabWorld(
-        places, plan.world, plan.node_count, port_base=plan.port_base, unsafe=plan.unsafe, protocol=plan.protocol
+        places,
+        plan.world,
+        plan.node_count,
+        port_base=plan.port_base,
+        unsafe=plan.unsafe,
+        protocol=plan.protocol,
     )
     shared = SharedWorld(places, world, plan)
     prepare(shared)

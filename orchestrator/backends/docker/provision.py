@@ -41,7 +41,9 @@ def bring_up(places: Places, node_count: int, say: Say) -> Layout:
     return engine.layout_of(node_count)
 
 
-def start_majority(places: Places, node_count: int, say: Say, *, protocol: str = SINGLE) -> Membership:
+def start_majority(
+    places: Places, node_count: int, say: Say, *, protocol: str = SINGLE
+) -> Membership:
     """Start the nodes that have usable disks, and wait until they and their links are ready.
 
     Raises:

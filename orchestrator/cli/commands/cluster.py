@@ -9,12 +9,26 @@ import click
 
 from orchestrator.admin import live_client, live_session
 from orchestrator.backends import topology as names
-from orchestrator.backends.docker.compose_file import document_of, path_of
+from orchestrator.backends.docker.compose_file import (
+    _MULTI_FILE,
+    _multi_override,
+    document_of,
+    path_of,
+)
 from orchestrator.backends.docker.context import engine_address
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, Layout
+from orchestrator.cli.commands._multi_up import print_endpoints
 from orchestrator.cli.options import FORCE, JSON, NODES, REAL_WORLD, last_option
 from orchestrator.console.spinner import waiting
 from orchestrator.utils._container import REMOVE_ALL, START_NODES, need_host
+from orchestrator.utils._protocols import (
+    MULTI,
+    SINGLE,
+    TITLES,
+    make_setting,
+    need_single,
+    other_is_running,
+)
 from orchestrator.utils.command_hints import command, typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
@@ -27,6 +41,12 @@ if TYPE_CHECKING:
 # ruff: noqa: PLC0415
 
 _WORLDS: Final = click.Choice(["docker", "local"])
+_PROTOCOLS: Final = click.Choice(list(TITLES))
+_WHOSE_DISKS: Final = click.option(
+    "--protocol",
+    type=_PROTOCOLS,
+    help="Single-decree Paxos or Multi-Paxos. Default: the cluster that exists.",
+)
 _TAKE_OVER: Final = click.option(
     "--take-over",
     is_flag=True,
@@ -70,6 +90,12 @@ class _Progress:
 @NODES
 @_TAKE_OVER
 @click.option("--world", type=_WORLDS, help="Containers (the default), or local processes.")
+@click.option(
+    "--protocol",
+    type=_PROTOCOLS,
+    default=SINGLE,
+    help="Single-decree Paxos (the default), or Multi-Paxos with a key-value store for etcdctl.",
+)
 @click.option("--disk-faults", is_flag=True, help="Use throwaway disks, to allow disk faults.")
 @click.option("--manual", is_flag=True, help="Like --disk-faults, and messages wait for `deliver`.")
 def up(
@@ -79,6 +105,7 @@ def up(
     world: str | None = None,
     disk_faults: bool = False,
     manual: bool = False,
+    protocol: str = SINGLE,
 ) -> None:
     """Start a live cluster, on containers or local processes.
 
@@ -91,45 +118,75 @@ def up(
     count = int(nodes or DEFAULT_NODE_COUNT)
     places = Places.from_environment()
     if manual or disk_faults:
-        _up_unsafe(places, world or "docker", count, "manual" if manual else "disk-faults")
+        _up_unsafe(
+            places, world or "docker", count, "manual" if manual else "disk-faults", protocol
+        )
         return
     if world == "local":
-        _up_local(places, count, layout_of(count).settings.port_base)
+        _up_local(places, count, layout_of(count).settings.port_base, protocol)
         return
-    with live_session.borrowed(places, [("docker", count)]), _Progress() as progress:
+    free = live_session.borrowed(places, [("docker", count)], protocol=protocol)
+    if (
+        (keeper := live_client.keeper_of(places, "docker", count))
+        and not keeper.unsafe
+        and keeper.protocol != protocol
+    ):
+        raise other_is_running(keeper.cluster, keeper.protocol, protocol)
+    with free, _Progress() as progress:
         if take_over:
             teardown.take_over([count])
-        roster = provision.start_majority(places, count, progress.say)
+        roster = provision.start_majority(places, count, progress.say, protocol=protocol)
+        if protocol == MULTI:
+            # External clients do not start a live run, as the first command would.
+            progress.say("starting the live run, which records all events")
+            live_client.keep(places, live_client.KeeperPlan("docker", count, protocol=protocol))
         elapsed_s = progress.elapsed_s
     _print_docker_summary(layout_of(count), roster, elapsed_s)
 
 
-def _up_local(places: Places, count: int, port_base: int | None) -> None:
+def _up_local(places: Places, count: int, port_base: int | None, protocol: str) -> None:
     from orchestrator.backends.local.cluster import CONTROL_ABOVE, PORT_BASE
 
     was_up = live_client.keeper_of(places, "local", count) is not None
     with waiting(f"Starting {count} processes ..."):
         keeper = live_client.keep(
-            places, live_client.KeeperPlan("local", count, port_base or PORT_BASE)
+            places,
+            live_client.KeeperPlan("local", count, port_base or PORT_BASE, protocol=protocol),
         )
     base, orders = keeper.port_base or PORT_BASE, keeper.look()["standing"]
     live_session.tell(
         f"The cluster is up{' already' if was_up else ''}. {keeper.state()['why']}",
         *([f"Active faults: {'; '.join(orders)}."] if orders else []),
+    )
+    if protocol == MULTI:
+        print_endpoints(range(base + 1, base + count + 1))
+        return
+    live_session.tell(
         f"Client ports of n1 to n{count}: 127.0.0.1:{base + 1} to {base + count}. Control ports: "
         f"{base + CONTROL_ABOVE + 1} to {base + CONTROL_ABOVE + count}.",
     )
     _print_next_commands({"paxos-lab kill n3": "inject a fault; see --help for more"})
 
 
-def _up_unsafe(places: Places, world: str, count: int, flag: str) -> None:
-    from orchestrator.backends.docker.engine import layout_of
+def _up_unsafe(places: Places, world: str, count: int, flag: str, protocol: str) -> None:
+    from orchestrator.backends.base import Unsafe
+    from orchestrator.backends.docker.engine import layout_of, unsafe_layout_of
     from orchestrator.backends.local.cluster import PORT_BASE
 
     base = (layout_of(count).settings.port_base or PORT_BASE) if world == "local" else None
     with waiting(f"Starting {count} nodes ..."):
-        keeper = live_client.keep(places, live_client.KeeperPlan(world, count, base, unsafe=flag))
+        keeper = live_client.keep(
+            places, live_client.KeeperPlan(world, count, base, unsafe=flag, protocol=protocol)
+        )
     live_session.tell(f"{keeper.state()['why']} Their disks are used for this run only.")
+    if protocol == MULTI:
+        first = (
+            unsafe_layout_of(count, Unsafe.live(flag)).paxos_port(1)
+            if base is None
+            else (keeper.port_base or base) + 1
+        )
+        print_endpoints(range(first, first + count), flag=flag)
+        return
     deliver = {"paxos-lab deliver prepare n1 n2 --ballot 1.n1": "deliver a message"}
     _print_next_commands(
         deliver if flag == "manual" else {"paxos-lab disk-fault n3 fail_sync": "fail a sync"}
@@ -161,6 +218,9 @@ def _print_docker_summary(layout: Layout, roster: "Membership", elapsed_s: float
         f"\n{layout.project} is up after {elapsed_s:.1f} s: {healthy} nodes are healthy, {links} ready."
     )
     live_session.tell(*roster.sentences())
+    if roster.protocol == MULTI:
+        print_endpoints([layout.paxos_port(number) for number in layout.node_ids])
+        return
     print(
         f"Client ports of n1 to n{count}: 127.0.0.1:{layout.paxos_port(1)} to "
         f"{layout.paxos_port(count)}. Control ports: {layout.control_port(1)} to "
@@ -202,6 +262,7 @@ def recover(node: str, world: str | None, nodes: str | None) -> None:
     )
     places = Places.from_environment()
     found = find(places, world, _count(nodes))
+    need_single("`recover`", found.protocol, "restore the disk, or delete all with `make clean`")
     print(typed(found.why))
     if found.unsafe:
         raise LabError(
@@ -240,14 +301,19 @@ def down(nodes: str | None, *, take_over: bool, world: str | None = None) -> Non
     local = [one for one in found if one.world == "local"]
     for one in local:
         kept = (
-            "; `make up WORLD=local` restarts them with their disks"
+            f"; `make up WORLD=local{_same_cluster(one)}` restarts them with their disks"
             if one.is_keeper and not one.unsafe
             else ""
         )
         live_session.tell(f"The {one.cluster} have stopped{kept}.")
     needs_engine = world == "docker" or take_over or len(local) < len(found)
     if world != "local" and (needs_engine or engine_answers()):
-        _down_docker(nodes, take_over=take_over, is_all=not found)
+        _down_docker(
+            nodes,
+            take_over=take_over,
+            is_all=not found,
+            again=next((_same_cluster(one) for one in found if one.world == "docker"), ""),
+        )
     elif not local:
         unseen = " Docker is not responding, so containers were not checked."
         live_session.tell(f"Nothing is running.{'' if world else unseen}")
@@ -255,7 +321,15 @@ def down(nodes: str | None, *, take_over: bool, world: str | None = None) -> Non
         sys.exit(min(code for code in codes if code))
 
 
-def _down_docker(nodes: str | None, *, take_over: bool, is_all: bool) -> None:
+def _same_cluster(holder: live_client.LiveClient) -> str:
+    """Return the settings with which `make up` starts a Multi-Paxos cluster again."""
+    if holder.protocol == SINGLE:
+        return ""
+    size = "" if holder.node_count == DEFAULT_NODE_COUNT else f" NODES={holder.node_count}"
+    return size + make_setting(holder.protocol)
+
+
+def _down_docker(nodes: str | None, *, take_over: bool, is_all: bool, again: str = "") -> None:
     from orchestrator.backends.docker import teardown
 
     with _Progress() as progress:
@@ -268,7 +342,7 @@ def _down_docker(nodes: str | None, *, take_over: bool, is_all: bool) -> None:
     elif is_all:
         print("Nothing is running.")
     if removed.volumes:
-        print(typed(f"{len(removed.volumes)} volumes are kept: `make up` reuses them."))
+        print(typed(f"{len(removed.volumes)} volumes are kept: `make up{again}` reuses them."))
 
 
 @click.command()
@@ -334,15 +408,18 @@ def _confirm_removal() -> bool:
 @click.command()
 @REAL_WORLD
 @NODES
+@_WHOSE_DISKS
 @JSON
-def status(world: str | None, nodes: str | None, *, as_json: bool) -> None:
+def status(
+    world: str | None, nodes: str | None, *, as_json: bool, protocol: str | None = None
+) -> None:
     """Show nodes, ports, links and active faults."""
     from orchestrator.admin.discovery import find
     from orchestrator.admin.status import read_status, show_status
     from orchestrator.console.narrator import make_console
 
     places = Places.from_environment()
-    found = find(places, world, _count(nodes))
+    found = find(places, world, _count(nodes), protocol=protocol)
     status = read_status(places, found)
     if as_json:
         print(indented(status))
@@ -354,20 +431,43 @@ def status(world: str | None, nodes: str | None, *, as_json: bool) -> None:
 @click.command()
 @REAL_WORLD
 @NODES
-@click.option("--instance", type=click.IntRange(min=1), help="Show only this instance.")
-@last_option(3, "Show this many of the latest instances; 0 shows all.")
+@_WHOSE_DISKS
+@click.option(
+    "--instance",
+    "--slot",
+    "instance",
+    type=click.IntRange(min=1),
+    help="Show only this instance or slot.",
+)
+@last_option(3, "Show this many of the latest instances or slots; 0 shows all.")
 @JSON
 def state(
-    world: str | None, nodes: str | None, instance: int | None, last: int, *, as_json: bool
+    world: str | None,
+    nodes: str | None,
+    instance: int | None,
+    last: int,
+    *,
+    as_json: bool,
+    protocol: str | None = None,
 ) -> None:
-    """Show each acceptor's state, on disk and in memory."""
+    """Show each acceptor's state, on disk and in memory.
+
+    For Multi-Paxos, it shows the leader, the slots of the replicated log and the store.
+    """
+    from orchestrator.admin import _replica_state
     from orchestrator.admin.discovery import find
     from orchestrator.admin.state import read_cluster, show_state
     from orchestrator.console.narrator import make_console
 
     places = Places.from_environment()
-    found = find(places, world, _count(nodes))
+    found = find(places, world, _count(nodes), protocol=protocol)
     read = read_cluster(places, found)
+    if found.protocol == MULTI:
+        data = _replica_state.describe(read, last, instance)
+        print(indented(data) if as_json else typed(found.why))
+        if not as_json:
+            _replica_state.show(make_console(), read, data)
+        return
     known = read.instances()
     shown = (
         known[-last:] if instance is None else [number for number in known if number == instance]
@@ -388,6 +488,7 @@ def state(
 @click.command()
 @REAL_WORLD
 @NODES
+@_WHOSE_DISKS
 @last_option(20, "Start with this many earlier events.")
 @click.option("--follow/--no-follow", "on", default=True, help="Run until Ctrl-C (the default).")
 @click.option(
@@ -395,7 +496,14 @@ def state(
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the events as JSON Lines.")
 def logs(
-    world: str | None, nodes: str | None, last: int, detail: int, *, on: bool, as_json: bool
+    world: str | None,
+    nodes: str | None,
+    last: int,
+    detail: int,
+    *,
+    on: bool,
+    as_json: bool,
+    protocol: str | None = None,
 ) -> None:
     """Follow the merged log of all nodes, as readable sentences."""
     from orchestrator.admin.discovery import find
@@ -403,7 +511,7 @@ def logs(
     from orchestrator.console.narrator import make_console
 
     places = Places.from_environment()
-    found = find(places, world, _count(nodes))
+    found = find(places, world, _count(nodes), protocol=protocol)
     if not as_json:
         print(typed(found.why))
     follow(places, found, Printer(make_console(), detail, raw=as_json), last, on=on)
@@ -424,7 +532,8 @@ def base_image() -> None:
 def compose(nodes: str | None) -> None:
     """Regenerate the Docker Compose file.
 
-    Writes docker-compose.yml for five nodes, and a file in state/compose/ for any other size.
+    Writes docker-compose.yml and docker-compose.multi.yml for five nodes, and a file in
+    state/compose/ for any other size.
     """
     layout = Layout(int(nodes or DEFAULT_NODE_COUNT), names.ComposeSettings.from_environment())
     path = path_of(PROJECT, layout)
@@ -432,6 +541,8 @@ def compose(nodes: str | None) -> None:
     path.parent.mkdir(parents=True, exist_ok=True)
     path.write_text(text, encoding="utf-8")
     print(f"wrote {Places.shown(path)}")
+    if path.parent == PROJECT:
+        (PROJECT / _MULTI_FILE).write_text(_multi_override(layout), encoding="utf-8")
 
 
 def _report_foreign_clusters(sentences: Sequence[str], *, is_all: bool) -> None:

@@ -145,7 +145,9 @@ class LabWorld:
             return MadeContainers(self._places, count, self._unsafe)
         from orchestrator.backends.local.cluster import LocalCluster
 
-        cluster = LocalCluster(self._places, count, self._unsafe, port_base=self._port_base, protocol=self._protocol)
+        cluster = LocalCluster(
+            self._places, count, self._unsafe, port_base=self._port_base, protocol=self._protocol
+        )
         try:
             cluster.open()
         except BaseException:

@@ -1,0 +1,137 @@
+"""The ``state`` command's output for Multi-Paxos: the leader, the slots and the store."""
+
+from collections.abc import Sequence
+from typing import Final
+
+from rich.console import Console
+from rich.text import Text
+
+from orchestrator.admin import _replicas
+from orchestrator.admin._replicas import Data
+from orchestrator.admin.state import _KEY_LIMIT, ClusterState, _promised, show_state
+from orchestrator.console.report import new_table, paragraph, show_table
+from orchestrator.utils._protocols import MULTI
+from paxos._multi.commands import InvalidCommand, decode_batch
+
+_SHOWN_KEY_COUNT: Final = 20
+_TEXT_WIDTH: Final = 40
+
+
+def describe(state: ClusterState, last: int, slot: int | None) -> Data:
+    """Return the cluster's state as JSON data.
+
+    Args:
+        last: how many of the latest slots to list; 0 lists all that the disks hold.
+        slot: list only this slot.
+    """
+    disks = {node.node: node._contents for node in state.nodes if node._contents}
+    replies = {node.node: node._replica for node in state.nodes if node._replica is not None}
+    memories = {node: _replicas.in_memory(reply) for node, reply in replies.items()}
+    slots = _replicas.slots_on_disks(disks, len(state.nodes))
+    on_disks = _replicas.store_on_disks(disks, slots, _KEY_LIMIT)
+    stores = [_replicas.store_in_memory(node, reply) for node, reply in replies.items()]
+    data = state.as_json([])
+    del data["instances"]
+    for node in data["nodes"]:
+        disk = disks.get(node["node"])
+        node["on_disk"] = disk and _replicas.on_disk(disk)
+        node["in_memory"] = memories.get(node["node"])
+    return data | {
+        "protocol": MULTI,
+        "leader": _replicas.leader_of(memories),
+        "slot_count": len(slots),
+        "slots": slots[-last:] if slot is None else [one for one in slots if one["slot"] == slot],
+        # A restarted node is behind the disks until the next request makes it catch up.
+        "store": max([*stores, on_disks], key=lambda store: store["slot"]),
+    }
+
+
+def show(console: Console, state: ClusterState, data: Data) -> None:
+    """Print the result of :func:`describe`."""
+    show_state(console, state, [])
+    memories = {one["node"]: one["in_memory"] for one in data["nodes"] if one["in_memory"]}
+    if memories:
+        paragraph(console, _replicas.leader_sentence(memories))
+    headings = "on disk:\npromised", "checkpoint\nat slot", "accepted\nslots", "in memory:\nrole"
+    table = new_table("", *headings, "applied\nto slot", "revision")
+    for node in data["nodes"]:
+        disk, memory = node["on_disk"], node["in_memory"]
+        table.add_row(
+            node["node"],
+            _promised(disk["promised"]) if disk else "-",
+            str(disk["checkpoint_slot"] or "-") if disk else "-",
+            _ranges(disk["accepted_slots"]) if disk else "-",
+            *(
+                str(memory[name]) if memory else "-"
+                for name in ("role", "applied_slot", "revision")
+            ),
+        )
+    show_table(console, table)
+    _show_slots(console, data)
+    _show_store(console, data["store"])
+
+
+def _show_slots(console: Console, data: Data) -> None:
+    slots, count = data["slots"], data["slot_count"]
+    if not slots:
+        paragraph(console, f"Replicated log: no disk holds {'this' if count else 'a'} slot.")
+        return
+    more = f" ({len(slots)} of {count:,} slots; --last 0 shows all)" if len(slots) < count else ""
+    paragraph(console, f"Replicated log on the disks{more}:")
+    table = new_table("slot", "ballot", "accepted by", "commands")
+    for slot in slots:
+        holders: dict[tuple[str, str], list[str]] = {}
+        for node, one in slot["accepted"].items():
+            holders.setdefault((one["ballot"], one["value"]), []).append(node)
+        for (ballot, value), nodes in holders.items():
+            by = " ".join(nodes) + (" (chosen)" if value == slot["chosen"] else "")
+            table.add_row(str(slot["slot"]), ballot, by, Text(_batch(value)))
+    show_table(console, table)
+
+
+def _show_store(console: Console, store: Data) -> None:
+    source = (
+        "rebuilt from the disks" if store["from"] == "disks" else f"in {store['from']}'s memory"
+    )
+    count, shown = store["key_count"], store["entries"][:_SHOWN_KEY_COUNT]
+    more = f" The first {len(shown)} (--json lists more):" if len(shown) < count else ""
+    paragraph(
+        console,
+        f"Store after slot {store['slot']}, {source}: revision {store['revision']}, "
+        f"{count:,} key{'s' * (count != 1)}.{more}",
+    )
+    if shown:
+        table = new_table("key", "value", "modified at revision")
+        for one in shown:
+            table.add_row(
+                Text(_quoted(one["key"])), Text(_quoted(one["value"])), str(one["modified"])
+            )
+        show_table(console, table)
+
+
+def _batch(value: str) -> str:
+    """Describe a slot's value by its first command."""
+    try:
+        commands = decode_batch(value)
+    except InvalidCommand:
+        return _quoted(value)
+    if not commands:
+        return "no-op"
+    first = commands[0]
+    words = [first.op, *(_quoted(text) for text in (first.key, first.value) if text is not None)]
+    return " ".join(words) + (f" and {len(commands) - 1} more" if commands[1:] else "")
+
+
+def _quoted(text: str) -> str:
+    return repr(text if len(text) <= _TEXT_WIDTH else f"{text[: _TEXT_WIDTH - 1]}…")
+
+
+def _ranges(slots: Sequence[int]) -> str:
+    """Format sorted slots like ``1-4 6``."""
+    runs: list[list[int]] = []
+    for slot in slots:
+        if runs and runs[-1][1] == slot - 1:
+            runs[-1][1] = slot
+        else:
+            runs.append([slot, slot])
+    return " ".join(str(low) if low == high else f"{low}-{high}" for low, high in runs) or "-"

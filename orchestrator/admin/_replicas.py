@@ -1,0 +1,130 @@
+"""What ``state`` and ``status`` report about Multi-Paxos nodes, as JSON data."""
+
+import json
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from node.wire import control_pb2, paxos_pb2
+from paxos._multi.commands import InvalidCommand, decode_batch
+from paxos._multi.store import Store
+from paxos.protocol import majority, node_name
+
+Data = dict[str, Any]
+
+
+def in_memory(reply: control_pb2.ReplicaStateReply) -> Data:
+    """Convert a running node's report, without the entries of its store."""
+    return {
+        "role": reply.role,
+        "highest": _ballot(reply.highest),
+        "promised": _ballot(reply.promised),
+        "applied_slot": reply.applied_slot,
+        "checkpoint_slot": reply.checkpoint_slot,
+        "accepted_slots": list(reply.accepted_slots),
+        "epoch": reply.epoch,
+        "votes": reply.votes,
+        "revision": reply.revision,
+        "key_count": reply.key_count,
+        "store_bytes": reply.store_bytes,
+        "session_count": reply.session_count,
+    }
+
+
+def on_disk(found: Mapping[str, Any]) -> Data:
+    """Summarise the contents of a state directory, as ``python -m node read`` prints them."""
+    state = found["recovered"]
+    return {
+        "promised": state["promised"],
+        "round": state["round"],
+        "checkpoint_slot": state["slot"],
+        "accepted_slots": [one["slot"] for one in state["accepted"]],
+        "epoch": found["epoch"],
+    }
+
+
+def leader_of(memories: Mapping[str, Data]) -> str | None:
+    """Return the node that leads with the highest ballot. A deposed leader may not know yet."""
+    leaders = [node for node, memory in memories.items() if memory["role"] == "leader"]
+    return max(leaders, key=lambda node: _rank(memories[node]["highest"]), default=None)
+
+
+def leader_sentence(memories: Mapping[str, Data]) -> str:
+    """Say which node leads, and which others still act as leaders."""
+    leader = leader_of(memories)
+    if leader is None:
+        return "Leader: none. The next client request starts an election."
+    text = f"Leader: {leader}, with ballot {memories[leader]['highest']}."
+    for node, memory in memories.items():
+        if memory["role"] == "leader" and node != leader:
+            text += f" {node} still acts as leader with the older ballot {memory['highest']}."
+    return text
+
+
+def store_in_memory(node: str, reply: control_pb2.ReplicaStateReply) -> Data:
+    """Describe a running node's store, with the entries that it has sent."""
+    names = "key", "value", "created", "modified", "version"
+    return {
+        "from": node,
+        "slot": reply.applied_slot,
+        "revision": reply.revision,
+        "key_count": reply.key_count,
+        "entries": [{name: getattr(one, name) for name in names} for one in reply.entries],
+    }
+
+
+def slots_on_disks(disks: Mapping[str, Mapping[str, Any]], member_count: int) -> list[Data]:
+    """List each slot that a disk holds, with each node's accepted proposal and the chosen value.
+
+    ``chosen`` is ``None`` unless a majority of the disks hold the same proposal. The slot may be
+    chosen all the same, because a later ballot or a checkpoint can replace a proposal on a disk.
+    """
+    accepted: dict[int, dict[str, tuple[str, str]]] = {}
+    for node, disk in disks.items():
+        for one in disk["recovered"]["accepted"]:
+            accepted.setdefault(one["slot"], {})[node] = one["ballot"], one["value"]
+    slots = []
+    for slot, proposals in sorted(accepted.items()):
+        (_, value), count = Counter(proposals.values()).most_common(1)[0]
+        nodes = {node: {"ballot": one[0], "value": one[1]} for node, one in proposals.items()}
+        chosen = value if count >= majority(member_count) else None
+        slots.append({"slot": slot, "chosen": chosen, "accepted": nodes})
+    return slots
+
+
+def store_on_disks(
+    disks: Mapping[str, Mapping[str, Any]], slots: Sequence[Data], key_limit: int
+) -> Data:
+    """Rebuild the store from the newest checkpoint and the chosen slots that follow it."""
+    checkpoints = (disk["checkpoint"] for disk in disks.values() if disk["checkpoint"])
+    newest = max(checkpoints, key=lambda one: one["slot"], default={"slot": 0, "store": None})
+    store = Store.load(json.dumps(newest["store"]) if newest["store"] else "")
+    last, epoch = newest["slot"], store.epoch
+    chosen = {one["slot"]: one["chosen"] for one in slots if one["chosen"] is not None}
+    while last + 1 in chosen and store.epoch == epoch:
+        try:
+            commands = decode_batch(chosen[last + 1])
+        except InvalidCommand:
+            break
+        last += 1
+        for command in commands:
+            # Nothing after the end of an epoch is applied.
+            if store.epoch == epoch:
+                store.run(command)
+    first = sorted(store.entries.items())[:key_limit]
+    return {
+        "from": "disks",
+        "slot": last,
+        "revision": store.revision,
+        "key_count": len(store.entries),
+        "entries": [{"key": key, **entry._asdict()} for key, entry in first],
+    }
+
+
+def _ballot(ballot: paxos_pb2.Ballot) -> str:
+    return f"{ballot.round}.{node_name(ballot.node_id)}"
+
+
+def _rank(ballot: str) -> tuple[int, int]:
+    round_, _, node = ballot.partition(".n")
+    return int(round_), int(node)
