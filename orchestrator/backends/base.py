@@ -53,7 +53,7 @@ class Unsafe:
     def of(cls, scenario: Scenario) -> "Unsafe":
         """Return the settings that a scenario needs."""
         faults = any(isinstance(step.action, DiskFault) for step in scenario.steps)
-        protocol = getattr(scenario, "protocol", SINGLE)
+        protocol = scenario.protocol
         apart = scenario.name if faults or protocol == MULTI else ""
         return cls(scenario.variant or "", scenario.manual, faults, apart, protocol=protocol)
 

@@ -14,10 +14,12 @@ from grpc_health.v1 import health_pb2, health_pb2_grpc
 
 from node.codec import NUMBER_LIMIT
 from node.wire import control_pb2, control_pb2_grpc, paxos_pb2, paxos_pb2_grpc
+from orchestrator.backends import _kv_client
 from orchestrator.backends._timeouts import WAIT_LIMIT_S
 from orchestrator.backends.base import Cluster, Condition
 from orchestrator.utils._protocols import MULTI
 from paxos.events import node_key
+from paxos.lab._kv import KvReply, KvRequest
 from paxos.lab._timeouts import TimedOut
 from paxos.lab.world import ClientAnswer
 
@@ -206,6 +208,13 @@ class Clients:
     @property
     def _is_multi(self) -> bool:
         return self._cluster.roster.protocol == MULTI
+
+    def _call_store(
+        self, request: KvRequest, cause: str, answer: Callable[[KvReply], None]
+    ) -> None:
+        """Call a Multi-Paxos node's etcd API without waiting for the reply."""
+        channel = self._channel(self._cluster.endpoints(request.node).paxos)
+        _kv_client.call(channel, request, cause, answer)
 
     def _replica_state(
         self, node: str, key_limit: int = 0, timeout_s: float | None = None

@@ -89,6 +89,9 @@ _GROUPS: Final = {
     "Find bugs": "explore fuzz variants variant try",
     "Manage a live cluster": "status state logs recover down clean",
     "Live cluster: propose and wait": "propose await learned wait measure configure",
+    "Live cluster: key-value store (start with `up --protocol multi`)": (
+        "put get delete cas retry workload applied"
+    ),
     "Live cluster: node faults": "kill stop start restart pause resume power-loss failpoint exits",
     "Live cluster: network faults": (
         "partition isolate cut cut-one-way heal drop delay duplicate reorder hold release"

@@ -12,11 +12,13 @@ from orchestrator.backends.base import Cluster, Condition
 from orchestrator.backends.readiness import SERVE_LIMIT_S, await_serving, running
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
 from orchestrator.backends.state_directory import corrupt_directory, empty_directory
+from orchestrator.harness._kv_calls import KvCalls
 from orchestrator.harness.log_watcher import Watch
 from orchestrator.harness.manual_network import ManualNetwork
 from orchestrator.harness.message_filters import rules_of
 from orchestrator.harness.network import Network
 from orchestrator.results.journal import Journal
+from orchestrator.utils._protocols import MULTI
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import undisturbed
 from paxos.events import Line, line_id
@@ -104,6 +106,13 @@ class RealWorld(WatchedWorld):
         self.settings: dict[str, Any] = {}
         self._behind: set[str] = set()
         self._armed_power: dict[str, bool] = {}
+        self._store = None
+        if cluster.roster.protocol == MULTI:
+            self._store = KvCalls(clients, watch, self._answered, manual=manual)
+
+    @property
+    def _kv(self) -> KvCalls | None:
+        return self._store
 
     @property
     def manual(self) -> bool:
@@ -236,11 +245,14 @@ class RealWorld(WatchedWorld):
 
     def _configure(self, node: str, settings: Mapping[str, Any]) -> None:
         numbers = self.instances.values()
-        self._clients.configure(node, min(numbers), max(numbers), dict(settings))
+        self._clients.configure(
+            node, min(numbers, default=1), max(numbers, default=1), dict(settings)
+        )
         self._behind.discard(node)
 
     def arm(self, failpoint: do.Failpoint) -> None:
-        node, instance = failpoint.node, self.instances[failpoint.instance]
+        node = failpoint.node
+        instance = (failpoint.slot or 0) if self._store else self.instances[failpoint.instance]
         power = self._armed_power[node] = failpoint.power
         self._clients.arm_failpoint(node, failpoint.point, instance, failpoint.kind, power=power)
 

@@ -16,7 +16,7 @@ def print_endpoints(ports: Sequence[int], *, flag: str = "") -> None:
     print(f"etcdctl endpoints of n1 to n{len(ports)}: {','.join(endpoints)}\n\nTry next:")
     if flag == "manual":
         hints = {
-            "paxos-lab put n1 fruit apple": "send a write to n1",
+            "paxos-lab put fruit apple --at n1": "send a write to n1",
             "paxos-lab deliver prepare n1 n2": "deliver a message",
         }
     else:
@@ -24,7 +24,7 @@ def print_endpoints(ports: Sequence[int], *, flag: str = "") -> None:
         fault = "disk-fault n3 fail_sync" if flag else "kill n1"
         hints = {
             f"paxos-lab {fault}": "inject a fault; see --help for more",
-            "paxos-lab get n2 fruit": "read with the lab's own client",
+            "paxos-lab get fruit": "read with the lab's own client",
         }
     hints |= {
         "make state": "show the leader, the slots and the store",

@@ -20,10 +20,12 @@ from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.cli.options import JSON, NODES, REAL_WORLD
 from orchestrator.console.spinner import waiting
 from orchestrator.utils import json_io
+from orchestrator.utils._protocols import MULTI, SINGLE, TITLES
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from paxos.scenario import shapes, steps
+from paxos.scenario._multi.protocols import verbs_of, wrong_protocol
 from paxos.scenario._multi.verbs import OWN_VERBS
 from paxos.scenario.shapes import Field, Shape
 from paxos.scenario.verb import Role, Verb
@@ -43,6 +45,10 @@ _EXIT_CODES: Final = (
     "Exit codes: 0 done; 1 the wait timed out, or the proposal failed; 2 not done; "
     "3 the outcome of the proposal is unknown.\n\nSee docs/how-to/run-a-cluster.md."
 )
+_STORE_EXIT_CODES: Final = (
+    "Exit codes: 0 done; 1 the request, its comparison or the wait failed; 2 not done; "
+    "3 the outcome is unknown.\n\nSee docs/how-to/run-a-multi-paxos-cluster.md."
+)
 
 
 def __getattr__(name: str) -> click.Command:
@@ -57,7 +63,7 @@ def command_of(verb: Verb) -> click.Command:
     """Build the command for a step."""
     fields = (*_fields(verb), *_wait_fields(verb))
     arguments = [
-        f"{_display_name(one)}: {one.help} {_value_hint(one.shape)}"
+        f"{_display_name(one)}: {one.help} {_value_hint(one.shape)}{_multi_hint(verb, one)}"
         for one in fields
         if one.default is shapes.REQUIRED
     ]
@@ -66,13 +72,39 @@ def command_of(verb: Verb) -> click.Command:
         callback=partial(_run_step, verb),
         params=[_parameter(verb, one) for one in fields],
         help="\n\n".join([verb.help, *arguments]),
-        epilog=_EXIT_CODES,
+        epilog=_STORE_EXIT_CODES if verb.name in OWN_VERBS else _EXIT_CODES,
     )
     return JSON(NODES(REAL_WORLD(command)))
 
 
 def _fields(verb: Verb) -> tuple[Field, ...]:
+    """Return a step's fields in either protocol, because a command is parsed before it connects."""
+    own = _own_fields(verb)
+    names = {one.name for one in own}
+    return *own, *(
+        one for one in _own_fields(verbs_of(MULTI).get(verb.name, verb)) if one.name not in names
+    )
+
+
+def _own_fields(verb: Verb) -> tuple[Field, ...]:
     return verb.shape.fields or verb.fields
+
+
+def _need_protocol(verb: Verb, values: dict[str, Any], protocol: str) -> None:
+    """Reject a command or an option that belongs to the other protocol.
+
+    Raises:
+        LabError: it does.
+    """
+    runs = f"this cluster runs {TITLES[protocol]}"
+    if protocol == SINGLE and verb.name in OWN_VERBS:
+        raise LabError(f"{verb.name} needs Multi-Paxos (`make up PROTOCOL=multi`), but {runs}")
+    if reason := wrong_protocol(verb.name, protocol):
+        raise LabError(reason)
+    known = {one.name for one in _own_fields(verbs_of(protocol)[verb.name])}
+    for one in _fields(verb):
+        if one.name not in known and values[_key(one)] is not None:
+            raise LabError(f"{_display_name(one)} does not apply, because {runs}")
 
 
 def _wait_fields(verb: Verb) -> list[Field]:
@@ -89,6 +121,17 @@ def _choices(shape: Shape) -> list[str]:
 def _value_hint(shape: Shape) -> str:
     among = _choices(shape)
     return f"Choices: {', '.join(among)}." if among else _EXAMPLES.get(shape.kind, "")
+
+
+def _multi_hint(verb: Verb, field: Field) -> str:
+    """Say how a field of a step that both protocols have differs in Multi-Paxos."""
+    if verb.name not in VERBS or verb.name not in verbs_of(MULTI):
+        return ""
+    if field.name not in {one.name for one in _own_fields(verb)}:
+        return " Multi-Paxos only."
+    other = {one.name: one.shape for one in _own_fields(verbs_of(MULTI)[verb.name])}
+    among = _choices(other.get(field.name, field.shape))
+    return f" In Multi-Paxos: {', '.join(among)}." if among != _choices(field.shape) else ""
 
 
 def _key(field: Field) -> str:
@@ -116,7 +159,7 @@ def _parameter(verb: Verb, field: Field) -> click.Parameter:
         return click.Option(
             [name, _key(field)],
             metavar=("N" if kind is int else shape.kind.upper()) + (",..." if shape.many else ""),
-            help=f"{told} {usual}",
+            help=f"{told} {usual}{_multi_hint(verb, field)}",
             **common,
         )
     if field is not verb.content or not (shape.many or shape.kind in _EXAMPLES):
@@ -216,6 +259,7 @@ def _run_step(
         step = step_of(verb, values)
         with waiting(f"{verb.name} ..."):
             client = _connect(Places.from_environment(), world, int(nodes) if nodes else None)
+            _need_protocol(verb, values, client.protocol)
             answer = {"run": client.run, **client.ask("/terminal/order", step)}
         if not answer["ok"]:
             answer["sentence"] = in_own_words(verb, answer["sentence"])

@@ -4,6 +4,7 @@
 
 A part is checked in the instances that started in it, because it holds all their events up to its
 end. An older instance with events in the part is checked on the joined logs of several parts.
+A part of a Multi-Paxos run is checked on its own, as a log that starts in the middle.
 """
 
 import contextlib
@@ -22,6 +23,8 @@ from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.writer import _write_verdict
 from orchestrator.scenarios.files import schema_comment
 from orchestrator.utils import json_io
+from orchestrator.utils._protocols import MULTI
+from orchestrator.web.live._closer import outcome_of
 from orchestrator.web.live.scenario_export import as_yaml
 from paxos.checker import OK, UNKNOWN, VIOLATED, Verdict
 from paxos.events import Line, encode
@@ -55,6 +58,8 @@ def close_part(job_file: Path, staging: Path) -> list[dict[str, Any]]:
         text = schema_comment(folder / "scenario.yaml") + as_yaml(job["scenario"])
         (staging / "scenario.yaml").write_text(text, encoding="utf-8")
     outcome = _check(staging, table["run"], job["expectations"])
+    if table.get("protocol") == MULTI:
+        return [outcome]
 
     older = {number for number in survey.active | survey.recovered if number <= highest_before}
     older -= set(table["instances"].values())
@@ -195,7 +200,7 @@ def _check(folder: Path, run: str, expectations: list[Line]) -> dict[str, Any]:
     verdict = found.with_expectations({**one, "kind": "expectation"} for one in expectations)
     _write_verdict(folder, verdict, whys)
     is_met = all(one["met"] for one in expectations)
-    return {"run": run, "verdict": verdict.verdict, "exit_code": _exit_code(verdict, is_met=is_met)}
+    return outcome_of(run, verdict, _exit_code(verdict, is_met=is_met))
 
 
 def _exit_code(verdict: Verdict, *, is_met: bool) -> int:

@@ -16,6 +16,7 @@ from orchestrator.utils import interpreter
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from orchestrator.web.live._part import Part
+from paxos.checker import Verdict
 
 _WORKER: Final = "orchestrator.web.live._close_part"
 _JOB: Final = ".closing.json"
@@ -30,6 +31,13 @@ _SAFETY: Final = {
 
 Outcome = dict[str, Any]
 """The ``run``, ``verdict`` and ``exit_code`` of a part, and sometimes a ``note``."""
+
+
+def outcome_of(run: str, verdict: Verdict, exit_code: int) -> Outcome:
+    """Return the result of a part, with the number of operations if it is a Multi-Paxos run."""
+    found = {"run": run, "verdict": verdict.verdict, "exit_code": exit_code}
+    count = verdict.as_json().get("operation_count")
+    return found if count is None else found | {"operation_count": count}
 
 
 class Closer:
@@ -110,6 +118,11 @@ def summary(last: Path, outcomes: Sequence[Outcome]) -> dict[str, Any]:
     verdict = worst_verdict(outcomes)
     where = f"in {Places.shown(last)}"
     notes = [f"{one['run']}: {one['note']}." for one in outcomes if "note" in one]
+    if counts := [one["operation_count"] for one in outcomes if "operation_count" in one]:
+        checked = (
+            f"{sum(counts):,} client operation{' was' if sum(counts) == 1 else 's were'} checked"
+        )
+        notes.insert(0, f"{checked} for linearizability.")
     if len(outcomes) > 1:
         where = f"in {len(outcomes)} parts, the last {where}"
     return {

@@ -88,8 +88,12 @@ class PackedLines(Lines):
         self._numbers = frozenset(self.instances.values())
 
     def keeps(self, line: Line) -> bool:
-        """Return whether an event belongs to a named instance, or to none."""
-        return line.get("instance") is None or line["instance"] in self._numbers
+        """Return whether an event belongs to a named instance, or to none.
+
+        A Multi-Paxos run has no named instances, and keeps all events.
+        """
+        instance = line.get("instance")
+        return instance is None or instance in self._numbers or not self.instances
 
     def extend(self, lines: Iterable[Line]) -> None:
         """Append events."""

@@ -10,6 +10,7 @@ from orchestrator.harness.runner import RealRun
 from orchestrator.results.consistent_cut import At
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.writer import _ALL_UNDONE, _LONG_COUNT
+from orchestrator.utils._protocols import MULTI
 from orchestrator.web.live._closer import Closer, Outcome, worst_verdict
 from orchestrator.web.live._fault_record import FaultRecord
 from orchestrator.web.live._part import Part, part_size
@@ -18,10 +19,20 @@ from orchestrator.web.live.commands import _AUTOMATIC, Situation
 from orchestrator.web.live.feed import Bells
 from orchestrator.web.live.scenario_export import Notes
 from orchestrator.web.live.wait_conditions import Seen, Sight
+from paxos.lab._kv_operations import KvOperation
 from paxos.lab.operations import Operation
 
 _ARRIVAL_LIMIT_S: Final = 60.0
-_HEADING: Final = ("run", "scenario", "title", "world", "members", "instances", "settings")
+_HEADING: Final = (
+    "run",
+    "scenario",
+    "title",
+    "world",
+    "members",
+    "instances",
+    "settings",
+    "protocol",
+)
 _KEPT_COUNT: Final = 1_000
 """How many completed requests, and how many automatic instance names, a new part remembers."""
 
@@ -59,7 +70,9 @@ class Recorder:
         self._first_request = 1
         self._carried: list[Operation] = []
         self._holds: list[None] = []
-        self.notes = Notes(situation.members, manual=situation.manual)
+        self._began_ns = 0
+        self._not_exported: set[str] = set()
+        self.notes = self._new_notes()
         self.faults = FaultRecord()
         self.part = Part(folder, bells, self._table)
         # The first instance gets its number just before events arrive. begin() makes a copy.
@@ -92,7 +105,7 @@ class Recorder:
 
     def seen(self, cut_off: frozenset[str], *, has_rules: bool) -> Seen:
         """Take a snapshot of the progress that this part's exported scenario could wait for."""
-        requests = self._requests()
+        requests = [one for one in self._requests() if one.name not in self._not_exported]
         seen = self.watch.wait_for(
             lambda lines: self._sight.look(lines, requests, cut_off, has_rules=has_rules), 0.0
         )
@@ -181,7 +194,7 @@ class Recorder:
         self.part, self._number, self._limit = new, self._number + 1, self._size
         begins = {node: f"{node}/{at[0]}/{at[1]}" for node, at in starts.items()}
         table = new.table()
-        heading = {name: table[name] for name in _HEADING}
+        heading = {name: table[name] for name in _HEADING if name in table}
         played.journal.write(
             "run_started", **heading, predict=played.scenario.predict, begins=begins, fresh=True
         )
@@ -197,14 +210,23 @@ class Recorder:
         self._start_notes(settings)
         new.write_table()
 
+    def _new_notes(self) -> Notes:
+        situation = self._situation
+        return Notes(situation.members, manual=situation.manual, protocol=situation._protocol)
+
     def _start_notes(self, settings: Mapping[str, Any]) -> None:
         situation, requests = self._situation, self.played.operations.all
         self._carried = [one for one in requests if not one.outcome]
-        self._first_request = requests[-1].number + 1 if requests else 1
+        self._first_request = max((one.number for one in requests), default=0) + 1
+        self._began_ns = self.played.world.now_ns()
         self._sight = Sight(_only_proposed=True)
         self._sight._skip(self.watch.lines)
-        self.notes = Notes(situation.members, manual=situation.manual)
+        self.notes = self._new_notes()
         self.notes.steps += map(dict, self.faults.steps(settings))
+        if situation._protocol == MULTI:
+            # The exported scenario does not repeat them, so it must not wait for them either.
+            self._not_exported = {one.name for one in self._carried}
+            return
         names = {number: name for name, number in situation.instances.items()}
         for one in self._carried:
             request = {"at": one.node, "value": one.value, "instance": names[one.instance]}
@@ -212,7 +234,7 @@ class Recorder:
 
     def _job(self, expectations: list[dict[str, Any]]) -> dict[str, Any]:
         """Describe the current part for the process that closes it."""
-        table, own = self.part.table(), {one.number for one in self._requests()}
+        table = self.part.table()
         title = self.notes.title + (f" (part {self._number})" if self._number > 1 else "")
         steps = [content for step in self.notes.steps for content in step.values()]
         used = [
@@ -221,10 +243,19 @@ class Recorder:
         names = dict.fromkeys([*self.part.instances, *used]) or [self._situation.current]
         return {
             "table": table | {"title": title, "part": {"number": self._number, **self._bounds}},
-            "history": [one for one in self.played.operations.history() if one["operation"] in own],
+            "history": self._history(),
             "scenario": self.notes.data(table["run"], names) if steps else None,
             "expectations": expectations,
         }
+
+    def _history(self) -> list[dict[str, Any]]:
+        """Return the current part's entries of ``history.jsonl``."""
+        entries = self.played.operations.history()
+        if self._situation._protocol == MULTI:
+            # A workload makes many calls, and may span several parts.
+            return [one for one in entries if one["at_ns"] >= self._began_ns]
+        own = {one.number for one in self._requests()}
+        return [one for one in entries if one["operation"] in own]
 
     def _close(self, part: Part, job: dict[str, Any], *, is_last: bool) -> None:
         part.checker.close()
@@ -242,6 +273,14 @@ class Recorder:
         old = operations.all[:-_KEPT_COUNT]
         operations.all = [one for one in old if one in self._carried] + operations.all[len(old) :]
         situation.operations = {one.name for one in operations.all}
+        with self.played.world.answering:
+            for one in operations.all:
+                if isinstance(one, KvOperation):
+                    one.calls = [
+                        call
+                        for call in one.calls
+                        if (call.ended_ns or self._began_ns) >= self._began_ns
+                    ]
         in_use = {one.instance for one in operations.all}
         # The first name stays, because settings are changed and restored from its number on.
         automatic = [name for name in situation.instances if _AUTOMATIC.fullmatch(name)]
@@ -265,4 +304,5 @@ class Recorder:
             "pieces": {node: list(own) for node, own in dict(part.pieces).items()},
             "settings": played.settings,
             "variant": None,
+            **({"protocol": MULTI} if self._situation._protocol == MULTI else {}),
         }

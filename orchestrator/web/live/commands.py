@@ -15,12 +15,16 @@ from node.codec import VALUE_LIMIT_BYTES
 from orchestrator.backends.base import Condition
 from orchestrator.backends.membership import Membership
 from orchestrator.harness.preflight import ONLY_VIRTUAL, commanded, is_virtual
+from orchestrator.utils._protocols import MULTI, SINGLE
 from orchestrator.utils.command_hints import typed
+from orchestrator.web.live._kv_commands import CLIENT_VERBS
 from orchestrator.web.security import Refusal, sentence
 from paxos.scenario import Names, ScenarioError, Step, read_step, steps, verbs
 from paxos.scenario import model as do
+from paxos.scenario._multi.actions import Request, Retry, Workload
+from paxos.scenario._multi.protocols import verbs_of, wrong_protocol
 from paxos.scenario.obstacles import NOT_IN_FORCE, ClusterState, Obstacle, able_nodes, obstacles
-from paxos.scenario.verb import DOWN, PAUSED, RUNNING, Place
+from paxos.scenario.verb import DOWN, PAUSED, RUNNING, Place, Role
 
 BESIDE: Final = frozenset(one.name for one in steps.BESIDE)
 """The keys that a step may have in addition to its action, such as ``say``."""
@@ -85,23 +89,28 @@ class Situation:
     roster: Membership | None = None
     manual: bool = False
     _forgotten_count: int = field(default=0, init=False)
+    _request_count: int = field(default=0, init=False)
+
+    @property
+    def _protocol(self) -> str:
+        return self.roster.protocol if self.roster else SINGLE
 
     @property
     def verbs(self) -> tuple[str, ...]:
         """The commands that this run accepts."""
-        live = tuple(verbs.allowed(Place.LIVE))
+        live = tuple(verbs_of(self._protocol, Place.LIVE))
         if self.manual:
             live = tuple(
                 name
-                for name, verb in verbs.VERBS.items()
+                for name, verb in verbs_of(self._protocol).items()
                 if verb.manual or (name in live and verb.manual is None)
             )
         return tuple(verb for verb in live if self.hurts_disks or verb != "disk_fault")
 
     @property
     def current(self) -> str:
-        """The instance for a client request that names none."""
-        return next(reversed(self.instances))
+        """The instance for a client request that names none; empty in Multi-Paxos."""
+        return next(reversed(self.instances), "")
 
     def new_instance(self) -> str:
         """Return an unused instance name."""
@@ -134,8 +143,8 @@ def read_orders(
         Refusal: the command is invalid, or not possible now.
     """
     verb = _verb(data, situation)
-    if verbs.VERBS[verb].stands_for:
-        end, begin = verbs.VERBS[verb].stands_for
+    if stands_for := verbs_of(situation._protocol)[verb].stands_for:
+        end, begin = stands_for
         first = read_orders({end: data[verb]}, situation, conditions)
         assert isinstance(first[0].step.action, do.Command), "a stop is a command"
         nodes = list(first[0].step.action.nodes)
@@ -175,6 +184,8 @@ def read_wait(data: Mapping[str, Any], situation: Situation) -> Step:
     step = _read(data, situation, tuple(situation.instances))
     match step.action:
         case do.Await(names) if unknown := set(names) - situation.operations:
+            if situation._protocol == MULTI:
+                raise Refusal(409, f"There is no request named {min(unknown)!r}: send it first.")
             raise Refusal(409, f"There is no proposal named {min(unknown)!r}: propose it first.")
         case do.Learned(row=str()):
             raise Refusal(400, "A live run has no measure rows: name an instance instead.")
@@ -186,7 +197,13 @@ def _read(data: Mapping[str, Any], situation: Situation, instances: Sequence[str
     try:
         # The first name is the default for a step, so the current instance goes first.
         return read_step(
-            data, Names(situation.members, tuple(reversed(instances)), situation.manual)
+            data,
+            Names(
+                situation.members,
+                tuple(reversed(instances)),
+                situation.manual,
+                protocol=situation._protocol,
+            ),
         )
     except ScenarioError as error:
         raise Refusal(400, sentence(str(error))) from error
@@ -197,6 +214,8 @@ def said_of(action: do.Action) -> str:
     match action:
         case do.Propose(at=at, value=value, instance=instance):
             return f"A client asked {at} to propose {value!r} in instance {instance}."
+        case Request() | Retry() | Workload():
+            return f"Started {action.name!r}; `await` prints its result."
         case do.Failpoint(node=node, point=point, power=power):
             what = "lose power" if power else "kill itself"
             return f"{node} will {what} at the failpoint {point}."
@@ -233,15 +252,18 @@ def _verb(data: Mapping[str, Any], situation: Situation) -> str:
     if len(given) != 1:
         raise Refusal(400, f"A command needs exactly one of {', '.join(situation.verbs)}.")
     verb = str(given[0])
-    if verb in verbs.WAITS:
+    table = verbs_of(situation._protocol)
+    if reason := wrong_protocol(verb, situation._protocol):
+        raise Refusal(400, sentence(reason))
+    if verb in table and table[verb].role is Role.WAITS:
         raise Refusal(400, f"Commands cannot wait, so {verb} is not available: watch the events.")
-    if situation.manual and verb in verbs.VERBS and verbs.VERBS[verb].manual is False:
+    if situation.manual and verb in table and table[verb].manual is False:
         raise Refusal(
             400,
             f"This run uses manual delivery, so {verb} is not available: "
             "leave the message undelivered instead.",
         )
-    if not situation.manual and verb in verbs.VERBS and (instead := verbs.VERBS[verb].instead):
+    if not situation.manual and verb in table and (instead := table[verb].instead):
         raise Refusal(
             400,
             f"This run delivers messages and fires timers automatically, so {verb} is not "
@@ -266,6 +288,8 @@ def _with_defaults(
     """Fill in a live run's defaults; return the step and any instance to create for it."""
     found = {name: content for name, content in data.items() if name not in BESIDE}
     content = found[verb]
+    if situation._protocol == MULTI:
+        return {verb: _named(verb, content, situation)} if verb in CLIENT_VERBS else found, ""
     if not isinstance(content, Mapping) or verb not in {"propose", "failpoint", "deliver", "fire"}:
         return found, ""
     content = dict(content)
@@ -304,6 +328,18 @@ def _with_defaults(
         content["name"] = request_name
     found[verb] = content
     return found, new
+
+
+def _named(verb: str, content: object, situation: Situation) -> dict[str, Any]:
+    """Give a client's step a name, and let it run while the next commands are carried out."""
+    first_field = verbs_of(MULTI)[verb].fields[0].name
+    fields = dict(content) if isinstance(content, Mapping) else {first_field: content}
+    numbered = (f"{verb}-{number}" for number in itertools.count(situation._request_count + 1))
+    name = fields.get("name") or next(one for one in numbered if one not in situation.operations)
+    # The parser rejects a name that is not a string.
+    if isinstance(name, str) and name in situation.operations:
+        raise Refusal(409, f"A request named {name!r} already exists: use another name.")
+    return fields | {"name": name, "background": True}
 
 
 def _command(order: Order, action: do.Command, state: ClusterState) -> Order:

@@ -23,12 +23,14 @@ from orchestrator.results.consistent_cut import At
 from orchestrator.results.metrics import Figures, figures
 from orchestrator.results.writer import collect, new_run_name
 from orchestrator.scenarios.files import schema_comment
+from orchestrator.utils._protocols import MULTI
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import undisturbed
-from orchestrator.web.live._closer import Outcome, summary
+from orchestrator.web.live._closer import Outcome, outcome_of, summary
 from orchestrator.web.live._fault_record import KEEPS_DOWN
+from orchestrator.web.live._kv_commands import answer_of, await_applied
 from orchestrator.web.live._part import FEED as FEED  # noqa: PLC0414 - it was released here
 from orchestrator.web.live._recorder import Recorder
 from orchestrator.web.live._undo import faults_left, undo_faults
@@ -45,10 +47,12 @@ from orchestrator.web.live.scenario_export import as_yaml
 from orchestrator.web.live.wait_conditions import Seen, cut_off
 from orchestrator.web.security import Refusal, sentence
 from paxos.events import narrate
+from paxos.lab._kv_operations import KvOperation
 from paxos.lab.errors import StepFailed
 from paxos.lab.script import Cue
 from paxos.lab.world import KILLED, ClientAnswer
 from paxos.scenario import model as do
+from paxos.scenario._multi.actions import Applied, Request, Retry, Workload
 
 FIRST: Final = "live-1"
 _DRAIN_LIMIT_S: Final = 5.0
@@ -89,8 +93,9 @@ class LiveRun(Runner):
             try:
                 make_whole(cluster, clients)
                 # The real instance number is assigned when the run starts.
+                instances = {} if cluster.roster.protocol == MULTI else {FIRST: 1}
                 self._situation = Situation(
-                    cluster.members, {FIRST: 1}, hurts_disks, roster=cluster.roster, manual=manual
+                    cluster.members, instances, hurts_disks, roster=cluster.roster, manual=manual
                 )
                 with contextlib.ExitStack() as made:
                     self._set_up(new_run_name(places, "live"), opened, made)
@@ -136,7 +141,10 @@ class LiveRun(Runner):
         world = self._cluster.world
         what = "containers" if world == "docker" else "local processes"
         roster = self._cluster.roster
-        summary = f"A live run is active on {len(roster.present)} {what}."
+        is_multi = roster.protocol == MULTI
+        summary = (
+            f"A live {'Multi-Paxos ' * is_multi}run is active on {len(roster.present)} {what}."
+        )
         return {
             "v": 1,
             "available": True,
@@ -144,7 +152,8 @@ class LiveRun(Runner):
             "world": world,
             "members": list(self._cluster.members),
             "instances": dict(self._situation.instances),
-            "instance": self._situation.current,
+            "instance": self._situation.current or None,
+            **({"protocol": MULTI} if is_multi else {}),
             "down": [
                 n
                 for n in roster.members
@@ -262,6 +271,8 @@ class LiveRun(Runner):
         """Return the reply to a client request that has completed."""
         request = self._played.operations.named(name)
         assert request.outcome, "it was waited for"
+        if isinstance(request, KvOperation):
+            return answer_of(request)
         answer = ClientAnswer(request.outcome, request.told, request.yours, request.reason)
         return {
             "name": name,
@@ -311,6 +322,9 @@ class LiveRun(Runner):
         if isinstance(step.action, do.Learned):
             self._watch.await_learned(step.action, self._cluster.members, step.limit_s)
             return step.action
+        if isinstance(step.action, Applied):
+            await_applied(self._clients, running(self._cluster), step.action, step.limit_s)
+            return step.action
         try:
             self._player.stage.perform(1, step)
         except StepFailed as failed:
@@ -340,8 +354,10 @@ class LiveRun(Runner):
         self._remember(order)
         self._recorder.faults.take_order(order, self._situation)
         said = " ".join(narrate(line) for line in logged) or said_of(action)
-        if self._world.manual and isinstance(action, (do.Propose, do.Deliver, do.Fire)):
-            waiting = self._world.hand.messages(action.instance)
+        if self._world.manual and isinstance(
+            action, (do.Propose, do.Deliver, do.Fire, Request, Retry)
+        ):
+            waiting = self._world.hand.messages(getattr(action, "instance", ""))
             said += f" To be delivered: {'; '.join(waiting) or 'nothing'}."
         self._recorder.notes.add(order.file, seen)
         return said
@@ -352,6 +368,9 @@ class LiveRun(Runner):
         match order.step.action:
             case do.Propose(name=name):
                 self._situation.operations.add(name)
+            case Request(name=name) | Retry(name=name) | Workload(name=name):
+                self._situation.operations.add(name)
+                self._situation._request_count += 1
             case do.Cut() | do.GateRule() as fault:
                 said = [next(iter(step.items())) for step in order.file]
                 names = [rule["name"] if isinstance(rule, Mapping) else verb for verb, rule in said]
@@ -438,7 +457,7 @@ class LiveRun(Runner):
                 data = notes.data(played.run, self._situation.instances)
                 path = part.folder / "scenario.yaml"
                 path.write_text(schema_comment(path) + as_yaml(data), encoding="utf-8")
-        return {"run": played.run, "verdict": result.verdict.verdict, "exit_code": result.exit_code}
+        return outcome_of(played.run, result.verdict, result.exit_code)
 
     def _result(self, outcomes: Sequence[Outcome]) -> dict[str, Any]:
         result = summary(self._recorder.part.folder, outcomes)

@@ -9,6 +9,7 @@ import io
 from collections.abc import Iterable, Mapping
 from typing import Any, Final
 
+from orchestrator.utils._protocols import MULTI, SINGLE
 from orchestrator.web.live.commands import BESIDE
 from orchestrator.web.live.wait_conditions import Seen, Waits
 from paxos.scenario import Scenario, Step
@@ -16,12 +17,22 @@ from paxos.scenario import model as do
 
 _TITLE_COMMAND_COUNT: Final = 3
 """The number of commands that a title lists."""
+_MULTI_TEXTS: Final = {
+    "predict": "This scenario repeats the commands of a live run. What does the store hold then?",
+    "notice": (
+        "The commands and their order are those of the live run. This run starts with an empty "
+        "store, and lacks the requests of external clients such as etcdctl."
+    ),
+}
 
 
 class Notes:
     """A record of a live run's commands, in order."""
 
-    def __init__(self, members: tuple[str, ...], *, manual: bool = False) -> None:
+    def __init__(
+        self, members: tuple[str, ...], *, manual: bool = False, protocol: str = SINGLE
+    ) -> None:
+        self._protocol = protocol
         self._manual = manual
         self.steps: list[dict[str, Any]] = []
         self._members = members
@@ -67,7 +78,7 @@ class Notes:
             if has_proposal
             else ("the run started", "run_started")
         )
-        return {
+        data = {
             "version": do.VERSION,
             "title": f"Replay of the live run {run}",
             "predict": (
@@ -85,6 +96,10 @@ class Notes:
                 "If two proposals raced, the other one may win this time."
             ),
         }
+        if self._protocol == MULTI:
+            del data["instances"]
+            return {"version": do.VERSION, "protocol": MULTI} | data | _MULTI_TEXTS
+        return data
 
     def played(self, instances: Iterable[str]) -> Scenario:
         """Return a ``Scenario`` that stands for the live run, with its disk faults as steps."""
@@ -100,6 +115,7 @@ class Notes:
             expectations=(),
             must_happen=(),
             notice="The commands are saved in scenario.yaml, which you can run again.",
+            protocol=self._protocol,
         )
 
 
@@ -111,6 +127,8 @@ def _summarise(step: Mapping[str, Any]) -> str:
         case "propose", {"value": value, "at": at}:
             shown = value if len(value) <= 20 else f"{value[:19]}…"
             return f"propose {shown} at {at}"
+        case (("put" | "get" | "delete" | "cas"), {"key": key}) | ("retry", {"of": key}):
+            return f"{verb} {key if len(key) <= 20 else f'{key[:19]}…'}"
         case "partition", _:
             return f"partition {' | '.join(' '.join(group) for group in content)}"
         case (("failpoint" | "disk_fault"), {"node": node}):

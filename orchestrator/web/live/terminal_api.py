@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any, Final
 from orchestrator.admin.live_client import KeeperPlan, LiveClient, noted
 from orchestrator.utils._protocols import SINGLE
 from orchestrator.utils.paths import Places
+from orchestrator.web.live._kv_commands import CLIENT_VERBS
 from orchestrator.web.live.backend import LabWorld
 from orchestrator.web.live.controller import AtWork, LiveController, Offer
 from orchestrator.web.live.feed import Bells
@@ -24,6 +25,7 @@ from paxos.events.narration import _plain
 from paxos.lab.script import row_names
 from paxos.scenario import model as do
 from paxos.scenario import verbs
+from paxos.scenario._multi.actions import Applied
 
 if TYPE_CHECKING:
     from orchestrator.web.live.run import LiveRun
@@ -138,7 +140,7 @@ class SharedWorld:
         return {**self._order(data), "run": self.live.run}
 
     def _order(self, data: Mapping[str, Any]) -> Answer:
-        if data.keys() & verbs.WAITS:
+        if data.keys() & {*verbs.WAITS, "applied"}:
             return self._waiting(self.desk.do(lambda: {"run": self._run}).result()["run"], data)
 
         def command() -> Answer:
@@ -152,6 +154,11 @@ class SharedWorld:
             if not data["propose"].get("background", run.manual):
                 return _wait(run, {"await": name, "limit_s": _LONGEST_WAIT_S})
             done |= {"name": name, "sentence": f"{done['sentence']} The request is named {name!r}."}
+        for verb in data.keys() & CLIENT_VERBS:
+            fields = data[verb] if isinstance(data[verb], Mapping) else {}
+            if not fields.get("background", run.manual):
+                return _await_client(run, name)
+            done["name"] = name
         return {**done, "exit_code": 0}
 
     def _waiting(self, run: "LiveRun", data: Mapping[str, Any]) -> Answer:
@@ -184,6 +191,13 @@ class SharedWorld:
         return {"sentence": f"{reply}.", "figures": found, "exit_code": 0}
 
 
+def _await_client(run: "LiveRun", name: str) -> Answer:
+    """Wait for a Multi-Paxos request or workload. Its client's timeouts limit the wait."""
+    while "answers" not in (reply := _wait(run, {"await": name, "limit_s": _LONGEST_WAIT_S})):
+        continue
+    return {**reply, **reply["answers"][0]}
+
+
 def _wait(run: "LiveRun", data: Mapping[str, Any]) -> Answer:
     try:
         action = run.wait(data)
@@ -196,13 +210,18 @@ def _wait(run: "LiveRun", data: Mapping[str, Any]) -> Answer:
         case do.Await(names):
             answers = [run.answer_to(name) for name in names]
             return {
-                "sentence": " ".join(map(_describe, answers)),
+                "sentence": " ".join(one.get("sentence") or _describe(one) for one in answers),
                 "answers": answers,
-                "exit_code": max(_EXIT_CODES[one["outcome"]] for one in answers),
+                "exit_code": max(
+                    one.get("exit_code", _EXIT_CODES[one["outcome"]]) for one in answers
+                ),
             }
         case do.Learned(by=by, value=value, instance=instance):
             who = f"{', '.join(by) or 'Every node'} {'have' if len(by) > 1 else 'has'}"
             reply = f"{who} learned {repr(value) if value else 'a value'} in {instance}."
+        case Applied(by=by, slot=slot):
+            who = f"{', '.join(by) or 'Every running node'} {'have' if len(by) > 1 else 'has'}"
+            reply = f"{who} applied {f'slot {slot}' if slot else 'the latest slot'}."
         case do.Exits(node=node, code=code):
             reply = f"{node} exited with code {code}."
         case _:

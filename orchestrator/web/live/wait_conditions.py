@@ -91,7 +91,7 @@ class Sight:
             waiting={
                 one.name: (one.node, names[one.instance])
                 for one in operations
-                if one.latency_ms is None
+                if one.latency_ms is None and one.instance in names
             },
             learned=dict(self._learned),
             received=dict(self._received),

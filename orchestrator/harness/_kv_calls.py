@@ -1,0 +1,59 @@
+"""The step runner's access to the store of real Multi-Paxos nodes."""
+
+import threading
+from collections.abc import Callable
+from dataclasses import replace
+from typing import Final
+
+from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
+from orchestrator.backends.rpc import _MANUAL_LIMIT_S, Clients
+from orchestrator.harness.log_watcher import Watch
+from paxos.lab._kv import KvReply, KvRequest
+from paxos.scenario import Lines
+
+_RECEIVED: Final = "commands_received"
+
+
+class KvCalls:
+    """Calls through the nodes' etcd API. Implements ``KvClient``.
+
+    Args:
+        answered: held while a reply is recorded, and notified afterwards.
+        manual: whether messages and timers wait for manual delivery.
+    """
+
+    def __init__(
+        self, clients: Clients, watch: Watch, answered: threading.Condition, *, manual: bool
+    ) -> None:
+        self._clients = clients
+        self._watch = watch
+        self._answered = answered
+        self._manual = manual
+
+    def call(self, request: KvRequest, cause: str, answer: Callable[[KvReply], None]) -> None:
+        """Send a request. With manual delivery, also wait until its node has received it.
+
+        Raises:
+            LabTimeout: the node has neither received nor rejected it.
+        """
+        has_ended = threading.Event()
+
+        def on_reply(reply: KvReply) -> None:
+            has_ended.set()
+            with self._answered:
+                answer(reply)
+                self._answered.notify_all()
+
+        if not self._manual:
+            self._clients._call_store(request, cause, on_reply)
+            return
+
+        def has_arrived(lines: Lines) -> bool | None:
+            return (
+                has_ended.is_set() or any(cause in str(one) for one in lines.of(_RECEIVED)) or None
+            )
+
+        # The user may take much longer than the client's timeout to deliver the messages.
+        self._clients._call_store(replace(request, timeout_s=_MANUAL_LIMIT_S), cause, on_reply)
+        if not self._watch.wait_for(has_arrived, WAIT_LIMIT_S):
+            raise LabTimeout(f"{request.node} did not receive the {request.op} request")

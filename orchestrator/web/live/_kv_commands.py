@@ -1,0 +1,83 @@
+"""The commands of a live run that only Multi-Paxos has: their replies, and ``applied``."""
+
+import contextlib
+import time
+from collections.abc import Sequence
+from dataclasses import asdict
+from typing import Any, Final
+
+from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
+from orchestrator.web.security import sentence
+from paxos.lab._kv import KvReply, KvRequest
+from paxos.lab._kv_operations import KvOperation
+from paxos.scenario._multi.actions import Applied
+
+CLIENT_VERBS: Final = frozenset({"put", "get", "delete", "cas", "retry", "workload"})
+_EXIT_CODES: Final = {"ok": 0, "failed": 1, "unknown": 3}
+_POLL_EVERY_S: Final = 0.05
+
+
+def answer_of(operation: KvOperation) -> dict[str, Any]:
+    """Return the result of a finished request or workload, with a sentence and an exit code."""
+    request, reply = operation.request, operation.reply
+    assert reply is not None, "it was waited for"
+    code = 1 if reply.status == "mismatch" else _EXIT_CODES[reply.outcome]
+    head = {"name": operation.name, "exit_code": code}
+    if request is None:
+        took_s = (operation.latency_ms or 0) / 1000
+        count = sum(operation.outcomes.values())
+        text = f"The workload sent {count:,} requests in {took_s:.1f} s: {reply.reason}."
+        return head | {"outcome": reply.outcome, "outcomes": operation.outcomes, "sentence": text}
+    asked = {"op": request.op, "key": request.key, "node": operation.node}
+    return head | asked | asdict(reply) | {"sentence": _describe(request, reply, operation.node)}
+
+
+def _describe(request: KvRequest, reply: KvReply, node: str) -> str:
+    if reply.outcome == "ok":
+        return f"{_effect(request, reply)} (revision {reply.revision}, answered by {node})."
+    reason = sentence(reply.reason)
+    if request.op == "get":
+        return f"The read at {node} failed: {reason}"
+    if reply.outcome == "failed":
+        return f"The {request.op} at {node} failed, and had no effect: {reason}"
+    return f"Outcome unknown: {reason} The {request.op} may have taken effect, or may do so later."
+
+
+def _effect(request: KvRequest, reply: KvReply) -> str:
+    key = repr(request.key)
+    held = f"{key} is {reply.value!r}" if reply.found else f"{key} does not exist"
+    if request.op == "get":
+        return held
+    if reply.status == "mismatch":
+        # The reply to a retry does not repeat the value.
+        is_known = not reply.found or reply.value is not None
+        return f"Not changed: {held if is_known else f'{key} had another value'}"
+    if request.value is not None:
+        return f"Set {key} to {request.value!r}"
+    return f"Deleted {key}" if reply.found else f"Nothing to delete: {held}"
+
+
+def await_applied(clients: Clients, up: Sequence[str], wanted: Applied, limit_s: float) -> None:
+    """Ask the nodes until they have applied a slot. Their events may be in an earlier part.
+
+    Args:
+        up: the running nodes.
+
+    Raises:
+        TimeoutError: some have not. The message says how far each one is.
+    """
+
+    def slot_of(node: str) -> int:
+        with contextlib.suppress(NodeSilent):
+            return clients._replica_state(node, 0, CALL_TIMEOUT_S).applied_slot
+        return 0
+
+    deadline = time.monotonic() + limit_s
+    nodes, slot = wanted.by or up, wanted.slot or max(at_once(slot_of, up), default=0)
+    while min(slots := at_once(slot_of, nodes), default=slot) < slot:
+        if time.monotonic() > deadline:
+            found = ", ".join(f"{node} is at {at}" for node, at in zip(nodes, slots, strict=True))
+            raise TimeoutError(
+                f"after {limit_s:g} s not every node had applied slot {slot}: {found}"
+            )
+        time.sleep(_POLL_EVERY_S)
