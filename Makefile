@@ -36,7 +36,7 @@ disk_faults := $(if $(filter-out 0,$(DISK_FAULTS)),--disk-faults)
 
 .PHONY: demo
 demo: setup ## Show Paxos at work in a few short scenarios
-	@$(LAB) demo $(nodes)
+	@$(LAB) demo $(nodes)$(cluster_protocol)
 
 scenario-%: setup ## Run one scenario (WORLD=docker|local|sim SEED=)
 	@$(LAB) scenario '$*' $(world) $(nodes) $(variant) $(seed)
@@ -71,7 +71,7 @@ fuzz: setup ## Fuzz Paxos (SEEDS=A..B VARIANT= TIME= WORLD= SEED=)
 
 .PHONY: explore
 explore: setup ## Run the model checker (MODEL= EXPLORE_ARGS=)
-	@$(LAB) explore $(MODEL) $(EXPLORE_ARGS)
+	@$(LAB) explore $(MODEL) $(EXPLORE_ARGS)$(cluster_protocol)
 
 .PHONY: variants
 variants: setup ## Check that the bug in each broken variant is caught

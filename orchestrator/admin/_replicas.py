@@ -97,7 +97,7 @@ def store_on_disks(
 ) -> Data:
     """Rebuild the store from the newest checkpoint and the chosen slots that follow it."""
     checkpoints = (disk["checkpoint"] for disk in disks.values() if disk["checkpoint"])
-    newest = max(checkpoints, key=lambda one: one["slot"], default={"slot": 0, "store": None})
+    newest: Data = max(checkpoints, key=lambda one: one["slot"], default={"slot": 0, "store": None})
     store = Store.load(json.dumps(newest["store"]) if newest["store"] else "")
     last, epoch = newest["slot"], store.epoch
     chosen = {one["slot"]: one["chosen"] for one in slots if one["chosen"] is not None}

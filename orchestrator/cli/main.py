@@ -31,6 +31,10 @@ DEMO: Final = ("basic", "two-proposers", "restart-all", "partition")
 """The headline scenarios, in the order in which they are best watched."""
 
 _ESCAPED: Final = "paxos-lab"
+_SINGLE_ONLY: Final = (
+    *("demo", "new", "broken", "whatif", "explore", "variants", "variant", "try", "recover"),
+    *("propose", "learned", "measure", "bench-explorer"),
+)
 
 _WORLD = click.option(
     "--world",
@@ -446,7 +450,10 @@ def _run(arguments: Sequence[str] | None) -> None:
     try:
         app.main(args=arguments, prog_name="paxos-lab", standalone_mode=False)
     except click.ClickException as error:
-        error.show()
+        if isinstance(error, click.NoSuchOption) and error.option_name == "--protocol":
+            print_error(_without_protocol(error.ctx.info_name if error.ctx else None))
+        else:
+            error.show()
         sys.exit(error.exit_code)
     except (KeyboardInterrupt, click.Abort) as error:
         _end_early(error)
@@ -473,6 +480,16 @@ def _run(arguments: Sequence[str] | None) -> None:
 
         traceback.print_exc()
         sys.exit(2)
+
+
+def _without_protocol(command: str | None) -> str:
+    """Explain why a command has no ``--protocol`` option."""
+    if command in _SINGLE_ONLY:
+        return f"{command} does not support Multi-Paxos, so it has no --protocol option"
+    return (
+        f"{command} has no --protocol option, because the cluster, the scenario or the log "
+        "determines the protocol; leave it out"
+    )
 
 
 def _end_early(error: BaseException) -> NoReturn:

@@ -49,9 +49,8 @@ class KvCalls:
             return
 
         def has_arrived(lines: Lines) -> bool | None:
-            return (
-                has_ended.is_set() or any(cause in str(one) for one in lines.of(_RECEIVED)) or None
-            )
+            causes = (one.get("cause") for line in lines.of(_RECEIVED) for one in line["commands"])
+            return has_ended.is_set() or cause in causes or None
 
         # The user may take much longer than the client's timeout to deliver the messages.
         self._clients._call_store(replace(request, timeout_s=_MANUAL_LIMIT_S), cause, on_reply)

@@ -13,6 +13,7 @@ from orchestrator.console.report import paragraph
 from orchestrator.console.spinner import waiting
 from orchestrator.harness.variants import parts_of
 from orchestrator.scenarios.files import write_scenario
+from orchestrator.utils._protocols import MULTI
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
@@ -59,6 +60,8 @@ def run_whatif(
         LabError: there is no such run or event.
     """
     lines, table, torn = _read(given)
+    if any(line.get("protocol") == MULTI or line["event"] == "multi_recovered" for line in lines):
+        raise LabError("whatif does not support Multi-Paxos, which this run used")
     named = variant or variant_of(lines, table)
     known = {name: number for name, number in bounds.items() if number is not None}
     with waiting("Checking every interleaving from that event ..."):
