@@ -28,7 +28,8 @@ class KeeperPlan:
         port_base: the port above which local nodes listen.
         lender: the process ID of the web UI server that started the daemon, or 0. The daemon
             exits with that server, unless it has received a command from a terminal.
-        unsafe: ``disk-faults`` or ``manual``. Nodes and disks are then created for this run only.
+        unsafe: ``disk-faults`` or ``manual``, perhaps followed by `` --variant NAME``. Nodes and
+            disks are then created for this run only.
         protocol: the protocol of the nodes that the daemon starts. Containers that are already
             up keep theirs.
     """

@@ -59,10 +59,15 @@ class Unsafe:
 
     @classmethod
     def live(cls, flag: str, *, protocol: str = SINGLE) -> "Unsafe":
-        """Return the settings of a live run; ``flag`` is ``disk-faults``, ``manual`` or empty."""
+        """Return the settings of a live run.
+
+        Args:
+            flag: ``disk-faults``, ``manual`` or empty. `` --variant NAME`` may follow either.
+        """
         if not flag:
             return SAFE
-        return cls(manual=flag == "manual", faults=True, apart="live", protocol=protocol)
+        flag, _, variant = flag.partition(" --variant ")
+        return cls(variant, manual=flag == "manual", faults=True, apart="live", protocol=protocol)
 
     def __bool__(self) -> bool:
         return self != SAFE

@@ -17,7 +17,7 @@ from orchestrator.backends.docker.compose_file import (
 )
 from orchestrator.backends.docker.context import engine_address
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, Layout
-from orchestrator.cli.commands._multi_up import print_endpoints
+from orchestrator.cli.commands._multi_up import print_endpoints, variant_flag
 from orchestrator.cli.options import FORCE, JSON, NODES, REAL_WORLD, last_option
 from orchestrator.console.spinner import waiting
 from orchestrator.utils._container import REMOVE_ALL, START_NODES, need_host
@@ -98,6 +98,7 @@ class _Progress:
 )
 @click.option("--disk-faults", is_flag=True, help="Use throwaway disks, to allow disk faults.")
 @click.option("--manual", is_flag=True, help="Like --disk-faults, and messages wait for `deliver`.")
+@click.option("--variant", help="UNSAFE: like --disk-faults, with this broken Multi-Paxos variant.")
 def up(
     nodes: str | None,
     *,
@@ -106,6 +107,7 @@ def up(
     disk_faults: bool = False,
     manual: bool = False,
     protocol: str = SINGLE,
+    variant: str | None = None,
 ) -> None:
     """Start a live cluster, on containers or local processes.
 
@@ -117,7 +119,8 @@ def up(
     need_host("`up`", "Compose runs on the host", f"run `{START_NODES}` there")
     count = int(nodes or DEFAULT_NODE_COUNT)
     places = Places.from_environment()
-    if manual or disk_faults:
+    if manual or disk_faults or variant is not None:
+        flag = ("manual" if manual else "disk-faults") + variant_flag(variant, protocol)
         _up_unsafe(
             places, world or "docker", count, "manual" if manual else "disk-faults", protocol
         )

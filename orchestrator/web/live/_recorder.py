@@ -303,6 +303,6 @@ class Recorder:
             "instances": dict(part.instances),
             "pieces": {node: list(own) for node, own in dict(part.pieces).items()},
             "settings": played.settings,
-            "variant": None,
+            "variant": played.scenario.variant,
             **({"protocol": MULTI} if self._situation._protocol == MULTI else {}),
         }

@@ -116,8 +116,9 @@ class LabWorld:
 
         up = self.containers_up()
         cluster = self._cluster(up)
+        variant = self._unsafe.variant if up is None else ""
         kind = {"hurts_disks": up is None and bool(self._unsafe), "manual": self._unsafe.manual}
-        return LiveRun(self._places, cluster, Clients(cluster), bells, **kind)
+        return LiveRun(self._places, cluster, Clients(cluster), bells, variant=variant, **kind)
 
     def _up(self) -> int:
         """Return the size of the cluster that is up.

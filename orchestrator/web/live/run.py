@@ -10,7 +10,7 @@ import sys
 import time
 import traceback
 from collections.abc import Mapping, Sequence
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from typing import Any, Final
 
 from orchestrator.backends.base import Cluster, Condition, Follower
@@ -65,6 +65,7 @@ class LiveRun(Runner):
     Args:
         cluster: the cluster to use. It is closed at the end, and so is ``clients``.
         bells: notified when there is something new to stream.
+        variant: the broken variant that the nodes run, if any.
 
     Raises:
         LabError: the cluster is not usable. It is closed.
@@ -79,10 +80,12 @@ class LiveRun(Runner):
         *,
         hurts_disks: bool,
         manual: bool = False,
+        variant: str = "",
     ) -> None:
         super().__init__(cluster, clients)
         self._places = places
         self._bells = bells
+        self._variant = variant or None
         self._armed: set[str] = set()
         self._known: dict[str, Condition] = {}
         self._part_state: dict[str, Any] = {}
@@ -119,7 +122,8 @@ class LiveRun(Runner):
             self._cluster, self._clients, self._watch, manual=self._situation.manual
         )
         instances = self._situation.instances
-        self._played = RealRun(recorder.notes.played(instances), run, instances, self._world)
+        scenario = replace(recorder.notes.played(instances), variant=self._variant)
+        self._played = RealRun(scenario, run, instances, self._world)
         recorder.played = self._played
         self._player = self._played.player
         self._faults = self._player.stage.faults
@@ -441,7 +445,7 @@ class LiveRun(Runner):
         """Write the directory of a short run, in the same way as a scenario's."""
         played, part, notes = self._played, self._recorder.part, self._recorder.notes
         played.command_count = notes.command_count
-        played.scenario = notes.played(self._situation.instances)
+        played.scenario = replace(notes.played(self._situation.instances), variant=self._variant)
         played.elapsed_s = time.monotonic() - self._began
         self._watch.keep_all(part.events)
         try:

@@ -22,6 +22,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE, Places
 from orchestrator.web.live.terminal_api import _describe
 from paxos.scenario import Names, ScenarioError, read_step, verbs
+from paxos.scenario._multi.verbs import OWN_VERBS
 from paxos.scenario.verb import Place
 from tests.support.paths import ROOT
 from tests.support.terminal import UP, ended, play_by_hand, terminal, terminal_in
@@ -42,7 +43,7 @@ def up(tmp_path_factory):
 
 def test_every_step_is_a_command_and_shadows_no_other():
     """The help lists them under the "Live cluster" headings."""
-    wanted = {*verbs.allowed(Place.FILE), *verbs.allowed(Place.LIVE)}
+    wanted = {*verbs.allowed(Place.FILE), *verbs.allowed(Place.LIVE), *OWN_VERBS}
     text = app.make_context("lab", [], resilient_parsing=True).get_help()
     groups = "".join(part for part in text.split("\n\n") if part.startswith("Live cluster:"))
     listed = set(re.findall(r"^  (\S+)", groups, flags=re.MULTILINE))
