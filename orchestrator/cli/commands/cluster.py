@@ -121,9 +121,7 @@ def up(
     places = Places.from_environment()
     if manual or disk_faults or variant is not None:
         flag = ("manual" if manual else "disk-faults") + variant_flag(variant, protocol)
-        _up_unsafe(
-            places, world or "docker", count, "manual" if manual else "disk-faults", protocol
-        )
+        _up_unsafe(places, world or "docker", count, flag, protocol)
         return
     if world == "local":
         _up_local(places, count, layout_of(count).settings.port_base, protocol)
