@@ -16,6 +16,7 @@ from node.wire import control_pb2, paxos_pb2
 from orchestrator.backends.base import Cluster, Condition
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent
 from orchestrator.utils.errors import LabError
+from paxos.events import node_key
 from paxos.recorder import carried_by
 from paxos.scenario.model import Deliver, Fire
 
@@ -94,7 +95,8 @@ class ManualNetwork:
         """
         self._check_up(fire.node)
         self.settle(fire.node, limit_s)
-        instance = self._instances[fire.instance]
+        # A Multi-Paxos timer has no instance.
+        instance = self._instances.get(fire.instance, 0)
         own = [timer for timer in self._timers[fire.node] if timer.instance == instance]
         fitting = [timer for timer in own if timer.timer == fire.timer]
         if not fitting:
@@ -106,15 +108,30 @@ class ManualNetwork:
     def _fits(self, waiting: _Waiting, deliver: Deliver) -> bool:
         one = waiting.message
         found = waiting.delivered, one.kind, one.source, one.to, one.instance
+        if one.multi:
+            ballot = _ballot(one.ballot) if one.HasField("ballot") else None
+            slot = deliver.slot or one.instance
+            is_addressed = found == (
+                deliver.again,
+                deliver.kind,
+                node_key(deliver.source),
+                node_key(deliver.to),
+                slot,
+            )
+            return is_addressed and deliver.ballot in {None, ballot}
         wanted = deliver.envelope(self._instances)
         return found == wanted and deliver.fits(carried_by(message_in(one)))
 
     def messages(self, instance: str, *, delivered: bool = False) -> list[str]:
-        """Describe the pending messages of an instance, or the delivered ones."""
+        """Describe the pending messages of an instance, or the delivered ones.
+
+        In Multi-Paxos, those of all slots are described.
+        """
         return [
             in_words(one.message)
             for one in self._waiting
-            if one.delivered is delivered and one.message.instance == self._instances[instance]
+            if one.delivered is delivered
+            and (one.message.multi or one.message.instance == self._instances[instance])
         ]
 
     def _nothing_fits(self, deliver: Deliver) -> str:
@@ -135,6 +152,8 @@ def in_words(message: control_pb2.HandedMessage) -> str:
     words = [message.kind]
     if message.HasField("ballot"):
         words.append(_ballot(message.ballot))
+    if message.multi:
+        words.append(f"for slot {message.instance}")
     if message.value:
         words.append(message.value.decode("utf-8"))
     if message.HasField("accepted"):

@@ -28,6 +28,10 @@ _SAFETY: Final = {
     "violated": "Safety was violated.",
     "unknown": "Safety could not be fully checked.",
 }
+_PARTIAL: Final = (
+    "Some rules were checked only in part, because a log starts in the middle of the cluster's "
+    "history; `paxos-lab check` lists them."
+)
 
 Outcome = dict[str, Any]
 """The ``run``, ``verdict`` and ``exit_code`` of a part, and sometimes a ``note``."""
@@ -36,8 +40,9 @@ Outcome = dict[str, Any]
 def outcome_of(run: str, verdict: Verdict, exit_code: int) -> Outcome:
     """Return the result of a part, with the number of operations if it is a Multi-Paxos run."""
     found = {"run": run, "verdict": verdict.verdict, "exit_code": exit_code}
-    count = verdict.as_json().get("operation_count")
-    return found if count is None else found | {"operation_count": count}
+    if (multi := verdict._multi) is None:
+        return found
+    return found | {"operations": multi.operation_count, "is_partial": bool(multi.omissions)}
 
 
 class Closer:
@@ -118,11 +123,13 @@ def summary(last: Path, outcomes: Sequence[Outcome]) -> dict[str, Any]:
     verdict = worst_verdict(outcomes)
     where = f"in {Places.shown(last)}"
     notes = [f"{one['run']}: {one['note']}." for one in outcomes if "note" in one]
-    if counts := [one["operation_count"] for one in outcomes if "operation_count" in one]:
+    if counts := [one["operations"] for one in outcomes if "operations" in one]:
         checked = (
             f"{sum(counts):,} client operation{' was' if sum(counts) == 1 else 's were'} checked"
         )
         notes.insert(0, f"{checked} for linearizability.")
+    if any(one.get("is_partial") for one in outcomes):
+        notes.insert(1, _PARTIAL)
     if len(outcomes) > 1:
         where = f"in {len(outcomes)} parts, the last {where}"
     return {

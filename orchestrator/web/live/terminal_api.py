@@ -195,7 +195,7 @@ def _await_client(run: "LiveRun", name: str) -> Answer:
     """Wait for a Multi-Paxos request or workload. Its client's timeouts limit the wait."""
     while "answers" not in (reply := _wait(run, {"await": name, "limit_s": _LONGEST_WAIT_S})):
         continue
-    return {**reply, **reply["answers"][0]}
+    return reply
 
 
 def _wait(run: "LiveRun", data: Mapping[str, Any]) -> Answer:

@@ -1,0 +1,60 @@
+"""Multi-Paxos on containers: a session with the real etcdctl, and the scenarios."""
+
+import pytest
+
+from orchestrator.backends.docker.engine import volumes_of
+from orchestrator.scenarios.catalog import _multi_paths
+from tests.support.docker_lab import lab_of
+from tests.support.multi.etcdctl import etcdctl, needs_etcdctl
+
+pytestmark = [pytest.mark.timeout(900), pytest.mark.slow]
+
+UP = ("up", "--nodes", "3", "--protocol", "multi")
+
+
+@pytest.fixture
+def lab(tmp_path):
+    """A lab without a cluster."""
+    with lab_of(3, tmp_path) as found:
+        yield found
+        found.run("down", "--nodes", "3")
+
+
+def one_line(text):
+    """Undo the wrapping of a command's output."""
+    return " ".join(text.split())
+
+
+@needs_etcdctl
+def test_etcdctl_session_is_checked_and_its_volumes_are_kept(lab):
+    """The live run starts with `up`, so it has the write that precedes the first command."""
+    port = lab.layout.paxos_port
+    assert f"etcdctl --endpoints 127.0.0.1:{port(1)} put" in lab.done(*UP)
+    assert etcdctl(port(1), "put", "fruit", "apple") == ["OK"]
+    lab.done("kill", "n1")
+    assert etcdctl(port(2), "get", "fruit") == ["fruit", "apple"]
+    assert lab.json("status")["leader"] == "n2"
+    for words, error in (
+        (("up", "--nodes", "3"), "already running Multi-Paxos"),
+        (("scenario", "sizes", "--world", "docker", "--nodes", "3"), "not support Multi-Paxos"),
+    ):
+        refused = lab.run(*words)
+        assert refused.returncode == 2
+        assert error in one_line(refused.stderr)
+    assert "Safety held. 2 client operations" in one_line(lab.done("down", "--nodes", "3"))
+
+    assert volumes_of(lab.api, lab.layout) == [f"paxos-test-3_multi-n{n}" for n in (1, 2, 3)]
+    assert lab.json("state")["store"]["entries"][0]["value"] == "apple"
+    lab.done(*UP)
+    assert lab.json("get", "fruit")["answers"][0]["value"] == "apple"
+    lab.done("clean", "--nodes", "3", "--force")
+    assert volumes_of(lab.api, lab.layout) == []
+
+
+@pytest.mark.parametrize("name", _multi_paths())
+def test_scenario_passes_on_temporary_containers(lab, name):
+    """The scenario's volumes are removed with its containers."""
+    before = lab.api.volumes()["Volumes"] or []
+    (result,) = lab.json("scenario", name)
+    assert (result["verdict"], result["exit_code"]) == ("ok", 0)
+    assert len(lab.api.volumes()["Volumes"] or []) == len(before)
