@@ -97,7 +97,7 @@ def test_each_protocol_refuses_the_commands_and_disks_of_the_other(terminal):
     assert "stop them with `make down`" in terminal.done(UP, 2)
     terminal.done("put a b")
     terminal.done("down")
-    assert "does not support Multi-Paxos" in terminal.done("whatif latest", 2)
+    assert "does not support Multi-Paxos" in terminal.done("whatif latest --at n1/1/1", 2)
     assert "add --protocol multi" in terminal.done("state")
     assert terminal.json("state --protocol multi")["store"]["key_count"] == 1
 
@@ -162,7 +162,9 @@ def test_scenario_leaves_a_running_cluster_alone(terminal):
     terminal.done(UP_MULTI)
     terminal.done("put mine 1")
     run = terminal.json("status")["run"]
-    terminal.done("scenario multi-steady-leader")
+    file = terminal.home / "write.yaml"
+    file.write_text("{protocol: multi, title: A, nodes: 3, steps: [put: {key: a, value: b}]}")
+    terminal.done(f"scenario '{file}'")
     terminal.done("scenario sizes --nodes 3")
     assert terminal.json("status")["run"] == run
     assert [one["key"] for one in terminal.json("state")["store"]["entries"]] == ["mine"]
