@@ -118,8 +118,8 @@ status: setup ## Show nodes, links and faults
 	@$(LAB) status $(world) $(nodes)$(cluster_protocol)
 
 .PHONY: bench
-bench: setup ## Benchmark the nodes against etcd (WORLD= NODES=)
-	@$(LAB) bench $(world) $(or $(nodes),$(if $(filter-out local,$(WORLD)),,--all-sizes))
+bench: setup ## Benchmark the nodes against etcd (WORLD= NODES= PROTOCOL=)
+	@$(LAB) bench $(world) $(or $(nodes),$(if $(filter-out local single,$(WORLD) $(PROTOCOL)),,--all-sizes))$(cluster_protocol)
 
 .PHONY: bench-explorer
 bench-explorer: setup-dev ## Benchmark the model checker against TLC (needs Java)

@@ -12,7 +12,7 @@ import subprocess
 import time
 from collections.abc import Iterator, Mapping
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 import grpc
 from google.protobuf.empty_pb2 import Empty
@@ -35,6 +35,14 @@ class NoEtcd(Exception):
     """etcd is not available. The message gives the reason."""
 
 
+class _Members(NamedTuple):
+    """A running cluster: a channel for each client address, the leader's, and the process IDs."""
+
+    channels: dict[str, grpc.Channel]
+    leader: grpc.Channel
+    pids: list[int]
+
+
 @contextlib.contextmanager
 def etcd(folder: Path, value: str) -> Iterator[Contender]:
     """Start a new cluster with its data in ``folder``. A decision puts a new key at the leader.
@@ -42,22 +50,8 @@ def etcd(folder: Path, value: str) -> Iterator[Contender]:
     Raises:
         NoEtcd: etcd is not installed or does not start.
     """
-    program = shutil.which("etcd")
-    if program is None:
-        raise NoEtcd("it is not on the PATH (Debian: apt install etcd-server)")
-    with contextlib.ExitStack() as stack:
-        addresses = (f"127.0.0.1:{port}" for port in free_ports(stack))
-        peers = {name: f"http://{next(addresses)}" for name in MEMBERS}
-        processes, channels = {}, []
-        for name in MEMBERS:
-            address, log = next(addresses), folder / f"{name}.log"
-            with undisturbed():
-                process = _start([program, *_flags(folder / name, address, peers)], log)
-                stack.callback(process.wait)
-                stack.callback(process.kill)
-            processes[log] = process
-            channels.append(stack.enter_context(grpc.insecure_channel(address, CHANNEL_OPTIONS)))
-        call: Any = _leader(channels, processes).unary_unary("/etcdserverpb.KV/Put")
+    with _members(folder) as members:
+        call: Any = members.leader.unary_unary("/etcdserverpb.KV/Put")
         keys = itertools.count()
 
         def put() -> None:
@@ -68,7 +62,29 @@ def etcd(folder: Path, value: str) -> Iterator[Contender]:
                     f"an etcd put failed ({error.details()}); run the benchmark again"
                 ) from error
 
-        yield Contender(put, [process.pid for process in processes.values()])
+        yield Contender(put, members.pids)
+
+
+@contextlib.contextmanager
+def _members(folder: Path) -> Iterator[_Members]:
+    """Start a new cluster with its data in ``folder``, and wait until it has a leader."""
+    program = shutil.which("etcd")
+    if program is None:
+        raise NoEtcd("it is not on the PATH (Debian: apt install etcd-server)")
+    with contextlib.ExitStack() as stack:
+        addresses = (f"127.0.0.1:{port}" for port in free_ports(stack))
+        peers = {name: f"http://{next(addresses)}" for name in MEMBERS}
+        processes, channels = {}, {}
+        for name in MEMBERS:
+            address, log = next(addresses), folder / f"{name}.log"
+            with undisturbed():
+                process = _start([program, *_flags(folder / name, address, peers)], log)
+                stack.callback(process.wait)
+                stack.callback(process.kill)
+            processes[log] = process
+            channels[address] = stack.enter_context(grpc.insecure_channel(address, CHANNEL_OPTIONS))
+        leader = _leader(list(channels.values()), processes)
+        yield _Members(channels, leader, [process.pid for process in processes.values()])
 
 
 def _flags(data: Path, address: str, peers: Mapping[str, str]) -> list[str]:

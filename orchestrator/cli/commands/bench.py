@@ -9,13 +9,16 @@ from functools import partial
 from typing import Final
 
 import click
+from click.core import ParameterSource
 
 from orchestrator.admin.live_session import borrowed
 from orchestrator.cli.options import JSON
+from orchestrator.utils._protocols import MULTI, SINGLE
 from orchestrator.utils.paths import Places
 
 _SIZES: Final = ("3", "5", "7", "9")
 _BURST_MS: Final = 500
+_GROWTH_WRITES: Final = (20_000, 200_000)
 
 
 @click.command()
@@ -41,6 +44,22 @@ _BURST_MS: Final = 500
     help="Length of each burst of 1, 8 and 64 concurrent clients; 0 skips them.",
 )
 @click.option("--rounds", default=5, show_default=True, help="Repetitions of each fault; 0 skips.")
+@click.option(
+    "--protocol",
+    type=click.Choice([SINGLE, MULTI]),
+    default=SINGLE,
+    show_default=True,
+    help="Single-decree Paxos, or the Multi-Paxos store on 3 local nodes.",
+)
+@click.option(
+    "--growth-writes",
+    type=click.IntRange(min=0),
+    nargs=2,
+    default=_GROWTH_WRITES,
+    show_default=True,
+    metavar="FEW MANY",
+    help="Multi-Paxos: compare memory, disk use and start time after these writes; 0 0 skips.",
+)
 @JSON
 def bench(
     world: str,
@@ -51,16 +70,36 @@ def bench(
     as_json: bool,
     all_sizes: bool = False,
     burst_ms: int = _BURST_MS,
+    protocol: str = SINGLE,
+    growth_writes: tuple[int, int] = _GROWTH_WRITES,
 ) -> None:
     """Benchmark latency, throughput and fault injection.
 
     Compares the nodes with etcd and with the limit that the machine sets. With --world sim it
     measures the speed of the simulator, and --decisions is the number of seeds.
+
+    With --protocol multi it measures puts and gets, --decisions of each kind and bursts of 64
+    clients, and then whether a node grows with the number of writes. That takes several minutes.
     """
     if decisions < 1 or rounds < 0:
         raise click.UsageError("--decisions must be at least 1, and --rounds at least 0.")
     if all_sizes and world != "local":
         raise click.UsageError("--all-sizes works only with --world local.")
+    if protocol == MULTI:
+        if (
+            world != "local"
+            or all_sizes
+            or _is_given("rounds")
+            or (_is_given("nodes") and nodes != "3")
+        ):
+            raise click.UsageError(
+                "--protocol multi measures 3 local nodes without faults; leave out --world, "
+                "--nodes, --all-sizes and --rounds."
+            )
+        _bench_multi(decisions, burst_ms, growth_writes, as_json=as_json)
+        return
+    if growth_writes != _GROWTH_WRITES:
+        raise click.UsageError("--growth-writes works only with --protocol multi.")
     if world == "sim":
         _bench_sim(decisions, as_json=as_json)
         return
@@ -84,6 +123,30 @@ def _progress(label: str, length: int, *, hidden: bool) -> Iterator[Callable[[in
         length=length, label=f"{label:<15}", hidden=hidden, show_pos=True, file=sys.stderr
     ) as bar:
         yield bar.update
+
+
+def _is_given(option: str) -> bool:
+    context = click.get_current_context(silent=True)
+    source = context and context.get_parameter_source(option)
+    return source is ParameterSource.COMMANDLINE
+
+
+def _bench_multi(
+    call_count: int, burst_ms: int, write_counts: tuple[int, int], *, as_json: bool
+) -> None:
+    few, many = write_counts
+    if not 0 < few < many and (few or many):
+        raise click.UsageError(
+            f"--growth-writes needs two increasing numbers above 0, or 0 0 (got {few} {many})."
+        )
+    from orchestrator.benchmarks._multi import report, suite  # noqa: PLC0415 - fast --help
+
+    plan = suite.Plan(call_count, burst_ms / 1000, write_counts if many else ())
+    figures = suite.measure(Places.from_environment(), plan, partial(_progress, hidden=as_json))
+    if as_json:
+        click.echo(json.dumps({"protocol": MULTI, **asdict(figures)}, indent=1))
+    else:
+        click.echo("\n".join(report.rows(figures)))
 
 
 def _bench_sim(seed_count: int, *, as_json: bool) -> None:

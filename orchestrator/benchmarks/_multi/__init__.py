@@ -1,0 +1,1 @@
+"""The Multi-Paxos benchmark: speed beside etcd, and growth with the number of writes."""

@@ -1,0 +1,97 @@
+"""One run of the Multi-Paxos benchmark."""
+
+import contextlib
+import math
+import os
+import shutil
+import tempfile
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Final
+
+from orchestrator.benchmarks._multi import growth, servers, speed
+from orchestrator.benchmarks._multi.growth import Growth
+from orchestrator.benchmarks._multi.speed import Speed
+from orchestrator.benchmarks.etcd import NoEtcd
+from orchestrator.benchmarks.suite import Progress
+from orchestrator.utils.paths import Places
+from orchestrator.utils.signals import interruptible_once, undisturbed
+
+NODES: Final = "nodes"
+ETCD: Final = "etcd"
+NO_PAXOS: Final = "no_paxos"
+
+
+@dataclass(frozen=True, slots=True)
+class Plan:
+    """What to measure.
+
+    Attributes:
+        call_count: the sequential calls of each kind, in all turns together.
+        write_counts: the totals after which growth is reported; empty skips it.
+    """
+
+    call_count: int
+    burst_s: float
+    write_counts: Sequence[int]
+
+
+@dataclass(slots=True)
+class Figures:
+    """All figures of one run. The dictionaries of speeds have a key for each system.
+
+    Attributes:
+        load_before, load_after: the machine's one-minute load average.
+        times_etcd: the medians of the ratios within each turn.
+        left_out: what was not measured, and why.
+    """
+
+    core_count: int | None
+    load_before: float
+    load_after: float = 0.0
+    medians: dict[str, Speed] = field(default_factory=dict)
+    times_etcd: dict[str, Speed] = field(default_factory=dict)
+    turns: dict[str, list[Speed]] = field(default_factory=dict)
+    growth: list[Growth] = field(default_factory=list)
+    left_out: dict[str, str] = field(default_factory=dict)
+
+
+def measure(places: Places, plan: Plan, progress: Progress) -> Figures:
+    """Run the benchmark in a temporary directory in ``state/``. Clean up even after Ctrl-C."""
+    figures = Figures(os.cpu_count(), round(os.getloadavg()[0], 2))
+    with undisturbed(), contextlib.ExitStack() as stack:
+        places.state.mkdir(parents=True, exist_ok=True)
+        folder = Path(tempfile.mkdtemp(prefix="bench-", dir=places.state))
+        stack.callback(shutil.rmtree, folder)
+        stack.enter_context(interruptible_once())
+        _measure_speed(folder, plan, progress, figures)
+        if plan.write_counts:
+            with servers.nodes(folder) as nodes, progress("growth", plan.write_counts[-1]) as done:
+                figures.growth = growth.measure(nodes, plan.write_counts, done)
+    figures.load_after = round(os.getloadavg()[0], 2)
+    return figures
+
+
+def _measure_speed(folder: Path, plan: Plan, progress: Progress, figures: Figures) -> None:
+    turn_count = min(speed.TURN_COUNT, plan.call_count)
+    call_count = math.ceil(plan.call_count / turn_count)
+    with contextlib.ExitStack() as stack:
+        nodes = stack.enter_context(servers.nodes(folder))
+        systems = {NODES: nodes.system}
+        try:
+            systems[ETCD] = stack.enter_context(servers.etcd_members(folder))
+        except NoEtcd as why:
+            figures.left_out[ETCD] = str(why)
+        systems[NO_PAXOS] = stack.enter_context(servers.without_paxos())
+        done = stack.enter_context(progress("speed", turn_count))
+        for _ in range(turn_count):
+            for name, system in systems.items():
+                measured = speed.turn(system, call_count, plan.burst_s)
+                figures.turns.setdefault(name, []).append(measured)
+            nodes.drop_events()
+            done(1)
+    for name, turns in figures.turns.items():
+        figures.medians[name] = speed.medians(turns)
+        if ETCD in systems and name != ETCD:
+            figures.times_etcd[name] = speed.ratios(turns, figures.turns[ETCD])

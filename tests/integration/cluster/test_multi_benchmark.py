@@ -1,0 +1,118 @@
+"""The Multi-Paxos benchmark measures and reports the right things. No test asserts a speed."""
+
+import json
+import shutil
+
+import pytest
+from click.testing import CliRunner
+
+from orchestrator.__main__ import app
+from orchestrator.benchmarks._multi import growth, report, servers, speed
+from orchestrator.benchmarks._multi.growth import Growth
+from orchestrator.benchmarks._multi.speed import Speed
+from orchestrator.benchmarks._multi.suite import Figures
+from orchestrator.utils.paths import HOME_VARIABLE
+
+MIB = 1024 * 1024
+
+
+@pytest.fixture
+def bench(tmp_path, monkeypatch):
+    """Yield a function that runs a short benchmark, and verify that it leaves no state."""
+    monkeypatch.setenv(HOME_VARIABLE, str(tmp_path))
+    monkeypatch.setattr(growth, "RESTART_COUNT", 1)
+    short = ["bench", "--protocol", "multi", "--decisions", "1", "--burst-ms", "1"]
+    yield lambda *words: CliRunner().invoke(app, [*short, *words])
+    assert list(tmp_path.glob("state/*")) == []
+
+
+@pytest.mark.slow
+def test_all_systems_and_both_stages_are_measured(bench):
+    """The rows of etcd are left out if it is not installed."""
+    result = bench("--growth-writes", "10", "100", "--json")
+    assert result.exit_code == 0, result.output
+    found = json.loads(result.stdout)
+    assert {*found["medians"], *found["left_out"]} == {"nodes", "etcd", "no_paxos"}
+    assert bool(found["times_etcd"]) == bool(shutil.which("etcd"))
+    assert all(one["puts_per_s"] and one["get_us"] for one in found["medians"].values())
+    assert [stage["write_count"] for stage in found["growth"]] == [10, 100]
+    assert all(stage["disk_bytes"] and stage["start_ms"] for stage in found["growth"])
+
+
+@pytest.mark.slow
+def test_growth_makes_exactly_the_writes_and_keeps_no_events(tmp_path, monkeypatch):
+    """The totals need not be multiples of the number of clients or restarts."""
+    monkeypatch.setattr(growth, "RESTART_COUNT", 2)
+    done = []
+    with servers.nodes(tmp_path) as nodes:
+        growth.measure(nodes, [1, 131], done.append)
+        status = nodes.clients["n3"]._call(servers.kv_names.STATUS, b"")
+        assert b"node_started" not in nodes.event_log("n1").read_bytes()
+    assert sum(done) == 131
+    assert servers.wire.StatusResponse.FromString(status).header.revision == 1 + 131
+
+
+@pytest.mark.parametrize(
+    "words",
+    [
+        "--world sim",
+        "--nodes 5",
+        "--all-sizes",
+        "--rounds 5",
+        "--growth-writes 5 5",
+        "--growth-writes 0 5",
+        "--growth-writes 1 2 --protocol single",
+    ],
+)
+def test_option_that_does_not_apply_is_refused(bench, words):
+    """The error names the option."""
+    result = bench(*words.split())
+    assert result.exit_code == 2
+    assert words.split()[0] in result.output.rpartition("Error")[2]
+
+
+def test_disk_peak_counts_old_and_new_segments_together(tmp_path):
+    """Both existed at some moment between the samples."""
+    disks = growth._DiskPeak([tmp_path])
+    (tmp_path / "old").write_bytes(bytes(100))
+    disks.sample()
+    (tmp_path / "new").write_bytes(bytes(30))
+    (tmp_path / "old").unlink()
+    disks.sample()
+    disks.sample()
+    assert disks.peak == 130
+
+
+def test_ratios_compare_within_each_turn():
+    """The ratio of the medians would be 1 here."""
+    own, other = ([Speed(us, None, 1, None, None) for us in t] for t in ((2, 4, 6), (1, 8, 4)))
+    assert speed.ratios(own, other) == Speed(1.5, None, 1, None, None)
+
+
+def _report(turns, **more):
+    figures = Figures(128, 100.0, 100.0, turns=turns, **more)
+    figures.medians = {name: speed.medians(own) for name, own in turns.items()}
+    if "etcd" in turns:
+        figures.times_etcd = {"nodes": speed.ratios(turns["nodes"], turns["etcd"])}
+    rows = list(report.rows(figures))
+    assert max(map(len, rows)) <= 80
+    return [" ".join(row.split()) for row in rows]
+
+
+def test_report_says_which_targets_are_met():
+    """Latency and growth have upper bounds, and throughput has lower bounds."""
+    rows = _report(
+        {"nodes": [Speed(6000, 7000, 5000, 700, 900)], "etcd": [Speed(2000, 2, 1, 1000, 300)]},
+        growth=[Growth(20_000, 40 * MIB, MIB, 50), Growth(200_000, 60 * MIB, 2 * MIB, 50)],
+    )
+    assert "times etcd 3.00 - - <=4 yes <=2.5 no" in rows
+    assert "times etcd 0.70 - - >=0.33 yes >=0.6 yes" in rows
+    assert "peak memory, MiB 40.0 60.0 1.50 <=1.5 yes" in rows
+    assert "peak disk use, MiB 1.0 2.0 2.00 <=1.5 no" in rows
+
+
+def test_report_without_etcd_gives_no_result_for_its_targets():
+    """It says why etcd is missing."""
+    rows = _report({"nodes": [Speed(6000, 1, 1, None, None)]}, left_out={"etcd": "it is gone"})
+    assert "times etcd - - - <=4 <=2.5" in rows
+    assert rows[-1] == "Not measured: etcd, because it is gone."
