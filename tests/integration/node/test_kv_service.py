@@ -37,6 +37,7 @@ class Client:
         self.channel = channel
 
     def __call__(self, request, timeout=LIMIT_S, **metadata):
+        """Return the response to a request, which is sent with `paxos-` metadata."""
         method, response = METHODS[type(request)]
         pairs = [(f"paxos-{key}", str(value)) for key, value in metadata.items()]
         call = self.channel.unary_unary(method)

@@ -1,0 +1,143 @@
+"""The real etcdctl prints the same for a Multi-Paxos cluster as for a real etcd cluster."""
+
+import itertools
+import json
+import os
+import re
+import shlex
+import shutil
+import subprocess
+
+import pytest
+
+from orchestrator.benchmarks import etcd
+from orchestrator.benchmarks._multi import servers
+
+pytestmark = pytest.mark.slow
+
+
+def _txn(compare, then, otherwise=""):
+    branches = "".join(f"{op}\n\n" if op else "\n" for op in (then, otherwise))
+    return f"{compare}\n\n{branches}"
+
+
+# A command line, or a command line and its standard input. JSON output includes the revisions.
+COMMANDS = [
+    "get fruit -w json",
+    "put fruit apple",
+    "get fruit",
+    "put fruit pear --prev-kv",
+    "put fruit plum --prev-kv -w json",
+    "get fruit -w json",
+    "get fruit --print-value-only",
+    "put empty '' --prev-kv -w json",
+    "get empty -w json",
+    "put 'dir/ÿ' 'crème brûlée 🍮'",
+    ("put dir/b", 'two\nlines with "quotes" and \\'),
+    "put dir/a zebra",
+    "put dir0 outside",
+    "get dir/ --prefix",
+    "get dir/ÿ --prefix -w json",
+    "get dir/ --prefix --keys-only -w json",
+    "get dir/ --prefix --limit 2 -w json",
+    "get dir/ --prefix --order DESCEND --limit 2 -w json",
+    "get dir/ --prefix --sort-by CREATE",
+    "get dir/ --prefix --sort-by VALUE --order DESCEND --keys-only",
+    "get '' --prefix --sort-by MODIFY --order DESCEND --limit 3 -w json",
+    "get '' --from-key --sort-by VERSION --order DESCEND --limit 1",
+    "get dir/b empty -w json",
+    "get z a -w json",
+    "get dir0 --from-key",
+    "del missing -w json",
+    "del dir0",
+    "del dir/a --prev-kv -w json",
+    "put dir/a again",
+    "get dir/a -w json",
+    ("txn", _txn('value("fruit") = "plum"', "put fruit fig")),
+    ("txn", _txn('value("fruit") = "plum"', "put fruit kiwi", "get fruit")),
+    ("txn -w json", _txn('value("fruit") = "plum"', "put fruit kiwi", "get fruit")),
+    ("txn -w json", _txn('value("lock") = ""', "put lock mine", "get lock")),
+    ("txn -w json", _txn('create("lock") = "0"', "put lock mine")),
+    ("txn -w json", _txn('version("lock") = "0"', "put lock yours")),
+    ("txn -w json", _txn('version("lock") = "1"', "put lock ours --prev-kv")),
+    ("txn -w json", _txn('mod("lock") = "15"', "del lock --prev-kv")),
+    ("txn -w json", _txn('version("lock") = "0"', "del lock")),
+    "put '' value",
+    "get ''",
+    "del ''",
+    "get '' --prefix -w json",
+]
+
+
+@pytest.fixture(scope="module")
+def folder(tmp_path_factory):
+    """Return a directory for the clusters. Without the tools, skip, or fail if CI=true."""
+    if not (shutil.which("etcd") and shutil.which("etcdctl")):
+        stop = pytest.fail if os.environ.get("CI") == "true" else pytest.skip
+        stop("needs Debian's etcd-server and etcd-client")
+    return tmp_path_factory.mktemp("etcdctl")
+
+
+@pytest.fixture(scope="module")
+def endpoints(folder):
+    """Yield the client addresses of three new nodes."""
+    with servers.nodes(folder) as nodes:
+        yield [nodes.cluster.endpoints(node).paxos for node in nodes.cluster.members]
+
+
+def _etcdctl(endpoint, command):
+    """Return a command's exit code, its output, and the last line of its standard error."""
+    line, given = (command, "") if isinstance(command, str) else command
+    limits = ["--dial-timeout=60s", "--command-timeout=60s"]
+    done = subprocess.run(
+        [shutil.which("etcdctl"), f"--endpoints={endpoint}", *limits, *shlex.split(line)],
+        input=given,
+        # Without the user's ETCDCTL_* and proxy settings, which could name another server.
+        env={"ETCDCTL_API": "3"},
+        capture_output=True,
+        encoding="utf-8",
+        timeout=120,
+        check=False,
+    )
+    # These identify the server, and the earlier lines of an error have a timestamp.
+    output = re.sub(r',?"(cluster_id|member_id|raft_term)":\d+', "", done.stdout).replace("{,", "{")
+    return done.returncode, output, done.stderr.strip().rpartition("\n")[2]
+
+
+def test_output_and_exit_codes_equal_those_of_etcd(folder, endpoints):
+    """Each command goes to the next member, so most are forwarded to the leader."""
+    with etcd._members(folder) as members:
+        pairs = itertools.cycle(zip(endpoints, members.channels, strict=True))
+        codes = []
+        for command, (ours, theirs) in zip(COMMANDS, pairs, strict=False):
+            expected = _etcdctl(theirs, command)
+            assert _etcdctl(ours, command) == expected, command
+            codes.append(expected[0])
+    # Otherwise the two could agree on a mistake in these command lines.
+    assert sum(code != 0 for code in codes) == 3
+
+
+@pytest.mark.parametrize(
+    ("command", "words"),
+    [
+        ("get fruit --rev 2", "RangeRequest.revision is not supported"),
+        ("del dir/ --prefix", "delete one key at a time"),
+        ("lease grant 60", "Lease/LeaseGrant is not supported"),
+        ("member list", "Cluster/MemberList is not supported"),
+        ("watch fruit", ""),
+    ],
+)
+def test_unsupported_command_fails(endpoints, command, words):
+    """It is neither retried for ever nor answered as if it had worked."""
+    code, output, error = _etcdctl(endpoints[0], command)
+    assert (code != 0, output) == (True, "")
+    assert words in error
+
+
+def test_endpoint_status_and_health(endpoints):
+    """Both work without the list of members."""
+    assert _etcdctl(endpoints[1], "endpoint health")[0] == 0
+    _, output, _ = _etcdctl(endpoints[1], "endpoint status -w json")
+    status = json.loads(output)[0]["Status"]
+    assert status["leader"] in {1, 2, 3}
+    assert status["raftIndex"] >= 1
