@@ -1,0 +1,51 @@
+"""Simulated runs of Multi-Paxos scenarios, and what the terminal prints for them.
+
+``python -m tests.support.multi.transcripts`` rewrites the stored transcripts.
+"""
+
+from orchestrator.console._multi.account import multi_account_of
+from orchestrator.harness.session import SCREEN
+from orchestrator.harness.simulation import play_sim
+from orchestrator.scenarios.catalog import _multi_paths
+from orchestrator.scenarios.files import read_scenario
+from paxos.checker import merge
+from paxos.scenario import Run, judge, parse
+from tests.support.paths import ROOT
+
+FOLDER = ROOT / "tests/support/multi/expected"
+SEED = 1
+
+
+def scenario_of(*steps, **fields):
+    """Return a Multi-Paxos scenario for three nodes."""
+    data = {"title": "Test", "protocol": "multi", "nodes": 3, "steps": list(steps)}
+    return parse("test", data | fields)
+
+
+def run_of(scenario, seed=SEED):
+    """Run a scenario in the simulator, and return its record."""
+    return play_sim(scenario, scenario.node_counts[0], seed, "run")[1]
+
+
+def events_of(run):
+    """Return the merged events of a run."""
+    return merge(event for log in run.world.logs().values() for event in log)
+
+
+def unmet(run):
+    """Return the failure of a run's steps, if any, and its unmet expectations."""
+    operations = {one.name: one.number for one in run.operations.all}
+    findings = judge(run.scenario, Run(run.world.members, run.world.lines(), operations))
+    return [*filter(None, [run.failure]), *(one for one in findings if not one.met)]
+
+
+def transcript_of(run, **options):
+    """Return the message flow and the closing table at 80 columns."""
+    account = multi_account_of(run.scenario, events_of(run), SCREEN, 80, **options)
+    return "".join(f"{row.plain}\n" for row in account.text)
+
+
+if __name__ == "__main__":
+    FOLDER.mkdir(exist_ok=True)
+    for name, path in _multi_paths().items():
+        (FOLDER / f"{name}.txt").write_text(transcript_of(run_of(read_scenario(path))), "utf-8")
