@@ -2,7 +2,7 @@
 
 from typing import Final
 
-from paxos.events import Line, node_key
+from paxos.events import Line, line_id, node_key
 from paxos.lab._kv_operations import KvOperations
 from paxos.lab._timeouts import StepTimedOut
 from paxos.lab.world import SECOND, World
@@ -47,11 +47,17 @@ class _Progress:
         self._applied: dict[str, tuple[int, int]] = {}
         self._incarnations: dict[str, int] = {}
         self._replied_revision = self._logged_revision = 0
+        # A read changes no revision, so it is followed by the ID of its command_invoked event.
+        self._reads: dict[int, str] = {}
+        self._causes: dict[tuple[str, int], str | None] = {}
+        self._replied_reads: set[str] = set()
+        self._logged_reads: set[str | None] = set()
 
     @property
     def is_current(self) -> bool:
-        """Whether the nodes' events include every write that a client has had a reply to."""
-        return self._logged_revision >= self._replied_revision
+        """Whether the nodes' events include every request that a client has had a reply to."""
+        has_writes = self._logged_revision >= self._replied_revision
+        return has_writes and self._replied_reads <= self._logged_reads
 
     def slot_of(self, node: str) -> int:
         """Return the last slot that a node has applied since it last started."""
@@ -69,13 +75,24 @@ class _Progress:
         if event in _ADVANCING:
             self._applied[line["node"]] = line["incarnation"], line["slot"]
             self.last_slot = max(self.last_slot, line["slot"])
+        elif event == "command_invoked" and line["op"] == "get":
+            self._reads[line["operation"]] = line_id(line)
+        elif event == "commands_received":
+            self._causes |= {_name(one): one.get("cause") for one in line["commands"]}
         elif event == "command_completed":
+            if line["outcome"] == "ok" and line["operation"] in self._reads:
+                self._replied_reads.add(self._reads[line["operation"]])
             self._replied_revision = max(self._replied_revision, line.get("revision", 0))
         elif event == "commands_answered":
             revisions = (result["revision"] for result in line["results"])
             self._logged_revision = max(self._logged_revision, *revisions)
+            self._logged_reads.update(self._causes.get(_name(one)) for one in line["results"])
         elif event == "fault_undone" and line["evidence"].startswith(_RESTARTED):
             self._incarnations[line["targets"][0]] = int(line["evidence"][len(_RESTARTED) :])
+
+
+def _name(command: Line) -> tuple[str, int]:
+    return command["session"], command["number"]
 
 
 def wait_until_applied(world: World, applied: Applied, limit_s: float) -> None:

@@ -125,7 +125,7 @@ class MultiFlow:
         if kind := kind_of(event, "_received"):
             return self._received(event, kind)
         sent = self._facts.sent.get(event["message"]) if event["event"] in FATES else None
-        kind = sent and kind_of(sent, "_sent")
+        kind = None if sent is None else kind_of(sent, "_sent")
         if sent is None or kind not in _REPLIES or self._is_hidden(sent, kind):
             return None
         row = self._row(sent, kind, sent["node"], sent["to"])
@@ -266,7 +266,10 @@ class MultiFlow:
                 return self._remark_on_reply(event, f"{event['node']} leads")
             case "leader_resigned" | "epoch_started":
                 return self._note(narrate(event))
-            case "multi_recovered" | "checkpoint_persisted" | "snapshot_installed":
+            case "multi_recovered" | "snapshot_installed":
+                self._applied[event["node"]] = event["slot"]
+                return self._storage(event)
+            case "checkpoint_persisted":
                 return self._storage(event)
             case _:
                 return self._slot_change(event)
@@ -320,8 +323,9 @@ class MultiFlow:
         row = self._remark_on_reply(event, "chosen")
         if row is not None:
             row.kind = Kind.CHOSEN
-            awaited = self._applied.get(node, slot) + 1
-            if slot > awaited and (awaited, event["ballot"]) not in self._facts.counted_votes:
+            awaited = self._applied.get(node, 0) + 1
+            earlier = awaited, event["ballot"]
+            if awaited < slot and earlier not in self._facts.counted_votes:
                 self._note(f"{node} cannot apply slot {slot} before slot {awaited}.")
         return row
 
@@ -341,10 +345,10 @@ class MultiFlow:
                 return None
             text = f"wrote a checkpoint at slot {slot}"
         elif event["event"] == "snapshot_installed":
-            self._applied[node] = slot
             text = f"installed the snapshot and jumped to slot {slot}"
+        elif event["incarnation"] == 1:
+            return None
         else:
-            self._applied[node] = slot
             self._down.discard(node)
             text = f"restarted from disk: {disk_text(event)}"
         return self._group(SlotRow(Kind.NOTE, text, peers={node}))

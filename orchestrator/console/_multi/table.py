@@ -123,10 +123,11 @@ def _aligned(rows: list[list[str]], nodes: list[str], width: int) -> Iterator[Te
 
 
 def _stores(nodes: dict[str, _Node], applied: dict[int, object], facts: Facts) -> Iterator[str]:
-    """Replay the applied slots, and describe the store at each slot at which a node stopped."""
+    """Replay the applied slots, and describe each revision of the store that a node has."""
     store, slots = Store(), sorted(applied, reverse=True)
     if slots and slots[-1] != 1:
         return
+    holders: dict[str, list[str]] = {}
     for last in sorted({node.last for node in nodes.values()}):
         while slots and slots[-1] <= last:
             commands = facts.commands(applied[slots.pop()])
@@ -138,5 +139,7 @@ def _stores(nodes: dict[str, _Node], applied: dict[int, object], facts: Facts) -
         shown = [f"{word(key)}={word(store.entries[key].value)}" for key in keys[:_MAX_KEY_COUNT]]
         if more := len(keys) - len(shown):
             shown.append(f"and {more:,} more")
-        holders = names([name for name, node in nodes.items() if node.last == last])
-        yield f"Store on {holders} (revision {store.revision}): {', '.join(shown) or 'empty'}"
+        text = f"(revision {store.revision}): {', '.join(shown) or 'empty'}"
+        holders.setdefault(text, []).extend(name for name in nodes if nodes[name].last == last)
+    for text, group in holders.items():
+        yield f"Store on {names(group)} {text}"

@@ -4,7 +4,9 @@ import pytest
 
 from paxos.checker import OK, check_lines
 from paxos.lab import _kv_operations
+from paxos.lab._kv_steps import _Progress
 from paxos.lab.world import World
+from paxos.scenario import Lines
 from tests.support.multi.transcripts import events_of, run_of, scenario_of, unmet
 
 
@@ -128,6 +130,19 @@ def test_applied_forgets_what_a_node_had_before_its_restart():
     """Without a request, no node runs phase 1 again."""
     steps = put(), {"applied": {}}, {"kill": "all"}, {"start": "all"}, {"applied": {"by": "n2"}}
     assert run_of(scenario_of(*steps)).failure.endswith("n2 is at 0")
+
+
+@pytest.mark.parametrize("request_step", [put(), {"get": "k"}], ids=["write", "read"])
+def test_applied_waits_for_node_events_that_arrive_after_the_reply(request_step):
+    """A real node's log reaches the orchestrator later than its reply."""
+    events = events_of(run_of(scenario_of(request_step)))
+    lines, progress = Lines({}), _Progress()
+    lines.extend(one for one in events if one["node"] == "orchestrator")
+    progress.read(lines)
+    was_current = progress.is_current
+    lines.extend(one for one in events if one["node"] != "orchestrator")
+    progress.read(lines)
+    assert (was_current, progress.is_current, progress.last_slot) == (False, True, 1)
 
 
 def test_failpoint_fires_only_in_its_slot():
