@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Iterable
 from operator import itemgetter
 
-from paxos.checker._multi.kinds import EPOCH_SLOT_COUNT, USED, epoch_of
+from paxos.checker._multi.kinds import EPOCH_SLOT_COUNT, epoch_of
 from paxos.checker._multi.projection import Placed, project
 from paxos.checker._multi.survey import Process, Survey, process_of
 from paxos.checker.order import merge
@@ -38,34 +38,39 @@ def project_slot(lines: Iterable[Line], slot: int) -> tuple[list[Line], dict[str
 def _with_learns(events: list[Line], by_id: dict[str, Placed]) -> list[Placed]:
     """Add the Learn that stands for each Commit, Accept or Entries from which a node learned."""
     found: list[Placed] = []
+    place = 0
     for line in events:
+        # The record of a promise may be older, but in this slot it follows this slot's Prepare.
+        place = max(place, line["place"])
         if (source := by_id.get(line.get("learned_from", ""))) is not None:
             known = {name: line[name] for name in ("instance", "ballot", "value", "acceptors")}
             sent = _header(source[1]) | known | {"event": "learn_sent", "to": line["node"]}
             fields = {"event": "learn_received", "source": sent["node"], "cause": line_id(sent)}
-            found += [(source[0], sent), (line["place"], _header(line) | known | fields)]
-        found.append((line["place"], line))
+            found += [(source[0], sent), (place, _header(line) | known | fields)]
+        found.append((place, line))
     return found
 
 
 def _lifecycle(merged: list[Line], survey: Survey, slot: int) -> list[Placed]:
-    """Return the starts and stops of the nodes.
+    """Return the starts and stops of the nodes, in the terms of a single-decree log.
 
-    ``node_ready`` is left out after a checkpoint that covers the slot. In a single-decree log it
-    would mean that the node had lost the slot's votes.
+    There, a node never regains its vote, so it is marked as non-voting only after its last start
+    on the voting disk. And ``node_ready`` means that the node has reported all its votes, so it is
+    left out on another disk, and after a checkpoint that covers the slot.
     """
     found: list[Placed] = []
-    compacted: set[Process] = set()
+    voters = {one for one in survey.starts if survey.may_vote(one, epoch_of(slot))}
+    without_slot = survey.starts.keys() - voters
     for place, line in enumerate(merged):
         process, event = process_of(line), line["event"]
         if event == "node_started":
             start = {name: one for name, one in line.items() if name not in {"protocol", "disk"}}
-            votes = {} if survey.may_vote(process, epoch_of(slot)) else {"votes": False}
-            found.append((place, start | votes))
-        elif event in USED:
-            if event == "multi_recovered" and line["slot"] >= slot:
-                compacted.add(process)
-        elif event == "node_stopped" or (event == "node_ready" and process not in compacted):
+            if not any(node == process[0] and at >= process[1] for node, at in voters):
+                start["votes"] = False
+            found.append((place, start))
+        elif event == "multi_recovered" and line["slot"] >= slot:
+            without_slot.add(process)
+        elif event == "node_stopped" or (event == "node_ready" and process not in without_slot):
             found.append((place, line))
     return found
 

@@ -277,6 +277,8 @@ class _Projection:
         if line["origin"] != "reported":
             fields = {"request": line["seq"], "value": line["value"], "timeout_ms": 0}
             self._emit(place, line, slot.number, "propose_received", fields)
+        elif all(one["value"] != line["value"] for one in slot.opened[:-1]):
+            slot.began_earlier = True
 
     def _on_learned(self, place: int, line: Line) -> None:
         if (slot := self._slots.get(line["slot"])) is None:

@@ -26,13 +26,13 @@ class _SlotOrder(Order):
     """The happened-before relation of the real log, applied to the events of one slot."""
 
     def __init__(self, real: Order, lines: list[Line]) -> None:
-        self.lines = lines
+        self.lines, self._real = lines, real
         self._count_up_to = real._count_up_to
         self._changes, self._index = real._changes, real._index
 
     def place(self, line: Line) -> int:
-        place: int = line["place"]
-        return place
+        # A rule also cites a real event: the start of a node whose disk does not vote.
+        return int(line["place"]) if "place" in line else self._real.place(line)
 
 
 class Setting:

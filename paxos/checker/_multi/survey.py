@@ -50,7 +50,7 @@ class Survey:
             case "multi_accept_sent" | "multi_accept_received":
                 self.proposing.add((epoch_of(line["slot"]), line["ballot"]))
                 self._reach(line["slot"], line["ballot"])
-            case "multi_persisted":
+            case "multi_persisted" | "multi_accepted_sent":
                 self._votes[process_of(line), epoch_of(line["slot"])] = None
             case "multi_prepare_sent" | "multi_prepare_received":
                 self._reach(line["slot"], line["ballot"], last=0)
@@ -58,6 +58,8 @@ class Survey:
                 self._reach(line["slot"], line["ballot"], last=0)
                 for pair in line["accepted"]:
                     self._reach(pair["slot"], pair["ballot"])
+                if "to" in line:
+                    self._votes[process_of(line), epoch_of(line["slot"])] = None
             case "multi_round_persisted":
                 self.begun.add((epoch_of(line["slot"]), f"{line['round']}.{line['node']}"))
             case "node_started":
@@ -79,6 +81,7 @@ class Survey:
         self._disks_read.add(disk)
         for pair in line["accepted"]:
             self._reach(pair["slot"], pair["ballot"])
+            self._votes[process_of(line), epoch_of(pair["slot"])] = None
 
     @cached_property
     def last_slots(self) -> dict[tuple[int, str], int]:
