@@ -36,12 +36,15 @@ from paxos.protocol import AcceptorRecord
 
 BATCH_LIMIT_BYTES: Final = 1024 * 1024
 """The size of the received values at which a batch ends."""
-CROWD_COUNT: Final = 8
-GATHER_S: Final = 0.002
-"""With ``CROWD_COUNT`` open calls, a new command waits this long for others to join its step.
+GATHER_S: Final = 0.001
+GATHER_LIMIT_COUNT: Final = 8
+"""While calls overlap, new commands wait until none has come for ``GATHER_S``, at most this often.
 
-grpc.aio admits one call per event loop iteration, so each would otherwise get a step of its own.
+grpc.aio admits calls one at a time, over several event loop iterations each. If a step ran in
+between, most clients would wait inside gRPC and each slot would hold only one or two commands.
 """
+CROWDED_CALL_COUNT: Final = 4
+"""How many calls in a row must have the node to themselves before it stops gathering."""
 
 
 class Driver:
@@ -80,7 +83,8 @@ class Driver:
         self._causes: dict[Name, str] = {}
         self._abandoned: dict[Name, None] = {}
         self._open_names: set[Name] = set()
-        self._gathering: asyncio.TimerHandle | None = None
+        self._is_gathering = False
+        self._lone_count = CROWDED_CALL_COUNT
         self._wake = asyncio.Event()
         self._resting = asyncio.Event()
         self._is_stopping = False
@@ -117,15 +121,24 @@ class Driver:
         self._abandoned.pop(name, None)
         if cause is not None:
             self._causes[name] = cause
-        if len(self._calls) < CROWD_COUNT or self._config.unsafe_manual:
+        self._lone_count = 0 if len(self._calls) > 1 else self._lone_count + 1
+        if self._lone_count >= CROWDED_CALL_COUNT or self._config.unsafe_manual:
             self._wake_up()
-        elif self._gathering is None:
-            self._gathering = self._loop.call_later(GATHER_S, self._wake_up)
+        elif not self._is_gathering:
+            self._gather(0, GATHER_LIMIT_COUNT)
         try:
             return await call
         except asyncio.CancelledError:
             self._cancel(name, call)
             raise
+
+    def _gather(self, seen_count: int, left_count: int) -> None:
+        """Hold the new commands back while more keep arriving."""
+        self._is_gathering = left_count > 0 and len(self._new) > seen_count
+        if self._is_gathering:
+            self._loop.call_later(GATHER_S, self._gather, len(self._new), left_count - 1)
+        else:
+            self._wake_up()
 
     def _cancel(self, name: Name, call: asyncio.Future[Result]) -> None:
         if not self._calls.cancel(name, call):
@@ -153,7 +166,8 @@ class Driver:
     @property
     def is_calm(self) -> bool:
         """Whether the load is no higher than that of a single client."""
-        return len(self._calls) <= 1 and len(self.replica.leader.open) <= 1 and not self.queue
+        is_alone = self._lone_count >= CROWDED_CALL_COUNT
+        return is_alone and len(self.replica.leader.open) <= 1 and not self.queue
 
     @property
     def at_rest(self) -> bool:
@@ -194,7 +208,7 @@ class Driver:
         self._wake.set()
 
     def _has_input(self) -> bool:
-        has_commands = bool(self._abandoned or (self._new and self._gathering is None))
+        has_commands = bool(self._abandoned or (self._new and not self._is_gathering))
         return bool(self.queue) or (has_commands and not self._executor.is_dying)
 
     async def _run_batch(self) -> None:
@@ -253,10 +267,7 @@ class Driver:
             name = next(iter(self._abandoned))
             del self._abandoned[name]
             return Arrival(effects.Abandoned(name))
-        if self._gathering is not None:
-            self._gathering.cancel()
-            self._gathering = None
-        if not self._new:
+        if not self._new or self._is_gathering:
             return None
         max_count = self.replica.context.settings.batch_command_count
         commands = next(split_into_batches(self._new.values(), max_count))

@@ -38,8 +38,8 @@ def check_store(text: str, max_number: int) -> None:
     need(all(type(store[name]) is dict for name in ("entries", "sessions", "disks")), "fields")
     need(_is_number(store["revision"], max_number), "revision")
     need(_is_number(store["epoch"], max_number // EPOCH_SLOT_COUNT), "epoch")
-    need(all(_is_entry(*item, max_number) for item in store["entries"].items()), "entries")
-    need(all(_is_session(*item, max_number) for item in store["sessions"].items()), "sessions")
+    need(all(_is_entry(k, v, max_number) for k, v in store["entries"].items()), "entries")
+    need(all(_is_session(k, v, max_number) for k, v in store["sessions"].items()), "sessions")
     names = (name for pair in store["disks"].items() for name in pair)
     need(all(_is_text(name, MAX_VALUE_BYTES) for name in names), "disks")
 
