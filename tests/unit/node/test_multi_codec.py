@@ -26,6 +26,7 @@ BATCH = encode_batch([PUT])
 
 
 def store_text(**changes):
+    """Return a store with one key as JSON, with some fields replaced."""
     made = store.Store()
     made.run(PUT)
     return commands.to_json(json.loads(made.dump()) | changes)
@@ -53,47 +54,48 @@ VALID = [
 ]
 
 
-@pytest.mark.parametrize("message", VALID, ids=lambda message: type(message).__name__)
+@pytest.mark.parametrize("message", VALID)
 def test_message_survives_the_wire(message):
+    """Line breaks and quotes in a value do not split it."""
     assert decode(encode(message)) == message
 
 
-@pytest.mark.parametrize(
-    ("message", "rule"),
-    [
-        (b"", "bad message"),
-        (b"[" * 100_000, "bad message"),
-        (b'{"kind":["have"]}', "bad message"),
-        (b'{"kind":"have","slot":1}', "bad message"),
-        (b'{"kind":"have","slot":1,"lacks":1}', "bad message"),
-        (b'{"kind":"have","slot":true,"lacks":true}', "bad number"),
-        (b'{"kind":"have","slot":1,"lacks":true}\n[]', "bad values"),
-        (b'{"kind":"entries","slot":1,"more":true}\n\xff', "bad values"),
-        (b" " * (codec.MAX_HEADER_BYTES + 1), "too large"),
-        (m.Prepare(0, THEIRS), "bad number"),
-        (m.Prepare(MAX_NUMBER + 1, THEIRS), "bad number"),
-        (m.Prepare(1, Ballot(MAX_NUMBER + 1, 2)), "bad number"),
-        (m.Prepare(1, OURS), "bad ballot"),
-        (m.Accepted(1, THEIRS), "bad ballot"),
-        (m.Nack(1, OURS, Ballot(3, 4)), "bad ballot"),
-        (m.Accept(1, THEIRS, "[1]", 0), "bad batch"),
-        (m.Accept(codec.MAX_LEAD_SLOT_COUNT + 1, THEIRS, "[]", 0), "too far ahead"),
-        (m.Promise(1, OURS, ((10**9 + 1, Proposal(OURS, "[]")),)), "too far ahead"),
-        (m.Promise(2, OURS, ((1, Proposal(OURS, "[]")),)), "bad number"),
-        (m.Promise(1, OURS, ((3, Proposal(OURS, "[]")),), last=2), "bad number"),
-        (m.Entries(1, ()), "bad values"),
-        (m.Entries(1, ("[]",) * (MAX_VALUE_COUNT + 1)), "too large"),
-        (m.Forward(0, (PUT._replace(op="drop"),)), "bad batch"),
-        (m.Snapshot(1, ""), "bad snapshot"),
-        (m.Snapshot(1, store_text(epoch=2**40)), "bad snapshot"),
-        (m.Snapshot(1, store_text(entries={"k": {"value": 1}})), "bad snapshot"),
-        (m.Snapshot(1, store_text().replace('"ok"', "[]")), "bad snapshot"),
-        (m.Snapshot(1, store_text().replace("é", "\\ud800")), "bad snapshot"),
-        (m.Snapshot(1, store_text(disks={"n1": None})), "bad snapshot"),
-    ],
-    ids=lambda one: one if isinstance(one, str) else type(one).__name__,
-)
+INVALID = [
+    (b"", "bad message"),
+    (b"[" * 100_000, "bad message"),
+    (b'{"kind":["have"]}', "bad message"),
+    (b'{"kind":"have","slot":1}', "bad message"),
+    (b'{"kind":"have","slot":1,"lacks":1}', "bad message"),
+    (b'{"kind":"have","slot":true,"lacks":true}', "bad number"),
+    (b'{"kind":"have","slot":1,"lacks":true}\n[]', "bad values"),
+    (b'{"kind":"entries","slot":1,"more":true}\n\xff', "bad values"),
+    (b" " * (codec.MAX_HEADER_BYTES + 1), "too large"),
+    (m.Prepare(0, THEIRS), "bad number"),
+    (m.Prepare(MAX_NUMBER + 1, THEIRS), "bad number"),
+    (m.Prepare(1, Ballot(MAX_NUMBER + 1, 2)), "bad number"),
+    (m.Prepare(1, OURS), "bad ballot"),
+    (m.Accepted(1, THEIRS), "bad ballot"),
+    (m.Nack(1, OURS, Ballot(3, 4)), "bad ballot"),
+    (m.Accept(1, THEIRS, "[1]", 0), "bad batch"),
+    (m.Accept(codec.MAX_LEAD_SLOT_COUNT + 1, THEIRS, "[]", 0), "too far ahead"),
+    (m.Promise(1, OURS, ((10**9 + 1, Proposal(OURS, "[]")),)), "too far ahead"),
+    (m.Promise(2, OURS, ((1, Proposal(OURS, "[]")),)), "bad number"),
+    (m.Promise(1, OURS, ((3, Proposal(OURS, "[]")),), last=2), "bad number"),
+    (m.Entries(1, ()), "bad values"),
+    (m.Entries(1, ("[]",) * (MAX_VALUE_COUNT + 1)), "too large"),
+    (m.Forward(0, (PUT._replace(op="drop"),)), "bad batch"),
+    (m.Snapshot(1, ""), "bad snapshot"),
+    (m.Snapshot(1, store_text(epoch=2**40)), "bad snapshot"),
+    (m.Snapshot(1, store_text(entries={"k": {"value": 1}})), "bad snapshot"),
+    (m.Snapshot(1, store_text().replace('"ok"', "[]")), "bad snapshot"),
+    (m.Snapshot(1, store_text().replace("é", "\\ud800")), "bad snapshot"),
+    (m.Snapshot(1, store_text(disks={"n1": None})), "bad snapshot"),
+]
+
+
+@pytest.mark.parametrize(("message", "rule"), INVALID, ids=range(len(INVALID)))
 def test_invalid_message_is_rejected(message, rule):
+    """The error names the rule that the message breaks."""
     with pytest.raises(WireError) as refused:
         decode(message if isinstance(message, bytes) else encode(message))
     assert refused.value.rule == rule
@@ -118,6 +120,7 @@ def largest(kind, extra):
 
 @pytest.mark.parametrize("kind", [m.Accept, m.Promise, m.Entries, m.Forward])
 def test_largest_message_is_valid_and_one_more_byte_is_not(kind):
+    """It fits a gRPC message even at the end of a nearly full batch."""
     decoder, data = Decoder(1, MEMBERS), encode(largest(kind, 0))
     assert decoder.decode(2, data, applied=2**51) == largest(kind, 0)
     assert BATCH_LIMIT_BYTES + len(data) < codec.stream_limit_bytes(1)

@@ -39,26 +39,32 @@ class Rig:
         self.running = asyncio.create_task(self.driver.run())
 
     def write(self, data):
+        """Note the events that the log writes."""
         self.events += [json.loads(line)["event"] for line in data.splitlines()]
 
     async def append_durably(self, records):
+        """Note one sync."""
         self.syncs.append([record.instance for record in records])
         self.events.append("SYNC")
         return [1] * len(records)
 
     async def checkpoint(self, _record):
+        """Note a checkpoint."""
         self.syncs.append("checkpoint")
         return 1
 
     def reachable(self):
+        """Return no peers."""
         return ()
 
     def send(self, to, message, line, _ended):
+        """Note a message, and deliver it if it is for n1."""
         self.sent.append(message)
         if to == 1:
             self.driver.put(Arrival(Received(1, message), line))
 
     async def receive(self, *messages):
+        """Queue all these messages at once, and wait until they are handled."""
         for message in messages:
             self.driver.put(Arrival(Received(message.ballot.node_id, message)))
         await self.driver.rest()
@@ -66,10 +72,13 @@ class Rig:
 
 
 def accept(slot, ballot=LOW, chosen=0):
+    """Return an Accept of an empty batch."""
     return m.Accept(slot, ballot, "[]", chosen)
 
 
 def after(*messages, **settings):
+    """Return a rig that has handled these messages."""
+
     async def run():
         return await Rig(**settings).receive(*messages)
 
@@ -77,6 +86,7 @@ def after(*messages, **settings):
 
 
 def test_accepts_share_a_sync_and_no_reply_precedes_it():
+    """That includes the reply to a duplicate, which writes nothing itself."""
     rig = after(accept(1), accept(1), accept(2))
     assert rig.syncs == [[1, 2]]
     assert [event.removeprefix("multi_") for event in rig.events] == [
@@ -86,26 +96,31 @@ def test_accepts_share_a_sync_and_no_reply_precedes_it():
 
 
 def test_prepare_shares_no_sync():
+    """Its Promise must report exactly what is on disk."""
     rig = after(accept(1), m.Prepare(1, HIGH), accept(2, HIGH), accept(3, HIGH))
     assert rig.syncs == [[1], [1], [2, 3]]
 
 
 def test_accept_of_another_ballot_starts_a_new_batch():
+    """One sync never changes a slot twice."""
     assert after(accept(1), accept(1, HIGH)).syncs == [[1], [1]]
 
 
 def test_checkpoint_keeps_its_place_between_the_records():
+    """It would remove a later record that was written before it."""
     rig = after(accept(1), accept(2, chosen=1), accept(3), checkpoint_slot_count=1)
     assert rig.syncs == [[1, 2], "checkpoint", [3]]
 
 
 def test_waiting_commands_fill_slots_up_to_the_limits_and_leave_nothing_behind():
+    """A slot is limited both in commands and in bytes."""
+
     async def run(value, count):
         rig = Rig(members=(1,), batch_command_count=20)
         request = Command("", 0, "put", "k", value)
         await asyncio.gather(*(rig.driver.submit(request, "lab/1/1") for _ in range(count)))
         driver = rig.driver
-        assert not (driver._new or driver._causes or driver._open_names or len(driver._calls))
+        assert not any([driver._new, driver._causes, driver._open_names, driver._calls])
         values = [one.value for one in rig.sent if isinstance(one, m.Accept)]
         assert max(map(len, values)) <= MAX_BATCH_BYTES
         return [len(decode_batch(value)) for value in values]
@@ -115,6 +130,8 @@ def test_waiting_commands_fill_slots_up_to_the_limits_and_leave_nothing_behind()
 
 
 def test_retry_of_a_cancelled_command_is_not_abandoned_with_it():
+    """Both calls have the same session and number."""
+
     async def run():
         rig, request = Rig(), Command("s", 1, "put", "k", "v")
         first = asyncio.create_task(rig.driver.submit(request, None))
@@ -131,6 +148,8 @@ def test_retry_of_a_cancelled_command_is_not_abandoned_with_it():
 
 
 def test_timer_that_is_restarted_after_it_expired_does_not_fire():
+    """Its input was already queued."""
+
     async def run():
         rig = Rig()
         rig.driver.timers.fire(Timer.ELECTION)
@@ -141,6 +160,8 @@ def test_timer_that_is_restarted_after_it_expired_does_not_fire():
 
 
 def test_full_queue_stops_the_reading_until_the_driver_has_taken_inputs():
+    """One large message can fill the queue."""
+
     async def run():
         rig = Rig()
         rig.driver.put(Arrival(Received(2, accept(1)), size_bytes=QUEUE_LIMIT_BYTES))
