@@ -162,7 +162,7 @@ def test_failed_sync_and_torn_write_end_a_node_without_its_vote(made):
     assert failing.events("multi_accepted_sent", slot=2) == []
     assert not call.done()
     restart(made, "n3")
-    assert torn.lines[1]["event"] == "torn_tail_dropped"
+    assert torn.wait_for("tail_cut")["bytes"] > 0
     assert call.result().header.revision == 3
     assert_safe(made)
 

@@ -28,7 +28,10 @@ def test_every_node_serves_writes_and_reads(tmp_path):
     """Phase 1 runs only once."""
     with multi_cluster(tmp_path) as made:
         made.start()
-        assert [put(made[name], "a", name) for name in made.nodes] == [2, 3, 4]
+        assert put(made["n1"], "a", "n1") == 2
+        for node in made.nodes.values():
+            node.wait_for("multi_accepted_sent")
+        assert [put(made[name], "a", name) for name in ("n2", "n3")] == [3, 4]
         assert [get(node, "a") for node in made.nodes.values()] == ["n3"] * 3
         found = state(made["n3"], key_limit=5)
         assert (found.role, found.highest.node_id, found.applied_slot) == ("follower", 1, 6)
