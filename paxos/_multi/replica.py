@@ -1,6 +1,6 @@
 """One Multi-Paxos node. It routes each input to a role, and coordinates the roles."""
 
-from typing import ClassVar
+from typing import ClassVar, Final
 
 from paxos._multi import effects
 from paxos._multi.acceptor import Acceptor
@@ -24,6 +24,9 @@ from paxos._multi.messages import (
 )
 from paxos._multi.records import Checkpoint
 from paxos.protocol import Ballot, NodeId, Proposal
+
+MAX_UNAPPLIED_VOTE_COUNT: Final = 1024
+"""A node that is behind the leader keeps at most this many votes. Only applying frees them."""
 
 
 class Replica:
@@ -109,6 +112,11 @@ class Replica:
             self.context.ignore("this node's disk does not vote")
         elif isinstance(message, Prepare):
             self.acceptor.on_prepare(source, message)
+        elif (
+            message.chosen > self.learner.applied
+            and len(self.acceptor.accepted) >= MAX_UNAPPLIED_VOTE_COUNT
+        ):
+            self.context.ignore("this node must catch up before it accepts more slots")
         else:
             self.acceptor.on_accept(source, message)
         self.clients.hear_of(message.ballot)

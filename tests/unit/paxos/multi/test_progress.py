@@ -82,3 +82,17 @@ def test_a_node_asks_for_a_lost_snapshot_again():
     cluster.deliver(cluster.take(Have))
     assert len(cluster.take(Snapshot)) == 1
     assert read(cluster, 3, "a") == "1"
+
+
+def test_a_follower_that_cannot_catch_up_stops_collecting_votes():
+    """n3 misses slot 2, and n1 does not hear its requests. It votes again after catching up."""
+    cluster = led_by_n1()
+    cluster.request(1, "put", "a", "1")
+    cluster.flush(among(1, 2))
+    for _ in range(1030):
+        cluster.request(1, "get", "a")
+        cluster.flush(lambda packet: packet.source == 3)
+    assert len(cluster[3].acceptor.accepted) == 1024
+
+    cluster.kill(2)
+    assert read(cluster, 1, "a") == "1"
