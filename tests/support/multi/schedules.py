@@ -1,6 +1,8 @@
 """Building blocks for hand-written Multi-Paxos schedules."""
 
-from paxos._multi.commands import Command, decode_batch, encode_batch
+import pytest
+
+from paxos._multi.commands import decode_batch
 from paxos._multi.effects import Timer
 from paxos._multi.messages import Prepare, Promise
 from paxos._multi.replica import Replica
@@ -12,6 +14,11 @@ from tests.support.multi.cluster import Cluster
 def variant(name):
     """Return the replica class of a broken variant."""
     return VARIANTS[name].replica
+
+
+def core_and_variant(name):
+    """Run a test with the real core as ``replica_class``, and again with a broken variant."""
+    return pytest.mark.parametrize("replica_class", [Replica, variant(name)], ids=["core", name])
 
 
 def led_by_n1(size=3, replica_class=Replica, **settings):
@@ -27,9 +34,9 @@ def among(*nodes):
     return lambda packet: packet.source not in nodes or packet.to not in nodes
 
 
-def campaign(cluster, node, *command):
+def campaign(cluster, node, *command, **arguments):
     """Send a command to a follower, lose its Forward, and time out until it is a candidate."""
-    name = cluster.request(node, *command)
+    name = cluster.request(node, *command, **arguments)
     while cluster[node].leader.ballot is None:
         cluster.take(source=node)
         cluster.fire(node, Timer.ELECTION)
@@ -68,17 +75,12 @@ def events(cluster, event, node=None):
 
 
 def disputed_slots(cluster):
-    """Return the slots in which two different values were applied."""
-    applied = {(line["slot"], line["value"]) for line in events(cluster, "slot_applied")}
-    slots = [slot for slot, _ in applied]
+    """Return the slots in which two different values were learned."""
+    learned = {(line["slot"], line["value"]) for line in events(cluster, "slot_learned")}
+    slots = [slot for slot, _ in learned]
     return sorted({slot for slot in slots if slots.count(slot) > 1})
 
 
 def keys_in(value):
     """Return the keys of the commands in a batch."""
     return [command.key for command in decode_batch(value)]
-
-
-def batch(key, value="1"):
-    """Return a slot's value that holds one put."""
-    return encode_batch([Command(f"writer-{key}", 1, "put", key, value)])

@@ -121,6 +121,7 @@ def check_seed(seed):
     assert check_history(cluster.lines).conflicts == ()
 
 
+# In the last three, a node that does not vote needs an election or gets repeated snapshots.
 @pytest.mark.parametrize("seed", [*range(40 if THOROUGH else 10), 66, 230, 286])
 def test_nodes_agree_and_answer_every_client_once_the_faults_end(seed):
     """The cluster also asserts the invariants after every step."""

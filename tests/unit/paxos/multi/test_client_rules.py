@@ -1,0 +1,235 @@
+"""One schedule for each rule that gets a client's command into the log and its result back."""
+
+import pytest
+
+from paxos._multi import store
+from paxos._multi.commands import Status
+from paxos._multi.effects import Abandoned, LinkChanged, Timer
+from paxos._multi.messages import Accept, Forward, Prepare
+from paxos._multi.replica import Replica
+from paxos.checker._multi.operations import check_history
+from tests.support.multi.cluster import Cluster
+from tests.support.multi.schedules import (
+    admit,
+    among,
+    campaign,
+    core_and_variant,
+    events,
+    led_by_n1,
+    read,
+)
+
+
+def test_rule_8_a_waiting_command_is_forwarded_to_each_new_leader():
+    """n1 dies with n2's command. n2 needs no timeout, because it hears of n3's ballot."""
+    cluster = led_by_n1()
+    name = cluster.request(2, "put", "a", "1")
+    cluster.deliver(cluster.take(Forward, to=1))
+    cluster.kill(1)
+    cluster.take()
+
+    campaign(cluster, 3, "get", "b")
+    cluster.flush()
+    assert [line["to"] for line in events(cluster, "multi_forward_sent", 2)] == ["n1", "n3"]
+    assert cluster.results[name].status is Status.OK
+
+
+def test_rule_9_an_idle_cluster_sends_nothing_even_without_a_leader():
+    """There are no heartbeats, so only a client makes a node notice the leader's death."""
+    cluster = led_by_n1()
+    cluster.kill(1)
+    cluster.step(2, LinkChanged(1, is_up=False))
+    assert (cluster.network, cluster.timers()) == ([], [])
+
+
+def test_rule_9_a_follower_starts_an_election_after_a_timeout_that_doubles():
+    """n2 is cut off, so every election fails."""
+    cluster = led_by_n1()
+    cluster.request(2, "get", "a")
+    assert cluster.take(Prepare) == []
+    for _ in range(5):
+        cluster.fire(2, Timer.ELECTION)
+    assert [packet.message.ballot.round for packet in cluster.take(Prepare, to=3)] == [
+        2,
+        3,
+        4,
+        5,
+        6,
+    ]
+    timers = events(cluster, "multi_timer_set", 2)
+    delays = [line["after_ms"] for line in timers if line["timer"] == "election"]
+    assert delays == [500, 500, 1000, 2000, 4000, 4000]
+
+
+@pytest.mark.parametrize("reason", ["no ballot", "its own ballot", "the leader's link is down"])
+def test_rule_9_a_node_with_no_leader_to_wait_for_starts_an_election_at_once(reason):
+    """No timer fires in this test."""
+    cluster = Cluster() if reason == "no ballot" else led_by_n1()
+    node = 1 if reason == "its own ballot" else 2
+    cluster.start(node)
+    if reason == "the leader's link is down":
+        cluster.step(node, LinkChanged(1, is_up=False))
+    cluster.request(node, "get", "a")
+    assert len(cluster.take(Prepare)) == 3
+
+
+@core_and_variant("no-sessions")
+@pytest.mark.parametrize("session", ["alice", ""], ids=["own session", "lent session"])
+def test_rule_10_a_repeated_write_does_not_undo_a_later_one(replica_class, session):
+    """The network delivers a Forward a second time, after another client's write."""
+    cluster = led_by_n1(3, replica_class)
+    cluster.request(2, "put", "a", "old", session=session, number=1)
+    forward = cluster.take(Forward)
+    cluster.deliver(forward)
+    cluster.settle()
+    cluster.request(3, "put", "a", "new")
+    cluster.settle()
+
+    cluster.deliver(forward)
+    assert read(cluster, 1, "a") == ("new" if replica_class is Replica else "old")
+
+
+def test_rule_10_a_snapshot_answers_a_write_that_it_contains():
+    """n3's write is chosen and compacted while n3 hears nothing."""
+    cluster = led_by_n1(checkpoint_slot_count=1)
+    name = cluster.request(3, "put", "a", "1")
+    cluster.flush(lambda packet: packet.to == 3)
+    cluster.request(1, "put", "a", "2")
+    cluster.flush(among(1, 2))
+
+    cluster.settle()
+    result = cluster.results[name]
+    assert (result.status, result.revision, result.repeated) == (Status.OK, 2, True)
+    assert read(cluster, 3, "a") == "2"
+
+
+@core_and_variant("leader-reads-alone")
+def test_rule_11_a_replaced_leader_does_not_answer_a_read_from_its_own_store(replica_class):
+    """n1 is cut off while n2 takes over and completes a write."""
+    cluster = led_by_n1(3, replica_class)
+    write = campaign(cluster, 2, "put", "a", "1")
+    cluster.flush(among(2, 3))
+    assert write in cluster.results
+    assert read(cluster, 1, "a") == ("1" if replica_class is Replica else None)
+
+
+@pytest.mark.parametrize("command", [("get", "a"), ("put", "a", "lost")], ids=["get", "put"])
+@pytest.mark.parametrize("next_command", [("get", "a"), ("put", "a", "new")], ids=["get", "put"])
+def test_rule_18_a_restarted_node_does_not_reuse_the_name_of_a_command(command, next_command):
+    """n2 replays slot 2, its own old command, while the first command after its restart waits."""
+    cluster = led_by_n1()
+    old_name = cluster.request(2, *command, session="alice" * (command[0] == "get"), number=1)
+    cluster.settle()
+    cluster.request(1, "put", "a", "current")
+    cluster.settle()
+
+    cluster.start(2)
+    name = cluster.request(2, *next_command)
+    cluster.settle()
+    assert name != old_name
+    assert cluster.results[name].entry.value == "current"
+    assert check_history(cluster.lines).conflicts == ()
+
+
+def test_rule_18_a_read_ignores_the_clients_session():
+    """The client uses one session and number for both reads."""
+    cluster = led_by_n1()
+    cluster.request(2, "get", "a", session="alice", number=1)
+    cluster.settle()
+    cluster.request(1, "put", "a", "1")
+    cluster.settle()
+
+    cluster.start(2)
+    name = cluster.request(2, "get", "a", session="alice", number=1)
+    cluster.settle()
+    assert cluster.results[name].found
+
+
+def test_rule_18_a_write_below_the_last_number_of_its_session_is_superseded():
+    """Write 1 is still on its way when the client gives up and completes write 2."""
+    cluster = led_by_n1()
+    first = cluster.request(2, "put", "a", "1", session="alice", number=1)
+    late_forward = cluster.take(Forward)
+    cluster.request(1, "put", "a", "2", session="alice", number=2)
+    cluster.flush()
+
+    cluster.deliver(late_forward)
+    assert read(cluster, 1, "a") == "2"
+    assert cluster.results[first].status is Status.SUPERSEDED
+
+
+def test_an_abandoned_write_cannot_overtake_the_next_one_in_its_lent_session():
+    """The node lends the session again as soon as the first call is cancelled."""
+    cluster = led_by_n1()
+    first = cluster.request(2, "put", "a", "1")
+    late_forward = cluster.take(Forward)
+    cluster.calls[2].close(first)
+    cluster.step(2, Abandoned(first))
+    second = cluster.request(2, "put", "a", "2")
+    cluster.flush()
+
+    cluster.deliver(late_forward)
+    assert (first[0], read(cluster, 1, "a")) == (second[0], "2")
+    assert first not in cluster.results
+
+
+@pytest.mark.parametrize("cut", [{(1, 3)}, {(3, 1)}, {(1, 3), (3, 1)}], ids=str)
+def test_rule_19_a_node_that_is_cut_off_from_a_busy_leader_serves_its_clients(cut):
+    """n1 always has clients. n3 reaches n2, and is not told that its link to n1 is down."""
+    cluster = led_by_n1()
+
+    def is_lost(packet):
+        return (packet.source, packet.to) in cut
+
+    def serve_n1():
+        for _ in range(2):
+            cluster.request(1, "put", "load", "1")
+            cluster.flush(is_lost)
+
+    name = cluster.request(3, "put", "a", "1")
+    serve_n1()
+    cluster.fire(3, Timer.ELECTION)
+    serve_n1()
+    assert name in cluster.results
+
+    # Later commands go through n2 from the start, and need no timeout.
+    name = cluster.request(3, "get", "a")
+    serve_n1()
+    assert cluster.results[name].entry.value == "1"
+    assert cluster[1].leader.leads
+
+
+def test_rule_19_a_forward_is_passed_on_only_once():
+    """n2 believes in n1 and n1 in n3, so a second hop would return the command to its sender."""
+    cluster = led_by_n1()
+    campaign(cluster, 3, "get", "a")
+    cluster.deliver(cluster.take(Prepare, to=1))
+    cluster.take()
+    cluster.replace_disk(3, "new")
+    cluster.request(3, "get", "a")
+
+    cluster.deliver(cluster.take(Forward, to=2))
+    cluster.take(Forward, source=3)
+    cluster.deliver(cluster.take(Forward, source=2, to=1))
+    assert cluster.take(Forward) + cluster.take(Accept) == []
+    assert events(cluster, "multi_forward_received", 1)[-1]["ignored"] == "this node does not lead"
+
+
+def test_rule_22_a_full_store_remembers_a_refusal_and_still_admits_a_disk(monkeypatch):
+    """There is room for one key. A delete frees it, although a session has written it."""
+    monkeypatch.setattr(store, "MAX_STORE_BYTES", store.entry_bytes("a", "1"))
+    cluster = led_by_n1()
+
+    def run(name):
+        cluster.settle()
+        return cluster.results[name].status
+
+    assert run(cluster.request(1, "put", "a", "1")) is Status.OK
+    refused = {"op": "put", "key": "b", "value": "2", "session": "bob", "number": 1}
+    assert run(cluster.request(1, **refused)) is Status.STORE_FULL
+
+    cluster.replace_disk(3, "new")
+    assert run(admit(cluster, 1, 3, "new")) is Status.OK
+    assert run(cluster.request(3, "delete", "a")) is Status.OK
+    assert run(cluster.request(2, **refused)) is Status.STORE_FULL
+    assert run(cluster.request(2, **refused | {"number": 2})) is Status.OK

@@ -1,0 +1,56 @@
+"""Each invariant of a replica can fail."""
+
+import pytest
+
+from paxos._multi import invariants
+from paxos._multi.commands import NO_OP
+from paxos._multi.invariants import broken_invariants
+from paxos._multi.messages import EPOCH_SLOT_COUNT
+from paxos._multi.store import MAX_STORE_BYTES
+from paxos.protocol import Ballot, Proposal
+from tests.support.multi.schedules import campaign, led_by_n1
+
+LEADER, CANDIDATE, FOLLOWER = 1, 2, 3
+HIGH = Ballot(9, 1)
+VOTE = Proposal(Ballot(1, 1), NO_OP)
+
+DAMAGE = [
+    # The start of the invariant, the node, and the field that gets a wrong value.
+    ("no accepted ballot", FOLLOWER, "acceptor.accepted", {2: Proposal(HIGH, NO_OP)}),
+    ("the acceptor holds", FOLLOWER, "acceptor.accepted", {1: VOTE}),
+    ("the acceptor holds", FOLLOWER, "acceptor.accepted", {EPOCH_SLOT_COUNT + 1: VOTE}),
+    ("the node has heard", FOLLOWER, "acceptor.promised", HIGH),
+    ("a node keeps a ballot", LEADER, "clients.highest", HIGH),
+    ("a node keeps a ballot", LEADER, "context.disk", "new"),
+    ("a candidate has not", CANDIDATE, "leader.election.first", 1),
+    ("a leader's open slots", LEADER, "leader.open", {}),
+    ("only a leader proposes", LEADER, "leader.ballot", None),
+    ("a chosen next slot", LEADER, "leader.open.2.acceptors", {1, 2}),
+    ("the log has every slot", FOLLOWER, "learner.log", {}),
+    ("the store is in the epoch", FOLLOWER, "learner.store.epoch", 1),
+    ("the store is within", FOLLOWER, "learner.store.byte_count", -1),
+    ("the store is within", FOLLOWER, "learner.store.byte_count", MAX_STORE_BYTES + 1),
+    ("the election timer runs", LEADER, "context.timers", set()),
+]
+
+
+@pytest.mark.parametrize(("start", "node", "path", "value"), DAMAGE)
+def test_a_wrong_field_breaks_exactly_one_invariant(start, node, path, value):
+    """n1 has slot 2 open, and has not heard yet that n2 is a candidate."""
+    cluster = led_by_n1()
+    cluster.request(LEADER, "get", "a")
+    campaign(cluster, CANDIDATE, "get", "a")
+    owner = cluster[node]
+    *parents, field = path.split(".")
+    for name in parents:
+        owner = owner[int(name)] if name.isdigit() else getattr(owner, name)
+    setattr(owner, field, value)
+    [broken] = broken_invariants(cluster[node])
+    assert broken.startswith(start)
+
+
+def test_every_invariant_has_a_case():
+    """A new invariant needs a row in ``DAMAGE``."""
+    starts = tuple(row[0] for row in DAMAGE)
+    sentences = [sentence for sentence, _ in invariants._invariants(led_by_n1()[1])]
+    assert [sentence for sentence in sentences if not sentence.startswith(starts)] == []
