@@ -23,6 +23,7 @@ The modules, in the order in which data flows through them:
 ``verdict``    ``ok``, ``violated`` or ``unknown``, as text and as JSON;
 ``why``        turns the evidence into explanations;
 ``stuck``      explains what an unanswered proposal is waiting for;
+``_multi``     checks a Multi-Paxos log: each slot by these rules, and the store by a model;
 ``_shards``    does all this for a few instances at a time, if the log is too long for memory.
 
 ``docs/explanation/checker.md`` lists each rule's evidence and what makes a verdict unknown.

@@ -207,8 +207,9 @@ class _Check:
             tally.skipped.update((rule, _SLOTS) for rule in SLOT_RULES)
         elif has_earlier_ballot(slot, self._survey):
             tally.skipped["R4", _BALLOTS] += 1
-        if slot.proposed or slot.opened:
-            chosen = _first_choice(history, slot)
+        chosen = _first_choice(history, slot)
+        # If a slot began earlier, a value may be chosen in it although this log does not show it.
+        if chosen is not None or ((slot.proposed or slot.opened) and not slot.began_earlier):
             self._chosen.add({slot.number: chosen})
             self._coverage["a value was chosen"] += chosen is not None
             if chosen is not None and len(self._labels) < _LABEL_COUNT:

@@ -25,7 +25,7 @@ class Summary:
     """The size of a Multi-Paxos run, the parts that were not checked, and its conflicts.
 
     Attributes:
-        slot_count: the slots in which a value was proposed.
+        slot_count: the slots with a proposal, except those whose outcome precedes the log.
         operation_count: the answered operations that were checked for linearizability.
         conflicts: the operations that violate linearizability, by the ID of the violating event
             and the violation's sentence.
