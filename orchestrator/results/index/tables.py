@@ -74,7 +74,13 @@ POINTS: Final = (
 FATE: Final = {name: code for code, name in enumerate(FATES)}
 END: Final = {name: code for code, name in enumerate(ENDS)}
 SHAPE: Final = {name: code for code, name in enumerate(SHAPES)}
-KIND: Final = {name: code for code, name in enumerate(KINDS)}
+_MULTI_KINDS: Final = [
+    event.removesuffix("_sent")
+    for event in CATALOGUE["events"]
+    if event.startswith("multi_") and event.endswith("_sent")
+]
+"""The Multi-Paxos messages. Their codes follow the others, which stored indexes use."""
+KIND: Final = {name: code for code, name in enumerate([*KINDS, *_MULTI_KINDS])}
 POINT: Final = {name: code for code, name in enumerate(POINTS)}
 RANKS: Final = {"story": 0, "detail": 1, "quiet": 2}
 

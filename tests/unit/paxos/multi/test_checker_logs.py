@@ -39,15 +39,18 @@ STEADY = steady_run(checkpoint_slot_count=4).lines
 
 @pytest.fixture(scope="module")
 def logs():
+    """Return correct runs with replaced disks, restarts and lost messages."""
     return [run_with_disks(seed).lines for seed in (1, 3, 9, 17, 39)] + [random_run(22).lines]
 
 
 def written(folder, lines):
+    """Write a merged log into a directory, and return the directory."""
     (folder / "events.jsonl").write_bytes(b"".join(map(encode, lines)))
     return folder
 
 
 def test_missing_events_give_unknown(logs):
+    """A gap is neither a violation nor a pass, for any rule."""
     rng = random.Random(0)
     for lines in logs:
         for count in (1, 5, 100):
@@ -57,12 +60,14 @@ def test_missing_events_give_unknown(logs):
 
 
 def test_any_later_part_of_a_correct_run_passes(logs):
+    """Leaders and slots from before the cut cause no false violation."""
     for lines in logs:
         for begin in range(106, len(lines) - 50, 250):
             assert check_part(lines, begin).verdict == "ok"
 
 
 def test_a_part_whose_nodes_begin_at_different_moments_shows_no_violation(logs):
+    """The beginnings of a live run's part need not be a consistent cut."""
     rng = random.Random(0)
     for lines in logs:
         for begin in range(20, len(lines) - 100, 250):
@@ -73,6 +78,7 @@ def test_a_part_whose_nodes_begin_at_different_moments_shows_no_violation(logs):
 
 
 def test_a_later_part_says_what_was_not_checked_and_still_finds_a_violation():
+    """Digests and unlogged reads are checked even without the model."""
     begin = STEADY.index(first(STEADY, "commands_received", node="n3"))
     verdict = check_part(STEADY, begin)
     assert verdict.ok
@@ -87,6 +93,7 @@ def test_a_later_part_says_what_was_not_checked_and_still_finds_a_violation():
 
 @pytest.mark.parametrize(("checkpoint_slot_count", "result"), [(4, "not judged"), (99, "ok")])
 def test_a_second_run_on_kept_disks_starts_the_model_if_it_can(checkpoint_slot_count, result):
+    """Without a checkpoint, the new leader proposes all commands again."""
     cluster = steady_run(checkpoint_slot_count=checkpoint_slot_count)
     begin = len(cluster.lines)
     for node in cluster.members:
@@ -100,6 +107,7 @@ def test_a_second_run_on_kept_disks_starts_the_model_if_it_can(checkpoint_slot_c
 
 
 def test_the_disk_of_a_node_that_stays_down_is_reported_as_not_checked():
+    """A healthy run in which a node was killed still passes."""
     table = table_of(STEADY, MEMBERS)
     table["pieces"]["n3"][-1]["last"] = None
     verdict = check_lines(STEADY, table)
@@ -108,6 +116,7 @@ def test_the_disk_of_a_node_that_stays_down_is_reported_as_not_checked():
 
 
 def test_single_decree_events_in_a_multi_paxos_log_give_unknown():
+    """The rules would otherwise skip such events in silence."""
     header = {name: STEADY[-1][name] for name in ("v", "node", "incarnation", "at_ns")}
     stray = {"event": "prepare_sent", "instance": 1, "to": "n1", "ballot": "1.n1"}
     assert (
@@ -124,6 +133,7 @@ def test_single_decree_events_in_a_multi_paxos_log_give_unknown():
 )
 @settings(max_examples=60, deadline=None)
 def test_arbitrary_valid_events_do_not_crash_the_checker(changes):
+    """Their texts do not reach the terminal unescaped either."""
     lines = list(STEADY)
     for at, line in changes:
         lines[at] = line | {name: lines[at][name] for name in ("node", "incarnation", "seq")}
@@ -133,6 +143,7 @@ def test_arbitrary_valid_events_do_not_crash_the_checker(changes):
 
 
 def test_an_overlong_ballot_in_a_list_of_pairs_is_refused():
+    """The limit on a ballot's length applies inside lists too."""
     pairs = [{"slot": 1, "ballot": "1" * 60 + ".n1", "value": "[]"}]
     with pytest.raises(LogFormatError):
         check_lines(edited(STEADY, "multi_promise_sent", {}, accepted=pairs))
@@ -140,6 +151,7 @@ def test_an_overlong_ballot_in_a_list_of_pairs_is_refused():
 
 @pytest.mark.parametrize("variant", [None, "no-sessions", "promise-one-slot"])
 def test_a_long_log_gets_the_same_verdict_in_shards(tmp_path, monkeypatch, variant):
+    """The spooled check finds the same violations and explanations."""
     lines = run_with_disks(17).lines
     if variant is not None:
         runs = (random_run(seed, VARIANTS[variant].replica).lines for seed in range(60))
@@ -154,6 +166,7 @@ def test_a_long_log_gets_the_same_verdict_in_shards(tmp_path, monkeypatch, varia
 
 
 def test_each_slot_is_a_correct_single_decree_log(logs):
+    """The projection of a slot chooses at the same real event."""
     for lines in logs:
         verdict, real = check_lines(lines, trusted=True), {line_id(line) for line in lines}
         for slot in list(verdict.chosen)[::7]:
@@ -169,6 +182,7 @@ def test_each_slot_is_a_correct_single_decree_log(logs):
 
 
 def test_explanations_cite_real_events_and_include_the_new_rules():
+    """No ID of a projected event appears in why.json."""
     lines = edited(STEADY, "checkpoint_persisted", {"node": "n2"}, digest="0" * 64)
     whys = explain(lines)["whys"]
     assert [why["rule"] for why in whys if not why["ok"]] == ["L2"]
@@ -178,6 +192,7 @@ def test_explanations_cite_real_events_and_include_the_new_rules():
 
 
 def test_why_explains_one_slot(tmp_path):
+    """A slot is selected by its number, and an event's entries name their slots."""
     paths = [written(tmp_path, STEADY)]
     text = why_text(paths, "slot:2", 200)
     assert "n3 may learn that [put 'fruit' = 'pear'] is chosen" in text
@@ -188,12 +203,14 @@ def test_why_explains_one_slot(tmp_path):
 
 
 def test_the_replay_and_whatif_do_not_apply():
+    """Both model only the single-decree core."""
     assert judging.judge_lines(STEADY, None).conformance["verdict"] == "skipped"
     with pytest.raises(WhatIfError, match="does not support Multi-Paxos"):
         whatif(STEADY, "end")
 
 
 def test_the_reducer_the_index_and_the_server_accept_a_run(tmp_path, logs):
+    """They take a run with several epochs."""
     lines, state = logs[3], empty()
     for line in lines:
         state = fold(state, line)
@@ -203,6 +220,7 @@ def test_the_reducer_the_index_and_the_server_accept_a_run(tmp_path, logs):
 
 
 def test_a_clients_reply_is_merged_after_its_nodes_answer():
+    """The order holds even if the orchestrator had not read the answer yet."""
     header = {"v": 1, "node": "orchestrator", "incarnation": 1, "at_ns": 0, "behind": []}
     request = {"event": "command_invoked", "client": "c", "to": "n1", "op": "put", "key": "fruit"}
     invoked = header | request | {"seq": 1, "operation": 1}

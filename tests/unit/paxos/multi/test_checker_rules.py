@@ -20,15 +20,31 @@ from paxos.variants._multi import VARIANTS
 from tests.support.multi.cluster import Cluster, random_run
 from tests.support.multi.logs import edited, erased, first, run_with_disks, steady_run, violated
 
-RULES = ["R1", "R2", "R3", "R4", "R5", "R6", "agreement", "validity", "L1", "L2", "L3", "L4", "linearizable"]
+RULES = [
+    "R1",
+    "R2",
+    "R3",
+    "R4",
+    "R5",
+    "R6",
+    "agreement",
+    "validity",
+    "L1",
+    "L2",
+    "L3",
+    "L4",
+    "linearizable",
+]
 
 
 @pytest.fixture(scope="module")
 def lines():
+    """Return the log of a correct run with five slots and a checkpoint."""
     return steady_run(checkpoint_slot_count=4).lines
 
 
 def test_a_correct_run_is_checked_by_every_rule(lines):
+    """The verdict counts slots, and operations on single keys."""
     verdict = check_lines(lines)
     found = verdict.as_json()
     assert (found["verdict"], found["slot_count"], found["operation_count"]) == ("ok", 5, 4)
@@ -40,6 +56,7 @@ def test_a_correct_run_is_checked_by_every_rule(lines):
 
 @pytest.mark.parametrize("run", [random_run, run_with_disks])
 def test_correct_random_runs_pass(run):
+    """Nothing is skipped in a complete log, and the runs reach the hard cases."""
     verdicts = [check_lines(run(seed).lines, trusted=True) for seed in range(16)]
     assert [(one.verdict, one.as_json()["not_checked"]) for one in verdicts] == [("ok", [])] * 16
     fact = "a promise reported a value" if run is random_run else "a node started a new epoch"
@@ -89,6 +106,7 @@ class _ForgetsRound(Replica):
 
 
 def caught(run, replica_class, rule, seed_count=60):
+    """Return whether a rule is violated in the random run of some seed."""
     return any(
         rule in violated(check_lines(run(seed, replica_class).lines, trusted=True))
         for seed in range(seed_count)
@@ -107,6 +125,7 @@ def caught(run, replica_class, rule, seed_count=60):
     ],
 )
 def test_a_broken_variant_is_caught(variant, rule):
+    """Random runs expose these shipped variants."""
     assert caught(random_run, VARIANTS[variant].replica, rule)
 
 
@@ -115,6 +134,7 @@ def test_a_broken_variant_is_caught(variant, rule):
     [(_NewDiskVotes, "R1"), (_PastTheEnd, "L1"), (_NoQuorum, "R5"), (_DropsTail, "R6")],
 )
 def test_a_bug_in_disks_or_epochs_is_caught(replica_class, rule):
+    """Random runs with replaced disks expose these bugs."""
     assert caught(run_with_disks, replica_class, rule)
 
 
@@ -131,6 +151,7 @@ def two_accepted_values(replica_class):
 
 
 def test_a_leader_that_ignores_the_highest_report_violates_r4():
+    """The violation cites the real Accept, and shows the batch by its commands."""
     cluster = two_accepted_values(_TakesLowestReport)
     cluster.start(2)
     cluster.request(2, "get", "fruit")
@@ -142,6 +163,7 @@ def test_a_leader_that_ignores_the_highest_report_violates_r4():
 
 
 def test_a_commit_of_any_ballot_violates_r5_agreement_and_l1():
+    """The node applies the value that lost."""
     cluster = two_accepted_values(VARIANTS["commit-any-ballot"].replica)
     cluster.request(2, "get", "fruit")
     cluster.flush()
@@ -149,6 +171,7 @@ def test_a_commit_of_any_ballot_violates_r5_agreement_and_l1():
 
 
 def test_a_ballot_that_is_used_again_after_a_restart_violates_r3():
+    """The two Prepares meet in their first slot."""
     cluster = Cluster(3, _ForgetsRound)
     for _ in range(2):
         cluster.request(1, "get", "fruit")
@@ -158,6 +181,7 @@ def test_a_ballot_that_is_used_again_after_a_restart_violates_r3():
 
 
 def test_a_promise_in_pages_passes_unless_it_hides_that_it_is_short():
+    """Without `last`, the Promise claims that the later slots are empty."""
     cluster = steady_run(message_value_count=2)
     for node in cluster.members:
         cluster.start(node)
@@ -182,6 +206,7 @@ def test_a_promise_in_pages_passes_unless_it_hides_that_it_is_short():
     ],
 )
 def test_an_edited_event_is_caught(lines, event, where, changes, rule, words):
+    """One wrong field violates the rule that is about it."""
     verdict = check_lines(edited(lines, event, where, **changes))
     assert any(one.rule == rule and words in one.sentence for one in verdict.violations)
 
@@ -196,6 +221,7 @@ def test_an_edited_event_is_caught(lines, event, where, changes, rule, words):
     ],
 )
 def test_a_step_that_never_happened_is_caught(lines, event, where, rule, words):
+    """The evidence consists of real events, and the heading names the slot."""
     changed = erased(lines, event, **where)
     verdict = check_lines(changed)
     violation = next(one for one in verdict.violations if one.rule == rule)
@@ -205,6 +231,7 @@ def test_a_step_that_never_happened_is_caught(lines, event, where, rule, words):
 
 
 def test_a_lost_promise_is_caught_at_the_restart():
+    """The promise must survive even if no slot after the checkpoint has a vote."""
     cluster = steady_run(checkpoint_slot_count=5)
     cluster.start(2)
     lines = edited(cluster.lines, "multi_recovered", {"incarnation": 2}, promised="0.n0")
@@ -212,6 +239,7 @@ def test_a_lost_promise_is_caught_at_the_restart():
 
 
 def test_a_stale_read_by_an_external_client_shows_the_conflicting_operations():
+    """Only the nodes' events show this client."""
     cluster = steady_run()
     cluster.request(1, "put", "fruit", "plum")
     cluster.settle()
@@ -248,11 +276,13 @@ def with_client(lines, **reply):
     ],
 )
 def test_a_clients_reply_must_be_its_nodes_answer(lines, changes, rules):
+    """An unknown outcome claims nothing, and any other must match."""
     reply = {"outcome": "ok", "status": "ok", "revision": 3, "found": True, "value": "apple"}
     assert violated(check_lines(with_client(lines, **reply | changes))) == rules
 
 
 def test_the_model_and_the_store_agree_up_to_their_limits(monkeypatch):
+    """Random commands give equal results and digests, and reach every status."""
     for name in ("MAX_STORE_BYTES", "MAX_CLIENT_SESSION_COUNT"):
         assert getattr(model, name) == getattr(store, name)
     for module in (model, store):
