@@ -324,7 +324,7 @@ def down(nodes: str | None, *, take_over: bool, world: str | None = None) -> Non
 
 def _same_cluster(holder: live_client.LiveClient) -> str:
     """Return the settings with which `make up` starts a Multi-Paxos cluster again."""
-    if holder.protocol == SINGLE:
+    if holder.protocol == SINGLE or holder.unsafe:
         return ""
     size = "" if holder.node_count == DEFAULT_NODE_COUNT else f" NODES={holder.node_count}"
     return size + make_setting(holder.protocol)
