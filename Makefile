@@ -43,7 +43,7 @@ scenario-%: setup ## Run one scenario (WORLD=docker|local|sim SEED=)
 
 .PHONY: scenarios
 scenarios: setup ## Run all scenarios (WORLD=docker|local|sim SEED=)
-	@$(LAB) scenarios $(world) $(nodes) $(seed)
+	@$(LAB) scenarios $(world) $(nodes) $(seed)$(cluster_protocol)
 
 .PHONY: web
 web: setup ## Serve the web UI (PORT= WORLD= NODES= DISK_FAULTS=1)

@@ -124,6 +124,8 @@ def _print_failing_seed(console: Console, variant: Variant) -> int:
 
 def _loaded(name: str) -> Variant:
     try:
+        # This also explains the name of a Multi-Paxos variant.
+        parts_of(name)
         return load(name)
     except UnknownVariant as unknown:
         raise LabError(str(unknown)) from unknown

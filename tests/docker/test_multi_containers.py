@@ -2,8 +2,9 @@
 
 import pytest
 
-from orchestrator.backends.docker.engine import volumes_of
+from orchestrator.backends.docker.engine import layouts_of, volumes_of
 from orchestrator.scenarios.catalog import _multi_paths
+from orchestrator.scenarios.files import read_scenario
 from tests.support.docker_lab import lab_of
 from tests.support.multi.etcdctl import etcdctl, needs_etcdctl
 
@@ -52,9 +53,10 @@ def test_etcdctl_session_is_checked_and_its_volumes_are_kept(lab):
 
 
 @pytest.mark.parametrize("name", _multi_paths())
-def test_scenario_passes_on_temporary_containers(lab, name):
+def test_scenario_passes_on_temporary_containers(tmp_path, name):
     """The scenario's volumes are removed with its containers."""
-    before = lab.api.volumes()["Volumes"] or []
-    (result,) = lab.json("scenario", name)
-    assert (result["verdict"], result["exit_code"]) == ("ok", 0)
-    assert len(lab.api.volumes()["Volumes"] or []) == len(before)
+    with lab_of(read_scenario(_multi_paths()[name]).node_counts[0], tmp_path) as lab:
+        (result,) = lab.json("scenario", name)
+        assert (result["verdict"], result["exit_code"]) == ("ok", 0)
+        layouts = layouts_of(lab.layout.node_count)
+        assert [volumes_of(lab.api, layout) for layout in layouts] == [[], []]

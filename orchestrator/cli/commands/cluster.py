@@ -3,7 +3,7 @@
 import sys
 import time
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Final, Self
+from typing import Final, Self
 
 import click
 
@@ -17,9 +17,8 @@ from orchestrator.backends.docker.compose_file import (
 )
 from orchestrator.backends.docker.context import engine_address
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, Layout
-from orchestrator.cli.commands._multi_up import print_endpoints, variant_flag
+from orchestrator.cli.commands._up import print_docker_summary, up_local, up_unsafe, variant_flag
 from orchestrator.cli.options import FORCE, JSON, NODES, REAL_WORLD, last_option
-from orchestrator.console.spinner import waiting
 from orchestrator.utils._container import REMOVE_ALL, START_NODES, need_host
 from orchestrator.utils._protocols import (
     MULTI,
@@ -29,13 +28,10 @@ from orchestrator.utils._protocols import (
     need_single,
     other_is_running,
 )
-from orchestrator.utils.command_hints import command, typed
+from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import PROJECT, Places
-
-if TYPE_CHECKING:
-    from orchestrator.backends.membership import Membership
 
 # Each command does its own slow imports, to keep --help fast.
 # ruff: noqa: PLC0415
@@ -121,10 +117,10 @@ def up(
     places = Places.from_environment()
     if manual or disk_faults or variant is not None:
         flag = ("manual" if manual else "disk-faults") + variant_flag(variant, protocol)
-        _up_unsafe(places, world or "docker", count, flag, protocol)
+        up_unsafe(places, world or "docker", count, flag, protocol)
         return
     if world == "local":
-        _up_local(places, count, layout_of(count).settings.port_base, protocol)
+        up_local(places, count, layout_of(count).settings.port_base, protocol)
         return
     free = live_session.borrowed(places, [("docker", count)], protocol=protocol)
     if (
@@ -142,103 +138,7 @@ def up(
             progress.say("starting the live run, which records all events")
             live_client.keep(places, live_client.KeeperPlan("docker", count, protocol=protocol))
         elapsed_s = progress.elapsed_s
-    _print_docker_summary(layout_of(count), roster, elapsed_s)
-
-
-def _up_local(places: Places, count: int, port_base: int | None, protocol: str) -> None:
-    from orchestrator.backends.local.cluster import CONTROL_ABOVE, PORT_BASE
-
-    was_up = live_client.keeper_of(places, "local", count) is not None
-    with waiting(f"Starting {count} processes ..."):
-        keeper = live_client.keep(
-            places,
-            live_client.KeeperPlan("local", count, port_base or PORT_BASE, protocol=protocol),
-        )
-    base, orders = keeper.port_base or PORT_BASE, keeper.look()["standing"]
-    live_session.tell(
-        f"The cluster is up{' already' if was_up else ''}. {keeper.state()['why']}",
-        *([f"Active faults: {'; '.join(orders)}."] if orders else []),
-    )
-    if protocol == MULTI:
-        print_endpoints(range(base + 1, base + count + 1))
-        return
-    live_session.tell(
-        f"Client ports of n1 to n{count}: 127.0.0.1:{base + 1} to {base + count}. Control ports: "
-        f"{base + CONTROL_ABOVE + 1} to {base + CONTROL_ABOVE + count}.",
-    )
-    _print_next_commands({"paxos-lab kill n3": "inject a fault; see --help for more"})
-
-
-def _up_unsafe(places: Places, world: str, count: int, flag: str, protocol: str) -> None:
-    from orchestrator.backends.base import Unsafe
-    from orchestrator.backends.docker.engine import layout_of, unsafe_layout_of
-    from orchestrator.backends.local.cluster import PORT_BASE
-
-    base = (layout_of(count).settings.port_base or PORT_BASE) if world == "local" else None
-    with waiting(f"Starting {count} nodes ..."):
-        keeper = live_client.keep(
-            places, live_client.KeeperPlan(world, count, base, unsafe=flag, protocol=protocol)
-        )
-    live_session.tell(f"{keeper.state()['why']} Their disks are used for this run only.")
-    if protocol == MULTI:
-        first = (
-            unsafe_layout_of(count, Unsafe.live(flag)).paxos_port(1)
-            if base is None
-            else (keeper.port_base or base) + 1
-        )
-        print_endpoints(range(first, first + count), flag=flag)
-        return
-    deliver = {"paxos-lab deliver prepare n1 n2 --ballot 1.n1": "deliver a message"}
-    _print_next_commands(
-        deliver if flag == "manual" else {"paxos-lab disk-fault n3 fail_sync": "fail a sync"}
-    )
-
-
-def _print_next_commands(verbs: dict[str, str]) -> None:
-    print("\nTry next:")
-    hints = {
-        "paxos-lab propose n1 apple": "propose a value",
-        **verbs,
-        "make web": "open the web UI",
-        "make down": "stop and check",
-    }
-    width = max(len(command(words)) for words in hints)
-    for words, meaning in hints.items():
-        print(f"  {command(words):<{width}}  {meaning}")
-
-
-def _print_docker_summary(layout: Layout, roster: "Membership", elapsed_s: float) -> None:
-    count = layout.node_count
-    sized = "" if count == DEFAULT_NODE_COUNT else f" NODES={count}"
-    scenario = "partition" if count == DEFAULT_NODE_COUNT and roster.is_whole else "sizes"
-    up_count = len(roster.present)
-    link_count = up_count * (up_count - 1) // 2
-    healthy = f"{up_count} of {count}" if roster.out else count
-    links = "1 link is" if link_count == 1 else f"{link_count} links are"
-    print(
-        f"\n{layout.project} is up after {elapsed_s:.1f} s: {healthy} nodes are healthy, {links} ready."
-    )
-    live_session.tell(*roster.sentences())
-    if roster.protocol == MULTI:
-        print_endpoints([layout.paxos_port(number) for number in layout.node_ids])
-        return
-    print(
-        f"Client ports of n1 to n{count}: 127.0.0.1:{layout.paxos_port(1)} to "
-        f"{layout.paxos_port(count)}. Control ports: {layout.control_port(1)} to "
-        f"{layout.control_port(count)}.\n"
-        "\nTry next:"
-    )
-    commands = {
-        f"scenario-{scenario}": "",
-        "state": "show each acceptor's state, on disk and in memory",
-        "status": "show nodes, links and faults",
-        "web": "watch it and inject faults in the web UI",
-        "down": "stop it; the volumes keep the acceptors' state",
-    }
-    if "n1" in roster.out or not roster.can_choose:
-        del commands[f"scenario-{scenario}"]
-    for verb, meaning in commands.items():
-        print(f"  {command(f'make {verb}{sized}'):<25}  {meaning}".rstrip())
+    print_docker_summary(layout_of(count), roster, elapsed_s)
 
 
 @click.command()

@@ -12,7 +12,7 @@ from orchestrator.backends.base import Unsafe
 from orchestrator.backends.selection import choose_world
 from orchestrator.console.report import show_caught, show_next, show_places
 from orchestrator.harness.session import BRIEF, SCREEN, Session, counts_for, show_end
-from orchestrator.harness.variants import new_seed
+from orchestrator.harness.variants import new_seed, parts_of
 from orchestrator.results._stopped import StoppedResult
 from orchestrator.scenarios.catalog import _multi_paths, broken_names
 from orchestrator.scenarios.files import find_scenario, read_scenario
@@ -85,6 +85,9 @@ def run_scenarios(
     found = _found or [read_scenario(find_scenario(name)) for name in names]
     if variant is not None:
         found = [replace(one, variant=variant, breaks=one.breaks or "a rule") for one in found]
+        for one in found:
+            # Reject an unknown variant, or one of the other protocol, before any node starts.
+            parts_of(variant, protocol=one.protocol)
     plays = []
     whys = []
     left_out: dict[str, LabError] = {}

@@ -115,6 +115,7 @@ def test_each_protocol_refuses_the_commands_and_disks_of_the_other(terminal):
         ("kill n1 --protocol multi", "determines the protocol"),
         (f"{UP_MULTI} --variant nothing", "there is no Multi-Paxos variant 'nothing'"),
         (f"{UP} --variant no-sessions", "needs --protocol multi"),
+        ("scenario basic --variant no-sessions", "is a variant of Multi-Paxos"),
         ("state --protocol multi", "found no Multi-Paxos cluster"),
     ],
 )

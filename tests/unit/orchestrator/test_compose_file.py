@@ -13,7 +13,12 @@ import pytest
 from ruamel.yaml import YAML
 
 from node.rpc.deny_list import is_within
-from orchestrator.backends.docker.compose_file import compose_document, compose_file
+from orchestrator.backends.docker.compose_file import (
+    _multi_override,
+    compose_document,
+    compose_file,
+    document_of,
+)
 from orchestrator.backends.topology import (
     DEFAULT_SETTINGS,
     NODE_COUNTS,
@@ -56,6 +61,20 @@ def test_the_committed_file_is_what_the_generator_writes(root: Path) -> None:
     """If the file was edited or the generator changed, run `make compose`."""
     committed = (root / "docker-compose.yml").read_text(encoding="utf-8")
     assert committed == compose_document(5)
+
+
+def test_the_committed_override_gives_the_nodes_of_make_up_with_multi_paxos(root: Path) -> None:
+    """If the file was edited or the generator changed, run `make compose`."""
+    text = (root / "docker-compose.multi.yml").read_text(encoding="utf-8")
+    assert text == _multi_override(Layout(5))
+    override, single = parse(text), parse(compose_document(5))
+    multi = parse(document_of(Layout(5, protocol="multi")))
+    assert single["volumes"] | override["volumes"] == multi["volumes"]
+    assert multi["volumes"]["n1"]["name"] != single["volumes"]["n1"]["name"]
+    for name, service in single["services"].items():
+        changes = override["services"].get(name, {})
+        merged = service | {key: service[key] | more for key, more in changes.items()}
+        assert merged == multi["services"][name]
 
 
 def test_env_file_names_the_project_of_make_up(root: Path) -> None:

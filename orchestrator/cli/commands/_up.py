@@ -1,0 +1,164 @@
+"""The parts of ``up``: starting a live run, and printing ports and next commands."""
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+from orchestrator.admin import live_client, live_session
+from orchestrator.backends.topology import DEFAULT_NODE_COUNT, Layout
+from orchestrator.console.spinner import waiting
+from orchestrator.utils._protocols import MULTI
+from orchestrator.utils.command_hints import command
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import Places
+
+if TYPE_CHECKING:
+    from orchestrator.backends.membership import Membership
+
+# Slow imports are deferred, to keep the other commands fast.
+# ruff: noqa: PLC0415
+
+
+def variant_flag(variant: str | None, protocol: str) -> str:
+    """Return the end of ``KeeperPlan.unsafe`` for a broken variant; empty if there is none.
+
+    Raises:
+        LabError: there is no such Multi-Paxos variant.
+    """
+    if variant is None:
+        return ""
+    if protocol != MULTI:
+        raise LabError("`up --variant` needs --protocol multi; `scenario --variant` does not")
+    from paxos.variants._multi import VARIANTS
+
+    if variant not in VARIANTS:
+        raise LabError(f"there is no Multi-Paxos variant {variant!r}; use {', '.join(VARIANTS)}")
+    return f" --variant {variant}"
+
+
+def _print_endpoints(ports: Sequence[int], *, flag: str = "") -> None:
+    """Print the addresses for etcdctl, and commands to try.
+
+    Args:
+        ports: each node's client port on 127.0.0.1.
+        flag: the value of ``KeeperPlan.unsafe``.
+    """
+    endpoints = [f"127.0.0.1:{port}" for port in ports]
+    print(f"etcdctl endpoints of n1 to n{len(ports)}: {','.join(endpoints)}\n\nTry next:")
+    if flag.startswith("manual"):
+        hints = {
+            "paxos-lab put fruit apple --at n1": "send a write to n1",
+            "paxos-lab deliver prepare n1 n2": "deliver a message",
+        }
+    else:
+        print(f"  etcdctl --endpoints {endpoints[0]} put fruit apple")
+        fault = "disk-fault n3 fail_sync" if flag == "disk-faults" else "kill n1"
+        hints = {
+            f"paxos-lab {fault}": "inject a fault; see --help for more",
+            "paxos-lab get fruit": "read with the lab's own client",
+        }
+    hints |= {
+        "make state": "show the leader, the slots and the store",
+        "make down": "stop and check",
+    }
+    width = max(len(command(words)) for words in hints)
+    for words, meaning in hints.items():
+        print(f"  {command(words):<{width}}  {meaning}")
+
+
+def up_local(places: Places, count: int, port_base: int | None, protocol: str) -> None:
+    """Start local processes and their live run, and print how to use them."""
+    from orchestrator.backends.local.cluster import CONTROL_ABOVE, PORT_BASE
+
+    was_up = live_client.keeper_of(places, "local", count) is not None
+    with waiting(f"Starting {count} processes ..."):
+        keeper = live_client.keep(
+            places,
+            live_client.KeeperPlan("local", count, port_base or PORT_BASE, protocol=protocol),
+        )
+    base, orders = keeper.port_base or PORT_BASE, keeper.look()["standing"]
+    live_session.tell(
+        f"The cluster is up{' already' if was_up else ''}. {keeper.state()['why']}",
+        *([f"Active faults: {'; '.join(orders)}."] if orders else []),
+    )
+    if protocol == MULTI:
+        _print_endpoints(range(base + 1, base + count + 1))
+        return
+    live_session.tell(
+        f"Client ports of n1 to n{count}: 127.0.0.1:{base + 1} to {base + count}. Control ports: "
+        f"{base + CONTROL_ABOVE + 1} to {base + CONTROL_ABOVE + count}.",
+    )
+    _print_next_commands({"paxos-lab kill n3": "inject a fault; see --help for more"})
+
+
+def up_unsafe(places: Places, world: str, count: int, flag: str, protocol: str) -> None:
+    """Start nodes on throwaway disks; ``flag`` is the value of ``KeeperPlan.unsafe``."""
+    from orchestrator.backends.base import Unsafe
+    from orchestrator.backends.docker.engine import layout_of, unsafe_layout_of
+    from orchestrator.backends.local.cluster import PORT_BASE
+
+    base = (layout_of(count).settings.port_base or PORT_BASE) if world == "local" else None
+    with waiting(f"Starting {count} nodes ..."):
+        keeper = live_client.keep(
+            places, live_client.KeeperPlan(world, count, base, unsafe=flag, protocol=protocol)
+        )
+    live_session.tell(f"{keeper.state()['why']} Their disks are used for this run only.")
+    if protocol == MULTI:
+        first = (
+            unsafe_layout_of(count, Unsafe.live(flag)).paxos_port(1)
+            if base is None
+            else (keeper.port_base or base) + 1
+        )
+        _print_endpoints(range(first, first + count), flag=flag)
+        return
+    deliver = {"paxos-lab deliver prepare n1 n2 --ballot 1.n1": "deliver a message"}
+    _print_next_commands(
+        deliver if flag == "manual" else {"paxos-lab disk-fault n3 fail_sync": "fail a sync"}
+    )
+
+
+def _print_next_commands(verbs: dict[str, str]) -> None:
+    print("\nTry next:")
+    hints = {
+        "paxos-lab propose n1 apple": "propose a value",
+        **verbs,
+        "make web": "open the web UI",
+        "make down": "stop and check",
+    }
+    width = max(len(command(words)) for words in hints)
+    for words, meaning in hints.items():
+        print(f"  {command(words):<{width}}  {meaning}")
+
+
+def print_docker_summary(layout: Layout, roster: "Membership", elapsed_s: float) -> None:
+    """Print the state and the ports of a cluster of containers, and commands to try."""
+    count = layout.node_count
+    sized = "" if count == DEFAULT_NODE_COUNT else f" NODES={count}"
+    scenario = "partition" if count == DEFAULT_NODE_COUNT and roster.is_whole else "sizes"
+    up_count = len(roster.present)
+    link_count = up_count * (up_count - 1) // 2
+    healthy = f"{up_count} of {count}" if roster.out else count
+    links = "1 link is" if link_count == 1 else f"{link_count} links are"
+    print(
+        f"\n{layout.project} is up after {elapsed_s:.1f} s: {healthy} nodes are healthy, {links} ready."
+    )
+    live_session.tell(*roster.sentences())
+    if roster.protocol == MULTI:
+        _print_endpoints([layout.paxos_port(number) for number in layout.node_ids])
+        return
+    print(
+        f"Client ports of n1 to n{count}: 127.0.0.1:{layout.paxos_port(1)} to "
+        f"{layout.paxos_port(count)}. Control ports: {layout.control_port(1)} to "
+        f"{layout.control_port(count)}.\n"
+        "\nTry next:"
+    )
+    commands = {
+        f"scenario-{scenario}": "",
+        "state": "show each acceptor's state, on disk and in memory",
+        "status": "show nodes, links and faults",
+        "web": "watch it and inject faults in the web UI",
+        "down": "stop it; the volumes keep the acceptors' state",
+    }
+    if "n1" in roster.out or not roster.can_choose:
+        del commands[f"scenario-{scenario}"]
+    for verb, meaning in commands.items():
+        print(f"  {command(f'make {verb}{sized}'):<25}  {meaning}".rstrip())
