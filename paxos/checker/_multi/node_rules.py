@@ -39,6 +39,8 @@ class NodeRules:
             case "multi_recovered":
                 self._check_recovery(placed)
                 self._positions[process_of(line)] = line
+            case _:
+                pass
 
     def _disk(self, line: Line) -> tuple[str, object]:
         # A disk whose name the log does not show is not compared with any other.

@@ -192,7 +192,7 @@ class _Projection:
                 fields["request"] = "accept" if is_accept else "prepare"
         else:
             # An Accepted does not repeat the value of the Accept that it answers.
-            acceptor = line.get("source", line["node"])
+            acceptor = line["source" if "source" in line else "node"]
             value = self._requested.get((acceptor, number, ballot), slot.proposed.get(ballot))
             if value is None:
                 slot.began_earlier = True

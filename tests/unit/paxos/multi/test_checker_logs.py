@@ -216,7 +216,7 @@ def test_the_reducer_the_index_and_the_server_accept_a_run(tmp_path, logs):
         state = fold(state, line)
     assert state["line_count"] == len(lines)
     assert write_columns(written(tmp_path, lines)).stat().st_size
-    assert json.loads(derived.find(tmp_path, "why.json").read_bytes()) == explain(lines)
+    assert json.loads(derived._why(tmp_path / "why.json").read_bytes()) == explain(lines)
 
 
 def test_a_clients_reply_is_merged_after_its_nodes_answer():
