@@ -66,8 +66,8 @@ check: setup ## Check a recorded run (RUN=logs/latest WHY=EVENT)
 ##@ Find bugs
 
 .PHONY: fuzz
-fuzz: setup ## Fuzz Paxos (SEEDS=A..B VARIANT= TIME= WORLD= SEED=)
-	@$(LAB) fuzz $(fuzz_world)$(if $(SEEDS),--seeds '$(SEEDS)') $(nodes) $(variant) $(if $(TIME),--time '$(TIME)')
+fuzz: setup ## Fuzz (SEEDS=A..B VARIANT= TIME= WORLD= SEED= PROTOCOL=)
+	@$(LAB) fuzz $(fuzz_world)$(if $(SEEDS),--seeds '$(SEEDS)') $(nodes) $(variant) $(if $(TIME),--time '$(TIME)')$(cluster_protocol)
 
 .PHONY: explore
 explore: setup ## Run the model checker (MODEL= EXPLORE_ARGS=)

@@ -143,17 +143,26 @@ def collect(
     )
 
 
-def keep_log(places: Places, logs: dict[str, list[Line]]) -> Path:
-    """Save a run without a scenario. Its first and last events supply ``run.json``."""
+def keep_log(
+    places: Places, logs: dict[str, list[Line]], *, texts: dict[str, str] | None = None
+) -> Path:
+    """Save a run without a scenario. Its first and last events supply ``run.json``.
+
+    Args:
+        texts: further files for the run directory, by name.
+    """
     clear_leftovers(places.logs)
     first, last = logs[LAB][0], logs[LAB][-1]
     names = ("v", "run", "scenario", "title", "world", "members", "instances", "settings")
     table = {name: first[name] for name in names}
+    table |= {"guests": [], "pieces": last["pieces"], "variant": None}
+    if "protocol" in first:
+        table |= {"protocol": first["protocol"], "variant": first.get("variant")}
     with _new_folder(places, first["run"]) as part:
         _write_lines(part, logs)
-        _write_json(
-            part / "run.json", table | {"guests": [], "pieces": last["pieces"], "variant": None}
-        )
+        _write_json(part / "run.json", table)
+        for name, text in (texts or {}).items():
+            _write_bytes(part / name, [text.encode()])
         (part / "history.jsonl").touch()
         _write_verdict(part, *judge_and_explain(part, is_long=False))
     return places.logs / str(first["run"])

@@ -267,6 +267,7 @@ def _print_conclusion(
 
 def _repeat_command(order: FuzzOrder, seed_count: int) -> str:
     options = [("seeds", f"{order.first}..{order.first + max(seed_count, 1) - 1}")]
+    options += [] if order.protocol == "single" else [("protocol", order.protocol)]
     options += [("nodes", str(nodes)) for nodes in order.node_counts]
     options += [] if order.variant is None else [("variant", order.variant)]
     if order.recovers:

@@ -15,11 +15,13 @@ from orchestrator.harness.variants import parts_of
 from orchestrator.utils.errors import LabError
 from orchestrator.verification import parallel
 from orchestrator.verification.parallel.base import go_on
+from paxos.simulator._multi import fuzz as multi_fuzz
+from paxos.simulator._multi import plan as multi_plan
 from paxos.simulator.fuzz import SOMETIMES, SOMETIMES_RECOVERED, Tally, find
 from paxos.simulator.plan import NODE_COUNTS
 
 BLOCK: Final = 10
-"""The number of seeds in a task, which takes less than a second."""
+"""The number of seeds in a task, which takes about a second at most."""
 
 CLUSTER_BLOCK: Final = 40
 """The number of seeds in a task on a cluster, where scheduling a task costs as much as a seed."""
@@ -53,6 +55,7 @@ class FuzzOrder:
         jobs: the number of processes; with 1, seeds run in this process.
         recovers: whether nodes lose their disks and are recovered.
         scheduler: the address of a Dask cluster to use instead of local processes.
+        protocol: ``single`` or ``multi``.
     """
 
     first: int
@@ -63,6 +66,7 @@ class FuzzOrder:
     jobs: int
     recovers: bool = False
     scheduler: str | None = None
+    protocol: str = field(default="single", kw_only=True)
 
 
 def fuzz(wish: FuzzOrder, progress: Callable[[FuzzResult], None]) -> FuzzResult:
@@ -71,6 +75,8 @@ def fuzz(wish: FuzzOrder, progress: Callable[[FuzzResult], None]) -> FuzzResult:
     Ctrl-C stops the run, and the partial result is returned.
     """
     found = FuzzResult(wish.first, Tally(facts=SOMETIMES_RECOVERED if wish.recovers else SOMETIMES))
+    if wish.protocol == "multi":
+        found.tally = multi_fuzz.MultiTally()
     began = time.monotonic()
     with closing(
         parallel.results(_blocks(wish), wish.jobs, wish.scheduler, wish.seconds)
@@ -102,7 +108,11 @@ def _blocks(order: FuzzOrder) -> Iterator[Callable[[], tuple[Tally, int | None]]
 
 
 def _run_block(order: FuzzOrder, seeds: range) -> tuple[Tally, int | None]:
-    tally, parts = Tally(), _parts_of(order.variant)
+    tally, parts = Tally(), _parts_of(order.variant, protocol=order.protocol)
+    if order.protocol == "multi":
+        tally, sizes = multi_fuzz.MultiTally(), tuple(order.node_counts) or multi_plan.NODE_COUNTS
+        failed = multi_fuzz.find(filter(go_on, seeds), parts, sizes, tally)
+        return tally, None if failed is None else failed.plan.seed
     node_counts = tuple(order.node_counts) or NODE_COUNTS
     outcome = find(filter(go_on, seeds), parts, node_counts, tally, recovers=order.recovers)
     return tally, None if outcome is None else outcome.plan.seed

@@ -329,7 +329,7 @@ class NodeReplay:
             except (AttributeError, ValueError) as error:
                 self._lose(f"{line_id(line)} has settings that the core does not support: {error}")
                 return
-            now.configure(line.get("first_instance", 1), line.get("last_instance", 2**64), changes)
+            now.configure(line["first_instance"], line["last_instance"], changes)
         elif event == "node_ready":
             self._look_for_lost(now, line)
         elif event == "node_stopped":

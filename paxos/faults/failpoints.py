@@ -39,11 +39,10 @@ class Armed:
 
     def hit_line(self, instance: int, words: Mapping[str, str] = WORDS) -> Line:
         """Return the ``failpoint_hit`` event, which is the last that the process logs."""
-        line: Line = {
-            "event": "failpoint_hit",
-            "failpoint": words[self.failpoint.point],
-            "instance": instance,
-        }
+        line: Line = {"event": "failpoint_hit", "failpoint": words[self.failpoint.point]}
+        # In Multi-Paxos, a client's command or a timeout belongs to no slot.
+        if instance:
+            line["instance"] = instance
         return {**line, "power": True} if self.power else line
 
 

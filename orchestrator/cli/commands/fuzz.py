@@ -34,6 +34,12 @@ from orchestrator.utils.errors import LabError
 @click.option(
     "--clients", type=click.IntRange(1, 256), help="Real nodes: number of clients. Default: 8."
 )
+@click.option(
+    "--protocol",
+    type=click.Choice(["single", "multi"]),
+    default="single",
+    help="Fuzz single-decree Paxos (the default), or Multi-Paxos in the simulator.",
+)
 @JSON
 def fuzz_command(
     seeds: str | None,
@@ -49,11 +55,15 @@ def fuzz_command(
     seed: int | None = None,
     rate: float | None = None,
     clients: int | None = None,
+    protocol: str = "single",
 ) -> None:
     """Fuzz Paxos with random clients and faults, simulated or on real nodes.
 
     In the simulator, the first seed that violates a rule, or does not choose a value in time, is
     shrunk to the steps that the failure needs and saved as a scenario that reproduces it.
+
+    With --protocol multi, clients use the key-value store. A failing seed is shrunk and saved as a
+    run directory; to repeat seed N, give --seeds N..N.
 
     With --world local or docker, clients propose on a throwaway cluster for --time seconds
     (default: 30) while faults are injected. Then all faults are healed, every instance must be
@@ -67,6 +77,12 @@ def fuzz_command(
 
     if seconds is not None and not math.isfinite(seconds):
         raise LabError(f"--time must be a finite number of seconds, not {seconds}")
+    if protocol == "multi":
+        _refuse({"recover": recover or None}, "single-decree Paxos", "leave out one of the two")
+        if world in {"local", "docker"}:
+            raise LabError(
+                f"Multi-Paxos is fuzzed only in the simulator; leave out --world {world}"
+            )
     if world in {"local", "docker"}:
         _refuse(
             {"seeds": seeds, "jobs": jobs, "scheduler": scheduler, "recover": recover or None},
@@ -96,7 +112,13 @@ def fuzz_command(
     first, count = seed_range(seeds, bounded=seconds is not None)
     node_counts = () if nodes is None else (int(nodes),)
     jobs = jobs or core_count()
-    order = FuzzOrder(first, count, node_counts, variant, seconds, jobs, recover, scheduler)
+    order = FuzzOrder(
+        first, count, node_counts, variant, seconds, jobs, recover, scheduler, protocol=protocol
+    )
+    if protocol == "multi":
+        from orchestrator.verification._multi_fuzz import run_multi_fuzz  # noqa: PLC0415
+
+        sys.exit(run_multi_fuzz(order, Places.from_environment(), as_json=as_json))
     sys.exit(run_fuzz(order, Places.from_environment(), as_json=as_json))
 
 

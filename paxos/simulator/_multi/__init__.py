@@ -6,4 +6,11 @@ node process and its clients differ.
 - ``node``: the driver that carries out a replica's effects in virtual time.
 - ``world``: the cluster, and its clients' calls.
 - ``virtual``: the step runner's interface to that cluster.
+
+The fuzzer:
+
+- ``moves``, ``plan``: the commands of a plan, and the random plan of a seed.
+- ``clients``, ``stalls``: a plan's clients, and the messages that it keeps in the network.
+- ``run``, ``sentences``: the execution of one plan, and the description of its commands.
+- ``fuzz``: checking, statistics and shrinking.
 """

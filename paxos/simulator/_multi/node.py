@@ -14,11 +14,11 @@ from paxos._multi.messages import KINDS
 from paxos._multi.records import Checkpoint, recover
 from paxos._multi.replica import Replica
 from paxos.events import Line
-from paxos.events.failpoints import SIMULATED_WORDS, Failpoint
-from paxos.faults.failpoints import Armed, due
+from paxos.events.failpoints import Failpoint
+from paxos.faults.failpoints import due
 from paxos.protocol import NodeId, node_name
 from paxos.simulator.disk import CLUSTER, SimulatedDisk
-from paxos.simulator.node import EXIT_KILLED, EXIT_STATE_REFUSED, Node, Surroundings
+from paxos.simulator.node import EXIT_STATE_REFUSED, Node, Surroundings
 from paxos.simulator.steps import Given
 from paxos.storage import StorageError
 
@@ -290,6 +290,10 @@ class MultiNode(Node):
 
     def _start_timer(self, effect: effects.SetTimer) -> int:
         after_ms = self.world.chance.between(effect.least_ms, effect.most_ms)
+        # As on a real node, a restarted timer's earlier expiry no longer counts.
+        for entry in list(self._inputs):
+            if isinstance(entry[0], effects.TimerFired) and entry[0].timer is effect.timer:
+                self._inputs.remove(entry)
         self._timer_count += 1
         self._timer_numbers[effect.timer] = self._timer_count
         if not self.world.manual:
@@ -370,12 +374,3 @@ class MultiNode(Node):
             return False
         self._strike_on_arrival(armed, sent.instance, to)
         return True
-
-    def _strike(self, armed: Armed, instance: int) -> None:
-        if armed.power:
-            self.disk.lose_power()
-        event = armed.hit_line(instance, SIMULATED_WORDS)
-        if not instance:
-            del event["instance"]
-        self.write(event)
-        self.end(EXIT_KILLED, "power loss" if armed.power else "SIGKILL")

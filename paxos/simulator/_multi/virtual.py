@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Mapping
 from dataclasses import asdict
-from typing import Any, Self
+from typing import Any, Final, Self
 
 from paxos._multi.commands import Command, Result, Status
 from paxos._multi.effects import Timer
@@ -16,6 +16,8 @@ from paxos.simulator._multi.node import NoResult, Packet
 from paxos.simulator._multi.world import MultiWorld
 from paxos.simulator.network import Sent
 from paxos.simulator.virtual import VirtualWorld
+
+_ALL_SLOTS: Final = {"first_instance": 1, "last_instance": 2**53 - 1}
 
 
 class MultiVirtualWorld(VirtualWorld):
@@ -56,7 +58,7 @@ class MultiVirtualWorld(VirtualWorld):
     def configure(self, changes: Mapping[str, Any]) -> None:
         self._world.change_settings(changes)
         for node in self._world.running():
-            node.write({"event": "settings_changed", "settings": dict(changes)})
+            node.write({"event": "settings_changed", **_ALL_SLOTS, "settings": dict(changes)})
 
     def arm(self, failpoint: do.Failpoint) -> None:
         armed = armed_at(failpoint.point, failpoint.slot or 0, failpoint.kind, failpoint.power)

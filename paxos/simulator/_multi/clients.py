@@ -1,0 +1,115 @@
+"""The clients of a fuzz plan: their sessions, retries and log events."""
+
+from dataclasses import asdict, dataclass
+from functools import partial
+
+from paxos._multi.commands import Command, Entry, Result
+from paxos.protocol import NodeId, node_name
+from paxos.simulator._multi.moves import Request
+from paxos.simulator._multi.node import NoResult
+from paxos.simulator._multi.virtual import reply_of
+from paxos.simulator._multi.world import MultiWorld
+
+
+@dataclass(slots=True, eq=False)
+class Operation:
+    """A request, which may take several calls.
+
+    Attributes:
+        open_count: the number of its calls that have not ended.
+        result: the first result that any of its calls returned.
+    """
+
+    request: Request
+    command: Command
+    retries_left: int
+    open_count: int = 0
+    result: Result | None = None
+
+
+class Clients:
+    """Any number of clients. A session is reused once all calls of its last write have ended."""
+
+    def __init__(self, world: MultiWorld) -> None:
+        self._world = world
+        self._last_numbers: dict[str, int] = {}
+        self._writes: dict[str, Operation] = {}
+        self._seen: dict[str, Entry] = {}
+        self._call_count = 0
+
+    def send(self, request: Request, node: NodeId) -> Operation:
+        """Start a request at a node, or repeat an earlier one there."""
+        unanswered = [one for one in self._writes.values() if one.result is None]
+        if request.may_repeat and unanswered:
+            self._call(unanswered[0], node)
+            return unanswered[0]
+        session, number = self._next_name() if request.has_session else ("", 0)
+        command = Command(session, number, request.op, request.key, request.value)
+        if request.compare is not None:
+            seen = self._seen.get(request.key, Entry("", 0, 0, 0))
+            expected = getattr(seen, request.compare)
+            command = command._replace(compare=request.compare, expected=expected)
+        operation = Operation(request, command, request.retry_count)
+        if session:
+            self._writes[session] = operation
+        self._call(operation, node)
+        return operation
+
+    def _next_name(self) -> tuple[str, int]:
+        free = (session for session in self._last_numbers if session not in self._writes)
+        session = next(free, f"c{len(self._last_numbers) + 1}")
+        self._last_numbers[session] = self._last_numbers.get(session, 0) + 1
+        return session, self._last_numbers[session]
+
+    def _call(self, operation: Operation, node: NodeId) -> None:
+        command, cause = operation.command, None
+        self._call_count += 1
+        operation.open_count += 1
+        if not operation.request.is_external:
+            fields = command.fields()
+            if not command.session:
+                del fields["session"], fields["number"]
+            client = command.session or f"anonymous-{self._call_count}"
+            call = {"operation": self._call_count, "client": client, "to": node_name(node)}
+            cause = self._world.tell({"event": "command_invoked", **call, **fields})
+        answer = partial(self._on_end, operation, self._call_count, node)
+        timeout_ms = operation.request.timeout_ms
+        self._world.call(node, command, answer, timeout_ms=timeout_ms, cause=cause)
+
+    def _on_end(
+        self, operation: Operation, number: int, node: NodeId, result: Result | NoResult
+    ) -> None:
+        world = self._world
+        if not operation.request.is_external:
+            reply = asdict(reply_of(result))
+            fields = {name: one for name, one in reply.items() if one not in (None, "")}
+            world.tell({"event": "command_completed", "operation": number, **fields})
+        if isinstance(result, Result):
+            operation.result = operation.result or result
+            self._remember(operation.command, result)
+        if operation.result is None and operation.retries_left:
+            operation.retries_left -= 1
+            other = world.chance.among([member for member in world.members if member != node])
+            world.after(world.latency_ns(), self._retry, operation, other)
+        else:
+            self._close_call(operation)
+
+    def _retry(self, operation: Operation, node: NodeId) -> None:
+        self._call(operation, node)
+        self._close_call(operation)
+
+    def _close_call(self, operation: Operation) -> None:
+        operation.open_count -= 1
+        if not operation.open_count:
+            self._writes.pop(operation.command.session, None)
+
+    def _remember(self, command: Command, result: Result) -> None:
+        """Note what a reply says about a key, so that some later comparisons succeed."""
+        before = result.entry
+        if command.value is not None and result.status == "ok":
+            created, version = (before.created, before.version) if before else (result.revision, 0)
+            self._seen[command.key] = Entry(command.value, created, result.revision, version + 1)
+        elif before is not None and command.op != "delete":
+            self._seen[command.key] = before
+        elif command.op != "range":
+            self._seen.pop(command.key, None)

@@ -1,0 +1,133 @@
+"""The commands of a Multi-Paxos fuzz plan, besides the faults that scenarios also have.
+
+A plan is made before the run, when nobody knows which node will lead. Its commands therefore
+select nodes by role, and the role is looked up when the command runs.
+"""
+
+from dataclasses import dataclass
+from enum import StrEnum
+from typing import Any
+
+from paxos.scenario import model as do
+
+
+class Role(StrEnum):
+    """A set of running nodes. If it is empty, any node is selected."""
+
+    ANY = "any node"
+    LEADER = "the leader"
+    """The leader with the highest ballot."""
+    OLD_LEADER = "a deposed leader"
+    """A node that still believes that it leads, although there is a higher ballot."""
+    CANDIDATE = "a candidate"
+    FOLLOWER = "a follower"
+    """A node without a ballot of its own."""
+    SAME = "the same node"
+    """The node that the last request, timeout or crash selected."""
+
+
+@dataclass(frozen=True, slots=True)
+class Target:
+    """One node of a role. ``pick`` selects it if there are several."""
+
+    role: Role
+    pick: int = 0
+
+
+@dataclass(frozen=True, slots=True)
+class Request:
+    """A client's command.
+
+    Attributes:
+        value: the value to write. No two requests of a plan have the same.
+        compare: the field that ``cas`` compares with what a client last saw.
+        retry_count: how often a client with a session tries another node if it gets no result.
+        is_external: the client logs no events, like ``etcdctl``. Only the nodes log its calls.
+        may_repeat: if a write with a session is still unanswered, send that again instead, as an
+            impatient client would.
+    """
+
+    at: Target
+    op: str
+    key: str
+    value: str | None = None
+    compare: str | None = None
+    has_session: bool = False
+    retry_count: int = 0
+    is_external: bool = False
+    timeout_ms: int = 2_000
+    may_repeat: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class EarlyTimeout:
+    """The early expiry of a node's election timer, if it is running."""
+
+    at: Target
+
+
+@dataclass(frozen=True, slots=True)
+class Crash:
+    """A ``kill``, ``stop`` or ``power_loss`` of a node, and with ``restarts`` its next start."""
+
+    verb: str
+    at: Target
+    restarts: bool
+
+
+@dataclass(frozen=True, slots=True)
+class StartAll:
+    """The start of every node that is down."""
+
+
+@dataclass(frozen=True, slots=True)
+class Stall:
+    """A rule that keeps messages in the network until a :class:`Deliver`.
+
+    Unlike the messages that a node's filter holds, these survive restarts at both ends.
+
+    Attributes:
+        kinds, source, to: the messages to match. Empty or ``None`` matches all.
+        percent: the share of the matching messages that is kept.
+        only_deposing: match only the messages that would make their receiver give up its ballot.
+        only_one_slot: match only the slot of the first matching message.
+        drops: lose the messages instead of keeping them.
+    """
+
+    name: str
+    kinds: tuple[str, ...] = ()
+    source: Target | None = None
+    to: Target | None = None
+    percent: int = 100
+    only_deposing: bool = False
+    only_one_slot: bool = False
+    drops: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class Deliver:
+    """The delivery of one stalled message, which ``pick`` selects, or the end of the stall."""
+
+    name: str
+    pick: int | None = None
+
+
+Action = Request | EarlyTimeout | Crash | StartAll | Stall | Deliver | do.Action
+
+
+@dataclass(frozen=True, slots=True)
+class Move:
+    """An action, and the virtual time between the previous action and this one."""
+
+    after_us: int
+    action: Action
+
+
+@dataclass(frozen=True, slots=True)
+class MultiPlan:
+    """The settings and commands of one fuzzer run. ``seed`` also seeds the simulation."""
+
+    seed: int
+    node_count: int
+    settings: tuple[tuple[str, Any], ...]
+    commands: tuple[Move, ...]

@@ -1,0 +1,49 @@
+"""The ``fuzz --protocol multi`` command."""
+
+import json
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from orchestrator.__main__ import app
+from orchestrator.utils.paths import HOME_VARIABLE
+from paxos.checker import check_path
+
+
+def _fuzz(home, *arguments):
+    words = ["fuzz", "--protocol", "multi", "--jobs", "1", *arguments]
+    return CliRunner().invoke(app, words, env={HOME_VARIABLE: str(home)})
+
+
+class TestFuzzMulti:
+    def test_a_clean_run_prints_its_counts_and_how_to_repeat_it(self, tmp_path):
+        """The exit code is 0."""
+        result = _fuzz(tmp_path, "--seeds", "1..2")
+        assert result.exit_code == 0
+        assert "operations checked" in result.output
+        assert "Nothing found in 2 seeds" in result.output
+        assert "multi" in result.output.partition("Again:")[2]
+
+    def test_a_failure_is_shrunk_and_saved_as_a_run_that_can_be_checked(self, tmp_path):
+        """The saved log has the same violation."""
+        result = _fuzz(tmp_path, "--seeds", "1..5", "--variant", "leader-reads-alone", "--json")
+        assert result.exit_code == 1
+        found = json.loads(result.stdout)["found"]
+        assert (found["seed"], found["rule"]) == (1, "L3")
+        assert found["commands"] < found["commands_before"]
+        folder = Path(found["folder"])
+        assert check_path(folder).violations[0].rule == "L3"
+        assert (folder / "steps.txt").read_text().splitlines() == found["steps"]
+
+    @pytest.mark.parametrize(
+        ("arguments", "text"),
+        [
+            (["--recover"], "only to single-decree Paxos"),
+            (["--world", "local"], "only in the simulator"),
+            (["--variant", "ignore-accepted"], "Multi-Paxos has no variant"),
+        ],
+    )
+    def test_an_option_of_the_other_protocol_is_refused(self, tmp_path, arguments, text):
+        """The error says which protocol it belongs to."""
+        assert text in str(_fuzz(tmp_path, *arguments).exception)
