@@ -38,6 +38,10 @@ class ClientRules:
         # By the ID of a ``command_invoked``: the node's answer, and the client's two events.
         self._answers: dict[str, tuple[Line, Line]] = {}
         self._completed: dict[str, tuple[Line, Placed]] = {}
+        # A duplicate call that arrives while its node syncs shares the answer that is then due,
+        # and is logged as received only afterwards. These are the results that it may have got.
+        self._last_results: dict[tuple[Process, str], Line] = {}
+        self._shared_results: dict[str, Line] = {}
 
     def add(self, placed: Placed) -> None:
         """Take the next event."""
@@ -48,8 +52,9 @@ class ClientRules:
             case "commands_received":
                 for command in line["commands"]:
                     self._receive(line, command)
-            case "commands_answered" if self._waiting:
+            case "commands_answered":
                 for result in line["results"]:
+                    self._last_results[process_of(line), result["session"]] = result
                     for call in self._waiting.pop(_command_at(line, result), ()):
                         self._answers[call] = line, result
                         self._compare(call)
@@ -89,6 +94,9 @@ class ClientRules:
             del self._not_received[key]
         if "cause" in command:
             self._waiting.setdefault(_command_at(line, command), []).append(command["cause"])
+            last = self._last_results.get((process_of(line), command["session"]))
+            if last is not None and last["number"] == command["number"]:
+                self._shared_results[command["cause"]] = last
 
     def _check_batch(self, placed: Placed) -> None:
         """Check L4: a batch is what its event lists, and holds only commands of clients."""
@@ -110,9 +118,10 @@ class ClientRules:
         if call not in self._answers or call not in self._completed:
             return
         (answered, result), (invoked, placed) = self._answers.pop(call), self._completed.pop(call)
-        reply = placed[1]
+        reply, shared = placed[1], self._shared_results.pop(call, result)
         if reply["outcome"] == "ok":
-            is_wrong, received = not _agrees(reply, result), result_text(reply)
+            is_wrong = not (_agrees(reply, result) or _agrees(reply, shared))
+            received = result_text(reply)
         elif reply["outcome"] == "failed":
             had_effect = result["status"] == "ok" and not result.get("repeated")
             is_wrong = had_effect and invoked["op"] in {"put", "delete", "cas"}
