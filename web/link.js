@@ -1,5 +1,5 @@
 // Links to a moment of a run. The hash holds the source (a run, a story or a sandbox recipe), the
-// event at the cursor and the instance.
+// event at the cursor and the instance or Multi-Paxos slot.
 
 /** @import {App} from "./state.js" */
 
@@ -18,6 +18,7 @@ export function hashOf(app) {
 
 /** Return the hash for the event at the cursor and the instance. @param {App} app @param {string} what is shown, as it stands in a link */
 export function momentHash({ timeline, cursor, instance }, what) {
+  if (timeline?.multi) return `#${what}&slot=${timeline.multi.name}&at=${timeline.nameOf(Math.max(cursor, 0))}`;
   const at = timeline !== null && cursor > 0 ? `&at=${timeline.nameOf(cursor)}` : "";
   return `#${what}${at}${instance === 0 ? "" : `&instance=${instance}`}`;
 }
@@ -32,6 +33,7 @@ export function momentOf(hash) {
     kind,
     name: fields.get(kind ?? "") ?? "",
     at: fields.get("at") ?? undefined,
+    slot: fields.get("slot") ?? undefined,
     instance: Number.isInteger(instance) && instance > 0 ? instance : undefined,
   };
 }

@@ -33,7 +33,7 @@ import { SCALE_LEAST, SCALE_MOST, fitScale, laneWidth, layout } from "./view/lay
 /** @typedef {"do" | "verdict" | "learn" | "find"} Panel */
 /** @typedef {"runs" | "share" | "compare" | "latency" | "learn" | "help"} Sheet */
 /** @typedef {{kind: "run" | "story" | "file" | "live" | "sandbox", name: string}} Source */
-/** @typedef {{at?: string | number, instance?: number}} Moment an event of a run, by its ID or its index */
+/** @typedef {{at?: string | number, instance?: number, slot?: string}} Moment an event of a run, by its ID or its index; `slot` is the name of a Multi-Paxos slot */
 
 /** The initial state. It lists every field. */
 export const FIRST = {

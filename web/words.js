@@ -362,7 +362,7 @@ export const words = {
   afterwards: "Afterwards:",
   /** @param {number} count */
   nextViolation: (count) => (count === 1 ? "Go to the violation" : `Go to the next of ${count} later violations`),
-  ruleNames: /** @type {Record<string, string>} */ ({ agreement: "Agreement", validity: "Validity" }),
+  ruleNames: /** @type {Record<string, string>} */ ({ agreement: "Agreement", validity: "Validity", linearizable: "Linearizability" }),
   ruleMarks: /** @type {Record<string, string>} */ ({ ok: "✓", violated: "✗", unknown: "?", partly: "✓", "not judged": "–" }),
   ruleVerdicts: /** @type {Record<string, string>} */ ({ ok: "holds", violated: "violated", unknown: "unknown", "not judged": "not checked" }),
   unknownWhy: "Why the result is unknown",

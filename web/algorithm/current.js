@@ -9,7 +9,7 @@
 
 import { SHAPES } from "../log/columns.js";
 import { compareBallots } from "../log/lines.js";
-import { turnAt, turnsOf } from "../stage/turns.js";
+import { broadcastOf, turnAt, turnsOf } from "../stage/turns.js";
 import { algorithmWords as words } from "./words.js";
 
 /** @typedef {{rule: Rule, node: string, parts: Part[]}} Current `parts` is empty while the event's fields are still loading */
@@ -27,7 +27,7 @@ const { now } = words;
 
 /** The rule and the text for each event. null means that this occurrence belongs to no rule. @type {Record<string, (line: Line, timeline: Timeline, at: number) => Match | null>} */
 const MATCHERS = {
-  propose_received: () => ["1a", now.request],
+  propose_received: (_, { multi }) => (multi ? ["2a", multi.words.opened] : ["1a", now.request]),
   prepare_sent: () => ["1a", now.prepare],
   timeout_fired: ({ timer, ignored }) => (timer === "patience" && ignored === undefined ? ["1a", now.timeout] : null),
   nack_received: ({ ignored }) => ["1a", ignored === undefined ? now.rejected : now.ignored],
@@ -57,9 +57,6 @@ const MATCHERS = {
   learn_received: () => ["learn", now.learned],
   propose_answered: ({ outcome }) => (outcome === "chosen" ? ["learn", now.answered] : null),
 };
-
-/** The broadcast that the caption of a turning point describes. @type {Record<string, string>} */
-const BROADCASTS = { propose: "prepare_sent", quorum: "accept_sent", yield: "accept_sent", learned: "learn_sent" };
 
 /**
  * Return the rule of the latest protocol event since the current turning point, or null if there
@@ -93,9 +90,10 @@ export function currentRule(app) {
  * @param {Timeline} timeline @param {Turn} turn @param {number} cursor
  */
 function captioned(timeline, { kind, at: start }, cursor) {
-  if (!(kind in BROADCASTS)) return cursor;
+  const broadcast = broadcastOf(timeline, kind);
+  if (broadcast === undefined) return cursor;
   for (let at = start; at <= Math.min(cursor, start + MAX_EVENT_SEARCH); at += 1) {
-    if (timeline.eventOf(at) === BROADCASTS[kind] && timeline.nodeOf(at) === timeline.nodeOf(start)) return at;
+    if (timeline.eventOf(at) === broadcast && timeline.nodeOf(at) === timeline.nodeOf(start)) return at;
   }
   return start;
 }

@@ -19,6 +19,7 @@ import { algorithmWords as words } from "./words.js";
 
 const phone = matchMedia("(max-width: 760px)");
 const MAX_VALUE_CHARS = 12;
+const MAX_BATCH_CHARS = 16;
 
 /** Whether the stage has the panel at all, open or folded. @param {App} app */
 function isOffered(app) {
@@ -104,7 +105,7 @@ function panel(app, bug, act) {
 function row(app, rule, current, bug) {
   const { phase, role, text } = words.rules[rule];
   const timeline = /** @type {Timeline} */ (app.timeline);
-  const styled = (/** @type {Current["parts"][number]} */ part) => (typeof part === "string" ? part : styledValue(timeline, part.value, MAX_VALUE_CHARS));
+  const styled = (/** @type {Current["parts"][number]} */ part) => (typeof part === "string" ? part : styledValue(timeline, part.value, timeline.multi ? MAX_BATCH_CHARS : MAX_VALUE_CHARS));
   return html`
     <b>${phase}</b> <b>${role}</b>
     <div>

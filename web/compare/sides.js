@@ -58,7 +58,7 @@ export async function shownSide(acts) {
   const name = app.source?.name ?? app.name;
   const branch = shownBranch(app);
   if (branch !== null) return branchSide({ ...branch, timeline });
-  if (kind !== "live") return side(kind, { timeline, name, meta: app.meta });
+  if (kind !== "live" || timeline.multi) return side(kind, { timeline, name, meta: app.meta });
   // A live run keeps growing, so compare a snapshot of its log.
   const files = new Map([[MERGED, await timeline.text()], ["run.json", JSON.stringify(app.meta)]]);
   return side(kind, openTexts(timeline.catalogue, files, name));
@@ -82,6 +82,7 @@ export async function fileSide(catalogue, files) {
 
 /** @param {Side["kind"]} kind @param {Pick<Side, "name" | "timeline"> & {meta?: any}} run @returns {Promise<Side>} */
 async function side(kind, { name, timeline, meta }, title = titleOf({ name, timeline, meta })) {
+  if (timeline.multi) throw new ShareError(timeline.multi.words.noComparison);
   // Do not read a log that is too long to compare.
   const rows = timeline.length > LINES_MOST ? [] : (await partsOf(timeline)).join("").split("\n").slice(0, -1);
   return { kind, name, title, timeline, rows };

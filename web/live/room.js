@@ -11,7 +11,9 @@
 
 import { keptToken } from "../link.js";
 import { buildTimeline, extended, withVerdict, withWhy } from "../log/timeline.js";
+import { isMulti, loadMulti } from "../log/protocol.js";
 import { getJson } from "../log/source.js";
+import { sentenceOf } from "../shell/acts.js";
 import * as change from "../state.js";
 import { askLive, post } from "./api.js";
 import { Feed } from "./feed.js";
@@ -30,31 +32,56 @@ export function makeLive(acts, catalogue) {
   const { get, update } = acts;
   /** The latest verdict and explanations, which may arrive before their events. @type {Record<string, any>} */
   let early = {};
+  /** The code for Multi-Paxos runs, once it has loaded. @type {Awaited<ReturnType<typeof loadMulti>> | null} */
+  let multi = null;
+  /** The events that wait for that code. @type {Line[] | null} */
+  let waiting = null;
 
   /** @param {Partial<Live>} part */
   const set = (part) => update((now) => ({ ...now, live: { ...now.live, ...part } }));
 
   const feed = new Feed({
     state: (state) => set({ feed: state }),
-    lines: (lines) => update((now) => grown(now, lines)),
+    lines: arrived,
     told,
     refused: () => void again(),
   });
+
+  /** @param {Line[]} lines */
+  function arrived(lines) {
+    if (waiting === null && (multi !== null || !lines.some(isMulti))) return update((now) => grown(now, lines));
+    waiting = [...(waiting ?? []), ...lines];
+    if (waiting.length > lines.length) return;
+    loadMulti().then(
+      (loaded) => {
+        const held = waiting ?? [];
+        [multi, waiting] = [loaded, null];
+        if (held.length > 0) update((now) => grown(now, held));
+      },
+      (error) => acts.trouble(sentenceOf(error)),
+    );
+  }
+
+  /** Return whether the cursor goes straight to the newest event. The stage animates new events instead. @param {App} now */
+  const jumps = (now) => now.live.following && (!change.isStaged(now) || calm.matches);
 
   /** @param {App} now @param {Line[]} lines @returns {App} */
   function grown(now, lines) {
     if (now.mode !== "live") return now;
     const { info, following } = now.live;
-    if (now.timeline !== null && now.source?.kind === "live") {
+    const shown = now.source?.kind === "live" ? now.timeline : null;
+    if (multi !== null && shown?.multi) return multi.grown(now, lines, early, following, jumps(now));
+    const startRun = lines.some(isMulti) ? multi?.startRun : undefined;
+    if (now.timeline !== null && shown !== null && startRun === undefined) {
       known(now.timeline, lines);
       const { length } = now.timeline;
       const timeline = caughtUp(extended(now.timeline, lines), length);
-      // The stage animates new events instead of jumping to the last one.
-      const jumps = following && (!change.isStaged(now) || calm.matches);
-      return change.regrown(now, timeline, jumps ? timeline.length - 1 : now.cursor, following);
+      return change.regrown(now, timeline, jumps(now) ? timeline.length - 1 : now.cursor, following);
     }
     const meta = { members: info?.members ?? [], world: info?.world, title: said.title(info?.world, info?.members ?? []) };
-    const timeline = buildTimeline(catalogue(), { lines, meta, verdict: early.verdict ?? null, why: early.why ?? null });
+    // The first events of a Multi-Paxos run need not show its protocol.
+    const earlier = shown === null ? [] : Array.from({ length: shown.length }, (_, at) => shown.line(at));
+    const timeline = startRun?.(catalogue(), [...earlier, ...lines], meta, early) ?? buildTimeline(catalogue(), { lines, meta, verdict: early.verdict ?? null, why: early.why ?? null });
     const source = { kind: /** @type {const} */ ("live"), name: info?.run ?? "live" };
     const opened = change.opened(now, { timeline, name: source.name, source, notice: null, meta });
     return change.regrown(opened, timeline, timeline.length - 1, true);
@@ -92,6 +119,7 @@ export function makeLive(acts, catalogue) {
     early = { ...early, [name]: content };
     update((now) => {
       if (now.timeline === null || now.source?.kind !== "live") return now;
+      if (now.timeline.multi) return grown(now, []);
       const timeline = name === "verdict" ? withVerdict(now.timeline, content) : withWhy(now.timeline, content);
       return { ...now, timeline };
     });
@@ -165,6 +193,7 @@ export function makeLive(acts, catalogue) {
   /** Clear the previous run from the view. */
   function forget() {
     early = {};
+    waiting = null;
     update((now) => ({ ...now, timeline: null, source: null, cursor: -1, live: { ...now.live, following: true, ended: null } }));
   }
 
@@ -189,6 +218,7 @@ export function makeLive(acts, catalogue) {
     update((now) => {
       if (now.mode !== "live" || now.timeline === null) return now;
       const live = { ...now.live, following: true };
+      if (multi !== null && now.timeline.multi) return multi.grown({ ...now, live, playing: false }, [], early, true, true);
       return change.regrown({ ...now, live, playing: false }, now.timeline, now.timeline.length - 1, true);
     });
   }

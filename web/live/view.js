@@ -17,7 +17,7 @@ export function liveBeside(app, act) {
   // Ending a long run takes a while, so every tab shows the server's progress message.
   const busy = live.info?.state === "ending" ? live.info.why : live.busy;
   return html`
-    <span class="chip">${said.events(timeline.length)}</span>
+    <span class="chip">${said.events(timeline.multi?.run.log.length ?? timeline.length)}</span>
     ${going ? now(app, act) : nothing}
     ${busy !== null
       ? html`<span class="muted small" role="status">${busy}</span>`

@@ -55,6 +55,8 @@ export class Core {
     this.merged = undefined;
     /** The data of the latency chart. @type {ReturnType<typeof import("./latency.js").readLatency>} */
     this.latency = null;
+    /** Set if the events are the projection of a Multi-Paxos slot. @type {import("../multi/run.js").SlotView | null} */
+    this.multi = null;
     /** @type {Line | null} */ this.run = null;
     this.given = meta?.instances ?? null;
     this.states = new States(membersOf(meta));

@@ -155,6 +155,21 @@ const OF_A_RULE = {
 const has = (parts, field) =>
   isObject(field) && Object.entries(parts).every(([name, fits]) => !Object.hasOwn(field, name) || fits(field[name]));
 
+/**
+ * Return a validator for an object with all of the required keys and no unknown ones.
+ * @param {Record<string, string>} required the type of each key @param {Record<string, string>} [optional]
+ * @returns {(field: any) => boolean}
+ */
+function objects(required, optional = {}) {
+  const known = new Map(Object.entries({ ...required, ...optional }));
+  const needed = Object.keys(required);
+  const fits = (/** @type {string | undefined} */ kind, /** @type {any} */ part) => kind !== undefined && (kind === "entry" ? isEntry : KINDS[kind])(part);
+  return (field) => isObject(field) && needed.every((name) => Object.hasOwn(field, name)) && Object.keys(field).every((name) => fits(known.get(name), field[name]));
+}
+
+const COMMAND_NAME = { session: "text", number: "int" };
+const isEntry = objects({ value: "value", created: "int", modified: "int", version: "int" });
+
 /** @type {Record<string, (field: any) => boolean>} */
 const KINDS = {
   // Accept the range of a signed 64-bit integer. Every larger double would also pass
@@ -189,6 +204,11 @@ const KINDS = {
   fault: (field) => has(OF_A_FAULT, field),
   rules: lists((rule) => has(OF_A_RULE, rule)),
   numbers: (field) => isObject(field) && Object.values(field).every(KINDS.instance),
+  slot: (field) => KINDS.int(field) && field >= 0,
+  pairs: lists(objects({ slot: "instance", ballot: "ballot", value: "value" })),
+  expected: (field) => KINDS.value(field) || KINDS.int(field),
+  commands: lists(objects({ ...COMMAND_NAME, op: "text", key: "text" }, { value: "value", compare: "text", expected: "expected", end: "text", cause: "line" })),
+  results: lists(objects({ ...COMMAND_NAME, status: "text", revision: "int", found: "bool" }, { entry: "entry", key_count: "int", digest: "text", repeated: "bool" })),
   object: (field) => typeof field === "object" && field !== null,
 };
 

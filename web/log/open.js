@@ -10,6 +10,7 @@ import { Core, namesIn } from "./core.js";
 import { LATENCY, LogError, MERGED, companion, isCompanion, logsAmong, membersOf, openFiles, runTable } from "./files.js";
 import { plainFiles } from "./forms.js";
 import { readLatency } from "./latency.js";
+import { isMulti, loadMulti, startsAsMulti } from "./protocol.js";
 import { LineStore } from "./store.js";
 import { gapNotices } from "./gaps.js";
 import { buildTimeline, indexedTimeline } from "./timeline.js";
@@ -34,13 +35,15 @@ export const MEMORY_BYTES = 5_000_000;
  * @returns {Promise<Opened>}
  */
 export async function openAt(catalogue, address, files, name, progress = () => {}, bytes = 0) {
-  if (bytes <= MEMORY_BYTES || !files.includes(MERGED)) return openTexts(catalogue, await fetchFiles(address, files), name);
+  if (bytes <= MEMORY_BYTES || !files.includes(MERGED)) return openShort(catalogue, await fetchFiles(address, files), name);
   const given = await fetchFiles(address, files.filter(isCompanion));
   const log = `${address}/${MERGED}`;
-  const columns = await servedIndex(`${address}/columns.bin`, progress);
+  // A Multi-Paxos run is indexed by slot, which the server's index does not do.
+  const columns = runTable(given)?.protocol === "multi" ? null : await servedIndex(`${address}/columns.bin`, progress);
   try {
     const index = columns === null ? null : decodeColumns(columns);
-    if (index?.small.size === bytes) return withColumns(catalogue, index, given, name, rangesOf(log, bytes));
+    const opened = index?.small.size === bytes ? withColumns(catalogue, index, given, name, rangesOf(log, bytes)) : null;
+    if (opened !== null && opened.timeline.run?.protocol !== "multi") return opened;
   } catch (error) {
     // A `LogError` is about an accompanying file such as run.json, so rebuilding the index would
     // not help.
@@ -60,17 +63,23 @@ export async function openDropped(catalogue, dropped, name, progress = () => {})
   const files = await plainFiles(dropped);
   const logs = logsAmong(files.map((file) => file.name));
   const long = files.find((file) => logs.length === 1 && file.name === logs[0] && file.size > MEMORY_BYTES);
-  if (long === undefined) return openTexts(catalogue, await readFiles(files), name);
+  if (long === undefined) return openShort(catalogue, await readFiles(files), name);
   return openLong(catalogue, long, await readFiles(files.filter((file) => isCompanion(file.name))), name, progress);
 }
 
+/** Open a run of either protocol from the contents of its files. @param {Catalogue} catalogue @param {Map<string, string>} texts @param {string} name */
+async function openShort(catalogue, texts, name) {
+  const run = openFiles(catalogue, texts, name);
+  return run.lines.some(isMulti) ? (await loadMulti()).openLines(catalogue, run, texts, name) : openTexts(catalogue, texts, name, run);
+}
+
 /**
- * Open a run from the contents of its files.
+ * Open a single-decree run from the contents of its files.
  * @param {Catalogue} catalogue @param {Map<string, string>} texts by file @param {string} name
+ * @param {ReturnType<typeof openFiles>} [run] the parsed files
  * @returns {Opened}
  */
-export function openTexts(catalogue, texts, name) {
-  const run = openFiles(catalogue, texts, name);
+export function openTexts(catalogue, texts, name, run = openFiles(catalogue, texts, name)) {
   try {
     const timeline = buildTimeline(catalogue, run);
     timeline.core.merged = texts.get(MERGED);
@@ -86,6 +95,7 @@ export function openTexts(catalogue, texts, name) {
 
 /** @param {Catalogue} catalogue @param {File} log @param {Map<string, string>} given @param {string} name @param {Progress} progress */
 async function openLong(catalogue, log, given, name, progress) {
+  if (await startsAsMulti(log)) return (await loadMulti()).openFile(catalogue, log, given, name, progress);
   const index = decodeColumns(await madeIndex({ blob: log, name: log.name, catalogue, members: membersOf(runTable(given)) }, progress));
   if (index === null) throw new LogError(logWords.notIndexed);
   return withColumns(catalogue, index, given, name, (from, to) => log.slice(from, to).text());

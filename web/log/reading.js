@@ -1,7 +1,7 @@
 // Builds an index incrementally from the bytes of a log. Used by tests and by the worker that
 // indexes a dropped file.
 
-/** @import {Catalogue} from "./types.d.ts" */
+/** @import {Catalogue, Line} from "./types.d.ts" */
 
 import { LogError, parsed, refuseOverLimit } from "./files.js";
 import { Indexer } from "./indexer.js";
@@ -16,9 +16,15 @@ const NEWLINE = 10;
 const BLANK = 32;
 
 export class LogReader {
-  /** @param {Catalogue} catalogue @param {string} name of the file @param {string[]} members */
-  constructor(catalogue, name, members) {
+  /**
+   * @param {Catalogue} catalogue @param {string} name of the file @param {string[]} members
+   * @param {((line: Line, size: number) => void) | null} [add] takes each valid event and its size in bytes, instead of the indexer
+   */
+  constructor(catalogue, name, members, add = null) {
     this.name = name;
+    this.add = add;
+    /** The number of valid events so far. */
+    this.count = 0;
     this.indexer = new Indexer(catalogue, members);
     /** The number of the last line read. */
     this.number = 0;
@@ -47,7 +53,7 @@ export class LogReader {
     for (let from = 0; from < bytes.length; ) {
       const to = isAscii ? text.indexOf("\n", from) : bytes.indexOf(NEWLINE, from);
       const wrong = this.#line(isAscii ? text.slice(from, to) : this.#decoded(bytes.subarray(from, to)), to + 1 - from);
-      if (wrong !== null) throw new LogError(words.badLine(this.name, this.number, wrong, this.indexer.lines.count === 0));
+      if (wrong !== null) throw new LogError(words.badLine(this.name, this.number, wrong, this.count === 0));
       from = to + 1;
     }
   }
@@ -73,7 +79,8 @@ export class LogReader {
     const wrong = problem(this.indexer.catalogue, line);
     if (wrong !== null) return wrong;
     try {
-      const isShared = this.indexer.add(line, size + this.blank);
+      this.add?.(line, size + this.blank);
+      const isShared = this.add === null && this.indexer.add(line, size + this.blank);
       if (isShared) for (const byte of new TextEncoder().encode(`${row}\n`)) this.indexer.tables.sharedText.push({ byte });
     } catch (error) {
       if (error instanceof TooLarge) throw new LogError(words.badLine(this.name, this.number, error.message, false));
@@ -81,7 +88,13 @@ export class LogReader {
       throw new LogError(logWords.contradicts(this.name, this.number));
     }
     this.blank = 0;
+    this.count += 1;
     return null;
+  }
+
+  /** Read the text after the last newline. @returns {string | null} an error message if it is a truncated line */
+  finish() {
+    return this.rest.some((byte) => byte > BLANK) ? this.#line(this.#decoded(this.rest), this.rest.length) : null;
   }
 
   /**
@@ -92,7 +105,7 @@ export class LogReader {
   end(size, digest) {
     // Every complete line ends with a newline, so invalid text after the last one is a truncated
     // line.
-    const wrong = this.rest.some((byte) => byte > BLANK) ? this.#line(this.#decoded(this.rest), this.rest.length) : null;
+    const wrong = this.finish();
     const torn = wrong !== null;
     const { tables, clocks, events, nodes, ballots, values, quorums, members, nodeSpans, walls, steps } = this.indexer;
     if (tables.lines.count === 0) throw new LogError(torn ? words.badLine(this.name, 1, wrong, true) : words.emptyLog(this.name));

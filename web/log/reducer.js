@@ -103,7 +103,8 @@ const HANDLERS = {
     if (line.record !== "acceptor") return state;
     // Another implementation's log may omit `promised` if nothing was promised.
     const disk = { promised: line.promised ?? NO_BALLOT, accepted: line.accepted ?? null };
-    const memory = acceptorOf(state, line.instance, line.node).memory;
+    // Only a projected Multi-Paxos event has `memory`; see multi/project.js.
+    const memory = line.memory ?? acceptorOf(state, line.instance, line.node).memory;
     const next = withAcceptor(state, line.instance, line.node, { memory, disk });
     return accepted(next, line.instance, line.node, disk.accepted, id);
   },

@@ -170,6 +170,11 @@ export class Timeline {
     return source === null ? Promise.resolve("") : source.text(from, Math.min(to, this.length));
   }
 
+  /** The Multi-Paxos slot that this timeline shows, or null for a single-decree run. */
+  get multi() {
+    return this.core.multi;
+  }
+
   /** The `run_started` event, or null if there is none. */
   get run() {
     return this.core.run;

@@ -39,7 +39,8 @@ export function recipeOfForm(form) {
  * Return the recipe of the current run, or null if the sandbox cannot reproduce it.
  * @param {App} app @returns {Recipe | null}
  */
-export function recipeOf({ source, stories, recipe: known }) {
+export function recipeOf({ source, stories, recipe: known, timeline }) {
+  if (timeline?.multi) return null;
   if (source?.kind === "sandbox") return known;
   const story = source?.kind === "story" ? stories?.find((one) => one.name === source.name) : undefined;
   if (story === undefined) return null;

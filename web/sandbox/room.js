@@ -9,6 +9,7 @@
 
 import { restOf, withVerdict, withWhy } from "../log/timeline.js";
 import { openTexts } from "../log/open.js";
+import { loadMulti } from "../log/protocol.js";
 import { sentenceOf } from "../shell/acts.js";
 import { compareWith } from "../compare/acts.js";
 import { readVariants } from "../learn/list.js";
@@ -328,8 +329,10 @@ export function makeSandbox(acts, catalogue, give) {
     if (timeline === null) return;
     set({ busy: said.judging });
     try {
-      const lines = timeline.core.merged ?? (await timeline.text());
+      const { multi } = timeline;
+      const lines = timeline.core.merged ?? (await (multi?.run.log.blob() ?? timeline).text());
       const { verdict, why } = await (await engine()).judge(lines, meta);
+      if (multi !== null) return await (await loadMulti()).showVerdict(acts, multi.run, verdict, why);
       // Ignore the verdict if another run is shown by now.
       update((now) => (now.timeline === timeline ? { ...now, timeline: withWhy(withVerdict(timeline, verdict), why) } : now));
     } catch (error) {

@@ -99,8 +99,8 @@ async function make(what, acts) {
 /** @param {Acts} acts */
 async function makeLink(acts) {
   try {
-    const { source, cursor, instance } = acts.get();
-    const link = { text: await acts.link(), source, cursor, instance };
+    const { source, cursor, instance, timeline } = acts.get();
+    const link = { text: await acts.link(), source, cursor, instance: timeline?.multi?.slot ?? instance };
     acts.update(changed({ link, done: null, failed: false }));
   } catch (error) {
     acts.update(changed({ link: null, failed: true, done: error instanceof Error ? error.message : String(error) }));
@@ -108,8 +108,8 @@ async function makeLink(acts) {
 }
 
 /** Return the generated link if it still points to the current moment, or else null. @param {App} app @returns {string | null} */
-function linkNow({ share: { link }, source, cursor, instance, mode }) {
-  if (link === null || link.source !== source || link.instance !== instance) return null;
+function linkNow({ share: { link }, source, cursor, instance, mode, timeline }) {
+  if (link === null || link.source !== source || link.instance !== (timeline?.multi?.slot ?? instance)) return null;
   // A live run has the same link at every moment.
   return link.cursor === cursor || mode === "live" ? link.text : null;
 }
@@ -137,7 +137,7 @@ export function shareMenu(app, acts) {
   if (timeline === null) return html`<p class="muted">${words.nothingOpen}</p>`;
   return html`
     <div class="share">
-      <p class="muted">${words.moment(momentText(timeline, app.cursor))} ${words.about}</p>
+      <p class="muted">${words.moment(momentText(timeline, app.cursor))} ${words.about} ${timeline.multi?.words.exported(timeline.multi.name) ?? nothing}</p>
       <div class="share-parts">
         ${linkPart(app, acts)} ${ringPart(app, acts)} ${picturePart(app, acts)}
         <section class="share-formats" aria-labelledby="share-files">

@@ -12,6 +12,7 @@ const PART = 20_480;
 
 /** @param {App["source"]} source @param {Timeline} timeline @returns {Promise<BlobPart[]>} */
 export async function logOf(source, timeline) {
+  if (timeline.multi) return [timeline.multi.run.log.blob()];
   if (timeline.core.store === null || (source?.kind !== "run" && source?.kind !== "story")) return partsOf(timeline);
   // For a long run only the index is in memory, so fetch the log from its source.
   const served = await getIfThere(`${folderOf(source.kind, source.name)}/${MERGED}`).then((response) => response?.blob()).catch(() => null);

@@ -13,9 +13,9 @@ import { words } from "../words.js";
  * @property {() => App} get the present state
  * @property {(step: (app: App) => App) => void} update
  * @property {(at: number) => void} go to a moment, and stop playing
- * @property {(name: string, at?: string | number, instance?: number) => Promise<void>} openStory at an event's ID or index
+ * @property {(name: string, at?: string | number, instance?: number, slot?: string) => Promise<void>} openStory at an event's ID or index
  * @property {() => void} stay cancel any pending load and keep the current run
- * @property {(name: string, at?: string | number, instance?: number) => Promise<void>} openRun
+ * @property {(name: string, at?: string | number, instance?: number, slot?: string) => Promise<void>} openRun
  * @property {(recipe: Recipe, at?: string | number) => Promise<void>} openSandbox
  * @property {(step?: Step) => Promise<void>} fork copy the run into the sandbox, and apply a command at the cursor
  * @property {() => Promise<any>} engine the sandbox's engine, started on demand; an Error's message can be shown to the user

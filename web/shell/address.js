@@ -8,6 +8,7 @@ import { challengeField } from "../learn/challenges.js";
 import { bare, follow as learnFollow } from "../learn/index.js";
 import { learnHash } from "../learn/state.js";
 import { hashOf, momentHash, momentOf } from "../link.js";
+import { loadMulti } from "../log/protocol.js";
 import { packRecipe, unpackRecipe } from "../sandbox/recipe.js";
 import { recipeOfForm } from "../sandbox/recipes.js";
 import * as change from "../state.js";
@@ -72,7 +73,7 @@ export function makeAddress(acts, live, lists, welcome) {
   }
 
   /** @param {ReturnType<typeof momentOf>} moment @param {() => boolean} wanting whether this is still the latest request */
-  async function followed({ fields, kind, name, at, instance }, wanting) {
+  async function followed({ fields, kind, name, at, instance, slot }, wanting) {
     // Close the sheet of the previous run. A link to a comparison opens its own.
     update((now) => ({ ...now, sheet: null }));
     // A comparison may name any run in the list.
@@ -92,6 +93,11 @@ export function makeAddress(acts, live, lists, welcome) {
       return showFirst(wanting);
     }
     const { source, timeline } = get();
+    if (source?.kind === kind && source.name === name && timeline?.multi) {
+      acts.stay();
+      const [{ slotShown }, found] = await Promise.all([loadMulti(), timeline.multi.run.locate({ at, slot })]);
+      return wanting() ? update((now) => slotShown({ ...now, trouble: null, notice: found.notice }, found.timeline, found.at)) : undefined;
+    }
     if (source?.kind === kind && source.name === name && timeline !== null) {
       const place = at === undefined ? 0 : Math.max(timeline.at(at), 0);
       acts.stay();
@@ -101,11 +107,11 @@ export function makeAddress(acts, live, lists, welcome) {
     if (kind === "run") await lists().runs;
     if (!wanting()) return;
     const open = kind === "run" ? acts.openRun : acts.openStory;
-    await open(name, at, instance);
+    await open(name, at, instance, slot);
     if (!wanting()) return;
     const shown = get();
     if (shown.trouble !== null) return update((now) => ({ ...now, sheet: "runs" }));
-    if (at !== undefined && shown.timeline !== null && shown.timeline.at(at) < 0) update((now) => ({ ...now, notice: words.noSuchMoment(at) }));
+    if (at !== undefined && shown.timeline !== null && (shown.timeline.multi?.run.log.positionOf(at) ?? shown.timeline.at(at)) < 0) update((now) => ({ ...now, notice: words.noSuchMoment(at) }));
   }
 
   /**

@@ -109,7 +109,7 @@ export function makeCommands(acts, live, sandbox) {
       return step === null ? by.open("partition") : by.give(step);
     }
     if (app.node === null || !world.members.includes(app.node)) return acts.announce(said.chooseNode);
-    if (key === "propose") {
+    if (key === "propose" && !app.timeline?.multi) {
       update((now) => ({ ...now, panel: "do", command: { ...now.command, form: "propose" } }));
       void drawn().then(() => document.getElementById("command-value")?.focus());
     }
@@ -123,7 +123,7 @@ export function makeCommands(acts, live, sandbox) {
     if (selected >= 0) return html`<p>${narrate(timeline.catalogue, timeline.told(timeline.flight(selected).sent))}</p> ${sandbox.messageActs(app, selected)}`;
     if (node === null || !timeline.members.includes(node)) return nothing;
     const can = commanded(app);
-    if (can === null) return html`<p class="muted">${app.mode === "live" ? liveSaid.noToken : sandboxSaid.recordedHow}</p>`;
+    if (can === null) return html`<p class="muted">${app.mode === "live" ? liveSaid.noToken : (timeline.multi?.words.noSandbox ?? sandboxSaid.recordedHow)}</p>`;
     const { world, by } = can;
     // The panel has the same buttons.
     if (by === act && app.details && app.panel === "do") return nothing;
@@ -194,7 +194,7 @@ function worldOf(app) {
     const { members = [], commands = [], world = "local", instances = {}, faults = [] } = info;
     return {
       ...{ members, real: world === "docker", kind: world ?? "local", instances: Object.keys(instances), manual: false },
-      knows: (verb) => commands.includes(verb),
+      knows: (verb) => commands.includes(verb) && !(verb === "propose" && app.timeline?.multi),
       faults: faults.map(asFault),
     };
   }
@@ -267,6 +267,7 @@ function brokenHere(app, acts) {
 
 /** @param {App} app @param {ReturnType<typeof import("../sandbox/room.js").makeSandbox>} sandbox @param {Acts} acts */
 function recorded(app, sandbox, acts) {
+  if (app.timeline?.multi) return html`<div class="commands"><p>${sandboxSaid.recorded}</p><p class="muted small">${app.timeline.multi.words.noSandbox}</p></div>`;
   const can = recipeOf(app) !== null;
   const at = app.timeline?.nameOf(Math.max(app.cursor, 0)) ?? "EVENT";
   return html`

@@ -49,12 +49,14 @@ export function makeOpener({ get, update }, catalogue) {
     const kept = (/** @type {App} */ now) => (now.timeline === null || now.sheet === "runs" ? now.sheet : null);
     update((now) => ({ ...now, playing: false, sheet: kept(now), busy: words.loading(what), progress: 0, trouble: null }));
     try {
-      const read = await load();
+      const loaded = await load();
+      const slot = await loaded.timeline.multi?.run.locate(moment ?? {});
+      const read = slot === undefined ? loaded : { ...loaded, timeline: slot.timeline, notice: slot.notice ?? loaded.notice };
       // A newer request has superseded this one.
       if (ticket !== latest) return;
       const source = { kind, name: read.name };
       update((now) => {
-        const opened = change.opened(now, { ...read, source }, moment);
+        const opened = change.opened(now, { ...read, source }, slot ?? moment);
         // If the user has switched mode meanwhile, stay there and save this run for their return.
         return change.tabOf(now.mode) === tab ? opened : change.modeChanged(opened, change.tabOf(now.mode));
       });
@@ -66,12 +68,12 @@ export function makeOpener({ get, update }, catalogue) {
   }
 
   /** @type {import("./acts.js").Acts["openRun"]} */
-  async function openRun(name, at, instance) {
-    await show(name, () => load("run", name), "run", { at, instance });
+  async function openRun(name, at, instance, slot) {
+    await show(name, () => load("run", name), "run", { at, instance, slot });
     void explain(name);
   }
   /** @type {import("./acts.js").Acts["openStory"]} */
-  const openStory = (name, at, instance) => show(name, () => load("story", name), "story", { at, instance });
+  const openStory = (name, at, instance, slot) => show(name, () => load("story", name), "story", { at, instance, slot });
 
   /**
    * Ask the server for explanations if the run's folder has no why.json, as in older runs. The run is
@@ -81,7 +83,7 @@ export function makeOpener({ get, update }, catalogue) {
   async function explain(name) {
     const { source, timeline, runs } = get();
     const entry = runs?.find((one) => one.run === name);
-    if (timeline === null || source?.kind !== "run" || source.name !== name) return;
+    if (timeline === null || timeline.multi !== null || source?.kind !== "run" || source.name !== name) return;
     if (entry?.bytes === undefined || entry.bytes > MEMORY_BYTES || entry.files.includes("why.json")) return;
     // The page works without explanations, so ignore a failure.
     const why = await getJson(`${folderOf("run", name)}/why.json`).catch(() => null);

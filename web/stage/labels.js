@@ -28,7 +28,7 @@ export function measured(rows, font, pin = 0) {
 }
 
 /** A value, shortened for a label. @param {Value} value @param {Geometry} geo */
-export const valueIn = (value, { small }) => shortText(value, small ? 8 : 12);
+export const valueIn = (value, { small, batches }) => shortText(value, (small ? 8 : 12) + (batches ? 4 : 0));
 
 /** The CSS class that sets `--of-value`. @param {Timeline} timeline @param {Value | null | undefined} value */
 export const colourOf = (timeline, value) => (value == null ? "" : `sv${styleOf(timeline.values, value).index}`);

@@ -29,7 +29,7 @@ export function drawResults(timeline, cursor, instance, view, geo) {
   const { shown, more } = otherResults(timeline, cursor, instance);
   const end = right.x + right.width / 2;
   return svg`<g class="results">
-    ${line("instance", said.instance(instance), 0.8, font * 1.2)}
+    ${line("instance", timeline.multi?.title ?? said.instance(instance), 0.8, font * 1.2)}
     ${
       first === undefined
         ? svg`<g class="result-empty">${line("minor", said.nothingChosen, 2.2, font)}</g>`

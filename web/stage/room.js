@@ -69,7 +69,7 @@ export function makeStage(store, acts, player, commands) {
     const { clientWidth: width, clientHeight: height } = element;
     // The first render creates the element, so it may have no size yet.
     if (Math.min(width, height) < LEAST_PX) return;
-    geo = geometry(width, height, timeline.lanes);
+    geo = { ...geometry(width, height, timeline.lanes), batches: timeline.multi !== null };
     element.setAttribute("viewBox", `0 0 ${width} ${height}`);
     const scene = sceneFor(app, geo, { ms, now }, { isManual: commands.waits, expanded });
     if (scene.count === null) expanded = false;

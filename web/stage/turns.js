@@ -91,7 +91,7 @@ function found(timeline, instance, after) {
       .map(({ at, kind, yours }) => ({ ...turn(at, kind), yours })),
     ...steps.flatMap((at, step) => (at <= after || stepTexts[step] === "" ? [] : [turn(at, "step", stepTexts[step])])),
   ];
-  return turns.sort((one, other) => one.at - other.at || weight(one) - weight(other));
+  return (timeline.multi?.turns(turns, after) ?? turns).sort((one, other) => one.at - other.at || weight(one) - weight(other));
 }
 
 /** @param {Turn} turn */
@@ -135,10 +135,15 @@ function withStops(timeline, turns, settled) {
 
 /** The broadcast that follows each kind of turn. @type {Record<string, string>} */
 const SENDS = { propose: "prepare_sent", quorum: "accept_sent", yield: "accept_sent", learned: "learn_sent" };
+/** In a Multi-Paxos slot, phase 1 precedes the proposal. @type {Record<string, string>} */
+const SLOT_SENDS = { prepare: "prepare_sent", propose: "accept_sent" };
+
+/** Return the event of the broadcast that follows a kind of turn. @param {Timeline} timeline @param {string} kind @returns {string | undefined} */
+export const broadcastOf = (timeline, kind) => (timeline.multi ? SLOT_SENDS : SENDS)[kind];
 
 /** Return the last event of the broadcast that follows a turn, or -1. @param {Timeline} timeline @param {Turn} turn @param {number} next the event of the next turn */
 function sending(timeline, { kind, at }, next) {
-  const event = SENDS[kind];
+  const event = broadcastOf(timeline, kind);
   const node = timeline.nodeOf(at);
   let last = -1;
   for (let line = at; event !== undefined && line < Math.min(next, at + REACH); line += 1) {
@@ -173,7 +178,7 @@ export function toldOf(app, turn) {
 /** @param {Pick<App, "timeline" | "instance" | "mode">} app @param {Turn} turn @returns {Told} */
 function tell(app, turn) {
   const timeline = /** @type {Timeline} */ (app.timeline);
-  const facts = factsOf(timeline, turn);
+  const facts = Object.assign(factsOf(timeline, turn), timeline.multi?.facts(turn));
   // A sandbox or a live cluster is idle until the user gives a command.
   if (turn.at < 0) facts.idle = (app.mode === "sandbox" || app.mode === "live") && turnsOf(app).length === 1;
   const { kinds, numbers } = timeline.catalogue.turns;

@@ -32,14 +32,15 @@ import { stage as said } from "./words.js";
 
 /**
  * @param {App} app @param {StageActs} act
- * @param {{aside: unknown, menu: unknown, controls: unknown, hint: string, beside: unknown}} more
- *   `aside` replaces the caption, `menu` opens at the selection, `controls` are below the ring, `hint` is below the buttons, and `beside` is at the bottom
+ * @param {{picker: unknown, aside: unknown, menu: unknown, controls: unknown, hint: string, beside: unknown}} more
+ *   `picker` selects a Multi-Paxos slot, `aside` replaces the caption, `menu` opens at the selection, `controls` are below the ring, `hint` is below the buttons, and `beside` is at the bottom
  */
-export function stage(app, act, { aside, menu, controls, hint, beside }) {
+export function stage(app, act, { picker, aside, menu, controls, hint, beside }) {
   return html`
     <section class="show" aria-label=${said.label}>
       <div class="ring">
         <svg id="ring" role="group" aria-label=${words.ringLabel} @pointerdown=${act.down} @keydown=${entered}></svg>
+        ${picker}
         ${menu === nothing ? nothing : html`<div id="at" class="at" role="dialog" aria-label=${said.commands} tabindex="-1">${menu}</div>`}
         ${controls}
       </div>
@@ -71,7 +72,7 @@ function sentence(app, act, hint) {
   const last = place === turns.length - 1 && app.cursor >= turns[place].rest;
   // A sandbox or a live cluster has nothing to play until the user gives a command.
   const own = app.mode === "live" || app.mode === "sandbox";
-  const asks = place === 0 && predict && !own;
+  const asks = place === 0 && predict && !own && (timeline.multi === null || timeline.multi.run.log.rankOf(timeline.multi.slot) === 0);
   return html`
     <p class="say" id="say" aria-live="polite"><span>${parting(app, timeline.members) ?? styledParts(timeline, told.parts)}</span></p>
     <div class="go" ?hidden=${own && turns.length === 1}>

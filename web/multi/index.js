@@ -1,0 +1,10 @@
+// The entry point for Multi-Paxos runs. `loadMulti` in log/protocol.js imports it on demand.
+
+export { grown, showVerdict, startRun } from "./growing.js";
+export { openFile, openLines } from "./open.js";
+export { slotShown } from "./picker.js";
+
+const link = document.createElement("link");
+link.rel = "stylesheet";
+link.href = new URL("./multi.css", import.meta.url).href;
+document.head.append(link);

@@ -1,0 +1,184 @@
+// The real events of a Multi-Paxos run, indexed by slot. An event's *position* is its index in this
+// log. The index is built in one pass and grows with a live run. Finding the events of a slot takes
+// time in proportion to their number, plus the number of faults and ballots.
+
+/** @import {Line} from "../log/types.d.ts" */
+
+import { NO_BALLOT, lineId, rowOf } from "../log/lines.js";
+import { countWhile } from "../log/lists.js";
+import { Names } from "../log/names.js";
+
+/** The events that concern the cluster as a whole, and mean the same under both protocols. */
+export const CLUSTER_EVENTS = new Set([
+  "run_started", "node_started", "node_ready", "node_stopped", "tail_cut", "failpoint_hit", "power_lost", "node_exited",
+  "gate_changed", "fault_applied", "fault_undone", "run_finished", "log_closed",
+]);
+const PHASE_ONE = /^multi_(?:prepare|promise)_/;
+const OF_ONE_SLOT = /^(?:multi_(?:accept|accepted|nack)_|slot_)/;
+/** Events of a long log that are at most this far apart are read together. */
+const READ_GAP_BYTES = 1 << 16;
+
+export class MultiLog {
+  /** @param {Blob | null} [file] a long log, from which events are read on demand; null to keep all in memory */
+  constructor(file = null) {
+    this.file = file;
+    this.length = 0;
+    /** The position of each event ID. */
+    this.names = new Names();
+    /** The slots that have events, in ascending order. @type {number[]} */
+    this.slots = [];
+    /** The positions of each slot's own events, in no particular order. @type {Map<number, number[]>} */
+    this.bySlot = new Map();
+    /** The position of each slot's first event, in log order. @type {{at: number, slot: number}[]} */
+    this.openings = [];
+    /** The Prepare and Promise events of each ballot, and the lowest slot that they cover. @type {Map<string, {slot: number, positions: number[]}>} */
+    this.ballots = new Map();
+    /** The events that concern every slot: faults, restarts, snapshots and new promises on disk. @type {number[]} */
+    this.shared = [];
+    /** The positions of the `step_started` events. @type {number[]} */
+    this.steps = [];
+    /** The events that drop, hold or release a message, by the position of its send. @type {Map<number, number[]>} */
+    this.fates = new Map();
+    /** The events that are always in memory, by position. @type {Map<number, Line>} */
+    this.kept = new Map();
+    /** The byte offset in `file` of each event, and of the end of the last. */
+    this.offsets = [0];
+    /** Each node's highest promise on disk. @type {Map<string, string>} */
+    this.promised = new Map();
+    /** The last message that each node received. @type {Map<string, {at: number, cause: string}>} */
+    this.received = new Map();
+  }
+
+  /** Add the next event. @param {Line} line @param {number} [end] the offset in `file` at which it ends */
+  add(line, end = 0) {
+    const at = this.length;
+    this.length += 1;
+    this.names.set(`${line.node}/${line.incarnation}`, line.seq, at);
+    const isShared = this.#isShared(line);
+    if (isShared) this.shared.push(at);
+    if (this.file !== null) this.offsets.push(end);
+    if (this.file === null || isShared || PHASE_ONE.test(line.event)) this.kept.set(at, line);
+    this.#index(line, at);
+  }
+
+  /** @param {Line} line */
+  #isShared({ event, node, promised }) {
+    if (event === "multi_recovered") this.promised.set(node, promised);
+    if (event !== "multi_persisted" && event !== "checkpoint_persisted") {
+      return CLUSTER_EVENTS.has(event) || event === "multi_recovered" || event === "snapshot_installed";
+    }
+    const before = this.promised.get(node) ?? NO_BALLOT;
+    this.promised.set(node, promised);
+    return before !== promised;
+  }
+
+  /** @param {Line} line @param {number} at */
+  #index(line, at) {
+    const { event, node, slot } = line;
+    if (event.endsWith("_received")) this.received.set(node, { at, cause: line.cause });
+    if (OF_ONE_SLOT.test(event) || (event === "multi_persisted" && line.accepted !== null)) this.#own(slot, at);
+    else if (event === "checkpoint_persisted") for (const pair of line.accepted) this.#own(pair.slot, at);
+    else if (event === "step_started") this.steps.push(at);
+    else if (PHASE_ONE.test(event) || event === "leader_elected") {
+      const ballot = this.ballots.get(line.ballot) ?? { slot, positions: /** @type {number[]} */ ([]) };
+      ballot.slot = Math.min(ballot.slot, slot);
+      ballot.positions.push(at);
+      this.ballots.set(line.ballot, ballot);
+    } else if (typeof line.message === "string") {
+      const sent = this.names.get(line.message);
+      this.fates.set(sent, [...(this.fates.get(sent) ?? []), at]);
+    }
+    if (event !== "slot_learned" || line.learned_from === undefined) return;
+    // The message that informed this node belongs to the slot too, even if it is a later slot's Accept.
+    const sent = this.names.get(line.learned_from);
+    const received = this.received.get(node);
+    if (sent >= 0) this.#own(slot, sent);
+    if (received !== undefined && received.cause === line.learned_from) this.#own(slot, received.at);
+  }
+
+  /** @param {number} slot @param {number} at */
+  #own(slot, at) {
+    const positions = this.bySlot.get(slot);
+    if (positions !== undefined) return void positions.push(at);
+    this.bySlot.set(slot, [at]);
+    this.slots.splice(this.rankOf(slot), 0, slot);
+    this.openings.push({ at, slot });
+  }
+
+  /** Count the slots below a slot, which is its index in `slots`. @param {number} slot */
+  rankOf(slot) {
+    return countWhile(this.slots.length, (index) => this.slots[index] < slot);
+  }
+
+  /** Return the slot that was opened last at a position, or else the first slot. @param {number} at */
+  slotAt(at) {
+    return this.openings[Math.max(this.#openedBy(at) - 1, 0)]?.slot ?? 1;
+  }
+
+  /** @param {number} at */
+  #openedBy(at) {
+    return countWhile(this.openings.length, (index) => this.openings[index].at <= at);
+  }
+
+  /**
+   * Return the positions at which a slot and its neighbours in time were opened, and that of its last event.
+   * @param {number} slot
+   */
+  spanOf(slot) {
+    const own = this.bySlot.get(slot) ?? [];
+    const opened = own[0] ?? Infinity;
+    const count = this.#openedBy(opened);
+    const previous = this.openings[count - 2]?.at ?? -1;
+    return { previous, opened, next: this.openings[count]?.at ?? Infinity, last: own.reduce((one, other) => Math.max(one, other), -1) };
+  }
+
+  /** Return the positions of all events that may concern a slot, in log order. @param {number} slot */
+  positionsOf(slot) {
+    const { previous, opened, next } = this.spanOf(slot);
+    const stepsBy = (/** @type {number} */ at) => countWhile(this.steps.length, (index) => this.steps[index] <= at);
+    // A scenario's step belongs to the next slot that is opened. The last slot gets the remaining steps.
+    const steps = this.steps.slice(stepsBy(previous), stepsBy(next === Infinity ? next : opened));
+    const phaseOne = [...this.ballots.values()].filter((ballot) => ballot.slot <= slot).flatMap(({ positions }) => positions);
+    const messages = [...(this.bySlot.get(slot) ?? []), ...phaseOne];
+    return inOrder([...this.shared, ...steps, ...messages, ...messages.flatMap((at) => this.fates.get(at) ?? [])]);
+  }
+
+  /** Return an event that is in memory. Without `file`, all are. @param {number} at */
+  event(at) {
+    return /** @type {Line} */ (this.kept.get(at));
+  }
+
+  /** Return the events at these positions. @param {number[]} positions in log order @returns {Promise<Line[]>} */
+  async read(positions) {
+    const { file, offsets } = this;
+    /** @type {number[][]} */
+    const groups = [];
+    for (const at of positions.filter((one) => !this.kept.has(one))) {
+      const group = groups.at(-1);
+      if (group !== undefined && offsets[at] - offsets[group[group.length - 1] + 1] <= READ_GAP_BYTES) group.push(at);
+      else groups.push([at]);
+    }
+    /** @type {Map<number, Line>} */
+    const found = new Map();
+    const decoder = new TextDecoder();
+    for (const group of groups) {
+      const start = offsets[group[0]];
+      const bytes = new Uint8Array(await /** @type {Blob} */ (file).slice(start, offsets[group[group.length - 1] + 1]).arrayBuffer());
+      for (const at of group) found.set(at, JSON.parse(decoder.decode(bytes.subarray(offsets[at] - start, offsets[at + 1] - start))));
+    }
+    return positions.map((at) => found.get(at) ?? this.event(at));
+  }
+
+  /** Return the position of an event, given as an ID or in full, or -1. @param {any} event untrusted */
+  positionOf(event) {
+    return this.names.get(typeof event === "string" ? event : lineId(event ?? {}));
+  }
+
+  /** Return the whole log as JSON lines. */
+  blob() {
+    return this.file ?? new Blob([...this.kept.values()].map(rowOf));
+  }
+}
+
+/** Sort positions and remove duplicates. @param {number[]} positions */
+export const inOrder = (positions) => [...new Set(positions)].sort((one, other) => one - other);

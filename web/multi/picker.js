@@ -1,0 +1,80 @@
+// The slot picker in the ring's top right corner, and the actions that select a slot.
+
+/** @import {App} from "../state.js" */
+/** @import {Acts} from "../shell/acts.js" */
+/** @import {Timeline} from "../log/timeline.js" */
+/** @import {SlotView} from "./run.js" */
+
+import { LogError } from "../log/files.js";
+import * as change from "../state.js";
+import { html, nothing } from "../vendor/lit-html/lit-html.js";
+import { parseSlot, slotName } from "./slots.js";
+import { multiWords as words } from "./words.js";
+
+/** The slot that is being loaded, so that a second click goes on from it. @type {{slot: number} | null} */
+let pending = null;
+
+/** Show another timeline of the same run. @param {App} app @param {Timeline} timeline @param {number} cursor @returns {App} */
+export function slotShown(app, timeline, cursor) {
+  return change.moved(change.narrowed({ ...app, timeline, cursor, playing: false }, 0), cursor);
+}
+
+/**
+ * Select a slot of the run that is shown. A live run is no longer followed afterwards.
+ * @param {Pick<Acts, "get" | "update" | "trouble">} acts @param {number} slot
+ * @param {number} [position] the moment to show, as a position in the real log; by default the slot's first violation or Accept
+ */
+export async function selectSlot({ get, update, trouble }, slot, position) {
+  const run = get().timeline?.multi?.run;
+  if (run === undefined) return;
+  const request = { slot };
+  pending = request;
+  try {
+    const timeline = await run.open(slot);
+    const view = /** @type {SlotView} */ (timeline.multi);
+    const cursor = position === undefined ? view.firstCursor(timeline) : view.cursorAt(position);
+    if (pending !== request || get().timeline?.multi?.run !== run) return;
+    update((now) => slotShown(now.mode === "live" ? { ...now, live: { ...now.live, following: false } } : now, timeline, cursor));
+  } catch (error) {
+    if (!(error instanceof LogError)) throw error;
+    trouble(error.message);
+  } finally {
+    if (pending === request) pending = null;
+  }
+}
+
+/** @param {SlotView} view @param {Acts} acts */
+export function slotPicker(view, acts) {
+  const { log, findings } = view.run;
+  const { slots } = log;
+  if (slots.length === 0) return nothing;
+  const rank = log.rankOf(view.slot);
+  // The page may be drawn less often than it is clicked, so start from the current state.
+  const step = (/** @type {number} */ by) => {
+    const slot = slots[log.rankOf(pending?.slot ?? acts.get().timeline?.multi?.slot ?? view.slot) + by];
+    if (slot !== undefined) void selectSlot(acts, slot);
+  };
+  const entered = (/** @type {Event} */ event) => {
+    const field = /** @type {HTMLInputElement} */ (event.target);
+    const [name, slot] = [field.value, parseSlot(field.value)];
+    if (slot !== null && log.bySlot.has(slot)) return void selectSlot(acts, slot);
+    field.value = view.name;
+    acts.announce(words.noSuchSlot(name));
+  };
+  const last = slotName(slots[slots.length - 1]);
+  const [first] = findings;
+  // aria-disabled, because a disabled button would lose the keyboard focus.
+  return html`
+    <div class="slot-picker" role="group" aria-label=${words.picker}>
+      <div>
+        <button aria-label=${words.previous} title=${words.previous} aria-disabled=${rank === 0} @click=${() => step(-1)}>‹</button>
+        <input id="slot" type="text" inputmode="decimal" autocomplete="off" maxlength="16" size=${Math.max(last.length, 2)} aria-label=${words.slot} .value=${view.name} @change=${entered} />
+        <span class="muted">${words.of(last)}</span>
+        <button aria-label=${words.next} title=${words.next} aria-disabled=${rank >= slots.length - 1} @click=${() => step(1)}>›</button>
+      </div>
+      ${first === undefined || first.slot === view.slot
+        ? nothing
+        : html`<button class="link slot-violation" @click=${() => void selectSlot(acts, first.slot)}>${words.violationIn(slotName(first.slot))}</button>`}
+    </div>
+  `;
+}

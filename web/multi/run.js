@@ -1,0 +1,218 @@
+// A Multi-Paxos run, and the view of one of its slots. The rest of the web UI sees an ordinary
+// `Timeline` of the slot's projected events, whose `multi` property is the `SlotView`.
+
+/** @import {Catalogue, Line} from "../log/types.d.ts" */
+/** @import {Timeline} from "../log/timeline.js" */
+/** @import {Turn} from "../stage/turns.js" */
+/** @import {MultiLog} from "./log.js" */
+
+import { LogError, membersOf } from "../log/files.js";
+import { equal, lineId } from "../log/lines.js";
+import { countWhile, remembering } from "../log/lists.js";
+import { narrate } from "../log/narration.js";
+import { buildTimeline, extended, withVerdict, withWhy } from "../log/timeline.js";
+import { turnsOf } from "../stage/turns.js";
+import { batchNamer } from "./batches.js";
+import { inOrder } from "./log.js";
+import { slotPicker } from "./picker.js";
+import { NOTE, noteOf, project } from "./project.js";
+import { instanceOfSlot, parseSlot, slotName } from "./slots.js";
+import { CAPTIONS, SENTENCES, multiWords as words } from "./words.js";
+
+/** @typedef {{slot: number, at: number, evidence: number[], entry: any}} Finding a violation with its slot and the positions of its events; `entry` is from verdict.json */
+
+const FAULTS = new Set(["kill", "restart", "pause", "resume", "wall", "heal"]);
+
+/** @param {any} value @returns {any[]} */
+const list = (value) => (Array.isArray(value) ? value : []);
+
+/** Return the catalogue for projected events. */
+const slotCatalogue = remembering((/** @type {Catalogue} */ catalogue) => {
+  const sentences = Object.entries(SENTENCES).map(([event, say]) => [event, { ...catalogue.events[event], say }]);
+  const captions = Object.entries(CAPTIONS).map(([kind, own]) => [kind, [...own, ...(catalogue.turns.kinds[kind] ?? [])]]);
+  const note = { means: "", by: "node", level: "detail", fields: { text: "text" }, say: [{ text: "{text}" }] };
+  return /** @type {Catalogue} */ ({
+    ...catalogue,
+    events: { ...catalogue.events, ...Object.fromEntries(sentences), [NOTE]: note },
+    turns: { ...catalogue.turns, kinds: { ...catalogue.turns.kinds, ...Object.fromEntries(captions) } },
+  });
+});
+
+export class MultiRun {
+  /** @param {Catalogue} catalogue @param {MultiLog} log @param {any} meta the contents of run.json, or null */
+  constructor(catalogue, log, meta) {
+    this.catalogue = catalogue;
+    this.log = log;
+    this.members = membersOf(meta);
+    /** The contents of verdict.json, or null. @type {any} */
+    this.verdict = null;
+    /** The contents of why.json, or null. @type {any} */
+    this.why = null;
+    /** The violations, in log order. @type {Finding[]} */
+    this.findings = [];
+    /** The data of the latency chart. @type {Timeline["core"]["latency"]} */
+    this.latency = null;
+  }
+
+  /** Set the checker's results, which are untrusted. @param {any} verdict @param {any} why */
+  judge(verdict, why) {
+    const { log } = this;
+    this.verdict = verdict ?? null;
+    this.why = why ?? null;
+    const findings = list(verdict?.violations).map((entry) => {
+      const evidence = list(entry?.events).map((event) => log.positionOf(event));
+      const named = log.positionOf(entry?.at);
+      const at = named >= 0 ? named : evidence.reduce((one, other) => Math.max(one, other), -1);
+      // A violation of linearizability has no slot, so it is shown with the slot that was opened last.
+      const slot = [entry?.slot, entry?.instance].find((one) => log.bySlot.has(one)) ?? log.slotAt(at);
+      return { slot, at, evidence: [at, ...evidence].filter((one) => one >= 0), entry };
+    });
+    this.findings = findings.sort((one, other) => one.at - other.at);
+  }
+
+  /** Return the violations that a slot's view shows: its own, and the first of each rule in the run. @param {number} slot */
+  findingsFor(slot) {
+    const firsts = new Set(new Map(this.findings.toReversed().map((finding) => [finding.entry?.rule, finding])).values());
+    return this.findings.filter((finding) => finding.slot === slot || firsts.has(finding));
+  }
+
+  /** @param {number} slot */
+  #positions(slot) {
+    // The first event is always included, because a timeline cannot be empty.
+    return inOrder([0, ...this.log.positionsOf(slot), ...this.findingsFor(slot).flatMap(({ evidence }) => evidence)]);
+  }
+
+  /** Build the timeline of a slot. @param {number} slot */
+  async open(slot) {
+    const positions = this.#positions(slot);
+    const lines = await this.log.read(positions).catch(() => Promise.reject(new LogError(words.unreadable)));
+    return this.#timeline(slot, positions, lines, null);
+  }
+
+  /**
+   * Build the timeline of a slot of a log that is in memory.
+   * @param {number} slot @param {Timeline | null} [shown] is extended if it is a prefix of the result, and must not be used afterwards
+   */
+  openNow(slot, shown = null) {
+    const positions = this.#positions(slot);
+    return this.#timeline(slot, positions, positions.map((at) => this.log.event(at)), shown);
+  }
+
+  /** @param {number} slot @param {number[]} positions @param {Line[]} real @param {Timeline | null} shown @returns {Timeline} */
+  #timeline(slot, positions, real, shown) {
+    const findings = this.findingsFor(slot);
+    const cited = new Set([0, ...findings.flatMap(({ evidence }) => evidence)]);
+    const events = project(real, slot, batchNamer(real)).flatMap((projected, index) => {
+      const line = projected ?? (cited.has(positions[index]) ? noteOf(real[index]) : null);
+      if (line?.event === NOTE) line.text = narrate(this.catalogue, line.real);
+      return line === null ? [] : [{ line, real: real[index], at: positions[index] }];
+    });
+    const lines = events.map(({ line }) => line);
+    const before = shown?.multi?.slot === slot ? shown.multi.events : null;
+    const timeline =
+      shown !== null && before?.every(({ line }, index) => equal(line, lines[index]))
+        ? extended(shown, lines.slice(before.length))
+        : buildTimeline(slotCatalogue(this.catalogue), { lines, meta: { members: this.members }, verdict: null });
+    const view = new SlotView(this, slot, events, findings);
+    timeline.core.multi = view;
+    timeline.core.latency = this.latency;
+    const whys = list(this.why?.whys).filter((entry) => (entry?.slot ?? entry?.instance ?? slot) === slot);
+    return withWhy(withVerdict(timeline, view.verdict()), { whys });
+  }
+
+  /**
+   * Find what a link shows. Without a slot, that is the slot of its event, or else of the first
+   * violation, or else the first slot.
+   * @param {{at?: string | number, slot?: string}} moment
+   * @returns {Promise<{timeline: Timeline, at: number, notice: string | null}>}
+   */
+  async locate({ at, slot: name }) {
+    const { log } = this;
+    const asked = parseSlot(name ?? "") ?? 0;
+    const position = typeof at === "string" ? log.positionOf(at) : -1;
+    const [event] = position < 0 ? [] : await log.read([position]);
+    const ofEvent = event === undefined ? undefined : log.bySlot.has(event.slot) ? event.slot : log.slotAt(position);
+    const exists = log.bySlot.has(asked);
+    const timeline = await this.open(exists ? asked : (ofEvent ?? this.findings[0]?.slot ?? log.slots[0] ?? 1));
+    const view = /** @type {SlotView} */ (timeline.multi);
+    const isStart = name === undefined && this.findings.length === 0;
+    const cursor = position >= 0 ? view.cursorAt(position) : isStart ? 0 : view.firstCursor(timeline);
+    return { timeline, at: cursor, notice: name === undefined || exists || log.slots.length === 0 ? null : words.noSuchSlot(name) };
+  }
+}
+
+export class SlotView {
+  words = words;
+  picker = slotPicker;
+
+  /**
+   * @param {MultiRun} run @param {number} slot
+   * @param {{line: Line, real: Line, at: number}[]} events by cursor: the projected event, the real one and its position
+   * @param {Finding[]} findings
+   */
+  constructor(run, slot, events, findings) {
+    this.run = run;
+    this.slot = slot;
+    this.name = slotName(slot);
+    this.title = words.slotTitle(this.name);
+    this.events = events;
+    this.findings = findings;
+  }
+
+  /** Return the position in the real log of the event at a cursor. @param {number} cursor */
+  positionAt(cursor) {
+    return this.events[cursor]?.at ?? -1;
+  }
+
+  /** Return the cursor of this slot's last event at or before a position in the real log. @param {number} position */
+  cursorAt(position) {
+    return Math.max(countWhile(this.events.length, (index) => this.events[index].at <= position) - 1, 0);
+  }
+
+  /** Return where the slot opens: at its first violation, or else at its first Accept. @param {Timeline} timeline */
+  firstCursor(timeline) {
+    const finding = this.findings.find(({ slot, at }) => slot === this.slot && at >= 0);
+    if (finding !== undefined) return this.cursorAt(finding.at);
+    return turnsOf({ timeline, instance: 0 }).find(({ kind }) => kind === "propose")?.rest ?? 0;
+  }
+
+  /** Return the run's verdict, with its violations in terms of the projected events. */
+  verdict() {
+    const { verdict, log } = this.run;
+    if (verdict === null) return null;
+    const projected = new Map(this.events.map(({ line, at }) => [at, line]));
+    const violations = this.findings.map(({ slot, at, entry }) => {
+      const isOwn = slot === this.slot;
+      const events = list(entry?.events).map((event) => (isOwn ? projected.get(log.positionOf(event)) : undefined) ?? event);
+      const line = projected.get(at);
+      return { ...entry, instance: isOwn ? instanceOfSlot(slot) : null, events, at: line === undefined ? null : lineId(line) };
+    });
+    const checked = Number.isInteger(verdict.line_count) ? this.cursorAt(verdict.line_count - 1) + 1 : null;
+    return { ...verdict, violations, line_count: checked };
+  }
+
+  /**
+   * Adapt the key moments: add each Prepare, and drop the faults that belong to other slots.
+   * @param {Turn[]} turns @param {number} after only moments after this cursor are added @returns {Turn[]}
+   */
+  turns(turns, after) {
+    const { previous, next, last } = this.run.log.spanOf(this.slot);
+    const isNear = (/** @type {number} */ at) => at > previous && at <= Math.max(next, last);
+    const firsts = new Map(this.events.flatMap(({ line }, at) => (line.event === "prepare_sent" ? [/** @type {const} */ ([line.ballot, at])] : [])).reverse());
+    const prepares = [...firsts.values()].filter((at) => at > after).map((at) => ({ at, kind: "prepare", say: "", rest: at }));
+    return [...turns.filter(({ kind, at }) => !FAULTS.has(kind) || isNear(this.positionAt(at))), ...prepares];
+  }
+
+  /** Return the facts that the captions of a slot need, besides the usual ones. @param {Turn} turn */
+  facts({ kind, at }) {
+    const common = { slot: this.name, empty: this.run.log.slots.length === 0 };
+    if (at < 0) return common;
+    const { line, real, at: position } = this.events[at];
+    if (kind === "prepare") return { ...common, ballot: line.ballot, first: slotName(real.slot) };
+    if (kind === "propose") return { ...common, ballot: line.ballot, origin: line.origin };
+    if (kind !== "violation") return { ...common, informed: line.informed };
+    const finding = this.findings.find((one) => one.at === position);
+    const elsewhere = finding === undefined || finding.slot === this.slot ? null : slotName(finding.slot);
+    return { ...common, elsewhere, of_log: /^L\d/.test(String(finding?.entry?.rule)) };
+  }
+}

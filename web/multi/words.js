@@ -1,0 +1,134 @@
+// The texts for Multi-Paxos runs, and the captions and sentences that replace the catalogue's in a slot.
+
+/** @import {Sentence, TurnEntry} from "../log/types.d.ts" */
+
+export const multiWords = {
+  noOp: "no-op",
+  slot: "Slot",
+  /** @param {string} name */
+  slotTitle: (name) => `Slot ${name}`,
+  picker: "Slot of the replicated log",
+  previous: "Previous slot",
+  next: "Next slot",
+  /** @param {string} last */
+  of: (last) => `of ${last}`,
+  /** @param {string} name */
+  violationIn: (name) => `Violation in slot ${name}`,
+  /** @param {string} name */
+  noSuchSlot: (name) => `This run has no slot ${name}.`,
+  unreadable: "The log can no longer be read. Open it again.",
+  noSandbox: "The sandbox and the model checker cannot continue a Multi-Paxos run.",
+  noComparison: "Multi-Paxos runs cannot be compared.",
+  /** @param {string} name */
+  exported: (name) => `The log and the scenario cover the whole run; the other files show slot ${name} only.`,
+  opened: "it opens this slot for {value}",
+};
+
+/** Captions that are tried before the catalogue's, by kind of key moment. @type {Record<string, TurnEntry[]>} */
+export const CAPTIONS = {
+  start: [
+    {
+      when: { empty: true },
+      text: "The replicated log is empty: no command has been proposed yet.",
+      label: "start",
+      why: "The nodes wait for a client's command, such as a put. The leader then proposes it in the first slot.",
+    },
+    {
+      text: "{All} nodes must agree on the commands in slot {slot}.",
+      label: "start",
+      why: "Each slot of the replicated log is one instance of Paxos, and its value is a batch of commands. Every node applies the slots in order.",
+    },
+  ],
+  prepare: [
+    {
+      text: "{node} sends Prepare({ballot}) for all slots from {first} on.",
+      label: "Prepare {ballot}",
+      why: "Phase 1 runs once for all later slots. After that, the leader needs only phase 2 for each slot.",
+    },
+  ],
+  quorum: [
+    {
+      when: { reported_by: "*" },
+      text: "{node} has a Promise from {have} of {all}, and {reported_by} reports {value} in slot {slot}.",
+      label: "majority",
+      why: "Each Promise reports what its acceptor has accepted in every slot that the Prepare covers. Any two majorities share an acceptor, so a batch that may be chosen cannot be missed.",
+    },
+    {
+      text: "{node} has Promise({ballot}) from {have} of {all}: a majority for slot {slot}.",
+      label: "majority",
+      why: "A majority of Promises makes {node} the leader. It may send Accept in this and later slots until a higher ballot is promised.",
+    },
+  ],
+  propose: [
+    {
+      when: { origin: "reported" },
+      text: "{node} proposes {value} again in slot {slot}, because it may be chosen.",
+      label: "Accept {value}",
+      why: "A Promise reported a batch in this slot. A new leader must propose the one with the highest ballot.",
+    },
+    {
+      when: { origin: "gap" },
+      text: "{node} fills the gap in slot {slot} with a {value}.",
+      label: "Accept {value}",
+      why: "A leader proposes an empty batch where no Promise reported one, because later slots cannot be applied until this slot is chosen.",
+    },
+    {
+      text: "The leader {node} proposes {value} in slot {slot}.",
+      label: "Accept {value}",
+      why: "It sends Accept({ballot}) at once, because its phase 1 covered this slot. A batch is named after its first command; +3 means three more.",
+    },
+  ],
+  chosen: [
+    {
+      when: { by_word: false },
+      text: "{Have} of {all} have {value} on disk: it is chosen in slot {slot}.",
+      label: "{value} chosen",
+      why: "A batch is chosen as soon as a majority has accepted it at one ballot. The leader finds out only when the Accepted replies arrive.",
+    },
+  ],
+  learned: [
+    { when: { informed: true }, text: "{node} learns from another node that {value} is chosen in slot {slot}.", label: "{node} learns" },
+    {
+      text: "{node} learns that {value} is chosen in slot {slot}.",
+      label: "{node} learns",
+      why: "It has counted Accepted from {have} of {all}. It informs the others with a Commit, which may travel in a later slot's Accept. The ring draws that message as Learn.",
+    },
+  ],
+  all_learned: [
+    {
+      text: "Now every node has learned that slot {slot} holds {value}.",
+      label: "all learned",
+      why: "The slot can never change. A node applies it to its store after all earlier slots.",
+    },
+  ],
+  violation: [
+    { when: { rule: "linearizable" }, text: "The clients' results are not linearizable.", label: "not linearizable", why: "No order of the operations explains all results and respects real time." },
+    { when: { elsewhere: "*" }, text: "A rule ({rule}) is violated in another slot: {elsewhere}.", label: "violation in slot {elsewhere}" },
+    { when: { of_log: true }, text: "Rule {rule} of the replicated log is violated in slot {slot}.", label: "{rule} violated" },
+  ],
+};
+
+/** Sentences that replace the catalogue's, by projected event. @type {Record<string, Sentence[]>} */
+export const SENTENCES = {
+  propose_received: [
+    { when: { origin: "reported" }, text: "{node} proposes {value} again in this slot, because it may be chosen." },
+    { when: { origin: "gap" }, text: "{node} fills this slot with a no-op." },
+    { text: "{node} proposes {value} in this slot." },
+  ],
+  prepare_sent: [{ text: "{node} sends Prepare({ballot}) to {to}; it covers this slot and all later ones." }],
+  promise_sent: [
+    { when: { accepted: null }, text: "{node} sends Promise({ballot}) to {to} and reports nothing in this slot." },
+    { text: "{node} sends Promise({ballot}) to {to} and reports {accepted.value} at {accepted.ballot} in this slot." },
+  ],
+  learn_sent: [
+    { when: { carrier: "accept" }, text: "{node} informs {to} that {value} is chosen, in the Accept of another slot." },
+    { when: { carrier: "commit" }, text: "{node} informs {to} that {value} is chosen, with a Commit." },
+    { text: "{node} sends {to} the chosen batch {value}, to help it catch up." },
+  ],
+  learn_received: [{ text: "{node} is informed by {source} that {value} is chosen." }],
+  value_learned: [
+    { when: { informed: true }, text: "{node} learns from another node that {value} is chosen in this slot." },
+    { text: "{node} learns that {value} is chosen in this slot: {acceptors} accepted it at {ballot}." },
+  ],
+  node_ready: [{ text: "{node} is ready." }],
+};
