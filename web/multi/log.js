@@ -43,6 +43,10 @@ export class MultiLog {
     this.kept = new Map();
     /** The byte offset in `file` of each event, and of the end of the last. */
     this.offsets = [0];
+    /** The range and number of the events of each incarnation, by node and incarnation. @type {Map<string, {node: string, first: number, last: number, count: number}>} */
+    this.parts = new Map();
+    /** The IDs of the events that occur more than once. @type {string[]} */
+    this.repeated = [];
     /** Each node's highest promise on disk. @type {Map<string, string>} */
     this.promised = new Map();
     /** The last message that each node received. @type {Map<string, {at: number, cause: string}>} */
@@ -53,12 +57,22 @@ export class MultiLog {
   add(line, end = 0) {
     const at = this.length;
     this.length += 1;
-    this.names.set(`${line.node}/${line.incarnation}`, line.seq, at);
+    this.#name(line, at);
     const isShared = this.#isShared(line);
     if (isShared) this.shared.push(at);
     if (this.file !== null) this.offsets.push(end);
     if (this.file === null || isShared || PHASE_ONE.test(line.event)) this.kept.set(at, line);
     this.#index(line, at);
+  }
+
+  /** @param {Line} line @param {number} at */
+  #name(line, at) {
+    const { node, incarnation, seq } = line;
+    const start = `${node}/${incarnation}`;
+    const part = this.parts.get(start) ?? { node, first: seq, last: seq - 1, count: 0 };
+    if (seq <= part.last && this.names.get(lineId(line)) >= 0) this.repeated.push(lineId(line));
+    else this.parts.set(start, { node, first: Math.min(part.first, seq), last: Math.max(part.last, seq), count: part.count + 1 });
+    this.names.set(start, seq, at);
   }
 
   /** @param {Line} line */

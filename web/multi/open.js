@@ -47,5 +47,17 @@ async function opened(catalogue, log, torn, files, name) {
   run.judge(companion(files, "verdict.json"), companion(files, "why.json"));
   run.latency = readLatency(files.get(LATENCY));
   const { timeline } = await run.locate({});
-  return { name, timeline, notice: torn ? words.tornLog : null, meta };
+  return { name, timeline, notice: [...(torn ? [words.tornLog] : []), ...gapNotices(log)].join(" ") || null, meta };
+}
+
+/** Return messages about missing and duplicate events, if there are any. @param {MultiLog} log */
+function gapNotices({ parts, names, repeated }) {
+  const twice = repeated.length === 0 ? [] : [words.twice(repeated.length, repeated[0])];
+  const holed = [...parts].map(([start, part]) => ({ ...part, start, lacks: part.last - part.first + 1 - part.count })).filter(({ lacks }) => lacks > 0);
+  if (holed.length === 0) return twice;
+  const { start, first } = holed[0];
+  let seq = first;
+  while (names.get(`${start}/${seq}`) >= 0) seq += 1;
+  const missing = holed.reduce((sum, { lacks }) => sum + lacks, 0);
+  return [words.gap(missing, [...new Set(holed.map(({ node }) => node))], `${start}/${seq}`), ...twice];
 }

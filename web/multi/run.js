@@ -203,6 +203,13 @@ export class SlotView {
     return [...turns.filter(({ kind, at }) => !FAULTS.has(kind) || isNear(this.positionAt(at))), ...prepares];
   }
 
+  /** Return sentences about what the verdict covers: its size, and the parts that were not checked. */
+  scope() {
+    const { slots, operations, not_checked } = this.run.verdict ?? {};
+    const size = Number.isInteger(slots) && Number.isInteger(operations) ? [words.checked(slots, operations)] : [];
+    return [...size, ...list(not_checked).map((one) => words.notChecked(list(one?.rules).join(", "), String(one?.reason)))];
+  }
+
   /** Return the facts that the captions of a slot need, besides the usual ones. @param {Turn} turn */
   facts({ kind, at }) {
     const common = { slot: this.name, empty: this.run.log.slots.length === 0 };

@@ -16,6 +16,10 @@ export const multiWords = {
   violationIn: (name) => `Violation in slot ${name}`,
   /** @param {string} name */
   noSuchSlot: (name) => `This run has no slot ${name}.`,
+  /** @param {number} slots @param {number} operations */
+  checked: (slots, operations) => `The verdict covers the whole run. Slots: ${slots.toLocaleString("en")}. Operations checked for linearizability: ${operations.toLocaleString("en")}.`,
+  /** @param {string} rules @param {string} reason */
+  notChecked: (rules, reason) => `Not fully checked (${rules}): ${reason}`,
   unreadable: "The log can no longer be read. Open it again.",
   noSandbox: "The sandbox and the model checker cannot continue a Multi-Paxos run.",
   noComparison: "Multi-Paxos runs cannot be compared.",

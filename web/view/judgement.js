@@ -129,6 +129,7 @@ function judged(app, timeline, verdict, acts) {
       })}
     </ul>
     <p class="small muted">${over || verdict.unjudged > 0 ? words.verdictSentence(verdict.verdict, verdict.rules.length, verdict.events, verdict.unjudged) : words.upToHere}</p>
+    ${timeline.multi?.scope().map((sentence) => html`<p class="small muted">${sentence}</p>`)}
     ${app.mode === "live" && verdict.lines !== null ? html`<p class="small muted">${words.judgedSoFar(timeline.multi?.run.verdict.line_count ?? verdict.lines, timeline.multi?.run.log.length ?? timeline.length)}</p>` : nothing}
     ${unknown(verdict)} ${over ? expectations(verdict, acts) : nothing}
   `;

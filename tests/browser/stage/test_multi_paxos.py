@@ -1,0 +1,151 @@
+"""A Multi-Paxos run opens slot by slot: recorded, dropped, long, exported and live."""
+
+import json
+import re
+
+import pytest
+from playwright.sync_api import expect
+
+from orchestrator.web import static_site
+from tests.browser.live.test_violations_and_untrusted_text import going, judge
+from tests.browser.shell.test_static_site import served
+from tests.support.web.multi_runs import steady, violating, with_gap, with_second_epoch
+from tests.support.web.page import MARKUP, choose, drop, visiting
+from tests.support.web.sandbox import nothing_ran
+from tests.support.web.server import serving, text_of, write_run
+
+VISIT = {"details": False, "reduced_motion": "reduce"}
+
+
+@pytest.fixture(scope="module")
+def logs(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("logs")
+    write_run(folder, "gap", with_gap())
+    write_run(folder, "broken", violating("no-sessions")[0])
+    return folder
+
+
+@pytest.fixture(scope="module")
+def address(logs):
+    with serving(logs) as url:
+        yield url
+
+
+def expect_slot(page, name):
+    expect(page.locator("#ring .instance")).to_have_text(f"Slot {name}")
+    expect(page.locator("#slot")).to_have_value(name)
+
+
+def enter_slot(page, name):
+    page.locator("#slot").fill(name)
+    page.locator("#slot").press("Enter")
+
+
+def test_the_picker_selects_slots_and_the_link_restores_them(visit):
+    page = visit("#run=gap")
+    expect_slot(page, "1")
+    page.get_by_role("button", name="Next slot").click()
+    expect(page.locator("#say")).to_have_text("n2 fills the gap in slot 2 with a no-op.")
+    page.get_by_role("button", name="Why?").click()
+    expect(page.locator(".more")).to_contain_text("empty batch")
+    expect(page.locator(".algorithm-rules .active")).to_have_attribute("data-rule", "2a")
+    enter_slot(page, "4")
+    expect(page.locator("#say")).to_contain_text("fruit=apple +3")
+    expect(page).to_have_url(re.compile(r"#run=gap&slot=4&at=n"))
+    page.reload()
+    expect(page.locator("#say")).to_contain_text("fruit=apple +3")
+    enter_slot(page, "99")
+    expect(page.locator(".toast")).to_have_text("This run has no slot 99.")
+    expect_slot(page, "4")
+    page.evaluate("location.hash = '#run=gap&slot=3'")
+    expect_slot(page, "3")
+
+
+def test_a_violation_opens_at_its_slot_with_the_runs_verdict(visit):
+    _, verdict = violating("no-sessions")
+    slots = {str(one["instance"]) for one in verdict["violations"]}
+    page = visit("#run=broken", details=True)
+    expect(page.locator(".verdict-sign")).to_have_class(re.compile("violated"))
+    slot = page.locator("#slot").input_value()
+    assert slot in slots
+    for rule in ("L1", "L2", "L3", "L4", "Linearizability"):
+        expect(page.locator(".rules")).to_contain_text(rule)
+    enter_slot(page, "1")
+    expect_slot(page, "1")
+    expect(page.locator(".run-bar .verdict-violated")).to_be_visible()
+    page.get_by_role("button", name=f"Violation in slot {slot}").click()
+    expect_slot(page, slot)
+
+
+def test_unsupported_tools_say_so_and_the_export_has_the_real_log(visit):
+    page = visit("#run=gap&slot=3", details=True)
+    page.locator("#tab-do").click()
+    expect(page.locator("#panel")).to_contain_text("cannot continue a Multi-Paxos run")
+    choose(page, "Export")
+    with page.expect_download() as download:
+        page.locator("[aria-describedby=share-log]").click()
+    assert download.value.path().read_text("utf-8") == text_of(with_gap())
+    choose(page, "Compare")
+    expect(page.locator(".compare")).to_contain_text("Multi-Paxos runs cannot be compared.")
+
+
+def test_dropped_logs_open_and_only_they_load_the_code(visit):
+    requests = []
+    page = visit("#story=basic", prepare=lambda tab: tab.on("request", requests.append))
+    assert [one.url for one in requests if "/multi/" in one.url] == []
+    drop(page, {"epochs.jsonl": text_of(with_second_epoch())})
+    enter_slot(page, "1.1")
+    expect_slot(page, "1.1")
+    drop(page, {"markup.jsonl": text_of(steady([MARKUP], key="<img src=x>").lines)})
+    expect_slot(page, "1")
+    enter_slot(page, "01")
+    expect(page.locator("#say")).to_contain_text("<img src=x>=<img")
+    nothing_ran(page)
+
+
+@pytest.mark.slow
+def test_a_long_log_opens_from_the_server(logs, visit):
+    lines = steady([f"{number}:{'x' * 30_000}" for number in range(170)]).lines
+    folder = write_run(logs, "long", lines)
+    assert (folder / "events.jsonl").stat().st_size > 5_000_000
+    table = json.loads((folder / "run.json").read_text("utf-8"))
+    (folder / "run.json").write_text(json.dumps(table | {"protocol": "multi"}), "utf-8")
+    page = visit("#run=long&slot=150")
+    expect(page.locator("#say")).to_contain_text("fruit=149:xxx")
+    page.get_by_role("button", name="Previous slot").click()
+    expect(page.locator("#say")).to_contain_text("fruit=148:xxx")
+
+
+@pytest.mark.slow
+def test_a_static_export_opens_the_run(logs, browser, tmp_path, monkeypatch):
+    monkeypatch.setattr(static_site.stories, "list_stories", list)
+    monkeypatch.setattr(static_site.stories, "stories_json", lambda: {"v": 1, "stories": []})
+    static_site.make_site(tmp_path / "site", logs, ["gap"])
+    with served(tmp_path / "site") as url, visiting(browser, url) as visit:
+        expect_slot(visit("#run=gap&slot=3"), "3")
+
+
+def test_a_live_run_follows_the_newest_slot_until_one_is_selected(browser, tmp_path):
+    lines = steady(["apple", "pear", "plum"]).lines
+    second, third = (
+        next(at for at, line in enumerate(lines) if line.get("slot") == slot) for slot in (2, 3)
+    )
+    with going(tmp_path, lines) as (site, run), visiting(browser, site.url) as visit:
+        run.bring(3)
+        page = visit(f"#live&token={site.token}", **VISIT)
+        expect(page.locator("#say")).to_contain_text("The replicated log is empty")
+        expect(page.locator("#tool-kill")).to_be_visible()
+        expect(page.locator("#tool-propose")).to_have_count(0)
+        run.bring(second)
+        expect(page.locator("#say")).to_contain_text("slot 1 holds fruit=apple")
+        run.bring(third)
+        expect_slot(page, "2")
+        page.get_by_role("button", name="Previous slot").click()
+        expect_slot(page, "1")
+        assert judge(run, lines) == []
+        run.bring(len(lines))
+        expect(page.locator(".slot-picker")).to_contain_text("of 3")
+        expect(page.locator(".verdict-sign")).to_contain_text("Safe so far")
+        expect_slot(page, "1")
+        page.keyboard.press("g")
+        expect_slot(page, "3")

@@ -1,0 +1,77 @@
+// Opens a Multi-Paxos log with the web UI's modules, and reports what each slot shows. Reads
+// {ask, text, verdict, ...} as JSON from standard input.
+import { readFileSync } from "node:fs";
+import { currentRule } from "../../../web/algorithm/current.js";
+import { openFiles } from "../../../web/log/files.js";
+import { narrate } from "../../../web/log/narration.js";
+import { stateAt } from "../../../web/log/timeline.js";
+import { toldOf, turnsOf } from "../../../web/stage/turns.js";
+
+// lit-html and the stage's modules look at the browser when they are loaded.
+globalThis.document ??= { createTreeWalker: () => ({}) };
+globalThis.matchMedia ??= () => ({ matches: false });
+const { batchNamer } = await import("../../../web/multi/batches.js");
+const { startRun } = await import("../../../web/multi/growing.js");
+const { openFile, openLines } = await import("../../../web/multi/open.js");
+const { project } = await import("../../../web/multi/project.js");
+const { parseSlot, slotName } = await import("../../../web/multi/slots.js");
+
+const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));
+const request = JSON.parse(readFileSync(0, "utf-8"));
+const files = new Map([["events.jsonl", request.text]]);
+if (request.verdict) files.set("verdict.json", JSON.stringify(request.verdict));
+
+const read = () => openFiles(catalogue, files, "run");
+const inMemory = () => openLines(catalogue, read(), files, "run");
+const fromFile = () => openFile(catalogue, new File([request.text], "events.jsonl"), files, "run", () => {});
+
+/** Values are put in brackets, because they are untrusted text. */
+const text = (parts) => parts.map((part) => (typeof part === "string" ? part : `[${part.value}]`)).join("");
+
+function shown(timeline) {
+  const app = { timeline, instance: 0, mode: "replay", playing: false };
+  const told = turnsOf(app).map((turn) => toldOf(app, turn));
+  const cursors = Array.from({ length: timeline.length }, (_, at) => at);
+  const [state] = Object.values(stateAt(timeline, timeline.length - 1).instances);
+  return {
+    captions: told.map(({ parts }) => text(parts)),
+    whys: told.map(({ why }) => text(why)),
+    sentences: cursors.map((at) => narrate(timeline.catalogue, timeline.told(at))),
+    rules: cursors.map((cursor) => currentRule({ ...app, cursor })?.rule ?? null),
+    ids: cursors.map((at) => timeline.nameOf(at)),
+    positions: cursors.map((at) => timeline.multi.positionAt(at)),
+    chosen: state?.chosen.map(({ value }) => value) ?? [],
+    violations: (timeline.verdict?.violations ?? []).map(({ rule, at }) => [rule, at < 0 ? null : timeline.nameOf(at)]),
+  };
+}
+
+async function bySlot(opened, describe) {
+  const { run } = (await opened).timeline.multi;
+  return Object.fromEntries(await Promise.all(run.log.slots.map(async (slot) => [slotName(slot), await describe(run, slot)])));
+}
+
+const ANSWERS = {
+  projected: () => bySlot(inMemory(), async ({ log }, slot) => project(await log.read(log.positionsOf(slot)), slot).filter(Boolean)),
+  slots: () => bySlot(inMemory(), async (run, slot) => shown(await run.open(slot))),
+  slotsOfFile: () => bySlot(fromFile(), async (run, slot) => shown(await run.open(slot))),
+  readCounts: () => bySlot(fromFile(), ({ log }, slot) => log.positionsOf(slot).length),
+  notices: async () => [(await inMemory()).notice, (await fromFile()).notice],
+  async located() {
+    const { timeline, at, notice } = await (await inMemory()).timeline.multi.run.locate(request.moment);
+    return { slot: timeline.multi.name, at: timeline.nameOf(at), notice };
+  },
+  grown() {
+    const { lines } = read();
+    const { run } = startRun(catalogue, lines.slice(0, 1), null, {}).multi;
+    let timeline = null;
+    for (const line of lines.slice(1)) {
+      run.log.add(line);
+      timeline = run.openNow(request.slot, timeline);
+      turnsOf({ timeline, instance: 0 });
+    }
+    return shown(timeline);
+  },
+  names: () => request.values.map(batchNamer(request.events)),
+  slotNames: () => request.names.map(parseSlot).map((slot) => (slot === null ? null : [slot, slotName(slot)])),
+};
+process.stdout.write(JSON.stringify(await ANSWERS[request.ask]()));

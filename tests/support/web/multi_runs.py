@@ -1,0 +1,50 @@
+"""Multi-Paxos logs for the web UI's tests."""
+
+from paxos._multi import effects, messages
+from paxos._multi.commands import Command
+from paxos.checker import check_lines
+from paxos.variants._multi import VARIANTS
+from tests.support.multi.cluster import Cluster, random_run
+
+
+def steady(values, key="fruit"):
+    """Return a cluster in which the leader n1 has put each value in a slot of its own."""
+    cluster = Cluster()
+    for value in values:
+        cluster.request(1, "put", key, value)
+        cluster.settle()
+    return cluster
+
+
+def with_gap():
+    """Return a log whose slots hold a put, a no-op, a reported put, and a batch of four."""
+    cluster = steady(["plum"])
+    cluster.request(1, "put", "fruit", "lost")
+    cluster.request(1, "put", "fruit", "pear")
+    cluster.deliver(cluster.take(messages.Accept, to=2, slot=3))
+    cluster.take()
+    cluster.kill(1)
+    batch = [Command(f"client-{n}", 1, "put", "fruit", "apple") for n in range(4)]
+    cluster.step(2, effects.Requested(tuple(batch)))
+    cluster.settle()
+    return cluster.lines
+
+
+def with_second_epoch():
+    """Return a log in which slot 2 admits a new disk, so that slot 1.1 follows."""
+    cluster = steady(["plum"])
+    cluster.replace_disk(3, "new")
+    cluster.request(1, "admit", "n3", "new", expected=0)
+    cluster.settle()
+    cluster.request(1, "put", "fruit", "fig")
+    cluster.settle()
+    return cluster.lines
+
+
+def violating(variant):
+    """Return the first random run of a broken variant that violates a rule, and its verdict."""
+    for seed in range(50):
+        lines = random_run(seed, VARIANTS[variant].replica).lines
+        if (verdict := check_lines(lines)).violations:
+            return lines, verdict.as_json()
+    raise AssertionError(f"no run of {variant} violates a rule")

@@ -1,0 +1,200 @@
+"""The web UI's index and projection of Multi-Paxos logs, run in Node.js."""
+
+import json
+from functools import cache
+
+import pytest
+
+from paxos.checker._multi.projection import project
+from paxos.checker._multi.survey import Survey
+from paxos.events import line_id, logged_value, narrate, problems
+from tests.support.multi.cluster import random_run
+from tests.support.web.multi_runs import steady, violating, with_gap, with_second_epoch
+from tests.support.web.nodejs import ask_node
+from tests.support.web.reducer import page
+from tests.support.web.server import text_of
+
+LOGS = {
+    "gap": with_gap,
+    "epochs": with_second_epoch,
+    "broken": lambda: violating("promise-one-slot")[0],
+    **{f"seed {seed}": lambda seed=seed: random_run(seed).lines for seed in range(4)},
+}
+PHASE_1 = {"prepare_sent", "prepare_received", "promise_sent", "promise_received"}
+COMPARED = ("event", "to", "source", "cause", "ballot", "value", "accepted", "acceptors")
+
+
+@cache
+def log(name):
+    return LOGS[name]()
+
+
+def ask(what, lines=(), **more):
+    return ask_node("multi.mjs", {"ask": what, "text": text_of(lines), **more})
+
+
+def essentials(events):
+    """Return the messages, new acceptances and learned values, which both projections have."""
+    found, on_disk = [], {}
+    for event in events:
+        kind = event["event"]
+        if kind in {"state_persisted", "state_recovered"}:
+            if event["accepted"] in (None, on_disk.get(event["node"])):
+                continue
+            on_disk[event["node"]] = event["accepted"]
+        elif kind.partition("_")[0] not in {"prepare", "promise", "accept", "accepted", "nack"}:
+            if kind != "value_learned":
+                continue
+        found.append({"id": line_id(event)} | {name: event.get(name) for name in COMPARED})
+    return found
+
+
+@pytest.mark.parametrize("name", LOGS)
+def test_the_port_agrees_with_the_checkers_projection(name):
+    lines, survey = log(name), Survey({})
+    for line in lines:
+        survey.add(line)
+    ported = ask("projected", lines)
+    assert len(ported) >= 3
+    for slot, events in ported.items():
+        epoch, _, number = slot.rpartition(".")
+        numbers = [int(epoch or 0) * 10**9 + int(number)]
+        [projection] = project(list(enumerate(lines)), numbers, survey)
+        expected = essentials(projection.events)
+        # Only the web UI keeps the elections that failed.
+        ids = {event["id"] for event in expected}
+        found = [
+            one for one in essentials(events) if one["event"] not in PHASE_1 or one["id"] in ids
+        ]
+        assert found == expected, slot
+
+
+@pytest.mark.parametrize("name", ["gap", "epochs", "seed 0"])
+def test_every_slot_has_complete_sentences_and_real_event_ids(name):
+    lines = log(name)
+    for slot in ask("slots", lines).values():
+        assert len(slot["chosen"]) == 1
+        assert slot["ids"] == [line_id(lines[at]) for at in slot["positions"]]
+        texts = " ".join(slot["captions"] + slot["whys"] + slot["sentences"])
+        assert not any(word in texts for word in ("…", "undefined", "{", "session"))
+
+
+def test_captions_tell_why_a_leader_proposes_each_batch():
+    slots = ask("slots", log("gap"))
+    assert slots["1"]["captions"] == [
+        "Three nodes must agree on the commands in slot 1.",
+        "n1 sends Prepare(1.n1) for all slots from 1 on.",
+        "n1 has Promise(1.n1) from two of three: a majority for slot 1.",
+        "The leader n1 proposes [fruit=plum] in slot 1.",
+        "Two of three have [fruit=plum] on disk: it is chosen in slot 1.",
+        "n1 learns that [fruit=plum] is chosen in slot 1.",
+        "Now every node has learned that slot 1 holds [fruit=plum].",
+    ]
+    assert "n2 fills the gap in slot 2 with a [no-op]." in slots["2"]["captions"]
+    again = "n2 proposes [fruit=pear] again in slot 3, because it may be chosen."
+    assert again in slots["3"]["captions"]
+    assert slots["4"]["chosen"] == ["fruit=apple +3"]
+    assert set(slots["1"]["rules"]) == {None, "1a", "1b", "2a", "2b", "learn"}
+
+
+def test_slots_of_later_epochs_have_two_numbers():
+    assert list(ask("slots", log("epochs"))) == ["1", "2", "1.1"]
+    names = ["17", "2.17", "2000000017", "", "-1", "1.2.3", "1e3"]
+    later = [2_000_000_017, "2.17"]
+    assert ask("slotNames", names=names) == [[17, "17"], later, later, None, None, None, None]
+
+
+def test_different_batches_get_different_names():
+    def batch(*commands):
+        return json.dumps([{"session": "s", "number": 1, "key": "k"} | one for one in commands])
+
+    put, get = {"op": "put", "value": "v"}, {"op": "get"}
+    long = batch(put | {"value": "x" * 300})
+    opened = {"event": "slot_opened", "value": logged_value(long), "commands": json.loads(long)}
+    names = {
+        "[]": "no-op",
+        batch(put, get): "k=v +1",
+        batch(put, put): "(2) k=v +1",
+        batch(get): "get k",
+        "[null]": "[null]",
+        "not JSON": "not JSON",
+    }
+    found = ask("names", values=[*names, opened["value"]], events=[opened])
+    assert found == [*names.values(), f"k={'x' * 15}…"]
+
+
+def test_a_log_that_is_read_from_its_file_shows_the_same():
+    lines = steady(["äpfel", "梨", "x" * 30_000, "plum"]).lines
+    assert ask("slotsOfFile", lines) == ask("slots", lines)
+
+
+def test_selecting_a_slot_reads_no_more_events_in_a_longer_log():
+    short, long = (ask("readCounts", steady(["v"] * count).lines) for count in (3, 60))
+    assert short["2"] == long["2"] == long["59"] < 60
+
+
+@pytest.mark.parametrize("slot", [1, 3])
+def test_a_log_that_grows_shows_the_same_as_a_complete_one(slot):
+    assert ask("grown", log("gap"), slot=slot) == ask("slots", log("gap"))[str(slot)]
+
+
+def test_missing_and_repeated_events_get_a_notice():
+    lines = log("gap")
+    own = [line for line in lines if line["node"] == "n3"]
+    assert ask("notices", lines) == [None, None]
+    for notice in ask("notices", [line for line in lines if line not in own[5:8]] + own[-1:]):
+        assert "3 events of n3 are missing" in notice
+        assert line_id(own[5]) in notice
+        assert line_id(own[-1]) in notice
+
+
+@pytest.mark.parametrize("variant", ["promise-one-slot", "no-sessions", "leader-reads-alone"])
+def test_a_run_opens_at_its_violation_and_every_slot_shows_it(variant):
+    lines, verdict = violating(variant)
+    order = [line_id(line) for line in lines]
+    first = min(verdict["violations"], key=lambda one: order.index(one["at"]))
+    located = ask("located", lines, verdict=verdict, moment={})
+    assert located["at"] == first["at"]
+    assert not first["instance"] or located["slot"] == str(first["instance"])
+    for slot in ask("slots", lines, verdict=verdict).values():
+        assert [first["rule"], first["at"]] in slot["violations"]
+
+
+def test_a_malformed_verdict_does_not_prevent_opening():
+    verdict = {"violations": [None, 7, {"at": 3, "events": [None, "x", {}], "instance": "2"}]}
+    assert ask("located", log("gap"), verdict=verdict, moment={})["slot"] == "1"
+
+
+def test_a_link_finds_the_slot_of_its_event_and_reports_an_unknown_slot():
+    lines = log("gap")
+    opened = line_id(next(one for one in lines if one.get("origin") == "reported"))
+    found = ask("located", lines, moment={"at": opened})
+    assert found == {"slot": "3", "at": opened, "notice": None}
+    assert ask("located", lines, moment={"slot": "99"})["notice"] == "This run has no slot 99."
+
+
+def test_validation_and_narration_of_the_new_events_agree_with_python():
+    samples = list({line["event"]: line for line in log("epochs") + log("seed 0")}.values())
+    for expected in (3, "it's", logged_value("x" * 300)):
+        invoked = {"operation": 1, "client": "c", "to": "n1", "op": "cas", "key": "a'\n"}
+        compared = {"value": "v", "compare": "value", "expected": expected}
+        header = {"v": 1, "node": "orchestrator", "incarnation": 1, "seq": 1, "at_ns": 0}
+        samples.append(header | {"event": "command_invoked"} | invoked | compared)
+    assert [text for _, text in page("narrate", samples)] == [narrate(one) for one in samples]
+    pair = {"slot": 1, "ballot": "1.n1", "value": "v"}
+    command = {"session": "s", "number": 1, "op": "cas", "key": "k"}
+    result = {"session": "s", "number": 1, "status": "ok", "revision": 1, "found": True}
+    entry = {"value": "v", "created": 1, "modified": 1, "version": 1}
+    changes = {
+        "slot": [0, -1, "1"],
+        "accepted": [[pair], [pair | {"slot": 0}], [pair | {"constructor": 1}], [{}], {}],
+        "commands": [[command | {"expected": one}] for one in (1, "v", None, [])],
+        "results": [[result | {"entry": one}] for one in (entry, {}, None)],
+    }
+    lines = [
+        line | {name: value}
+        for line in samples
+        for name in changes.keys() & line.keys()
+        for value in changes[name]
+    ]
+    assert [one is None for one in page("problem", lines)] == [not problems(one) for one in lines]
