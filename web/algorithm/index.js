@@ -89,7 +89,9 @@ function panel(app, bug, act) {
         </button>
         ${open
           ? html`<span class="algorithm-phases" aria-hidden="true">${RULES.map((rule) => html`<span class=${classes(rule)}>${words.rules[rule].phase || words.rules[rule].role}</span>`)}</span>
-              <button class="algorithm-python" aria-haspopup="dialog" @click=${() => act.show(current?.rule ?? bug?.rules[0] ?? RULES[0])}>${words.showPython}</button>`
+              ${app.timeline?.multi
+                ? nothing
+                : html`<button class="algorithm-python" aria-haspopup="dialog" @click=${() => act.show(current?.rule ?? bug?.rules[0] ?? RULES[0])}>${words.showPython}</button>`}`
           : nothing}
       </div>
       ${open

@@ -24,7 +24,7 @@ export const multiWords = {
   noSandbox: "The sandbox and the model checker cannot continue a Multi-Paxos run.",
   noComparison: "Multi-Paxos runs cannot be compared.",
   /** @param {string} name */
-  exported: (name) => `The log and the scenario cover the whole run; the other files show slot ${name} only.`,
+  exported: (name) => `The log covers the whole run; the other files show slot ${name} only.`,
   opened: "it opens this slot for {value}",
 };
 

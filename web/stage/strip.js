@@ -45,10 +45,12 @@ function point(app, turn, place, now, act) {
   const value = told.label.find((part) => typeof part !== "string");
   const colour = turn.kind === "violation" ? "bad" : turn.kind === "chosen" && value !== undefined ? `v${styleOf(timeline.values, value.value).index}` : "";
   const label = text(told.label);
+  // Only a Multi-Paxos slot has a separate moment for Prepare.
+  const sign = TURN_SIGNS[turn.kind === "prepare" ? "propose" : turn.kind];
   return html`
     <button aria-current=${place === now ? "step" : "false"} aria-label=${label === "" ? text(told.parts) : label} @click=${() => act.turn(turn)}>
       <svg class="sign" viewBox="-7.5 -7.5 15 15" aria-hidden="true">
-        ${TURN_SIGNS[turn.kind].parts.map((part) => svg`<path class="turn ${colour}${part.filled ? "" : "outline"}" d=${pathOf(part, 0, 0)} />`)}
+        ${sign.parts.map((part) => svg`<path class="turn ${colour}${part.filled ? "" : "outline"}" d=${pathOf(part, 0, 0)} />`)}
       </svg>
       <span class="turn-name">${label}</span>
     </button>

@@ -45,9 +45,9 @@ def test_the_picker_selects_slots_and_the_link_restores_them(visit):
     page = visit("#run=gap")
     expect_slot(page, "1")
     page.get_by_role("button", name="Next slot").click()
-    expect(page.locator("#say")).to_have_text("n2 fills the gap in slot 2 with a no-op.")
+    expect(page.locator("#say")).to_have_text("The leader n1 proposes fruit=lost in slot 2.")
     page.get_by_role("button", name="Why?").click()
-    expect(page.locator(".more")).to_contain_text("empty batch")
+    expect(page.locator(".more")).to_contain_text("its phase 1 covered this slot")
     expect(page.locator(".algorithm-rules .active")).to_have_attribute("data-rule", "2a")
     enter_slot(page, "4")
     expect(page.locator("#say")).to_contain_text("fruit=apple +3")
@@ -86,13 +86,20 @@ def test_unsupported_tools_say_so_and_the_export_has_the_real_log(visit):
         page.locator("[aria-describedby=share-log]").click()
     assert download.value.path().read_text("utf-8") == text_of(with_gap())
     choose(page, "Compare")
+    page.locator(".compare select").first.select_option(label="current run: gap")
     expect(page.locator(".compare")).to_contain_text("Multi-Paxos runs cannot be compared.")
 
 
 def test_dropped_logs_open_and_only_they_load_the_code(visit):
-    requests = []
-    page = visit("#story=basic", prepare=lambda tab: tab.on("request", requests.append))
-    assert [one.url for one in requests if "/multi/" in one.url] == []
+    urls = []
+
+    def record(tab):
+        tab.on("request", lambda request: urls.append(request.url))
+
+    page = visit("#story=basic", prepare=record)
+    expect(page.locator("#say")).to_be_visible()
+    assert any(url.endswith("/main.js") for url in urls)
+    assert [url for url in urls if "/multi/" in url] == []
     drop(page, {"epochs.jsonl": text_of(with_second_epoch())})
     enter_slot(page, "1.1")
     expect_slot(page, "1.1")
@@ -136,14 +143,14 @@ def test_a_live_run_follows_the_newest_slot_until_one_is_selected(browser, tmp_p
         expect(page.locator("#say")).to_contain_text("The replicated log is empty")
         expect(page.locator("#tool-kill")).to_be_visible()
         expect(page.locator("#tool-propose")).to_have_count(0)
-        run.bring(second)
+        run.bring(second - 3)
         expect(page.locator("#say")).to_contain_text("slot 1 holds fruit=apple")
-        run.bring(third)
+        run.bring(third - second)
         expect_slot(page, "2")
         page.get_by_role("button", name="Previous slot").click()
         expect_slot(page, "1")
         assert judge(run, lines) == []
-        run.bring(len(lines))
+        run.bring(len(lines) - third)
         expect(page.locator(".slot-picker")).to_contain_text("of 3")
         expect(page.locator(".verdict-sign")).to_contain_text("Safe so far")
         expect_slot(page, "1")
