@@ -133,6 +133,20 @@ _OF_KIND: dict[str, Any] = {
     "fault": {"sides": [["n1"], ["n2", "n3"]], "any": ["thing"]},
     "rules": [{"name": "slow", "action": "delay", "source": "n1", "delay_ms": 50}],
     "numbers": {"fruit": 3},
+    "slot": 4,
+    "pairs": [{"slot": 5, "ballot": "1.n1", "value": "[]"}],
+    "expected": "it's <b>old</b>",
+    "commands": [{"session": "s", "number": 1, "op": "put", "key": "it's\n", "value": "v"}] * 2,
+    "results": [
+        {
+            "session": "s",
+            "number": 1,
+            "status": "ok",
+            "revision": 2,
+            "found": True,
+            "repeated": True,
+        }
+    ],
     "object": {"any": ["thing"]},
 }
 

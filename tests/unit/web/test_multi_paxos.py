@@ -26,10 +26,12 @@ COMPARED = ("event", "to", "source", "cause", "ballot", "value", "accepted", "ac
 
 @cache
 def log(name):
+    """Return the events of a sample run."""
     return LOGS[name]()
 
 
 def ask(what, lines=(), **more):
+    """Return what the web UI's modules answer about a log."""
     return ask_node("multi.mjs", {"ask": what, "text": text_of(lines), **more})
 
 
@@ -42,15 +44,15 @@ def essentials(events):
             if event["accepted"] in (None, on_disk.get(event["node"])):
                 continue
             on_disk[event["node"]] = event["accepted"]
-        elif kind.partition("_")[0] not in {"prepare", "promise", "accept", "accepted", "nack"}:
-            if kind != "value_learned":
-                continue
+        elif not kind.startswith(("prepare", "promise", "accept", "nack", "value_learned")):
+            continue
         found.append({"id": line_id(event)} | {name: event.get(name) for name in COMPARED})
     return found
 
 
 @pytest.mark.parametrize("name", LOGS)
 def test_the_port_agrees_with_the_checkers_projection(name):
+    """Both have the same events, with the same IDs and fields, in the same order."""
     lines, survey = log(name), Survey({})
     for line in lines:
         survey.add(line)
@@ -71,6 +73,7 @@ def test_the_port_agrees_with_the_checkers_projection(name):
 
 @pytest.mark.parametrize("name", ["gap", "epochs", "seed 0"])
 def test_every_slot_has_complete_sentences_and_real_event_ids(name):
+    """No placeholder or raw batch is shown."""
     lines = log(name)
     for slot in ask("slots", lines).values():
         assert len(slot["chosen"]) == 1
@@ -80,6 +83,7 @@ def test_every_slot_has_complete_sentences_and_real_event_ids(name):
 
 
 def test_captions_tell_why_a_leader_proposes_each_batch():
+    """A batch comes from clients, from a Promise, or fills a gap."""
     slots = ask("slots", log("gap"))
     assert slots["1"]["captions"] == [
         "Three nodes must agree on the commands in slot 1.",
@@ -98,6 +102,7 @@ def test_captions_tell_why_a_leader_proposes_each_batch():
 
 
 def test_slots_of_later_epochs_have_two_numbers():
+    """A slot's full number is accepted too."""
     assert list(ask("slots", log("epochs"))) == ["1", "2", "1.1"]
     names = ["17", "2.17", "2000000017", "", "-1", "1.2.3", "1e3"]
     later = [2_000_000_017, "2.17"]
@@ -105,6 +110,8 @@ def test_slots_of_later_epochs_have_two_numbers():
 
 
 def test_different_batches_get_different_names():
+    """A long batch is named from its slot_opened event."""
+
     def batch(*commands):
         return json.dumps([{"session": "s", "number": 1, "key": "k"} | one for one in commands])
 
@@ -124,21 +131,25 @@ def test_different_batches_get_different_names():
 
 
 def test_a_log_that_is_read_from_its_file_shows_the_same():
+    """Offsets are in bytes, so text outside ASCII must not shift them."""
     lines = steady(["äpfel", "梨", "x" * 30_000, "plum"]).lines
     assert ask("slotsOfFile", lines) == ask("slots", lines)
 
 
 def test_selecting_a_slot_reads_no_more_events_in_a_longer_log():
+    """The cost of a slot does not depend on the number of slots."""
     short, long = (ask("readCounts", steady(["v"] * count).lines) for count in (3, 60))
     assert short["2"] == long["2"] == long["59"] < 60
 
 
 @pytest.mark.parametrize("slot", [1, 3])
 def test_a_log_that_grows_shows_the_same_as_a_complete_one(slot):
+    """Later events can add earlier ones to a slot, such as a Commit."""
     assert ask("grown", log("gap"), slot=slot) == ask("slots", log("gap"))[str(slot)]
 
 
 def test_missing_and_repeated_events_get_a_notice():
+    """This holds in memory and for a log that stays in its file."""
     lines = log("gap")
     own = [line for line in lines if line["node"] == "n3"]
     assert ask("notices", lines) == [None, None]
@@ -150,6 +161,7 @@ def test_missing_and_repeated_events_get_a_notice():
 
 @pytest.mark.parametrize("variant", ["promise-one-slot", "no-sessions", "leader-reads-alone"])
 def test_a_run_opens_at_its_violation_and_every_slot_shows_it(variant):
+    """This includes a violation that belongs to no slot."""
     lines, verdict = violating(variant)
     order = [line_id(line) for line in lines]
     first = min(verdict["violations"], key=lambda one: order.index(one["at"]))
@@ -161,11 +173,13 @@ def test_a_run_opens_at_its_violation_and_every_slot_shows_it(variant):
 
 
 def test_a_malformed_verdict_does_not_prevent_opening():
+    """verdict.json is untrusted."""
     verdict = {"violations": [None, 7, {"at": 3, "events": [None, "x", {}], "instance": "2"}]}
     assert ask("located", log("gap"), verdict=verdict, moment={})["slot"] == "1"
 
 
 def test_a_link_finds_the_slot_of_its_event_and_reports_an_unknown_slot():
+    """A link need not name the slot."""
     lines = log("gap")
     opened = line_id(next(one for one in lines if one.get("origin") == "reported"))
     found = ask("located", lines, moment={"at": opened})
@@ -174,6 +188,7 @@ def test_a_link_finds_the_slot_of_its_event_and_reports_an_unknown_slot():
 
 
 def test_validation_and_narration_of_the_new_events_agree_with_python():
+    """Both accept and reject the same nested fields."""
     samples = list({line["event"]: line for line in log("epochs") + log("seed 0")}.values())
     for expected in (3, "it's", logged_value("x" * 300)):
         invoked = {"operation": 1, "client": "c", "to": "n1", "op": "cas", "key": "a'\n"}
