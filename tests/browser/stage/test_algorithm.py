@@ -51,6 +51,7 @@ class TestPanel:
         assert dialog.locator("code").all_text_contents() == [one["source"] for one in rules["2a"]]
         assert_accessible(page)
         dialog.get_by_role("button", name="1b Acceptor").click()
+        expect(dialog.locator("code")).to_have_count(1)
         expect(dialog.locator("code")).to_contain_text("def on_prepare")
         expect(dialog.locator(".algorithm-diff")).to_have_count(0)
         # The stage's shortcuts are off while the dialog is open.
