@@ -3,6 +3,7 @@
 import contextlib
 import json
 import threading
+from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import IO, Any, Final
@@ -13,6 +14,8 @@ from orchestrator.utils.json_io import compact, indented
 from paxos.events import Line, closing_fields, encode, line_id
 
 _FROM_RUN_STARTED: Final = ("run", "scenario", "title", "world", "members", "settings")
+_OF_REQUEST: Final = ("to", "op", "key", "value", "compare", "expected", "session", "number")
+_OF_REPLY: Final = ("status", "revision", "found", "value", "reason")
 
 
 class StreamedLog:
@@ -20,10 +23,18 @@ class StreamedLog:
 
     Args:
         identity: a node's part of the run starts with the ``gate_changed`` that carries this text.
+        from_start: start with each node's first event instead.
+
+    Attributes:
+        counts: the number of the nodes' events so far, by type.
     """
 
-    def __init__(self, folder: Path, members: Sequence[str], identity: str) -> None:
+    def __init__(
+        self, folder: Path, members: Sequence[str], identity: str, *, from_start: bool = False
+    ) -> None:
         self.identity = identity
+        self.counts: Counter[str] = Counter()
+        self._from_start = from_start
         self._folder = folder
         self._members = members
         self._lock = threading.Lock()
@@ -59,13 +70,16 @@ class StreamedLog:
             self._started = line
         elif line["event"] in {"propose_invoked", "propose_completed"}:
             self._files["history"].write(compact(_history_entry(line)) + b"\n")
+        elif line["event"] in {"command_invoked", "command_completed"}:
+            self._files["history"].write(compact(_command_entry(line)) + b"\n")
 
     def _put_of_node(self, line: Line) -> None:
         node = line["node"]
         if node not in self._starts:
-            if line.get("identity") != self.identity:
+            if not self._from_start and line.get("identity") != self.identity:
                 return
             self._starts[node] = line["incarnation"], line["seq"]
+        self.counts[line["event"]] += 1
         self._lasts[node][line["incarnation"]] = line
         self._files[node].write(encode(line))
 
@@ -87,6 +101,8 @@ class StreamedLog:
             },
             "variant": self._started.get("variant"),
         }
+        if "protocol" in self._started:
+            table["protocol"] = self._started["protocol"]
         (self._folder / "run.json").write_text(indented(table) + "\n", encoding="utf-8")
         return closed
 
@@ -148,4 +164,16 @@ def _history_entry(line: Line) -> dict[str, Any]:
         "name": str(line["operation"]),
         "type": "invoked" if is_start else line["outcome"],
         **{name: line[name] for name in ("at_ns", "instance", *details)},
+    }
+
+
+def _command_entry(line: Line) -> dict[str, Any]:
+    """Return the entry of ``history.jsonl`` for the start or the end of a call to the store."""
+    is_start = line["event"] == "command_invoked"
+    details = _OF_REQUEST if is_start else _OF_REPLY
+    return {
+        "operation": line["operation"],
+        "name": str(line["operation"]),
+        "type": "invoked" if is_start else line["outcome"],
+        **{name: line[name] for name in ("at_ns", *details) if name in line},
     }

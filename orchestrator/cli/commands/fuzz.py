@@ -38,7 +38,7 @@ from orchestrator.utils.errors import LabError
     "--protocol",
     type=click.Choice(["single", "multi"]),
     default="single",
-    help="Fuzz single-decree Paxos (the default), or Multi-Paxos in the simulator.",
+    help="Fuzz single-decree Paxos (the default), or Multi-Paxos.",
 )
 @JSON
 def fuzz_command(
@@ -62,12 +62,12 @@ def fuzz_command(
     In the simulator, the first seed that violates a rule, or does not choose a value in time, is
     shrunk to the steps that the failure needs and saved as a scenario that reproduces it.
 
-    With --protocol multi, clients use the key-value store. A failing seed is shrunk and saved as a
-    run directory; to repeat seed N, give --seeds N..N.
+    With --protocol multi, clients use the key-value store. A failing simulated seed is shrunk and
+    saved as a run directory; to repeat seed N, give --seeds N..N.
 
-    With --world local or docker, clients propose on a throwaway cluster for --time seconds
-    (default: 30) while faults are injected. Then all faults are healed, every instance must be
-    decided, and the whole log is checked.
+    With --world local or docker, clients use a throwaway cluster for --time seconds (default: 30)
+    while faults are injected. Then all faults are healed, every instance must be decided (with
+    --protocol multi, every node must answer and catch up), and the whole log is checked.
     """
     from orchestrator.backends.topology import DEFAULT_NODE_COUNT  # noqa: PLC0415
     from orchestrator.utils.paths import Places  # noqa: PLC0415
@@ -79,10 +79,6 @@ def fuzz_command(
         raise LabError(f"--time must be a finite number of seconds, not {seconds}")
     if protocol == "multi":
         _refuse({"recover": recover or None}, "single-decree Paxos", "leave out one of the two")
-        if world in {"local", "docker"}:
-            raise LabError(
-                f"Multi-Paxos is fuzzed only in the simulator; leave out --world {world}"
-            )
     if world in {"local", "docker"}:
         _refuse(
             {"seeds": seeds, "jobs": jobs, "scheduler": scheduler, "recover": recover or None},
@@ -102,6 +98,7 @@ def fuzz_command(
             int(nodes or DEFAULT_NODE_COUNT),
             clients or options.DEFAULT_CLIENT_COUNT,
             variant,
+            protocol=protocol,
         )
         sys.exit(command.run_real_fuzz(chosen, Places.from_environment(), as_json=as_json))
     _refuse(

@@ -1,6 +1,7 @@
 """Random faults on real nodes: ``paxos-lab fuzz --world local`` and ``--world docker``.
 
 ``plan`` derives the faults from a seed, and ``injector`` applies them. ``workload`` decides what
-a client requests, and ``clients`` runs the clients. ``runner`` combines them into one run, and
-``command`` starts the cluster, has the log checked and prints the ``summary``.
+a client requests (``kv_workload`` for Multi-Paxos), and ``clients`` runs the clients. ``runner``
+combines them into one run, and ``command`` starts the cluster, has the log checked and prints
+the ``summary``.
 """

@@ -37,9 +37,10 @@ def run_real_fuzz(options: Options, places: Places, *, as_json: bool) -> int:
     Raises:
         LabError: there is no such variant, or the cluster cannot be started.
     """
-    parts_of(options.variant)
+    parts_of(options.variant, protocol=options.protocol)
     console = make_console(stderr=as_json)
     nodes = "containers" if options.world == "docker" else "local processes"
+    nodes += " that run Multi-Paxos" if options.is_multi else ""
     paragraph(
         console,
         f"Seed {options.seed}: {options.seconds:g} s of random faults on {options.node_count} "
@@ -95,7 +96,9 @@ def _record(
 def _start_cluster(options: Options, places: Places, stack: contextlib.ExitStack) -> Cluster:
     """Start nodes with new disks. Closing ``stack`` stops them and deletes the disks."""
     # Without `faults`, correct nodes in containers would have the names and volumes of `make up`.
-    unsafe = Unsafe(variant=options.variant or "", faults=True, apart="fuzz")
+    unsafe = Unsafe(
+        variant=options.variant or "", faults=True, apart="fuzz", protocol=options.protocol
+    )
     if options.world == "local":
         local = LocalCluster(places, options.node_count, unsafe, keeps_disks=False)
         stack.callback(local.close)

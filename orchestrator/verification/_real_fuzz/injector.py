@@ -5,6 +5,7 @@ from typing import Final
 
 from orchestrator.results._latency import FaultSpan
 from orchestrator.verification._real_fuzz.plan import CRASHES, Fault, Step
+from paxos._multi.messages import KINDS as MULTI_KINDS
 from paxos.lab.faults import Faults
 from paxos.lab.world import World
 from paxos.scenario.model import Cut, GateRule
@@ -31,6 +32,7 @@ class Injector:
         self.spans: list[FaultSpan] = []
         self._world = world
         self._clock = clock
+        self._messages = _MESSAGES if world._kv is None else tuple(MULTI_KINDS.values())
         self._faults = Faults(world)
         self._active: dict[Fault, float] = {}
 
@@ -89,7 +91,7 @@ class Injector:
             case "cut_one_way":
                 faults.rule(GateRule("cut", name, nodes, others))
             case _:
-                faults.rule(_message_rule(fault))
+                faults.rule(_message_rule(fault, self._messages))
 
     def _heal(self, fault: Fault) -> None:
         if fault.kind in CRASHES:
@@ -104,12 +106,12 @@ def _name(fault: Fault) -> str:
     return f"fault-{fault.number}"
 
 
-def _message_rule(fault: Fault) -> GateRule:
+def _message_rule(fault: Fault, kinds: tuple[str, ...]) -> GateRule:
     return GateRule(
         fault.kind,
         _name(fault),
         sources=fault.nodes,
-        kinds=_MESSAGES,
+        kinds=kinds,
         percent=0 if fault.kind == "delay" else _PERCENT,
         delay_most_ms=_DELAY_MOST_MS if fault.kind in {"delay", "reorder"} else 0,
         copies=1 if fault.kind == "duplicate" else 0,

@@ -4,6 +4,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
+from orchestrator.utils._protocols import MULTI, SINGLE, suffix
 from paxos.simulator.fuzz import LIVENESS_S
 
 DEFAULT_SECONDS: Final = 30.0
@@ -30,16 +31,24 @@ class Options:
     client_count: int = DEFAULT_CLIENT_COUNT
     variant: str | None = None
     stall_limit_s: float = LIVENESS_S
+    protocol: str = SINGLE
+
+    @property
+    def is_multi(self) -> bool:
+        """Whether the nodes run Multi-Paxos."""
+        return self.protocol == MULTI
 
     @property
     def name(self) -> str:
         """The run's name, without its date."""
-        return f"fuzz-{self.world}-{self.variant or 'correct'}-seed-{self.seed}"
+        nodes = f"{self.world}-{self.variant or 'correct'}"
+        return f"fuzz{suffix(self.protocol)}-{nodes}-seed-{self.seed}"
 
     @property
     def flags(self) -> str:
         """The options of ``paxos-lab fuzz`` that repeat the run, without those at their default."""
         given = [
+            ("protocol", self.protocol, SINGLE),
             ("world", self.world, None),
             ("seed", self.seed, None),
             ("time", f"{self.seconds:g}", None),

@@ -22,6 +22,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import interruptible_once, undisturbed
 from orchestrator.verification._real_fuzz.clients import ClientPool
 from orchestrator.verification._real_fuzz.injector import Injector
+from orchestrator.verification._real_fuzz.kv_workload import SETTINGS, KvRequests
 from orchestrator.verification._real_fuzz.options import Options
 from orchestrator.verification._real_fuzz.plan import plan_faults, steps_of
 from orchestrator.verification._real_fuzz.workload import Proposals, Workload
@@ -39,6 +40,7 @@ class Outcome:
 
     Attributes:
         seconds: for how long faults were injected.
+        events: how often the nodes logged each type of event.
         healing_s: how long it took to heal the last faults, until every link was ready.
         first_decision_s: the time from then until a new value was chosen.
         expectations: the run's requirements, as in ``verdict.json``.
@@ -49,6 +51,7 @@ class Outcome:
     requests: Counter[str] = field(default_factory=Counter)
     faults: Counter[str] = field(default_factory=Counter)
     instance_count: int = 0
+    events: Counter[str] = field(default_factory=Counter)
     healing_s: float | None = None
     first_decision_s: float | None = None
     expectations: list[dict[str, Any]] = field(default_factory=list)
@@ -83,11 +86,15 @@ class Runner:
         self._rpc = rpc
         self._folder = folder
         self._progress = progress
-        self._log = StreamedLog(folder, cluster.members, secrets.token_hex(8))
+        # To check a Multi-Paxos log completely, the checker must see that the disks were empty.
+        self._log = StreamedLog(
+            folder, cluster.members, secrets.token_hex(8), from_start=options.is_multi
+        )
         self._journal = Journal(self._log.put)
         # The watch stays empty, because it would keep every event in memory.
         self._world = RealWorld(cluster, rpc, Watch({}), self._journal)
-        self._workload: Workload = Proposals(cluster.members, rpc, self._journal)
+        workload_class = KvRequests if options.is_multi else Proposals
+        self._workload: Workload = workload_class(cluster.members, rpc, self._journal)
         self._injector = Injector(self._world, self._clock)
         self._began = time.monotonic()
         self._outcome = Outcome()
@@ -113,6 +120,7 @@ class Runner:
         outcome.requests = clients.outcomes
         outcome.faults = Counter(span.kind for span in self._injector.spans)
         outcome.instance_count = self._workload.instance_count
+        outcome.events = self._log.counts
         self._progress("Merging the logs")
         self._log.write_merged()
         return outcome
@@ -144,12 +152,18 @@ class Runner:
         seqs = at_once(lambda node: self._rpc.set_gate(node, [], identity), members)
         starts, settings = {}, {}
         for node, seq, info in zip(members, seqs, at_once(self._rpc.info, members), strict=True):
-            starts[node] = info.incarnation, seq
-            settings[node] = {key.name: value for key, value in info.settings.ListFields()}
+            if options.is_multi:
+                starts[node] = info.incarnation, 1
+                settings[node] = dict(self._rpc._replica_state(node).settings)
+            else:
+                starts[node] = info.incarnation, seq
+                settings[node] = {key.name: value for key, value in info.settings.ListFields()}
         heading = options.name, f"Random faults on real nodes, seed {options.seed}", ""
         Player(self._world).begin(
             name, heading, starts, settings, identity=identity, variant=options.variant
         )
+        if options.is_multi:
+            self._world.configure(SETTINGS)
         self._began = time.monotonic()
 
     def _run_under_load(self, clients: ClientPool) -> None:
@@ -178,8 +192,8 @@ class Runner:
             while True:
                 self._progress(
                     f"{self._clock():.0f} of {options.seconds:g} s: "
-                    f"{self._injector.count:,} faults, {self._workload.instance_count:,} "
-                    f"instances, {clients.outcomes['chosen']:,} successful requests"
+                    f"{self._injector.count:,} faults, {self._workload.extent}, "
+                    f"{clients.outcomes['chosen']:,} successful requests"
                 )
                 left_s = min(step.at_ms / 1000, options.seconds) - self._clock()
                 if left_s <= 0:
@@ -234,9 +248,7 @@ class Runner:
 
     def _expect(self, expectation: str, problem: str) -> None:
         """Record the result of a requirement, which is met if there is no ``problem``."""
-        evidence = problem or (
-            f"{self._injector.count} faults, {self._workload.instance_count} instances"
-        )
+        evidence = problem or (f"{self._injector.count} faults, {self._workload.extent}")
         self._outcome.expectations.append(
             {"expectation": expectation, "met": not problem, "evidence": evidence}
         )

@@ -16,6 +16,7 @@ from orchestrator.verification._real_fuzz.options import Options
 from orchestrator.verification._real_fuzz.plan import KINDS
 from orchestrator.verification._real_fuzz.runner import Outcome
 from paxos.checker import OK, VIOLATED, Verdict
+from paxos.checker._multi.summary import counted
 
 _WIDTH: Final = 80
 _LABEL_WIDTH: Final = 10
@@ -55,7 +56,7 @@ class Summary:
             "seconds": _rounded(outcome.seconds),
             "requests": {name: outcome.requests[name] for name in OUTCOMES},
             "faults": {kind: outcome.faults[kind] for kind in KINDS},
-            "instances": outcome.instance_count,
+            **(self._multi_json() if options.is_multi else {"instances": outcome.instance_count}),
             "healing_s": _rounded(outcome.healing_s),
             "first_decision_s": _rounded(outcome.first_decision_s),
             "events": verdict.event_count,
@@ -67,6 +68,18 @@ class Summary:
             "timed_out": outcome.timed_out,
             "folder": str(self.folder),
             "exit_code": self.exit_code,
+        }
+
+    def _multi_json(self) -> dict[str, Any]:
+        checked, events = self.verdict._multi, self.outcome.events
+        return {
+            "protocol": self.options.protocol,
+            "slots": checked.slot_count if checked else 0,
+            "leaders": events["leader_elected"],
+            "checkpoints": events["checkpoint_persisted"],
+            "snapshots": events["snapshot_installed"],
+            "operations_checked": checked.operation_count if checked else 0,
+            "not_checked": checked.as_json()["not_checked"] if checked else [],
         }
 
     def save(self) -> None:
@@ -87,14 +100,27 @@ class Summary:
         outcome = self.outcome
         requests = [f"{outcome.requests[name]:,} {name}" for name in OUTCOMES]
         faults = [f"{outcome.faults[kind]:,} {kind}" for kind in KINDS if outcome.faults[kind]]
-        total = f"{outcome.requests.total():,} in {outcome.instance_count:,} instances"
+        total = f"{outcome.requests.total():,}"
+        if not self.options.is_multi:
+            total += f" in {outcome.instance_count:,} instances"
         return [
             *_row("Requests", total, requests, width),
             *_row(
                 "Faults", f"{outcome.faults.total():,} in {outcome.seconds:.0f} s", faults, width
             ),
+            *(self._slots(width) if self.options.is_multi else ()),
             *_row("Healing", self._healing(), [], width),
         ]
+
+    def _slots(self, width: int) -> list[str]:
+        counts = self._multi_json()
+        parts = [
+            f"{counted(counts['leaders'], 'leader')} elected",
+            f"{counted(counts['checkpoints'], 'checkpoint')} written",
+            f"{counted(counts['snapshots'], 'snapshot')} installed",
+            f"{counted(counts['operations_checked'], 'operation')} checked",
+        ]
+        return _row("Slots", f"{counts['slots']:,}", parts, width)
 
     def _healing(self) -> str:
         healing_s, first_s = self.outcome.healing_s, self.outcome.first_decision_s
@@ -111,6 +137,8 @@ class Summary:
             verdict.conformance_text(width) if verdict.departed else "",
         ]
         sentences = [f"Not checked: {doubt.reason}" for doubt in verdict.unknown[:3]]
+        if verdict._multi is not None:
+            sentences += [f"Not checked: {one.reason}." for one in verdict._multi.omissions]
         if self.outcome.is_interrupted:
             sentences.append("Interrupted: the run so far was saved and checked.")
         elif self.outcome.timed_out:

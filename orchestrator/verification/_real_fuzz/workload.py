@@ -29,6 +29,10 @@ class Workload(Protocol):
     goal: str
     instance_count: int
 
+    @property
+    def extent(self) -> str:
+        """How much the workload has requested so far, such as ``12 instances``."""
+
     def request(self, node: str, chance: Chance) -> str:
         """Send one random request to a node."""
 
@@ -53,6 +57,11 @@ class Proposals:
         self._operations = itertools.count(1)
         self._undecided: set[int] = set()
         self._unlearned: dict[str, list[int]] = {}
+
+    @property
+    def extent(self) -> str:
+        """The number of instances used so far."""
+        return f"{self.instance_count:,} instances"
 
     def request(self, node: str, chance: Chance) -> str:
         """Propose in a new instance, compete for the newest, or return to an earlier one."""

@@ -40,7 +40,7 @@ class TestFuzzMulti:
         ("arguments", "text"),
         [
             (["--recover"], "only to single-decree Paxos"),
-            (["--world", "local"], "only in the simulator"),
+            (["--world", "local"], "--jobs applies only to the simulator"),
             (["--variant", "ignore-accepted"], "Multi-Paxos has no variant"),
         ],
     )
