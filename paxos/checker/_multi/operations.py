@@ -136,6 +136,7 @@ class _History:
         self._invoked: dict[str, int] = {}
         self._awaited: dict[tuple[str, _Name], list[int]] = defaultdict(list)
         self._replies: dict[int, Clock] = {}
+        self._first_answers: dict[tuple[int, str], tuple[int, Clock]] = {}
 
     def take(self, line: Line) -> None:
         event, node = line["event"], line["node"]
@@ -199,8 +200,13 @@ class _History:
         self._clocks[me] = tuple(clock)
         for result in line["results"]:
             name = result["session"], result["number"]
+            # A retry can share the reply to an earlier call, so only that reply is sure to
+            # precede what its client does next.
+            first = self._first_answers.get((me, name[0]))
+            if first is None or first[0] != name[1]:
+                first = self._first_answers[me, name[0]] = name[1], self._clocks[me]
             for operation in self._awaited.pop((line["node"], name), ()):
-                self._replies[operation] = self._clocks[me]
+                self._replies[operation] = first[1]
             call = self._calls.get(name)
             if call is None or call.status or result["status"] == "superseded":
                 continue
