@@ -87,6 +87,10 @@ class Learner:
         self._requests_to_skip[peer] = len(self.snapshot.store) // _SNAPSHOT_BYTES_PER_REQUEST
         self.context.send(peer, self.snapshot)
 
+    def on_link_up(self, peer: NodeId) -> None:
+        """Serve the peer's next request, because no earlier snapshot is still on its way."""
+        self._requests_to_skip.pop(peer, None)
+
     def is_ahead(self, snapshot: Snapshot) -> bool:
         """Return whether a snapshot is newer than the store. An older one would undo writes."""
         return snapshot.slot > self.applied

@@ -65,6 +65,7 @@ class Replica:
                 self.clients.on_link_changed(peer, is_up=is_up)
                 if is_up:
                     self.leader.on_link_up(peer)
+                    self.learner.on_link_up(peer)
                     self._ask_for_entries(peer)
         self._apply_chosen_slots()
         self.restart_outdated_election()
