@@ -9,8 +9,8 @@ import pytest
 needs_etcdctl = pytest.mark.skipif(not shutil.which("etcdctl"), reason="etcdctl is not installed")
 
 
-def etcdctl(port: int, *words: str) -> list[str]:
-    """Run a command that must succeed against one node, and return the lines of its output."""
+def etcdctl(port: int, *words: str, code: int = 0) -> list[str]:
+    """Run a command against one node, assert its exit code, and return its output or error."""
     limits = ["--command-timeout", "60s", "--dial-timeout", "60s"]
     done = subprocess.run(
         ["etcdctl", "--endpoints", f"127.0.0.1:{port}", *limits, *words],
@@ -21,5 +21,5 @@ def etcdctl(port: int, *words: str) -> list[str]:
         timeout=120,
         check=False,
     )
-    assert done.returncode == 0, done.stderr
-    return done.stdout.splitlines()
+    assert done.returncode == code, done.stderr
+    return (done.stderr if code else done.stdout).splitlines()
