@@ -2,9 +2,9 @@
 
 import pytest
 
-from paxos._multi import effects
-from paxos._multi.effects import LinkChanged, Timer
+from paxos._multi.effects import LinkChanged, Received, Timer
 from paxos._multi.messages import Accept, Accepted, Commit, Forward, Have, Snapshot
+from tests.support.multi.cluster import Cluster
 from tests.support.multi.schedules import among, campaign, elect, events, led_by_n1, read
 
 
@@ -106,9 +106,9 @@ def test_large_snapshot_is_not_repeated_for_every_request_unless_the_link_was_lo
     for number in range(70):
         cluster.request(1, "put", f"k{number}", "x" * 32_000)
         cluster.flush()
-    request = effects.Received(3, Have(0, lacks=True))
+    request = Received(3, Have(0, lacks=True))
     counts = []
-    for given in (request, request, effects.LinkChanged(3, is_up=True), request):
+    for given in (request, request, LinkChanged(3, is_up=True), request):
         cluster.step(1, given)
         counts.append(len(cluster.take(Snapshot)))
     assert counts == [1, 0, 0, 1]
