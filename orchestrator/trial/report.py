@@ -217,7 +217,7 @@ class Report:
                 why.set("type", result.rule or result.outcome.value)
                 heading = ": ".join(filter(None, (_WORDS[result.outcome], _reason(result))))
                 why.set("message", printable(result.sentence or result.detail or heading))
-                # GitLab shows only the body, so it repeats the rule and is never empty.
+                # GitLab shows only the element's text, so the text must name the rule too.
                 why.text = printable("\n".join([heading, *result.told(width)]))
         for count, tag in {"failures": "failure", "errors": "error", "skipped": "skipped"}.items():
             suite.set(count, str(len(suite.findall(f"testcase/{tag}"))))

@@ -126,10 +126,9 @@ class SandboxWorld(World):
         """
         if not self.is_cut:
             return False
-        # Do not interrupt if a node has logged an event at this timestamp, because the user may
-        # have picked that event. Within one timestamp, the log lists the orchestrator's events
-        # first. So in `kill n1 n2`, both kills appear above the picked event, and the user expects
-        # both nodes to be down.
+        # Suppose that the user picked a node's event with the same timestamp as `kill n1 n2`. The
+        # log lists both kills before that event, so the user expects both nodes to be down. The
+        # step is therefore not interrupted if any node has logged an event at this timestamp.
         now = takewhile(lambda line: line["at_ns"] == self.now_ns, reversed(self.lines))
         return all(line["node"] == "orchestrator" for line in now)
 

@@ -35,7 +35,7 @@ class Given:
         kind: the kind of input, such as ``prepare``. Failpoints select inputs by this name.
         source: the sender, or 0 if the input is not a message.
         is_reply: whether the input is a reply to a request. Faults such as drop and delay are
-            applied when a request is sent, but when a reply is received.
+            applied to a request when it is sent, and to a reply when it is received.
         timer: the timer that fired, if the input is a timeout.
     """
 

@@ -50,7 +50,7 @@ _REACH_LIMIT_S: Final = 5.0
 _COPY_COUNT: Final = 3
 _CONFLICT: Final = 409
 _SINCE_START_COUNT: Final = 2_000
-"""The most earlier events of a Multi-Paxos node that a run can include."""
+"""A run's log includes up to this many events that a Multi-Paxos node logged before the run."""
 
 
 def clusters_up() -> list[int]:

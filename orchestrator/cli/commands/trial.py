@@ -78,7 +78,8 @@ class _DashAwareCommand(click.Command):
 @click.option(
     "--no-restarts",
     is_flag=True,
-    help="Never restart the program, for one that has no disk. Durability is then not checked.",
+    help="Never restart the program. Use this if it keeps no state on disk. "
+    "Durability is then not checked.",
 )
 @click.option(
     "--junit",
@@ -148,7 +149,8 @@ def try_command(
     file = None if image else _file_of_classes(words)
     if file and no_restarts:
         raise click.UsageError(
-            "--no-restarts is for commands and images: classes use the disks of Paxos Lab's nodes."
+            "--no-restarts cannot be used with a file of Python classes, because they run inside "
+            "Paxos Lab's nodes, which always have disks. Remove --no-restarts."
         )
     names = classes.PARTS if file else [part.name for part in PARTS]
     required = frozenset(_select_parts(names, require))

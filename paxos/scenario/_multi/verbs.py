@@ -58,7 +58,7 @@ _TABLE: Final = (
     Verb(
         "retry",
         Role.COMMAND,
-        "Send a write again under its session and number (Multi-Paxos).",
+        "Resend an earlier write; it takes effect at most once (Multi-Paxos).",
         or_only(Field("of", TEXT, "The name of an earlier put, delete or cas."), *_CLIENT),
         actions.Retry,
         only=_PLACES,
