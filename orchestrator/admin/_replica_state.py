@@ -119,11 +119,19 @@ def _batch(value: str) -> str:
         return "no-op"
     first = commands[0]
     words = [first.op, *(_quoted(text) for text in (first.key, first.value) if text is not None)]
+    if first.compare == "value":
+        words.append(f"if {_quoted(str(first.expected))}")
+    elif first.compare is not None:
+        words.append(f"if {first.compare} {first.expected}" if first.expected else "if absent")
     return " ".join(words) + (f" and {len(commands) - 1} more" if commands[1:] else "")
 
 
 def _quoted(text: str) -> str:
-    return repr(text if len(text) <= _TEXT_WIDTH else f"{text[: _TEXT_WIDTH - 1]}…")
+    """Quote a text, shortened so that it fits its column even with escape sequences."""
+    kept = text[:_TEXT_WIDTH]
+    while len(shown := repr(kept if kept == text else f"{kept}…")) > _TEXT_WIDTH + len("''"):
+        kept = kept[:-1]
+    return shown
 
 
 def _ranges(slots: Sequence[int]) -> str:

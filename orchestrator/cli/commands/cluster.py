@@ -213,6 +213,7 @@ def down(nodes: str | None, *, take_over: bool, world: str | None = None) -> Non
             nodes,
             take_over=take_over,
             is_all=not found,
+            is_aside=bool(local) and not needs_engine,
             again=next((_same_cluster(one) for one in found if one.world == "docker"), ""),
         )
     elif not local:
@@ -230,13 +231,18 @@ def _same_cluster(holder: live_client.LiveClient) -> str:
     return size + make_setting(holder.protocol)
 
 
-def _down_docker(nodes: str | None, *, take_over: bool, is_all: bool, again: str = "") -> None:
+def _down_docker(
+    nodes: str | None, *, take_over: bool, is_all: bool, is_aside: bool = False, again: str = ""
+) -> None:
+    """Remove the containers. With ``is_aside``, print nothing unless there were some."""
     from orchestrator.backends.docker import teardown
 
     with _Progress() as progress:
         if take_over:
             teardown.take_over(_counts(nodes))
         removed = teardown.take_down(Places.from_environment(), _counts(nodes), progress.say)
+    if is_aside and not (removed.containers or removed.networks):
+        return
     _report_foreign_clusters(removed.others, is_all=is_all and not removed)
     if removed.containers or removed.networks:
         print(f"Removed {len(removed.containers)} containers, {len(removed.networks)} networks.")

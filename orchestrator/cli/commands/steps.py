@@ -39,6 +39,7 @@ _HELP_HERE: Final = {
     "instance": "The instance; by default the current one. For a proposal, new starts the next.",
     "background": "Do not wait for the reply; `await` prints it later.",
 }
+_DASH_HINT: Final = "Write `--` before the arguments if one of them starts with a dash."
 _FIELD: Final = re.compile(r"`\w+`|^'\w+'(?= is missing)")
 """A field name in one of the scenario parser's error messages."""
 _EXIT_CODES: Final = (
@@ -67,14 +68,32 @@ def command_of(verb: Verb) -> click.Command:
         for one in fields
         if one.default is shapes.REQUIRED
     ]
+    dashes = [_DASH_HINT] if any(one.name == "key" for one in fields) else []
     command = click.Command(
         verb.name,
         callback=partial(_run_step, verb),
         params=[_parameter(verb, one) for one in fields],
-        help="\n\n".join([verb.help, *arguments]),
+        help="\n\n".join([verb.help, *arguments, *dashes]),
         epilog=_STORE_EXIT_CODES if verb.name in OWN_VERBS else _EXIT_CODES,
     )
+    if verb.name == "cas":
+        _add_absent_flag(command)
     return JSON(NODES(REAL_WORLD(command)))
+
+
+def _add_absent_flag(cas: click.Command) -> None:
+    """Let ``--absent`` replace the argument EXPECTED, because a command line has no null."""
+
+    def expected(context: click.Context, _: click.Parameter, words: tuple[str, ...]) -> str | None:
+        if len(words) != (0 if context.params.pop("absent") else 1):
+            raise click.UsageError("give either KEY EXPECTED VALUE, or KEY VALUE with --absent")
+        return words[0] if words else None
+
+    cas.params[1] = click.Argument(
+        [str(cas.params[1].name)], nargs=-1, metavar="[EXPECTED]", callback=expected
+    )
+    told = "Set the key only if it does not exist. Leave out EXPECTED."
+    cas.params.insert(3, click.Option(["--absent"], is_flag=True, is_eager=True, help=told))
 
 
 def _fields(verb: Verb) -> tuple[Field, ...]:
@@ -190,6 +209,8 @@ def step_of(verb: Verb, values: dict[str, Any]) -> dict[str, Any]:
         return {one.name: _data(one.shape, value) for one, value in found if value is not None}
 
     content = given(_fields(verb))
+    if verb.name == "cas":
+        content.setdefault("expected", None)
     bare = content if verb.shape.fields else content[verb.fields[0].name]
     return {verb.name: bare, **given(_wait_fields(verb))}
 

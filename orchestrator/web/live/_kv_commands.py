@@ -15,6 +15,11 @@ from paxos.scenario._multi.actions import Applied
 CLIENT_VERBS: Final = frozenset({"put", "get", "delete", "cas", "retry", "workload"})
 _EXIT_CODES: Final = {"ok": 0, "failed": 1, "unknown": 3}
 _POLL_EVERY_S: Final = 0.05
+_NO_REPLY: Final = (
+    "no reply came before the timeout; `paxos-lab status` shows whether a majority is reachable"
+)
+_ECHO_LENGTH: Final = 80
+"""How much of a written value the confirmation repeats. A value that was read is shown in full."""
 
 
 def answer_of(operation: KvOperation) -> dict[str, Any]:
@@ -35,7 +40,7 @@ def answer_of(operation: KvOperation) -> dict[str, Any]:
 def _describe(request: KvRequest, reply: KvReply, node: str) -> str:
     if reply.outcome == "ok":
         return f"{_effect(request, reply)} (revision {reply.revision}, answered by {node})."
-    reason = sentence(reply.reason)
+    reason = sentence(_NO_REPLY if reply.reason.startswith("DEADLINE_EXCEEDED") else reply.reason)
     if request.op == "get":
         return f"The read at {node} failed: {reason}"
     if reply.outcome == "failed":
@@ -53,6 +58,8 @@ def _effect(request: KvRequest, reply: KvReply) -> str:
         is_known = not reply.found or reply.value is not None
         return f"Not changed: {held if is_known else f'{key} had another value'}"
     if request.value is not None:
+        if len(request.value) > _ECHO_LENGTH:
+            return f"Set {key} to a value of {len(request.value.encode()):,} bytes"
         return f"Set {key} to {request.value!r}"
     return f"Deleted {key}" if reply.found else f"Nothing to delete: {held}"
 

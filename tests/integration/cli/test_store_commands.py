@@ -1,0 +1,97 @@
+"""The arguments and messages of the key-value commands, and ``down`` beside a Docker engine."""
+
+import shlex
+
+import click
+import pytest
+
+from orchestrator.admin import _replica_state
+from orchestrator.admin.live_client import LiveClient, noted
+from orchestrator.backends import selection
+from orchestrator.backends.docker import teardown
+from orchestrator.cli.commands.steps import command_of, step_of
+from orchestrator.cli.main import app
+from orchestrator.utils.paths import HOME_VARIABLE, Places
+from orchestrator.web.live._kv_commands import _describe
+from paxos._multi.commands import Command, encode_batch
+from paxos.lab._kv import KvReply, KvRequest
+from paxos.scenario._multi.verbs import OWN_VERBS
+
+
+def cas(words):
+    """Return the content of the step for a ``cas`` command."""
+    verb = OWN_VERBS["cas"]
+    return step_of(verb, command_of(verb).make_context("cas", shlex.split(words)).params)["cas"]
+
+
+@pytest.mark.parametrize(
+    ("words", "expected"),
+    [
+        ("k v --absent", None),
+        ("--absent k v", None),
+        ("k '' v", ""),
+        ("k null v", "null"),
+        ("-- k -5 v", "-5"),
+    ],
+)
+def test_cas_expects_a_value_or_no_key(words, expected):
+    """No text stands for a missing key, so every value can be expected."""
+    assert cas(words) == {"key": "k", "expected": expected, "value": "v"}
+
+
+@pytest.mark.parametrize("words", ["k v", "k old v --absent", "k a b c"])
+def test_cas_needs_exactly_one_expectation(words):
+    """A forgotten argument must not change the comparison."""
+    with pytest.raises(click.UsageError, match="KEY VALUE with --absent"):
+        cas(words)
+
+
+def test_long_value_is_printed_when_read_but_not_when_written():
+    """The size is in bytes, as the limit is."""
+    value, reply = "é" * 100, KvReply("ok", "ok", 2, True, "é" * 100)
+    assert "a value of 200 bytes" in _describe(KvRequest("n1", "put", "k", 1, value), reply, "n1")
+    assert value in _describe(KvRequest("n1", "get", "k", 1), reply, "n1")
+
+
+def test_timeout_is_explained_without_a_status_code():
+    """This is what a client sees without a quorum."""
+    reply = KvReply("unknown", reason="DEADLINE_EXCEEDED: Deadline Exceeded")
+    text = _describe(KvRequest("n1", "put", "k", 1, "v"), reply, "n1")
+    assert text.startswith("Outcome unknown: no reply came before the timeout; `paxos-lab status`")
+
+
+@pytest.mark.parametrize(
+    ("compare", "expected", "shown"),
+    [("value", "a", "if 'a'"), ("version", 0, "if absent"), ("modified", 7, "if modified 7")],
+)
+def test_state_shows_the_comparison_of_a_cas(compare, expected, shown):
+    """Otherwise it would look like a put."""
+    command = Command("s", 1, "cas", "k", "b", compare=compare, expected=expected)
+    assert _replica_state._batch(encode_batch([command])) == f"cas 'k' 'b' {shown}"
+
+
+@pytest.mark.parametrize("text", ["x" * 40, "x" * 41, "\x01" * 20, "\x1b" * 4000])
+def test_state_shortens_a_text_after_escaping_it(text):
+    """Only a shortened text ends with an ellipsis."""
+    shown = _replica_state._quoted(text)
+    assert len(shown) <= 42
+    assert shown.endswith("…'") == (text != "x" * 40)
+
+
+@pytest.mark.parametrize("containers", [(), ("n1",)])
+def test_down_of_a_local_cluster_mentions_docker_only_if_it_removed_containers(
+    containers, tmp_path, monkeypatch, capsys
+):
+    """Old volumes and the clusters of other directories have nothing to do with it."""
+    monkeypatch.setenv(HOME_VARIABLE, str(tmp_path))
+    monkeypatch.setenv("DOCKER_HOST", "unix:///nowhere/docker.sock")
+    ended = {"ok": True, "sentence": "Safety held.", "exit_code": 0}
+    monkeypatch.setattr(LiveClient, "ask", lambda *_: ended)
+    monkeypatch.setattr(selection, "engine_answers", lambda: True)
+    found = teardown.Belongings(containers, volumes=("v",), others=("another directory owns it",))
+    monkeypatch.setattr(teardown, "take_down", lambda *_: found)
+    with noted(Places(tmp_path), LiveClient("run", "local", 3, None, True, 1, 1, "")):
+        app.main(["down"], standalone_mode=False)
+    printed = capsys.readouterr().out
+    assert "have stopped" in printed
+    assert ("volumes" in printed, "owns" in printed) == (bool(containers), bool(containers))
