@@ -27,6 +27,7 @@ from orchestrator.utils._protocols import MULTI
 from orchestrator.web.live._closer import outcome_of
 from orchestrator.web.live.scenario_export import as_yaml
 from paxos.checker import OK, UNKNOWN, VIOLATED, Verdict
+from paxos.checker._multi.operations import check_history
 from paxos.events import Line, encode
 
 _NICE: Final = 5
@@ -59,6 +60,9 @@ def close_part(job_file: Path, staging: Path) -> list[dict[str, Any]]:
         (staging / "scenario.yaml").write_text(text, encoding="utf-8")
     outcome = _check(staging, table["run"], job["expectations"])
     if table.get("protocol") == MULTI:
+        if earlier and "operations" in outcome:
+            shared = _operations_up_to(earlier[0]["part"]["ends"], events_in(staging / MERGED))
+            outcome["operations"] = max(0, outcome["operations"] - shared)
         return [outcome]
 
     older = {number for number in survey.active | survey.recovered if number <= highest_before}
@@ -77,6 +81,20 @@ def close_part(job_file: Path, staging: Path) -> list[dict[str, Any]]:
         return [outcome]
     sources = [(one, folder.parent / one["run"]) for one in reversed(joined)]
     return [outcome, *_check_continued([*sources, (table, staging)], continued)]
+
+
+def _operations_up_to(ends: dict[str, list[int]], events: Iterable[Event]) -> int:
+    """Count the operations that the previous part checked too, because the two logs overlap.
+
+    Args:
+        ends: the incarnation and ``seq`` of each node's last event in the previous part.
+    """
+    shared = (
+        line
+        for line, _ in events
+        if [line["incarnation"], line["seq"]] <= ends.get(line["node"], [])
+    )
+    return check_history(shared, starts_empty=False).operation_count
 
 
 def _earlier_parts(logs: Path, table: Table) -> list[Table]:

@@ -56,6 +56,7 @@ def test_store_survives_down_and_up(terminal):
     assert "Not changed: 'fruit' is 'apple'" in terminal.done("cas fruit plum pear", 1)
     assert "Set 'fruit' to 'pear'" in terminal.done("cas fruit apple pear")
     assert "revision 2" in terminal.done("retry put-1")
+    assert "Not changed: 'fruit' is 'pear'" in terminal.done("cas fruit fig --absent", 1)
     assert "Nothing to delete" in terminal.done("delete nut")
     terminal.done("applied")
     assert terminal.json("status")["leader"] in {"n1", "n2", "n3"}
@@ -169,3 +170,18 @@ def test_scenario_leaves_a_running_cluster_alone(terminal):
     terminal.done("scenario sizes --nodes 3")
     assert terminal.json("status")["run"] == run
     assert [one["key"] for one in terminal.json("state")["store"]["entries"]] == ["mine"]
+
+
+@pytest.mark.slow
+def test_operations_in_two_overlapping_parts_are_counted_once(terminal, monkeypatch):
+    """Without faults no read is repeated, so there is at most one operation for each request."""
+    monkeypatch.setenv("PAXOS_LAB_PART_EVENTS", "200")
+    terminal.done(UP_MULTI)
+    terminal.done("workload --operations 200")
+    history = terminal.done("down")
+    calls = sum(
+        path.read_text().count('"command_invoked"')
+        for path in terminal.home.glob("logs/2*/orchestrator.jsonl")
+    )
+    checked = re.search(r"in \d+ parts.* Safety held\. (\d+) client operations", history)
+    assert 0 < int(checked[1]) <= calls
