@@ -73,7 +73,10 @@ class Projection {
   next(line) {
     const { event, node } = line;
     if (event === "run_started") return { ...line, instances: {} };
-    if (CLUSTER_EVENTS.has(event) || event === "step_started") return line;
+    if (CLUSTER_EVENTS.has(event) || event === "step_started") {
+      // The `instance` of a failpoint is a slot, which may be too large for the index.
+      return typeof line.instance === "number" ? { ...line, instance: instanceOfSlot(line.instance) } : line;
+    }
     const [, kind, way] = MESSAGE.exec(event) ?? [];
     if (kind !== undefined) return this.#message(line, kind, way);
     if (event === "multi_recovered") return this.#recovered(line);

@@ -47,6 +47,7 @@ class Indexer(Draft):
         self.count = 0
         self.clocks = Clocks(self.lines)
         self._origin = 0.0
+        self._is_multi = False
         self._last_of: dict[int, Line] = {}
         self._last_at: dict[int, int] = {}
         self._starts: dict[int, str] = {}
@@ -66,6 +67,10 @@ class Indexer(Draft):
         Raises:
             TooLarge: a number does not fit in its column.
         """
+        self._is_multi = self._is_multi or line.get("protocol") == "multi"
+        if self._is_multi and line.get("instance", 0) > NUMBER_LIMIT:
+            # A fault's event names a slot of a late epoch. The web UI finds slots without the index.
+            line = {name: field for name, field in line.items() if name != "instance"}
         seq, incarnation = line["seq"], line["incarnation"]
         instance = line.get("instance", 0)
         if seq > NUMBER_LIMIT or incarnation > NUMBER_LIMIT or instance > NUMBER_LIMIT:

@@ -5,6 +5,7 @@ from functools import cache
 
 import pytest
 
+from orchestrator.results.index.file import encode_columns
 from paxos.checker._multi.projection import project
 from paxos.checker._multi.survey import Survey
 from paxos.events import line_id, logged_value, narrate, problems
@@ -213,3 +214,28 @@ def test_validation_and_narration_of_the_new_events_agree_with_python():
         for value in changes[name]
     ]
     assert [one is None for one in page("problem", lines)] == [not problems(one) for one in lines]
+
+
+def test_faults_in_slots_above_32_bits_are_indexed_and_shown():
+    """The slots of the third epoch start at 3,000,000,001."""
+    cluster = steady(["plum"])
+    for epoch in range(3):
+        cluster.replace_disk(3, f"new{epoch}")
+        cluster.request(1, "admit", "n3", f"new{epoch}", expected=epoch)
+        cluster.settle()
+    cluster.request(1, "put", "fruit", "fig")
+    cluster.settle()
+    lines, slot = cluster.lines, 3 * 10**9 + 1
+    sent = next(one for one in lines if one["event"] == "multi_accept_sent" and one["slot"] == slot)
+    last = next(one for one in reversed(lines) if one["node"] == "n1")
+    delayed = {"message": line_id(sent), "source": "n1", "to": sent["to"], "kind": "accept"}
+    for fields in (
+        {"event": "message_dropped", **delayed, "rule": "x"},
+        {"event": "failpoint_armed", "failpoint": "after_sync"},
+        {"event": "failpoint_hit", "failpoint": "after_sync"},
+    ):
+        header = {name: last[name] for name in ("v", "node", "incarnation")}
+        last = header | {"seq": last["seq"] + 1, "at_ns": 1000 * len(lines), "instance": slot}
+        lines.append(last | fields)
+    assert encode_columns(text_of(lines).encode(), [], "events.jsonl")
+    assert ask("slots", lines)["3.1"]["chosen"] == ["fruit=fig"]
