@@ -207,7 +207,8 @@ def _unimplemented(method: str) -> Any:
     return grpc.stream_stream_rpc_method_handler(handle)
 
 
-async def _abort(context: _Context, error: _CallError) -> Any:
+async def _abort(context: _Context, error: _CallError) -> bytes:
+    """End a call with an error. This raises, so it never returns the bytes of a response."""
     return await context.abort(error.code, str(error), tuple(error.metadata))
 
 

@@ -132,7 +132,7 @@ class Unsynced:
         self._files[new] = self._file(old)
         del self._files[old]
 
-    def removed(self, name: str, content: bytes) -> None:
+    def _removed(self, name: str, content: bytes) -> None:
         """Record that a file with this content was removed."""
         self._changes.append(_Removed(name, self._file(name), content))
         del self._files[name]
@@ -351,7 +351,7 @@ class RealFiles:
         with self._busy:
             content = self.read(name)
             (self._folder / name).unlink()
-            self._unsynced.removed(name, content)
+            self._unsynced._removed(name, content)
             # The file's blocks are freed only when its last descriptor is closed.
             if (gone := self._open.pop(name, None)) is not None:
                 os.close(gone)
