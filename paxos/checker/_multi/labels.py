@@ -9,6 +9,7 @@ from paxos.events import Line, logged_value, show
 
 _LISTED_COUNT: Final = 2
 """How many commands of a batch are shown."""
+_KEY_LENGTH: Final = 60
 
 
 def name_text(command: Line) -> str:
@@ -22,7 +23,9 @@ def command_text(command: Line) -> str:
     if isinstance(value, str):
         value = logged_value(value)
     value = "" if value is None else f" = {quoted(value)}"
-    return f"{show('op', command['op']):.20} {show('value', command['key'])}{value}"
+    key = command["key"]
+    key = key if len(key) <= _KEY_LENGTH else f"{key[: _KEY_LENGTH - 1]}…"
+    return f"{show('op', command['op']):.20} {show('value', key)}{value}"
 
 
 def result_text(result: Line) -> str:

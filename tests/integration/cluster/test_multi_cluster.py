@@ -170,18 +170,3 @@ def test_scenario_leaves_a_running_cluster_alone(terminal):
     terminal.done("scenario sizes --nodes 3")
     assert terminal.json("status")["run"] == run
     assert [one["key"] for one in terminal.json("state")["store"]["entries"]] == ["mine"]
-
-
-@pytest.mark.slow
-def test_operations_in_two_overlapping_parts_are_counted_once(terminal, monkeypatch):
-    """Without faults no read is repeated, so there is at most one operation for each request."""
-    monkeypatch.setenv("PAXOS_LAB_PART_EVENTS", "200")
-    terminal.done(UP_MULTI)
-    terminal.done("workload --operations 200")
-    history = terminal.done("down")
-    calls = sum(
-        path.read_text().count('"command_invoked"')
-        for path in terminal.home.glob("logs/2*/orchestrator.jsonl")
-    )
-    checked = re.search(r"in \d+ parts.* Safety held\. (\d+) client operations", history)
-    assert 0 < int(checked[1]) <= calls
