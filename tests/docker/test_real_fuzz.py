@@ -30,3 +30,17 @@ def test_correct_containers_pass_and_only_their_own_volumes_are_removed(tmp_path
     assert (code, summary["verdict"], summary["world"]) == (0, "ok", "docker")
     assert sum(summary["faults"].values()) > 0
     assert [one["met"] for one in summary["expectations"]] == [True, True]
+
+
+@pytest.mark.slow
+def test_multi_paxos_containers_pass_with_every_rule_checked(tmp_path):
+    """The log must include the start of each container, or some rules are checked only in part."""
+    with lab_of(3, tmp_path) as lab:
+        options = Options("docker", seed=1, rate=2, seconds=2, node_count=3, protocol="multi")
+        code = run_real_fuzz(options, Places(lab.home), as_json=False)
+        layout = unsafe_layout_of(3, Unsafe(faults=True, protocol="multi"))
+        assert [*containers_of(lab.api, layout), *volumes_of(lab.api, layout)] == []
+    summary = json.loads((tmp_path / "logs/latest/summary.json").read_text())
+    assert (code, summary["verdict"], summary["not_checked"]) == (0, "ok", [])
+    assert summary["operations_checked"] > 3
+    assert [one["met"] for one in summary["expectations"]] == [True, True]

@@ -91,10 +91,10 @@ class KvRequests:
             request = replace(request, session=session, number=number)
         replies = []
         for node, timeout_s in attempts:
-            reply = self._call(session, replace(request, node=node, timeout_s=timeout_s))
-            replies.append(reply)
-            if reply.outcome == "ok":
+            replies.append(self._call(session, replace(request, node=node, timeout_s=timeout_s)))
+            if replies[-1].outcome == "ok":
                 break
+        reply = replies[-1]
         with self._lock:
             self._free_sessions.append(session)
             if reply.outcome == "ok":

@@ -5,11 +5,13 @@ import os
 import signal
 
 import pytest
+from click.testing import CliRunner
 
+from orchestrator.__main__ import app
 from orchestrator.backends._timeouts import LabTimeout
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.results.store import kept_runs
-from orchestrator.utils.paths import Places
+from orchestrator.utils.paths import HOME_VARIABLE, Places
 from orchestrator.verification._real_fuzz.command import run_real_fuzz
 from orchestrator.verification._real_fuzz.injector import Injector
 from orchestrator.verification._real_fuzz.options import Options
@@ -137,3 +139,22 @@ def test_timeout_of_a_step_is_inconclusive_and_keeps_the_run(tmp_path, monkeypat
     summary = run(tmp_path, seconds=3_600)
     assert (summary["exit_code"], summary["verdict"], summary["timed_out"]) == (3, "ok", True)
     assert summary["expectations"][-1]["evidence"] == "n1 was too slow"
+
+
+def test_multi_paxos_nodes_pass_with_every_rule_checked(tmp_path):
+    """Even on a slow machine, a write follows the healing, and then one at each node."""
+    arguments = "fuzz --protocol multi --world local --nodes 3 --time 3 --seed 1 --json"
+    result = CliRunner().invoke(app, arguments.split(), env={HOME_VARIABLE: str(tmp_path)})
+    assert result.exit_code == 0, result.output
+    folder = tmp_path / "logs/latest"
+    summary = json.loads((folder / "summary.json").read_text())
+    assert (summary["protocol"], summary["verdict"], summary["not_checked"]) == ("multi", "ok", [])
+    assert summary["operations_checked"] > 3
+    assert min(summary["slots"], summary["leaders"], sum(summary["faults"].values())) > 0
+    assert [one["met"] for one in summary["expectations"]] == [True, True]
+    assert "13 rules checked" in judge_path(folder / "events.jsonl").sentence()
+    assert "fuzz --protocol multi --world local" in (folder / "summary.txt").read_text()
+    buckets = json.loads((folder / "latency.json").read_text())["buckets"]
+    assert sum(bucket["chosen"] for bucket in buckets) == summary["requests"]["chosen"]
+    history = (folder / "history.jsonl").read_text().splitlines()
+    assert len(history) == 2 * len(logged(tmp_path, "command_invoked"))

@@ -1,0 +1,68 @@
+"""The key-value workload of ``fuzz --protocol multi`` on real nodes, against fake nodes."""
+
+from types import SimpleNamespace
+
+import pytest
+
+from orchestrator.results.journal import Journal
+from orchestrator.verification._real_fuzz.kv_workload import KvRequests
+from paxos.chance import Chance
+from paxos.lab._kv import KvReply
+
+NODES = ("n1", "n2", "n3")
+OK = KvReply("ok", "ok", 1, found=False)
+TIMEOUT = KvReply("unknown", reason="DEADLINE_EXCEEDED: Deadline Exceeded")
+DOWN = KvReply("unknown", reason="UNAVAILABLE: Connection refused")
+REFUSED = KvReply("failed", reason="RESOURCE_EXHAUSTED: too many calls")
+
+
+class Nodes:
+    """Nodes that each give a fixed reply."""
+
+    def __init__(self, *replies):
+        self.replies = dict(zip(NODES, replies, strict=True))
+        self.applied = dict.fromkeys(NODES, 7)
+        self.requests = []
+        self.workload = KvRequests(NODES, self, Journal(lambda _: None))
+
+    def _call_store(self, request, _cause, answer):
+        self.requests.append(request)
+        answer(self.replies[request.node])
+
+    def _replica_state(self, node):
+        return SimpleNamespace(applied_slot=self.applied[node])
+
+
+def test_retry_at_the_next_node_repeats_the_session_and_number():
+    """Only then can the store recognise a repeated write."""
+    nodes, chance = Nodes(OK, OK, TIMEOUT), Chance(1)
+    assert {nodes.workload.request("n3", chance) for _ in range(50)} == {"chosen"}
+    assert [one.node for one in nodes.requests] == ["n3", "n1"] * 50
+    assert {one.op for one in nodes.requests} == {"put", "get", "delete", "cas"}
+    writes = [(one.session, one.number, one.value) for one in nodes.requests if one.op != "get"]
+    assert writes[::2] == writes[1::2]
+    assert len(set(writes)) == len(writes) // 2
+
+
+@pytest.mark.parametrize(
+    ("replies", "outcome"),
+    [
+        ((DOWN, DOWN, DOWN), "unavailable"),
+        ((TIMEOUT, DOWN, REFUSED), "unknown"),
+        ((REFUSED, REFUSED, REFUSED), "failed"),
+    ],
+)
+def test_outcome_of_an_unanswered_request_covers_all_attempts(replies, outcome):
+    """A later refusal does not undo an earlier attempt."""
+    assert Nodes(*replies).workload.request("n1", Chance(1)) == outcome
+
+
+def test_goal_needs_a_reply_and_the_last_slot_from_every_node():
+    """The amount left falls with each step, so that the runner sees progress."""
+    nodes = Nodes(OK, TIMEOUT, OK)
+    left, text = nodes.workload.finish()
+    assert (left > 2, text) == (True, "a reply from n2")
+    nodes.replies["n2"], nodes.applied["n3"] = OK, 5
+    assert nodes.workload.finish() == (2, "slot 7 at n3, which has applied slot 5")
+    nodes.applied["n3"] = 7
+    assert nodes.workload.finish() == (0, "")
