@@ -66,7 +66,7 @@ class _DiskPeak:
     """The largest size that any of some directories has had."""
 
     def __init__(self, folders: Sequence[Path]) -> None:
-        self._sizes: dict[Path, dict[str, int]] = {folder: {} for folder in folders}
+        self._sizes: dict[Path, dict[int, int]] = {folder: {} for folder in folders}
         self.peak = 0
 
     def sample(self) -> None:
@@ -74,7 +74,9 @@ class _DiskPeak:
             now = self._sizes[folder] = {}
             for entry in list(os.scandir(folder)):
                 with contextlib.suppress(FileNotFoundError):
-                    now[entry.name] = entry.stat().st_size
+                    # By inode, because a segment is written under another name and then renamed.
+                    status = entry.stat()
+                    now[status.st_ino] = status.st_size
             # Compaction writes the new segment before it removes the old ones. That moment is
             # the peak and may fall between two samples, so count the files of both.
             self.peak = max(self.peak, sum((before | now).values()))

@@ -83,6 +83,16 @@ def test_disk_peak_counts_old_and_new_segments_together(tmp_path):
     assert disks.peak == 130
 
 
+def test_disk_peak_counts_a_renamed_segment_once(tmp_path):
+    """A sample may see a new segment under its temporary name."""
+    disks = growth._DiskPeak([tmp_path])
+    (tmp_path / "temporary").write_bytes(bytes(100))
+    disks.sample()
+    (tmp_path / "temporary").rename(tmp_path / "new")
+    disks.sample()
+    assert disks.peak == 100
+
+
 def test_ratios_compare_within_each_turn():
     """The ratio of the medians would be 1 here."""
     own, other = ([Speed(us, None, 1, None, None) for us in t] for t in ((2, 4, 6), (1, 8, 4)))
