@@ -33,6 +33,8 @@ _ARGUMENTS: Final = {
     "range": (set(), {"end"}),
     "admit": ({"value", "expected"}, set[str]()),
 }
+_MAX_OVERHEAD_BYTES: Final = 256
+"""More than the JSON of a command's field names, session, operation and numbers."""
 _SESSION: Final = re.compile(r"[A-Za-z0-9._/-]{1,64}")
 _NODE_OR_DISK: Final = re.compile(r"[A-Za-z0-9._-]{1,32}")
 _encoder: Final = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"))
@@ -201,6 +203,11 @@ def split_into_batches(
     commands: Iterable[Command], max_count: int
 ) -> Iterator[tuple[Command, ...]]:
     """Split commands into groups of at most ``max_count`` commands and ``MAX_BATCH_BYTES``."""
+    commands = tuple(commands)
+    # Usually all commands fit, and an upper bound shows that without encoding them.
+    if 0 < len(commands) <= max_count and sum(map(_size_bound, commands)) < MAX_BATCH_BYTES:
+        yield commands
+        return
     batch: list[Command] = []
     size = 1  # The opening bracket. Each command adds a comma or the closing bracket.
     for command in commands:
@@ -212,3 +219,9 @@ def split_into_batches(
         size += added
     if batch:
         yield tuple(batch)
+
+
+def _size_bound(command: Command) -> int:
+    """Return more than a valid command adds to a batch. JSON needs at most 6 bytes a character."""
+    texts = command.key, command.value, command.expected, command.end
+    return _MAX_OVERHEAD_BYTES + 6 * sum(len(text) for text in texts if isinstance(text, str))

@@ -10,6 +10,7 @@ from paxos._multi.commands import (
     NO_OP,
     Command,
     InvalidCommand,
+    _size_bound,
     byte_count,
     decode_batch,
     encode_batch,
@@ -173,3 +174,13 @@ def test_a_command_that_does_not_fit_in_the_leaders_queue_is_submitted_again():
     cluster.settle()
     assert reads[-1].name in cluster.results
     assert cluster[1].leader.round == 1
+
+
+def test_size_bound_covers_the_longest_fields_and_escapes():
+    """A batch that passes the bound is not measured, so the bound must never be too low."""
+    for text in ("\0", "\0" * 1000):
+        for expected in (text, MAX_NUMBER):
+            command = Command(
+                "s" * 64, MAX_NUMBER, "delete", text, text, "modified", expected, text
+            )
+            assert _size_bound(command) > len(encode_batch([command]))
