@@ -37,11 +37,17 @@ from paxos.protocol import AcceptorRecord
 BATCH_LIMIT_BYTES: Final = 1024 * 1024
 """The size of the received values at which a batch ends."""
 GATHER_S: Final = 0.001
-GATHER_LIMIT_COUNT: Final = 8
+GATHER_LIMIT_COUNT: Final = 16
 """While calls overlap, new commands wait until none has come for ``GATHER_S``, at most this often.
 
 grpc.aio admits calls one at a time, over several event loop iterations each. If a step ran in
 between, most clients would wait inside gRPC and each slot would hold only one or two commands.
+"""
+ADMISSION_ITERATION_COUNT: Final = 4
+"""The event loop iterations that a call gets to come out of gRPC after ``GATHER_S`` has passed.
+
+On a busy machine one iteration can outlast ``GATHER_S``. Time alone would then end the gathering
+while calls still wait, and batches would shrink just when the CPU is scarce.
 """
 CROWDED_CALL_COUNT: Final = 4
 """How many calls in a row must have the node to themselves before it stops gathering."""
@@ -136,9 +142,16 @@ class Driver:
         """Hold the new commands back while more keep arriving."""
         self._is_gathering = left_count > 0 and len(self._new) > seen_count
         if self._is_gathering:
-            self._loop.call_later(GATHER_S, self._gather, len(self._new), left_count - 1)
+            self._loop.call_later(GATHER_S, self._admit, len(self._new), left_count - 1)
         else:
             self._wake_up()
+
+    def _admit(self, seen_count: int, left_count: int, iteration_count: int = 0) -> None:
+        """Let gRPC finish admitting a call before :meth:`_gather` concludes that none has come."""
+        if len(self._new) <= seen_count and iteration_count < ADMISSION_ITERATION_COUNT:
+            self._loop.call_soon(self._admit, seen_count, left_count, iteration_count + 1)
+        else:
+            self._gather(seen_count, left_count)
 
     def _cancel(self, name: Name, call: asyncio.Future[Result]) -> None:
         if not self._calls.cancel(name, call):

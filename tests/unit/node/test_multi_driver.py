@@ -129,6 +129,24 @@ def test_waiting_commands_fill_slots_up_to_the_limits_and_leave_nothing_behind()
     assert asyncio.run(run("v" * MAX_VALUE_BYTES, 20)) == [15, 5]
 
 
+def test_calls_share_a_slot_even_if_each_loop_iteration_outlasts_the_gathering_time(monkeypatch):
+    """As in gRPC, each call arrives several iterations after the previous one."""
+    monkeypatch.setattr("node._multi.driver.GATHER_S", 0)
+
+    async def run():
+        rig, request = Rig(members=(1,)), Command("", 0, "put", "k", "v")
+        rig.driver._lone_count = 0
+        calls = []
+        for _ in range(10):
+            calls.append(asyncio.create_task(rig.driver.submit(request, None)))
+            for _ in range(3):
+                await asyncio.sleep(0)
+        await asyncio.gather(*calls)
+        return [len(decode_batch(one.value)) for one in rig.sent if isinstance(one, m.Accept)]
+
+    assert asyncio.run(run()) == [10]
+
+
 def test_retry_of_a_cancelled_command_is_not_abandoned_with_it():
     """Both calls have the same session and number."""
 
