@@ -71,8 +71,6 @@ class Failpoints:
     def strike(self, armed: Armed, instance: int) -> NoReturn:
         """Log ``failpoint_hit`` and kill the process with SIGKILL, without any clean-up."""
         line = armed.hit_line(instance)
-        if not instance:  # Some Multi-Paxos inputs have no slot.
-            del line["instance"]
         if armed.power:
             self._files.lose_power(lambda _: self._write_last(line))
         else:
