@@ -26,7 +26,7 @@ from paxos.checker._multi.tally import Tally
 from paxos.checker._shards.choices import PackedChoices
 from paxos.checker.facts import Fact
 from paxos.checker.gaps import ALL_RULES, Doubt, Gaps, doubts_of_other_runs
-from paxos.checker.history import Chosen, History, _find, quoted
+from paxos.checker.history import Chosen, History, _find, quoted, value_key
 from paxos.checker.judged import Judged
 from paxos.checker.log import ORCHESTRATOR, Log
 from paxos.checker.order import Order, name_at
@@ -214,6 +214,9 @@ class _Check:
             self._coverage["a value was chosen"] += chosen is not None
             if chosen is not None and len(self._labels) < _LABEL_COUNT:
                 self._labels[slot.number] = history.reworded(quoted(chosen.value))
+                values = {value_key(one.value) for one in history.instances[slot.number].chosen}
+                if len(values) > 1:
+                    self._labels[slot.number] += f", the first of {len(values)} values,"
 
     def _explained(self, slot: Slot) -> Judged:
         facts: list[Fact] = []
@@ -240,13 +243,14 @@ class _Check:
         self._doubts += [Doubt(("linearizable",), reason) for reason in found.undecided]
         conflicts = {}
         for conflict in found.conflicts:
-            at = self._real((conflict.operations[-1][1] or conflict.events)[-1])
+            # The conflict exists only from its last event on, so it is listed after its cause.
+            lines = tuple(sorted(map(self._real, conflict.events), key=self._order.place))
+            at = lines[-1]
             if not tally.shows_all_before(at):
                 reason = f"a write to {show('value', conflict.key)} may be among the missing events"
                 self._doubts.append(Doubt(("linearizable",), reason))
                 continue
             sentence = conflict.sentence[0].lower() + conflict.sentence[1:].removesuffix(".")
-            lines = tuple(sorted(map(self._real, conflict.events), key=self._order.place))
             place = self._order.place(at)
             tally.violations.append(
                 Violation("linearizable", "", at.get("slot", 0), sentence, lines, at, place)

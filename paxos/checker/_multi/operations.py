@@ -19,6 +19,7 @@ from paxos.checker._multi.linearizability import (
     Outcome,
     linearize,
 )
+from paxos.checker._multi.reply_order import answers_first
 from paxos.events import Line, line_id, logged_value
 from paxos.events.narration import show
 
@@ -97,7 +98,7 @@ def check_history(lines: Iterable[Line], *, starts_empty: bool = True) -> Histor
         starts_empty: whether the log starts with an empty store and no command in progress.
     """
     history = _History(starts_empty=starts_empty)
-    for line in lines:
+    for line in answers_first(lines):
         history.take(line)
     count, conflicts, undecided = 0, [], []
     for key, operations in sorted(history.by_key().items()):

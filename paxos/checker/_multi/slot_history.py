@@ -1,6 +1,7 @@
 """The single-decree rules' view of one projected slot."""
 
 import copy
+import re
 from dataclasses import replace
 from functools import cached_property
 from typing import Final
@@ -20,6 +21,8 @@ from paxos.events import Line, line_id, node_key
 
 SLOT_RULES: Final = tuple(name for name in RULES if name != "R7")
 """R7 is about the answer to a proposal. For the answer to a command, L3 takes its place."""
+
+_ACCEPTED_BY: Final = re.compile(r"\), accepted by (n\d+(?:(?:,| and) n\d+)*); ")
 
 
 class _SlotOrder(Order):
@@ -106,6 +109,8 @@ class SlotHistory(History):
 
     def reworded(self, sentence: str) -> str:
         """Return a rule's sentence with this slot's batches in their short form."""
+        # A Commit names no acceptors. Those in R5's sentence accepted the ballot, not this value.
+        sentence = _ACCEPTED_BY.sub(r"), as if \1 had accepted that value, but ", sentence)
         return with_batch_labels(sentence, self._slot.opened)
 
     @cached_property

@@ -163,7 +163,7 @@ class StoreRules:
             tally.skipped["L3", ANSWERS] += 1
             return
         tally.checked["L3"] += 1
-        what = name_text(answer) if command is None else command_text(command)
+        what = f"a request ({name_text(answer)})" if command is None else command_text(command)
         subject = f"{line['node']} answered {what} with {result_text(given)} ({line_id(line)})"
         evidence = () if opened is None else (opened,)
         if allowed:
@@ -171,7 +171,7 @@ class StoreRules:
             tally.broken("L3", "wrong", placed, sentence, *evidence)
         else:
             sentence = (
-                f"{subject} as of slot {line['slot']}, but that command is not in that slot, "
+                f"{subject} as of slot {line['slot']}, but that request is not in that slot, "
                 "and is not a write that was applied earlier"
             )
             tally.broken("L3", "not in the log", placed, sentence, *evidence)
