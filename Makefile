@@ -74,8 +74,8 @@ explore: setup ## Run the model checker (MODEL= EXPLORE_ARGS=)
 	@$(LAB) explore $(MODEL) $(EXPLORE_ARGS)$(cluster_protocol)
 
 .PHONY: variants
-variants: setup ## Check that the bug in each broken variant is caught
-	@$(LAB) variants
+variants: setup ## Check that each broken variant is caught (PROTOCOL=)
+	@$(LAB) variants$(cluster_protocol)
 
 ##@ Manage a live cluster
 

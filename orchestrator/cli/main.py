@@ -18,7 +18,7 @@ from orchestrator.cli.commands.fuzz import fuzz_command
 from orchestrator.cli.commands.site import site_command
 from orchestrator.cli.commands.variants import variant_command, variants_command
 from orchestrator.cli.lazy import LazyCommand
-from orchestrator.cli.options import JSON, NODES
+from orchestrator.cli.options import JSON, NODES, _protocol_option
 from orchestrator.utils._terminal import clean_output
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.startup import Loading
@@ -32,7 +32,7 @@ DEMO: Final = ("basic", "two-proposers", "restart-all", "partition")
 
 _ESCAPED: Final = "paxos-lab"
 _SINGLE_ONLY: Final = (
-    *("demo", "new", "broken", "whatif", "explore", "variants", "variant", "try", "recover"),
+    *("demo", "whatif", "explore", "try", "recover"),
     *("propose", "learned", "measure", "bench-explorer"),
 )
 
@@ -65,9 +65,9 @@ def _detail(command: Callable[..., None]) -> Callable[..., None]:
 
 
 def _complete_scenario(_context: Any, _parameter: Any, incomplete: str) -> list[str]:
-    from orchestrator.scenarios.catalog import broken_names, scenario_names
+    from orchestrator.scenarios.catalog import _broken_multi_names, broken_names, scenario_names
 
-    names = [*scenario_names(), *broken_names()]
+    names = [*scenario_names(), *broken_names(), *_broken_multi_names()]
     return [name for name in names if name.startswith(incomplete)]
 
 
@@ -279,7 +279,8 @@ def list_scenarios(*, as_json: bool) -> None:
 @app.command()
 @_detail
 @JSON
-def broken(detail: int, *, as_json: bool) -> None:
+@_protocol_option("Run the variants of single-decree Paxos (the default) or of Multi-Paxos.")
+def broken(detail: int, *, as_json: bool, protocol: str = "single") -> None:
     """Run scenarios with buggy nodes; the checker must catch each bug.
 
     Exits with 0 if, in every scenario, the first violated rule is the expected one.
@@ -287,7 +288,7 @@ def broken(detail: int, *, as_json: bool) -> None:
     with Loading():
         from orchestrator.cli.commands.scenario import run_broken
 
-    sys.exit(run_broken(detail, as_json=as_json))
+    sys.exit(run_broken(detail, as_json=as_json, _protocol=protocol))
 
 
 @app.command()
@@ -486,6 +487,8 @@ def _without_protocol(command: str | None) -> str:
     """Explain why a command has no ``--protocol`` option."""
     if command in _SINGLE_ONLY:
         return f"{command} does not support Multi-Paxos, so it has no --protocol option"
+    if command == "variant":
+        return "variant has no --protocol option, because NAME determines it; leave it out"
     return (
         f"{command} has no --protocol option, because the cluster, the scenario or the log "
         "determines the protocol; leave it out"

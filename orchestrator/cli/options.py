@@ -36,6 +36,12 @@ SCHEDULER: Final = click.option(
 )
 
 
+def _protocol_option(text: str) -> Decorator:
+    """Return ``--protocol`` with this help text."""
+    choice = click.Choice(["single", "multi"])
+    return click.option("--protocol", type=choice, default="single", help=text)
+
+
 def jobs_option(default: str) -> Decorator:
     """Return ``--jobs`` for a command that has ``--scheduler``; ``default`` is help text."""
 

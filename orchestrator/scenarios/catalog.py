@@ -16,6 +16,7 @@ from orchestrator.utils.text_io import read_text
 FOLDER: Final = PROJECT / "scenarios"
 BROKEN: Final = FOLDER / "broken"
 _MULTI: Final = FOLDER / "multi"
+_BROKEN_MULTI: Final = FOLDER / "broken-multi"
 _MULTI_PREFIX: Final = "multi-"
 _MULTI_ORDER: Final = (
     "steady-leader",
@@ -56,6 +57,11 @@ def broken_names() -> list[str]:
     return sorted(path.stem for path in BROKEN.glob("*.yaml"))
 
 
+def _broken_multi_names() -> list[str]:
+    """Return the names of the scenarios for broken Multi-Paxos, which are those of the variants."""
+    return sorted(path.stem for path in _BROKEN_MULTI.glob("*.yaml"))
+
+
 ORDER: Final = (
     "basic",
     "competing",
@@ -91,8 +97,12 @@ def print_scenarios(*, as_json: bool) -> None:
     entries = [_entry(FOLDER / f"{name}.yaml") for name in scenario_names()]
     multi = [_entry(path) | {"protocol": "multi"} for path in _multi_paths().values()]
     entries += [_entry(BROKEN / f"{name}.yaml") for name in broken_names()]
+    broken_multi = [
+        _entry(_BROKEN_MULTI / f"{name}.yaml") | {"protocol": "multi"}
+        for name in _broken_multi_names()
+    ]
     if as_json:
-        print(indented([*entries, *multi]))
+        print(indented([*entries, *multi, *broken_multi]))
         return
     width = max(len(entry["name"]) for entry in entries)
     for entry in entries:
@@ -110,6 +120,10 @@ def print_scenarios(*, as_json: bool) -> None:
             shortest = entry["name"].endswith("-shortest")
             title = "Shortest counterexample" if shortest else entry["title"]
             print(f"{entry['name']:<{width}}  {entry['breaks']}  {title}")
+    if broken_multi:
+        print("\nScenarios for deliberately broken variants of Multi-Paxos:\n")
+    for entry in broken_multi:
+        print(f"{entry['name']:<23} {entry['title']}")
 
 
 def _entry(path: Path) -> dict[str, Any]:

@@ -6,8 +6,10 @@ from pathlib import Path
 from typing import Any
 
 from orchestrator.scenarios.catalog import (
+    _BROKEN_MULTI,
     BROKEN,
     FOLDER,
+    _broken_multi_names,
     _multi_paths,
     _name_of,
     broken_names,
@@ -120,7 +122,7 @@ def find_scenario(name: str) -> Path:
         if not given.exists() and (advice := _meant(given)):
             raise LabError(f"{name} cannot be read: there is no such file{advice}")
         return given
-    for folder in (FOLDER, BROKEN):
+    for folder in (FOLDER, BROKEN, _BROKEN_MULTI):
         path = folder / f"{name}.yaml"
         if path.is_file():
             return path
@@ -136,7 +138,8 @@ def find_scenario(name: str) -> Path:
 
 def _meant(given: Path) -> str:
     """Suggest a bundled scenario or a nearby file whose name is similar to ``given``."""
-    known = {name: name for name in (*scenario_names(), *_multi_paths(), *broken_names())}
+    names = (*scenario_names(), *_multi_paths(), *broken_names(), *_broken_multi_names())
+    known = {name: name for name in names}
     nearby = (path for path in given.parent.glob("*") if has_yaml_suffix(path.name))
     known |= {path.stem: str(path) for path in nearby}
     meant = closest(given.stem, known)

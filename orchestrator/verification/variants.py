@@ -21,7 +21,9 @@ from paxos.events import line_id, narrate
 from paxos.events.rules import RULEBOOK, rule_label
 from paxos.explorer import ALWAYS
 from paxos.parts import accused_of, parts_of
+from paxos.scenario.reading import closest
 from paxos.variants import VARIANTS, UnknownVariant, Variant, load
+from paxos.variants._multi import VARIANTS as _MULTI_VARIANTS
 
 _NONE: Final = "-"
 _DIFF_STYLES: Final = {"-": "red", "+": "green"}
@@ -123,6 +125,9 @@ def _print_failing_seed(console: Console, variant: Variant) -> int:
 
 
 def _loaded(name: str) -> Variant:
+    meant = closest(name, [*VARIANTS, *_MULTI_VARIANTS])
+    if meant in _MULTI_VARIANTS and meant != name:
+        raise LabError(f"there is no variant {name!r}; did you mean {meant}, of Multi-Paxos?")
     try:
         # This also explains the name of a Multi-Paxos variant.
         parts_of(name)

@@ -6,11 +6,13 @@ from typing import Final
 
 import click
 
+from orchestrator.cli.options import _protocol_option
 from orchestrator.scenarios.files import has_yaml_suffix, schema_comment
 from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
 
 TEMPLATE: Final = Path(__file__).with_name("new_scenario.yml")
+_MULTI_TEMPLATE: Final = TEMPLATE.with_name("new_multi_scenario.yml")
 _GUIDE: Final = (
     "# Fields: docs/reference/scenario-format.md. Events: docs/reference/log-format.md.\n"
 )
@@ -18,7 +20,8 @@ _GUIDE: Final = (
 
 @click.command("new")
 @click.argument("name")
-def new_command(name: str) -> None:
+@_protocol_option("Write a scenario of single-decree Paxos (the default) or of Multi-Paxos.")
+def new_command(name: str, *, protocol: str = "single") -> None:
     """Create a scenario file from a template.
 
     Writes NAME.yaml, which has comments and runs as it is. NAME may be a path. An existing file is
@@ -31,7 +34,8 @@ def new_command(name: str) -> None:
         raise LabError(
             f"the directory {path.parent} does not exist; create it, or give only a name"
         )
-    text = schema_comment(path) + _GUIDE + TEMPLATE.read_text(encoding="utf-8")
+    template = _MULTI_TEMPLATE if protocol == "multi" else TEMPLATE
+    text = schema_comment(path) + _GUIDE + template.read_text(encoding="utf-8")
     try:
         path.touch(exist_ok=False)
     except FileExistsError as error:

@@ -5,14 +5,15 @@ from typing import Any
 
 import click
 
-from orchestrator.cli.options import JSON, SCHEDULER, jobs_option
+from orchestrator.cli.options import JSON, SCHEDULER, _protocol_option, jobs_option
 from orchestrator.utils.startup import Loading
 
 
 def _complete(_context: Any, _parameter: Any, incomplete: str) -> list[str]:
     from paxos.variants import VARIANTS  # noqa: PLC0415 - fast --help
+    from paxos.variants._multi import VARIANTS as MULTI  # noqa: PLC0415
 
-    return [name for name in VARIANTS if name.startswith(incomplete)]
+    return [name for name in (*VARIANTS, *MULTI) if name.startswith(incomplete)]
 
 
 @click.command("variants")
@@ -21,6 +22,7 @@ def _complete(_context: Any, _parameter: Any, incomplete: str) -> list[str]:
 @jobs_option("1")
 @SCHEDULER
 @JSON
+@_protocol_option("Check the variants of single-decree Paxos (the default) or of Multi-Paxos.")
 def variants_command(
     names: tuple[str, ...],
     *,
@@ -28,6 +30,7 @@ def variants_command(
     as_json: bool,
     jobs: int | None = None,
     scheduler: str | None = None,
+    protocol: str = "single",
 ) -> None:
     """Check that the bug in each broken variant of Paxos is caught.
 
@@ -36,19 +39,34 @@ def variants_command(
     See docs/reference/variants.md.
     """
     with Loading():
+        from orchestrator.verification import _multi_variants  # noqa: PLC0415
         from orchestrator.verification.variant_docs import markdown  # noqa: PLC0415
         from orchestrator.verification.variants import run_variants  # noqa: PLC0415 - fast --help
 
     if docs:
-        click.echo(markdown(), nl=False)
+        click.echo(markdown() + _multi_variants.markdown(), nl=False)
         return
-    sys.exit(run_variants(names, as_json=as_json, jobs=jobs or 1, scheduler=scheduler))
+    run = _multi_variants.run_multi_variants if protocol == "multi" else run_variants
+    sys.exit(run(names, as_json=as_json, jobs=jobs or 1, scheduler=scheduler))
 
 
 @click.command("variant")
 @click.argument("name", shell_complete=_complete)
 def variant_command(name: str) -> None:
-    """Explain one broken variant and run its shortest counterexample."""
+    """Explain one broken variant and run its shortest counterexample.
+
+    For a variant of Multi-Paxos, this simulates the scenario of the same name.
+    """
+    with Loading():
+        from paxos.variants._multi import VARIANTS as MULTI  # noqa: PLC0415 - fast --help
+
+    if name in MULTI:
+        with Loading():
+            from orchestrator.cli.commands.scenario import _simulate_broken  # noqa: PLC0415
+            from orchestrator.verification import _multi_variants  # noqa: PLC0415
+
+        _multi_variants.describe(name)
+        sys.exit(_simulate_broken(name, _multi_variants.SCENARIO_SEED))
     with Loading():
         from orchestrator.verification.variants import run_variant  # noqa: PLC0415 - fast --help
 

@@ -1,0 +1,185 @@
+"""``variants``, ``variant`` and the reference page, for the broken variants of Multi-Paxos.
+
+A variant needs only its entry in :data:`VARIANTS` and ``scenarios/broken-multi/NAME.yaml``.
+"""
+
+import inspect
+import textwrap
+from collections.abc import Iterator, Sequence
+from contextlib import closing
+from dataclasses import asdict, dataclass
+from functools import partial
+from typing import Final
+
+import click
+from rich.table import Column
+from rich.text import Text
+
+from orchestrator.console.narrator import make_console
+from orchestrator.console.report import new_table, paragraph, show_table
+from orchestrator.harness.variants import parts_of
+from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.utils.json_io import indented
+from orchestrator.verification import parallel
+from orchestrator.verification.variant_docs import _diff, bare_source
+from paxos._multi.replica import Replica
+from paxos.checker import Verdict, check_lines
+from paxos.events.rules import _LOG_RULES, RULEBOOK, rule_label
+from paxos.simulator._multi.fuzz import run_seed
+from paxos.simulator.player import play
+from paxos.variants._multi import VARIANTS
+
+SEED_LIMIT: Final = 300
+"""The fuzzer gives up on a variant after this many seeds."""
+SCENARIO_SEED: Final = 1
+
+_RULES_WIDTH: Final = 17
+"""Two columns of rules of this width fit a terminal of 80 columns."""
+_RULE_NAMES: Final = (*RULEBOOK, *_LOG_RULES)
+_DIFF_STYLES: Final = {"-": "red", "+": "green"}
+_INTRODUCTION: Final = """\
+Multi-Paxos has {count} broken variants of its own, defined in `paxos/variants/_multi/`.
+Each has a scenario of the same name in `scenarios/broken-multi/`, which shows the harm.
+
+```
+paxos-lab variant no-sessions         # describe one and simulate its scenario
+paxos-lab variants --protocol multi   # simulate each scenario, and fuzz each variant
+paxos-lab broken --protocol multi     # run the scenarios on local processes
+```
+
+The table lists the rules that each scenario violates in the simulator, earliest first.
+"""
+
+
+@dataclass(frozen=True, slots=True)
+class Detection:
+    """The rules that catch one variant, in the order of their first violations.
+
+    Attributes:
+        breaks: the rule that its scenario should violate first.
+        seed: the first seed in which the fuzzer violates a safety rule, if any.
+    """
+
+    variant: str
+    breaks: str | None
+    scenario_rules: tuple[str, ...]
+    fuzzer_rules: tuple[str, ...]
+    seed: int | None
+
+    @property
+    def caught(self) -> bool:
+        """Whether the scenario violated the expected rule first, and the fuzzer found the bug."""
+        return self.scenario_rules[:1] == (self.breaks,) and self.seed is not None
+
+
+def detect(name: str) -> Detection:
+    """Simulate a variant's scenario, and fuzz the variant until a seed violates safety."""
+    parts, breaks = parts_of(name, protocol="multi"), read_scenario(find_scenario(name)).breaks
+    in_scenario = _scenario_rules(name)
+    for seed in range(1, SEED_LIMIT + 1):
+        if rules := _violated(run_seed(seed, parts).verdict):
+            return Detection(name, breaks, in_scenario, rules, seed)
+    return Detection(name, breaks, in_scenario, (), None)
+
+
+def _scenario_rules(name: str) -> tuple[str, ...]:
+    scenario, parts = read_scenario(find_scenario(name)), parts_of(name, protocol="multi")
+    played = play(scenario, scenario.node_counts[0], SCENARIO_SEED, parts)
+    return _violated(check_lines(played.lines))
+
+
+def _violated(verdict: Verdict) -> tuple[str, ...]:
+    return tuple(dict.fromkeys(violation.rule for violation in verdict.violations))
+
+
+def run_multi_variants(
+    names: Sequence[str], *, as_json: bool, jobs: int, scheduler: str | None
+) -> int:
+    """Print which rules catch each variant. Return 0 if all were caught, and otherwise 1.
+
+    Raises:
+        LabError: there is no such variant.
+    """
+    for name in names:
+        parts_of(name, protocol="multi")
+    tasks = [partial(detect, name) for name in names or VARIANTS]
+    with closing(parallel.results(tasks, jobs, scheduler)) as results:
+        found = list(results)
+    if as_json:
+        click.echo(indented([asdict(one) | {"caught": one.caught} for one in found]))
+    else:
+        _print_table(found)
+    return 0 if all(one.caught for one in found) else 1
+
+
+def _print_table(found: Sequence[Detection]) -> None:
+    console = make_console()
+    seed = Column("seed", justify="right")
+    table = new_table(Column("variant", no_wrap=True), "caught", seed, "fuzzer", "scenario")
+    for one in found:
+        table.add_row(
+            one.variant,
+            Text("yes", "green") if one.caught else Text("NO", "bold red"),
+            str(one.seed or "-"),
+            _rules_cell(one.fuzzer_rules),
+            _rules_cell(one.scenario_rules),
+        )
+    show_table(console, table)
+    paragraph(
+        console,
+        f"{sum(one.caught for one in found)} of {len(found)} caught. The table lists the violated "
+        "rules, earliest first: in the fuzzer's first unsafe seed, and in the variant's scenario.",
+    )
+    seen = {rule for one in found for rule in (*one.scenario_rules, *one.fuzzer_rules)}
+    if labels := [rule_label(rule) for rule in _RULE_NAMES if rule in seen]:
+        paragraph(console, f"Rules: {', '.join(labels)}.")
+    paragraph(console, f"Next: `paxos-lab variant {found[0].variant}` explains one.")
+
+
+def _rules_cell(rules: Sequence[str]) -> str:
+    return textwrap.fill(", ".join(rules), _RULES_WIDTH) or "nothing"
+
+
+def describe(name: str) -> None:
+    """Print a variant's mistake, its consequence and its code."""
+    variant, console = VARIANTS[name], make_console()
+    console.rule(Text(f"{name}, a broken variant of Multi-Paxos", "bold"), align="left")
+    paragraph(console, f"{variant.title}.", "bold")
+    paragraph(console, variant.consequence)
+    console.print()
+    for row in diff(name):
+        console.print(Text(row, _DIFF_STYLES.get(row[0], "")), soft_wrap=True)
+    console.print()
+
+
+def diff(name: str) -> list[str]:
+    """Return a variant's changes to the correct protocol, as the lines of a unified diff."""
+    return list(_changed_rows(VARIANTS[name].replica, Replica))
+
+
+def _changed_rows(broken: type, correct: type) -> Iterator[str]:
+    """Yield the diff of each method that a class, or one of its roles, overrides."""
+    for name, member in vars(broken).items():
+        original = inspect.getattr_static(correct, name, None)
+        if isinstance(member, type) and isinstance(original, type):
+            yield from _changed_rows(member, original)
+        elif inspect.isfunction(member) or isinstance(member, property):
+            before = [] if original is None else bare_source(original)
+            after = [row.partition("  # noqa")[0] for row in bare_source(member)]
+            yield f" # {correct.__name__}"
+            yield from _diff(before, after if len(after) > 1 else [*after, "    pass"])
+
+
+def markdown() -> str:
+    """Return the Multi-Paxos part of docs/reference/variants.md."""
+    rows = ["", "## Broken Multi-Paxos", "", _INTRODUCTION.format(count=len(VARIANTS))]
+    rows += ["| Variant | Mistake | Violates |", "|---|---|---|"]
+    for name, variant in VARIANTS.items():
+        rules = ", ".join(map(rule_label, _scenario_rules(name)))
+        rows.append(f"| [{name}](#{name}) | {variant.title} | {rules} |")
+    for name, variant in VARIANTS.items():
+        scenario = read_scenario(find_scenario(name))
+        rows += ["", f"### {name}", "", f"{variant.title}. {variant.consequence}", ""]
+        rows += [f"Scenario: {scenario.predict}", "", scenario.notice or "", ""]
+        rows += ["```diff", *diff(name), "```"]
+    return "\n".join(rows) + "\n"

@@ -1,0 +1,20 @@
+"""The scenarios of the broken Multi-Paxos variants, on local processes."""
+
+import contextlib
+
+import pytest
+
+from orchestrator.harness.session import Session
+from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.utils.paths import Places
+from paxos.variants._multi import VARIANTS
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", VARIANTS)
+def test_the_checker_catches_the_variant_on_local_processes(tmp_path, name):
+    """The same rule is violated first as in the simulator."""
+    scenario = read_scenario(find_scenario(name))
+    with contextlib.closing(Session(Places(tmp_path), silent=True)) as session:
+        result = session.play(scenario, "local", scenario.node_counts[0])
+    assert result.caught, (result.verdict.as_text(), result.unmet)

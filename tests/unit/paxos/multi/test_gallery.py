@@ -1,0 +1,94 @@
+"""The scenarios of the broken Multi-Paxos variants, and the commands that show them."""
+
+import contextlib
+import json
+from dataclasses import replace
+
+import pytest
+from click.testing import CliRunner
+
+from orchestrator.cli.main import app
+from orchestrator.harness.session import Session
+from orchestrator.scenarios.catalog import _broken_multi_names
+from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.utils.paths import HOME_VARIABLE, Places
+from orchestrator.verification import _multi_variants
+from paxos.checker import OK
+from paxos.variants._multi import VARIANTS
+
+
+def simulate(home, scenario, seed=1):
+    """Run a scenario in the simulator."""
+    with contextlib.closing(Session(Places(home), silent=True, seed=seed)) as session:
+        return session.play(scenario, "sim", scenario.node_counts[0])
+
+
+@pytest.fixture
+def lab(tmp_path):
+    """A function that runs a command on a terminal of 80 columns."""
+    runner = CliRunner(env={HOME_VARIABLE: str(tmp_path), "COLUMNS": "80"})
+    return lambda words: runner.invoke(app, words.split(), catch_exceptions=False)
+
+
+def test_every_variant_has_a_scenario_of_its_name():
+    """The commands find a variant's scenario by that name."""
+    variants = {name: read_scenario(find_scenario(name)).variant for name in _broken_multi_names()}
+    assert variants == {name: name for name in VARIANTS}
+
+
+@pytest.mark.parametrize("name", VARIANTS)
+def test_the_checker_catches_the_variant(tmp_path, name):
+    """The first violated rule does not depend on the seed, and the verdict has no raw batch."""
+    for seed in (1, 2, 3):
+        result = simulate(tmp_path, read_scenario(find_scenario(name)), seed)
+        text = result.verdict.as_text(width=80)
+        assert result.caught, (text, result.unmet)
+        assert '"put"' not in text
+        assert '"cas"' not in text
+
+
+@pytest.mark.parametrize("name", VARIANTS)
+def test_the_correct_protocol_is_safe_under_the_same_steps(tmp_path, name):
+    """With manual delivery it may stop early, because it does not send the harmful message."""
+    scenario = replace(read_scenario(find_scenario(name)), variant=None, breaks=None)
+    result = simulate(tmp_path, scenario)
+    assert result.verdict.verdict == OK, result.verdict.as_text()
+    assert result.failure is None or scenario.manual
+    assert result.unmet, "the harm must not occur"
+
+
+def test_a_stale_read_directly_after_the_write_is_not_linearizable(tmp_path):
+    """The client's reply has the timestamp of the node's answer, and is merged before it."""
+    result = simulate(tmp_path, read_scenario(find_scenario("leader-reads-alone")))
+    assert [one.rule for one in result.verdict.violations] == ["L3", "linearizable"]
+
+
+def test_variant_shows_the_code_and_runs_the_scenario(lab):
+    """It exits with 0 because the bug was caught."""
+    result = lab("variant commit-any-ballot")
+    assert result.exit_code == 0
+    assert "-    return proposal.ballot == ballot\n+    return True" in result.output
+    assert "Caught: R5 (justified learning) was violated first, as expected." in result.output
+
+
+def test_variants_reports_the_rules_of_scenario_and_fuzzer(lab):
+    """Both are computed by running them."""
+    result = lab("variants --protocol multi no-sessions --json")
+    [row] = json.loads(result.output)
+    assert (result.exit_code, row["scenario_rules"]) == (0, ["L3", "linearizable"])
+    assert "L2" in row["fuzzer_rules"]
+
+
+def test_variants_fails_if_the_fuzzer_finds_nothing(lab, monkeypatch):
+    """The scenario alone is not enough."""
+    monkeypatch.setattr(_multi_variants, "SEED_LIMIT", 0)
+    result = lab("variants --protocol multi no-sessions")
+    assert result.exit_code == 1
+    assert "0 of 1 caught" in result.output
+
+
+def test_the_template_runs_as_it_is(lab, tmp_path):
+    """All its expectations are met."""
+    assert lab(f"new {tmp_path}/mine --protocol multi").exit_code == 0
+    scenario = read_scenario(tmp_path / "mine.yaml")
+    assert (scenario.protocol, simulate(tmp_path, scenario).exit_code) == ("multi", 0)
