@@ -24,6 +24,8 @@ steps:
     cas: {name: bob, key: lock, expected: null, value: bob, at: n2}
   - say: The old Accept for slot 2 reaches n3, which should reject it.
     release: {name: old-accept}
+  - wait: {event: multi_accept_received, node: n3, source: n1, slot: 2}
+  - heal: commits
   - await: alice
 expectations:
   - answer: {of: bob, swapped: true}

@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from typing import Final
 
 from paxos.checker.history import quoted
-from paxos.events import Line, logged_value, show
+from paxos.events import Line, line_id, logged_value, show
 
 _LISTED_COUNT: Final = 2
 """How many commands of a batch are shown."""
@@ -53,13 +53,18 @@ def with_batch_labels(sentence: str, opened: Iterable[Line]) -> str:
     """Replace a slot's values in a sentence with their commands, such as ``[get 'a']``.
 
     Args:
-        opened: the slot's ``slot_opened`` events. Two values that would look alike stay in full.
+        opened: the slot's ``slot_opened`` events. Values that would look alike are told apart
+            by the event that first proposed each.
     """
-    labels = {quoted(line["value"]): _label(line["commands"]) for line in opened}
-    counts = Counter(labels.values())
-    for text, label in labels.items():
-        if counts[label] == 1:
-            sentence = sentence.replace(text, label)
+    first: dict[str, Line] = {}
+    for line in opened:
+        first.setdefault(quoted(line["value"]), line)
+    counts = Counter(_label(line["commands"]) for line in first.values())
+    for text, line in first.items():
+        label = _label(line["commands"])
+        if counts[label] > 1:
+            label = f"{label[:-1]}, proposed in {line_id(line)}]"
+        sentence = sentence.replace(text, label)
     return sentence
 
 

@@ -315,7 +315,7 @@ def test_the_list_shows_scenarios_and_what_breaks_them(
     )
     assert "late-proposer" in call("list")[1]
     entries = json.loads(call("list", "--json")[1])
-    assert {entry["breaks"] for entry in entries} == {
+    assert {entry["breaks"] for entry in entries if "protocol" not in entry} == {
         None,
         *(f"R{number}" for number in range(1, 8)),
     }

@@ -7,7 +7,7 @@ from click.testing import CliRunner
 
 from orchestrator.cli.main import app
 from orchestrator.console._multi import labels
-from orchestrator.scenarios.catalog import _multi_paths, scenario_names
+from orchestrator.scenarios.catalog import _broken_multi_names, _multi_paths, scenario_names
 from orchestrator.scenarios.files import find_scenario, read_scenario
 from paxos.checker import OK, check_lines
 from paxos.events import narrate
@@ -49,7 +49,9 @@ def test_list_has_a_heading_for_them():
     section = text.partition("Scenarios for Multi-Paxos:\n\n")[2].partition("\n\n")[0]
     assert [row.split()[0] for row in section.splitlines()] == NAMES
     entries = json.loads(CliRunner().invoke(app, ["list", "--json"]).output)
-    assert [one["name"] for one in entries if one.get("protocol") == "multi"] == NAMES
+    multi = [one for one in entries if one.get("protocol") == "multi"]
+    assert [one["name"] for one in multi if one["variant"] is None] == NAMES
+    assert [one["name"] for one in multi if one["variant"]] == _broken_multi_names()
     assert len(NAMES) == 6
     assert not set(NAMES) & set(scenario_names())
 

@@ -14,6 +14,8 @@ from orchestrator.scenarios.files import find_scenario, read_scenario
 from orchestrator.utils.paths import HOME_VARIABLE, Places
 from orchestrator.verification import _multi_variants
 from paxos.checker import OK
+from paxos.checker._multi.labels import with_batch_labels
+from paxos.checker.history import quoted
 from paxos.variants._multi import VARIANTS
 
 
@@ -92,3 +94,13 @@ def test_the_template_runs_as_it_is(lab, tmp_path):
     assert lab(f"new {tmp_path}/mine --protocol multi").exit_code == 0
     scenario = read_scenario(tmp_path / "mine.yaml")
     assert (scenario.protocol, simulate(tmp_path, scenario).exit_code) == ("multi", 0)
+
+
+def test_batches_that_look_alike_still_get_short_names():
+    """Two clients read the same key, and two leaders propose their reads for one slot."""
+    line = {"incarnation": 1, "seq": 7, "commands": [{"op": "get", "key": "a"}]}
+    opened = [line | {"node": node, "value": f"batch of {node}"} for node in ("n1", "n2")]
+    sentence = " and ".join(quoted(one["value"]) for one in opened)
+    assert with_batch_labels(sentence, opened) == (
+        "[get 'a', proposed in n1/1/7] and [get 'a', proposed in n2/1/7]"
+    )
