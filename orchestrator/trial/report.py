@@ -160,7 +160,7 @@ class Report:
         return "\n".join(["", *(rows and [*rows, ""]), *summary])
 
     def _gaps(self) -> list[str]:
-        """Name the parts without a verdict, unless a failure or an error stopped the trial."""
+        """List the parts that got no verdict. Return nothing if the trial failed or had an error."""
         if self.outcome in (Outcome.BROKEN, Outcome.UNUSABLE):
             return []
         groups: dict[str, list[str]] = {}
