@@ -245,8 +245,8 @@ class CutWorld(VirtualWorld):
     def settle(self, node: str, limit_s: float) -> None:
         """Wait, without interruption, until a node has finished handling a delivered message.
 
-        The timeout is ``limit_s`` or ``_SETTLE_S``, whichever is longer. With a timeout of zero,
-        the wait would end before the node had handled the message.
+        The timeout is at least ``_SETTLE_S``, because ``limit_s`` may be zero, which would end the
+        wait before the node had handled the message.
         """
         self._sandbox.uncut(super().settle, node, max(limit_s, _SETTLE_S))
 
