@@ -220,7 +220,9 @@ def test_live_run_rejects_steps_that_wait(tmp_path: Path) -> None:
 def test_up_suggests_the_web_ui(monkeypatch: pytest.MonkeyPatch, count: int, sized: str) -> None:
     """The suggested command has the cluster's size."""
     roster = Membership("docker", tuple(f"n{number}" for number in Layout(count).node_ids))
-    monkeypatch.setattr("orchestrator.backends.docker.provision.start_majority", lambda *_: roster)
+    monkeypatch.setattr(
+        "orchestrator.backends.docker.provision.start_majority", lambda *_, **__: roster
+    )
     done = CliRunner().invoke(app, ["up", "--nodes", str(count)])
     assert done.exit_code == 0, done.output
     (row,) = [row for row in done.output.splitlines() if "make web" in row]

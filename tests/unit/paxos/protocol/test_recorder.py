@@ -80,6 +80,10 @@ def finished(line: Line, node: int = 1) -> Line:
     return {**header, **line, **driver}
 
 
+_MULTI_PAXOS = ("multi_", "commands_")
+"""The prefixes of the events that only the other core writes."""
+
+
 class TestEveryStep:
     @given(instances(), st.data(), st.sampled_from((None, "n2/1/17", "orchestrator/1/3")))
     @settings(max_examples=250)
@@ -139,7 +143,7 @@ class TestEveryStep:
         assert set(seen) == {
             event
             for event in CATALOGUE["events"]
-            if event.endswith(("_sent", "_received"))
+            if (event.endswith(("_sent", "_received")) and not event.startswith(_MULTI_PAXOS))
             or event
             in {
                 "instance_resumed",
