@@ -19,7 +19,7 @@ def test_every_file_is_registered_under_its_name() -> None:
         (file.parent.name, file.stem.replace("_", "-")): importlib.import_module(
             f"paxos.variants.{file.parent.name}.{file.stem}"
         ).VARIANT
-        for file in Path(variants.__file__).parent.glob("*/[a-z]*.py")
+        for file in Path(variants.__file__).parent.glob("[a-z]*/[a-z]*.py")
     }
     assert found == {(part, one.name): one for part, group in GROUPS.items() for one in group}
 
