@@ -143,7 +143,8 @@ class Judgement:
 
 
 def _starts(pieces: Mapping[str, Any]) -> dict[str, At]:
-    return {node: (own[0]["incarnation"], own[0]["first"]) for node, own in pieces.items()}
+    # An unavailable node has no piece.
+    return {node: (own[0]["incarnation"], own[0]["first"]) for node, own in pieces.items() if own}
 
 
 def serve(feed: BinaryIO, requests: BinaryIO, answers: BinaryIO) -> None:

@@ -139,6 +139,18 @@ class TestJudgement:
         assert (verdict["verdict"], verdict["line_count"]) == ("violated", len(lines + later))
         assert len(verdict["chosen"]) == 26
 
+    def test_node_without_events_does_not_stop_the_checker(self, tmp_path):
+        """A node that is unavailable when the run starts has an empty list of pieces."""
+        whole = log(LOGS[0])
+        table = table_of(whole)
+        table = {**table, "pieces": {**table["pieces"], "n3": []}}
+        path = tmp_path / "feed.jsonl"
+        path.write_bytes(b"".join(encode(line) for line in whole if line["node"] != "n3"))
+        with path.open("rb") as read:
+            judgement = Judgement(read, tuple(table["members"]))
+            judgement.read(path.stat().st_size, 0)
+            assert judgement.judge(table, LATE_NS)["judged_count"] > 0
+
 
 class TestProcess:
     def test_worker_answers_requests_in_sequence(self, tmp_path: Path) -> None:
