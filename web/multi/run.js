@@ -205,7 +205,7 @@ export class SlotView {
 
   /** Return sentences about what the verdict covers: its size, and the parts that were not checked. */
   scope() {
-    const { slots, operations, not_checked } = this.run.verdict ?? {};
+    const { slot_count: slots, operation_count: operations, not_checked } = this.run.verdict ?? {};
     const size = Number.isInteger(slots) && Number.isInteger(operations) ? [words.checked(slots, operations)] : [];
     return [...size, ...list(not_checked).map((one) => words.notChecked(list(one?.rules).join(", "), String(one?.reason)))];
   }

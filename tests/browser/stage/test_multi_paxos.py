@@ -76,6 +76,7 @@ def test_a_violation_opens_at_its_slot_with_the_runs_verdict(visit):
     assert slot in slots
     for rule in ("L1", "L2", "L3", "L4", "Linearizability"):
         expect(page.locator(".rules")).to_contain_text(rule)
+    expect(page.locator("body")).to_contain_text(f"linearizability: {verdict['operation_count']}.")
     enter_slot(page, "1")
     expect_slot(page, "1")
     expect(page.locator(".run-bar .verdict-violated")).to_be_visible()
