@@ -95,4 +95,4 @@ def test_option_is_refused_for_classes():
     """It would be ignored otherwise."""
     done = _try("--no-restarts", "classes.py")
     assert done.exit_code == 2
-    assert "commands and images" in done.output
+    assert "--no-restarts cannot be used" in done.output
