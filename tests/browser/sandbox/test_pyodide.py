@@ -285,7 +285,8 @@ class TestTrouble:
 
         told = self.start(browser, address, "**/pyodide.asm.wasm", drop_first)
         assert told == "it started"
-        assert len(routes) == 2
+        # Before the first worker is terminated, it may try once more without the memory snapshot.
+        assert len(routes) in {2, 3}
 
     @pytest.mark.parametrize(
         "memory", [gzip.compress(b"of another", mtime=0), *([b"torn"] if THOROUGH else [])]
