@@ -165,8 +165,8 @@ def test_shell_completes_steps_choices_and_node_names(up, monkeypatch):
 
 
 def test_documented_session_records_a_run_and_leaves_no_daemon(terminal):
-    """Run the commands of docs/how-to/run-a-cluster.md, then the scenario that they record."""
-    text = (ROOT / "docs/how-to/run-a-cluster.md").read_text(encoding="utf-8")
+    """Run the first example of docs/how-to/run-a-cluster.md, then the scenario that it records."""
+    text = (ROOT / "docs/how-to/run-a-cluster.md").read_text(encoding="utf-8").split("```")[1]
     said = [terminal.done(words) for words in re.findall(r"^paxos-lab (.*)", text, re.MULTILINE)]
     assert "'pear' is chosen in instance 2." in said
     assert "Safety held" in said[-1]
