@@ -12,7 +12,7 @@ _MOST_ENTRIES: Final = 2_000_000
 
 
 def check_length(steps: DataNode) -> None:
-    """Raise ``ScenarioError`` at the first step with which the scenario becomes too long."""
+    """Raise ``ScenarioError`` at the first step that makes the scenario too long."""
     most_steps, most_entries = scaled(_MOST_STEPS), scaled(_MOST_ENTRIES)
     step_count = entry_count = 0
     for step in steps.items():
@@ -30,13 +30,17 @@ def check_length(steps: DataNode) -> None:
 
 
 def _expanded(data: object) -> tuple[int, int]:
-    """Return the number of repeated steps in unvalidated data, and the number of its entries."""
+    """Return the size of unvalidated data after its ``repeat`` steps are expanded.
+
+    The size is a pair: the number of steps that repeats produce, and the number of entries
+    (lists, mappings and plain values).
+    """
     times = 0
     if isinstance(data, list):
         parts: Iterable[object] = data
     elif isinstance(data, Mapping):
         parts = data.values()
-        # Recognise a `repeat` by its fields, because the parser also reads a misspelt one.
+        # Recognise a `repeat` by its fields, because the parser also expands a misspelt `repeat`.
         given, steps = data.get("times"), data.get("steps")
         if isinstance(given, int) and 1 <= given <= MOST_TIMES and isinstance(steps, list):
             times, parts = given, steps or [None]

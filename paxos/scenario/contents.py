@@ -153,7 +153,7 @@ CHOOSING: Final = ("kinds", "from", "to")
 
 
 def check_release(given: Fields) -> None:
-    """Reject a ``release`` that selects messages without giving their number."""
+    """Reject a ``release`` that selects messages but does not say how many (``first``)."""
     if "first" not in given and any(name in given for name in CHOOSING):
         raise given.error("`kinds`, `from` and `to` only work with a count: give `first`, too")
 

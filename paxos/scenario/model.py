@@ -160,7 +160,7 @@ class Deliver:
     Attributes:
         kind: a key of :data:`CARRIED`.
         source: the sender, which may also be the receiver.
-        ballot: the message's ballot; ``None`` if its kind has none.
+        ballot: the message's ballot; ``None`` if this kind of message has no ballot.
         value: the value in an Accept, Accepted or Learn.
         promised: the promised ballot that a Nack reports.
         accepted: the accepted ballot that a Promise reports, or :data:`NO_PAIR`.
@@ -296,7 +296,8 @@ class Failpoint:
         kind: the kind of input being handled or, for ``between_sends``, of the message being
             sent. Empty means any.
         power: crash by power loss instead of a kill.
-        slot: in Multi-Paxos, the slot to crash in; ``None`` means any. ``instance`` is empty.
+        slot: in Multi-Paxos, the slot to crash in; ``None`` means any. In Multi-Paxos,
+            ``instance`` is empty.
     """
 
     node: str
@@ -458,11 +459,11 @@ class Scenario:
         instances: the names of its instances. Each run maps them to unused instance numbers.
         settings: protocol settings for its instances on every node, by name.
         notice: the lesson to print after the run; may be empty.
-        broken_by: the variants that break the property that it shows.
+        broken_by: the variants that break the property that the scenario demonstrates.
         variant: the broken variant to run; ``None`` for the correct protocol.
         breaks: the rule that the variant violates first.
-        manual: every timer and every message, even from a node to itself, waits for a step.
-            Only nodes that are marked unsafe support this.
+        manual: every timer and every message, even from a node to itself, waits for a
+            ``fire`` or ``deliver`` step. Only nodes that are marked unsafe support this.
         show: the events that the terminal must show, even when it shortens the run.
         protocol: ``single``, or ``multi`` for Multi-Paxos, which has no ``instances``.
     """

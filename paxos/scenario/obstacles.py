@@ -1,4 +1,4 @@
-"""Preconditions of actions: the reasons why one is not possible in a given cluster state.
+"""Preconditions of actions: the reasons why the cluster's state may rule an action out.
 
 The fuzzer skips such an action. The sandbox and a live run reject it with their own messages.
 """
@@ -36,7 +36,12 @@ class ClusterState:
 
 
 class Obstacle(NamedTuple):
-    """An unmet precondition (a node state or a constant above) and its node or fault name."""
+    """An unmet precondition of an action.
+
+    Attributes:
+        reason: the node's state, or ``DYING``, ``NOT_IN_FORCE`` or ``NOTHING_IN_FORCE``.
+        name: the node or fault concerned, if any.
+    """
 
     reason: str
     name: str = ""

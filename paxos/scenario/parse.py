@@ -218,7 +218,7 @@ def parse(name: str, data: object) -> Scenario:
 def _names(file: DataNode) -> FileNames:
     """Return the nodes and instances to which the file may refer.
 
-    If the field that defines them is invalid, allow everything that it might have meant.
+    If the field that defines them is invalid, allow every name that the author might have meant.
     Otherwise that one mistake would be reported again at every step.
     """
     top = file.fields_as_meant(tuple(one.name for one in FILE.fields), Errors())

@@ -80,7 +80,8 @@ class Lines:
     """The events of a run, in order and indexed by event type.
 
     Events of instances outside ``instances`` are discarded, because a long-lived cluster may
-    still log events from an earlier run. A Multi-Paxos run keeps all: its instances are slots.
+    still log events from an earlier run. In a Multi-Paxos run no event is discarded, because
+    its instances are slots, which a scenario does not name.
 
     Attributes:
         instances: the instance number for each of the scenario's instance names.

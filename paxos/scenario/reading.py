@@ -23,7 +23,7 @@ _SYNONYMS: Final = {
     "source": "from",
     "success": "ok",
 }
-"""This format's names for synonyms that users write, which a spelling check would not find."""
+"""Maps words that users often write to this format's names. A spelling check would miss these."""
 
 
 class ScenarioError(ValueError):
@@ -43,7 +43,10 @@ class ScenarioError(ValueError):
 
 
 class NoTextError(ScenarioError):
-    """A string was expected. The YAML loader can retry with a number's original spelling."""
+    """A string was expected.
+
+    If the value is a number, the YAML loader can retry with the number's text as it was written.
+    """
 
     _is_number = False
 
@@ -70,7 +73,8 @@ class Errors:
         """Record an error and its ``others``, without duplicates."""
         for one in (error, *error.others):
             key = NotManualError if isinstance(one, NotManualError) else (one.path, one.reason)
-            # The loader repairs a number in place of a string, and needs to know all of them.
+            # A number in place of a string does not count towards the limit on mistakes. The
+            # YAML loader converts such numbers to strings, so it needs the complete list.
             if key not in self._found and not (isinstance(one, NoTextError) and one._is_number):
                 self._mistake_count += 1
             self._found.setdefault(key, one)
@@ -178,7 +182,7 @@ class DataNode:
         return DataNode(data, (*self.path, str(key)))
 
     def words(self) -> set[str]:
-        """Return every word in the keys and values. Invalid data may have meant any as a name."""
+        """Return every word in the keys and values. In invalid data, any word may be a name."""
         if isinstance(self.data, Mapping):
             return DataNode([*self.data, *self.data.values()]).words()
         if isinstance(self.data, list):

@@ -71,7 +71,11 @@ class FileNames(Names):
     def need(
         self, place: DataNode, known: set[str], gives: str, *names: str, words: tuple[str, ...] = ()
     ) -> None:
-        """Reject unknown names. ``gives`` is their kind, and ``words`` are extra suggestions."""
+        """Reject the names that are not in ``known``.
+
+        ``gives`` says in the error what the name should refer to, such as "earlier proposal".
+        The error may suggest one of ``words`` as well as a known name.
+        """
         errors = Errors()
         for name in names:
             if name not in known and name not in self.doubtful:

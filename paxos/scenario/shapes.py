@@ -29,7 +29,8 @@ class Shape:
 
     Attributes:
         kind: the type's name for forms and help: ``text``, ``whole``, ``node``, ``record``, ...
-        schema: accepts everything that ``read`` accepts, and rejects what no scenario allows.
+        schema: the JSON Schema. It accepts everything that ``read`` accepts, and rejects only
+            data that is invalid in every scenario.
         read: parses plain data, or raises a ``ScenarioError`` with the location.
         write: converts a parsed value back to plain data.
         many: whether a list of such values is allowed.
@@ -52,7 +53,7 @@ class Field:
 
     Attributes:
         default: the value if the field is omitted, or a function that computes it from the
-            required fields and the names. ``help`` must explain a computed default.
+            required fields and the file's ``Names``. ``help`` must explain a computed default.
         kept_as: the attribute name in the model, if it differs from ``name``.
     """
 
@@ -102,7 +103,10 @@ def read_fields(fields: Iterable[Field], given: Fields, names: Names) -> Values:
 def _missing_for(
     stray: DataNode, node: DataNode, fields: Iterable[Field], names: Names
 ) -> str | None:
-    """Guess what an unknown key means: the only missing required field, if the value fits it."""
+    """Guess which field an unknown key was meant to be.
+
+    If exactly one required field is missing and the key's value is valid for it, return that field.
+    """
     missing = [one for one in fields if one.default is REQUIRED and one.name not in node.data]
     if len(missing) == 1 and not isinstance(stray.data, list):
         with suppress(ScenarioError):

@@ -96,7 +96,7 @@ class Verb:
         manual: whether it requires (``True``) or excludes (``False``) manual delivery.
         needs: the states that its target nodes may be in.
         only: the contexts that allow it, if they differ from the default for its role.
-        stands_for: the two steps that it abbreviates: one ends nodes, and one starts them.
+        stands_for: the two steps that it abbreviates, such as ``stop`` and ``start``.
         instead: the advice to give if a live run does not support the step.
     """
 
@@ -116,7 +116,7 @@ class Verb:
 
     @property
     def places(self) -> tuple[Place, ...]:
-        """The contexts that allow it. Only files can wait; live runs have no manual delivery."""
+        """The contexts that allow the step. Waits need a file; live runs lack manual delivery."""
         by_role = {Role.WAITS: (Place.FILE,), Role.BY_HAND: (Place.FILE, Place.RECIPE)}
         return self.only or by_role.get(self.role, tuple(Place))
 

@@ -7,7 +7,7 @@ SINGLE: Final = "single"
 MULTI: Final = "multi"
 PROTOCOLS: Final = (SINGLE, MULTI)
 
-# The parser does not import the protocol, so these repeat its names. A test compares them.
+# The parser does not import the protocol, so it repeats these names. A test compares the copies.
 MESSAGE_KINDS: Final = (
     *("prepare", "promise", "accept", "accepted", "nack"),
     *("commit", "have", "entries", "snapshot", "forward"),
@@ -25,7 +25,7 @@ class Request:
 
     Attributes:
         op: ``put``, ``get``, ``delete`` or ``cas``.
-        expected: for ``cas``, the value that the key must hold; ``None`` if it must not exist.
+        expected: for ``cas``, the value that the key must hold; ``None`` if the key must not exist.
         at: the node to call. With ``None`` the client tries one node after another.
         name: how later steps and expectations refer to the request; may be empty.
     """

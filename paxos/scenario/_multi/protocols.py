@@ -1,4 +1,4 @@
-"""The steps of each protocol. Multi-Paxos shares the faults, with slots in place of instances."""
+"""The steps of each protocol. Both have the same faults; Multi-Paxos uses slots for instances."""
 
 from collections.abc import Mapping
 from dataclasses import replace
