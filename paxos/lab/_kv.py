@@ -12,8 +12,8 @@ class KvRequest:
     Attributes:
         op: ``put``, ``get``, ``delete`` or ``cas``.
         compare: the field that ``cas`` compares: ``value``, or ``version`` (0 for a missing key).
-        session: with ``number``, the name under which a write can be retried safely. If it is
-            empty, the node lends a session for this call only.
+        session: together with ``number``, identifies a write, so that a retry is not applied
+            twice. If ``session`` is empty, the node uses one of its own for this call only.
     """
 
     node: str
@@ -33,7 +33,7 @@ class KvReply:
 
     Attributes:
         outcome: ``ok``, ``failed`` (this call had no effect) or ``unknown``.
-        status: with ``ok``, either ``ok`` or ``mismatch`` (the comparison failed).
+        status: if the outcome is ``ok``, either ``ok`` or ``mismatch`` (the comparison failed).
         found: whether the key existed before the command, if the reply says so.
         value: what the key held before the command, if the reply says so.
         reason: an explanation, if the outcome is not ``ok``.
@@ -51,4 +51,7 @@ class KvClient(Protocol):
     """Calls to the store, in a world whose nodes run Multi-Paxos."""
 
     def call(self, request: KvRequest, cause: str, answer: Callable[[KvReply], None]) -> None:
-        """Send the request logged as event ``cause``. ``answer`` is called once, by its timeout."""
+        """Send the request logged as event ``cause``.
+
+        ``answer`` is called once, at the latest when the request times out.
+        """

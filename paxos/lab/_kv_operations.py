@@ -16,7 +16,7 @@ from paxos.scenario._multi.actions import ClientAction, Request, Retry, Workload
 from paxos.scenario.verb import RUNNING
 
 CALL_TIMEOUT_S: Final = 3.0
-"""How long a client that may choose among nodes waits for one of them."""
+"""How long a client waits for one node before it tries the next, if it has several to try."""
 RESERVED_SESSION_COUNT: Final = 64
 """How many of the latest named writes keep their session, so that a retry gets their result."""
 
@@ -39,7 +39,7 @@ class KvOperation(Operation):
     Attributes:
         request: what the client sends; ``None`` for a workload.
         reply: the result of a request, once it has ended.
-        calls: its calls, or those of all the clients of a workload.
+        calls: the calls made for the request, or by all clients of the workload.
         outcomes: for a workload, how many of its requests ended with each outcome.
     """
 
@@ -67,7 +67,7 @@ class KvOperations(Operations):
     """The run's clients of the key-value store.
 
     The store never forgets a session, so the clients share the few names ``lab-1``, ``lab-2``
-    and so on. Their numbers start at the world's ``_first_command_number``.
+    and so on. The writes are numbered from the world's ``_first_command_number``.
     """
 
     def __init__(self, world: World, kv: KvClient) -> None:
@@ -172,7 +172,7 @@ class KvOperations(Operations):
     ) -> None:
         self._workload_count += 1
         label = f"{CLIENT_PREFIX}{self._workload_count}"
-        # On disks that earlier runs have used, the suffix keeps the values apart from theirs.
+        # The suffix makes the values differ from those of earlier workloads and earlier runs.
         first = self._world._first_command_number
         suffix = "" if self._workload_count == 1 else f".{self._workload_count}"
         suffix += "" if first == 1 else f"-{first % 16**4:04x}"
@@ -222,7 +222,7 @@ class KvOperations(Operations):
             self._free_sessions.append(self._reserved_sessions.popleft())
 
     def _numbered(self, request: KvRequest, session: str) -> KvRequest:
-        """Give a write its session and a new number. Repeating a read is safe without them."""
+        """Give a write its session and a new number. A read is safe to repeat, so it gets none."""
         if request.op == "get":
             return request
         self._next_number += 1
@@ -263,7 +263,7 @@ class KvOperations(Operations):
         )
 
     def _go_on(self, attempts: _Attempts, call: Call, reply: KvReply) -> None:
-        """End a request, or try the next node. Give up when every node has refused in a row."""
+        """End a request, or try the next node. Give up once all nodes refuse consecutively."""
         if self._is_over:
             return
         if reply.outcome == "ok":
@@ -281,7 +281,11 @@ class KvOperations(Operations):
             attempts.on_end(replace(reply, outcome="unknown") if attempts.may_have_run else reply)
 
     def _in_turn(self, work: Callable[[], None]) -> None:
-        """Do the work now, or after the work in progress, so that instant replies do not nest."""
+        """Do the work now, or queue it if other work is in progress.
+
+        A reply can arrive before its call returns and start the next call. Without the queue,
+        a series of such replies would recurse.
+        """
         self._due.append(work)
         if len(self._due) > 1:
             return

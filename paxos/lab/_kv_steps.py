@@ -11,7 +11,7 @@ from paxos.scenario._multi.actions import Applied, ClientAction
 from paxos.scenario.verb import RUNNING
 
 _GRACE_S: Final = 5.0
-"""How much later than its timeout a call may report that it timed out."""
+"""The extra time that a call gets, after its timeout, to report that it timed out."""
 _ADVANCING: Final = frozenset(
     {"multi_recovered", "slot_applied", "snapshot_installed", "epoch_started"}
 )
@@ -37,8 +37,9 @@ def run_client(world: World, clients: KvOperations, action: ClientAction, limit_
 class _Progress:
     """How far each node has applied the replicated log, according to the events so far.
 
-    The events of a real node arrive later than its replies, and later than the news of its
-    restart. So the orchestrator's own events say what must have arrived before a wait can end.
+    The orchestrator can receive a real node's reply, or see the node restart, before the node's
+    events arrive. A wait that used only those events could end too early. So this class also reads
+    the orchestrator's own events, which show the requests and restarts that are still missing.
     """
 
     def __init__(self) -> None:
@@ -47,7 +48,7 @@ class _Progress:
         self._applied: dict[str, tuple[int, int]] = {}
         self._incarnations: dict[str, int] = {}
         self._replied_revision = self._logged_revision = 0
-        # A read changes no revision, so it is followed by the ID of its command_invoked event.
+        # A read changes no revision, so it is tracked by the ID of its command_invoked event.
         self._reads: dict[int, str] = {}
         self._causes: dict[tuple[str, int], str | None] = {}
         self._replied_reads: set[str] = set()
@@ -65,7 +66,7 @@ class _Progress:
         return slot if incarnation >= self._incarnations.get(node, 0) else 0
 
     def read(self, lines: Lines) -> None:
-        """Take in the new events."""
+        """Process the events that have arrived since the last call."""
         for line in lines.all[self._read_count :]:
             self._read_count += 1
             self._take(line)
@@ -96,7 +97,10 @@ def _name(command: Line) -> tuple[str, int]:
 
 
 def wait_until_applied(world: World, applied: Applied, limit_s: float) -> None:
-    """Wait until nodes have applied a slot, or all that any node had applied when this began."""
+    """Wait until nodes have applied the slot that the step names.
+
+    The default is the highest slot that any node had applied when the wait began.
+    """
     present = (node for node in world.members if node not in world.absent)
     nodes = applied.by or [node for node in present if world.condition(node) == RUNNING]
     progress, wanted = _Progress(), applied.slot

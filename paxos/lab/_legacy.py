@@ -9,7 +9,7 @@ from paxos.scenario.model import Propose
 
 
 class Adapter(type):
-    """Metaclass for a subclass that is served under a former name of its base class.
+    """Metaclass for a subclass that is exported under a former name of its base class.
 
     ``isinstance(value, OldName)`` stays true for the base-class objects that the lab creates.
     """
@@ -28,7 +28,7 @@ class NumberedOperations(Operations):
     def begin(self, *args: Any, **kwargs: Any) -> Operation:
         """Start a proposal: ``begin(wish)`` or ``begin(name, node, instance, value, timeout_ms)``."""
         if len(args) + len(kwargs) == 1:
-            # The keyword is `wish` here, and `propose` where this serves as `Stage.begin`.
+            # The argument's name is `wish`, or `propose` if called as `Stage.begin`.
             return super().begin(*args, *kwargs.values())
         return self._begin_numbered(*args, **kwargs)
 

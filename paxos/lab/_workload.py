@@ -1,4 +1,7 @@
-"""The requests of a ``workload`` step. Every written value is unique, so a read names its write."""
+"""The requests of a ``workload`` step.
+
+Every written value is unique, so the result of a read shows which write it saw.
+"""
 
 from typing import Final
 
@@ -7,7 +10,7 @@ from paxos.lab._kv import KvReply
 from paxos.scenario._multi.actions import Request, Workload
 
 CLIENT_PREFIX: Final = "workload-"
-"""How the ``client`` field of a workload's events begins: ``workload-1.3`` is its third client."""
+"""The prefix of a workload's client names: ``workload-1.3`` is client 3 of the first workload."""
 
 _OPERATIONS: Final = (*("put",) * 4, *("get",) * 3, *("cas",) * 2, "delete")
 

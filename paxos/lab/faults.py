@@ -1,7 +1,7 @@
-"""Fault injection. Each fault is logged only once it is confirmed, and is undone on every exit.
+"""Fault injection. A fault is logged only when confirmed, and is undone however the run ends.
 
 The evidence texts defined here are the same on every backend. A backend's own evidence follows
-after a semicolon. Stored seeds and shared links depend on the exact wording.
+after a semicolon. Do not reword the texts: saved seeds and shared URLs must reproduce the same log.
 """
 
 from collections.abc import Iterable, Mapping, Sequence
@@ -56,7 +56,7 @@ class Faults:
         except self._error as not_undone:
             if first is None:
                 raise
-            # An undo often fails only because its fault did, so the first error must be shown.
+            # An undo often fails only because applying the fault failed, so show both errors.
             text = str(first) if isinstance(first, self._world.errors) else repr(first)
             raise self._error(f"{text}; {not_undone}") from first
 

@@ -34,8 +34,8 @@ class Ledger:
                 meantime and returns whether there was one. If so, the undo is retried once.
 
         Raises:
-            Exception: of the first type in ``errors``, naming the faults that could not be
-                undone. All other faults are undone first.
+            Exception: some faults could not be undone. The error has the first type in ``errors``
+                and names those faults. It is raised after all other faults have been undone.
         """
         failures, causes = [], []
         while self._undo:

@@ -17,10 +17,10 @@ Starts = Mapping[str, tuple[int, int]]
 
 
 class Player:
-    """A runner that performs each command of a script at its moment.
+    """A runner that performs each command of a script when the command is due.
 
     Args:
-        rows: for each ``measure`` step, by its row name, the names of its instances.
+        rows: maps each ``measure`` step's row name to the names of the step's instances.
     """
 
     def __init__(self, world: World, rows: Mapping[str, list[str]] | None = None) -> None:
@@ -110,10 +110,10 @@ class Player:
         self.stage.perform(number, step)
 
     def _look(self) -> None:
-        """React to progress while waiting for a command's moment."""
+        """React to progress while waiting for the next command to become due."""
 
     def _note_wait(self, began_ns: int | None = None, /) -> None:
-        """React to the arrival of a command's moment."""
+        """React when the next command has become due."""
 
 
 @dataclass(slots=True)
@@ -171,7 +171,7 @@ class RunRecord:
         )
 
     def end(self, lasts: Mapping[str, int | None]) -> None:
-        """Record each node's later incarnations and its last event (``None`` if it is down)."""
+        """Record each node's restarts in the run and its last event (``None`` if it is down)."""
         logs = self.world.logs()
         for node, last in lasts.items():
             pieces = self.pieces[node]

@@ -24,7 +24,7 @@ AnyStep = TypeVar("AnyStep")
 """The command type: ``Step``, unless a format has commands that scenarios lack."""
 
 LONGEST_WAIT_S: Final = 600
-"""The time limit of a saved wait. It can be long because virtual time is free."""
+"""The time limit of a ``wait`` from :func:`sight_of`. Long waits are free in virtual time."""
 
 
 class AtLine(NamedTuple):

@@ -1,4 +1,4 @@
-"""Execution of a single step. Steps wait for events, with limits on the world's clock."""
+"""Execution of a single step. Steps wait for events; time limits use the world's clock."""
 
 from collections.abc import Mapping
 
@@ -19,7 +19,7 @@ class Stage:
     """The executor of one run's steps.
 
     Args:
-        rows: for each ``measure`` step, by its row name, the names of its instances.
+        rows: maps each ``measure`` step's row name to the names of the step's instances.
 
     Attributes:
         measured: the client requests of each ``measure`` step, by its row name.
@@ -151,7 +151,7 @@ class Stage:
             self._await((propose.name,), max(limit_s, propose.timeout_ms / 1000))
 
     def _measure(self, measure: do.Measure, limit_s: float) -> None:
-        """Send the proposals. With ``every_ms``, do not wait for replies, as with real clients."""
+        """Send the proposals. With ``every_ms``, send at a fixed rate, regardless of replies."""
         until_ns = self.world.deadline(max(limit_s, measure.timeout_ms / 1000))
         begun: list[Operation] = []
         for name in self._rows[measure.row]:

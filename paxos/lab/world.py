@@ -86,7 +86,10 @@ class Control(Protocol):
         """Arm a failpoint to fire once."""
 
     def disarm(self, node: str) -> bool:
-        """Disarm a node's failpoints. ``False`` means that the caller must wait for its exit."""
+        """Disarm a node's failpoints, and return whether the node confirmed that.
+
+        If it did not, a failpoint may have fired, and the caller must wait for the node to exit.
+        """
 
 
 class Disks(Protocol):
@@ -119,8 +122,8 @@ class World(ABC):
         instances: the instance number for each of the script's instance names.
         absent: the members that take no part in the run.
         errors: the exception types for a failed action. The runner raises the first type itself.
-        own_end: the fault name that is logged as undone when a node that exited by its own
-            decision is restarted.
+        own_end: a node may exit by itself, for example after a disk error. When such a node is
+            restarted, the ``fault_undone`` event has this fault name.
         answering: a lock that is held while a client's reply is recorded.
     """
 
@@ -147,7 +150,7 @@ class World(ABC):
         return round((self.now_ns() - began_ns) / MS)
 
     def tick(self) -> None:  # noqa: B027 - most clocks go by themselves
-        """Advance the clock slightly, so that the runner's next event follows what it observed."""
+        """Advance the clock slightly, so the runner's next event sorts after those it has seen."""
 
     def begin_step(self) -> None:
         """Advance the clock before a step."""
@@ -171,7 +174,7 @@ class World(ABC):
 
     @abstractmethod
     def until_lines(self, seen: Callable[[Lines], bool], until_ns: int) -> bool:
-        """Wait until ``seen`` accepts the events. Return whether that happened in time."""
+        """Wait until ``seen`` is true of the events. Return whether that happened in time."""
 
     @abstractmethod
     def until(self, done: Callable[[], bool], until_ns: int) -> bool:
