@@ -14,8 +14,8 @@ Item = TypeVar("Item")
 class Spool(Generic[Item]):
     """An append-only list of JSON-like values, stored in compressed pages.
 
-    Only the last page and a few recently used pages are in memory. An item that is read twice
-    may therefore be two equal objects.
+    Only the last page and a few recently used pages are in memory. Other pages are decoded again
+    when needed, so reading an item twice may return two equal but distinct objects.
 
     Args:
         file: a temporary file, which any number of spools may share.

@@ -8,10 +8,12 @@ from paxos.events.lines import Line
 def ends_together(
     lines: Mapping[str, Sequence[Line]], ends: Mapping[str, tuple[int, int]]
 ) -> dict[str, tuple[int, int]]:
-    """Extend the nodes' log ends until no included event has its cause beyond an end.
+    """Extend each node's part of the log until it includes the cause of every included event.
 
-    Running nodes report their ends one after another. A node that reports later may
-    already have received a message that another node sent after reporting its own end.
+    A node's *end* is its last event that belongs to the run. Running nodes report their ends
+    one after another. Suppose that n1 reports its end and then sends a message, which n2 receives
+    before reporting its own end. The run would include the receipt but not the send, so n1's end
+    must move forward.
 
     Args:
         lines: each node's events so far, in order.
@@ -19,8 +21,8 @@ def ends_together(
             All events of the other nodes are included.
 
     Returns:
-        The ends, each unchanged or later. An end may name an event that has not been
-        read yet. Its cause is then unknown, so call this again once it has arrived.
+        The ends, each unchanged or moved forward. An end may name an event that is not in
+        ``lines`` yet. That event's cause is unknown, so call this again once the event arrives.
     """
     found = dict(ends)
     read = dict.fromkeys(lines, 0)

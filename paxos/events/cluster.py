@@ -23,7 +23,7 @@ def empty(members: Iterable[str] = ()) -> State:
 
 
 def everybody_up(members: Iterable[str]) -> State:
-    """Return an initial state with every member up, for callers that pass only :data:`EVENTS`."""
+    """Return an initial state with every member up, for callers that see only :data:`EVENTS`."""
     state = empty(members)
     nodes = {name: {**view, "status": "up"} for name, view in state["nodes"].items()}
     return {**state, "nodes": nodes}
@@ -128,7 +128,7 @@ def _with_writer_up(state: State, line: Line) -> State:
 def _ended(state: State, node: str, how: str, name: str) -> State:
     view = state["nodes"].get(node)
     if view is not None and view["status"] == "down":
-        # An exit seen from outside gives no cause, so a later event may supply the cause.
+        # `node_exited` does not say why the node exited, so a later event may supply the cause.
         return _with_node(state, node, ended_by=how) if view["ended_by"] == "exit" else state
     state = _with_node(state, node, status="down", ended_by=how, gate=[])
     return turned(_with_cuts(state), name, "kill", None)
@@ -142,7 +142,11 @@ def _with_status(state: State, targets: list[str], old: str, new: str) -> State:
 
 
 def _last_fault(faults: list[State], line: Line) -> int | None:
-    """Return the index of the fault that a ``fault_undone`` ends: the latest best match."""
+    """Return the index of the fault that a ``fault_undone`` event ends.
+
+    This is the latest fault with the same kind, targets and detail. If there is none, it is the
+    latest fault with the same kind and targets.
+    """
     for fields in (("fault", "targets", "detail"), ("fault", "targets")):
         for index in reversed(range(len(faults))):
             if all(faults[index][field] == line[field] for field in fields):

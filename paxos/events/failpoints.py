@@ -23,4 +23,4 @@ WORDS: Final = {failpoint.point: str(failpoint) for failpoint in Failpoint}
 """The text that a real node logs for each failpoint, by its name in a scenario."""
 
 SIMULATED_WORDS: Final = {**WORDS, Failpoint.AFTER_REPLY.point: "after the reply"}
-"""The same for a simulated node. One text differs, because a seed's log must never change."""
+"""The texts that a simulated node logs. One differs, because a seed's log must never change."""

@@ -8,8 +8,8 @@ The state is a global view, not what any one node knows. As in
 ``docs/reference/log-format.md``, a value is *chosen* when a majority has accepted it at one
 ballot. An acceptance counts once it is on disk or its Accepted is sent, whichever is first.
 
-This module serves those tests and users' programs. It adds messages and instances to the
-node and link state of :mod:`paxos.events.cluster`, which is all that Paxos Lab itself needs.
+Only those tests and users' programs use this module. Paxos Lab itself needs only the node and link
+state of :mod:`paxos.events.cluster`. This module adds messages and instances to that state.
 """
 
 from collections.abc import Callable, Iterable
@@ -100,7 +100,7 @@ def _on_state_recovered(state: State, line: Line, name: str) -> State:
 
 
 def _on_node_ready(state: State, line: Line, _name: str) -> State:
-    # An instance that was not recovered was not on disk.
+    # If the node recovered no state for an instance, its disk holds none, so it starts blank.
     for instance, view in state["instances"].items():
         acceptor = view["acceptors"].get(line["node"])
         if acceptor is not None and acceptor["memory"] is None:
@@ -200,8 +200,8 @@ def _on_sent(state: State, line: Line, name: str) -> State:
     state = {**state, "messages": [*state["messages"], message]}
     if instance is not None:
         state = _with_sent_message(state, kind, line, name)
-    # A message is never received in three cases: it goes to a guest, which keeps no log; it
-    # replies to a call that has already failed; or its link is cut.
+    # A message is never received in three cases: it goes to a guest (an external proposer, which
+    # keeps no log); it replies to a call that has already failed; or its link is cut.
     if (
         line["to"].startswith("g")
         or message["in_reply_to"] in state["failed_calls"]
@@ -375,7 +375,7 @@ def _learned(state: State, instance: int, node: str, known: State, name: str) ->
 
 
 def _lost_with_process(state: State, node: str) -> State:
-    """Drop a dead process's memory, the messages in flight to it and those its filter held."""
+    """Drop a dead node's memory, the messages in flight to it, and the messages that it held."""
     for instance, view in state["instances"].items():
         change: State = {
             role: {name: held for name, held in view[role].items() if name != node}

@@ -26,11 +26,11 @@ NO_BALLOT: Final = "0.n0"
 LONG_VALUE_BYTES: Final = 256
 """A value longer than this in UTF-8 is logged as its length and digest."""
 
-# The web UI reads integers as doubles, and integers from this one up round to 2^63 or more.
+# The web UI reads integers as doubles, and integers from INT_LIMIT up round to 2^63 or more.
 # With this limit, Python and JavaScript reject the same integers.
 INT_LIMIT: Final = 2**63 - 512
 
-# Digits are bounded: Python refuses to read an integer of thousands of them.
+# Limit the number of digits, because Python refuses to parse an integer with thousands of digits.
 _NODE = re.compile(r"n[1-9][0-9]{0,15}|g[1-9]|orchestrator")
 _BALLOT = re.compile(r"(0|[1-9][0-9]{0,15})\.(n(?:0|[1-9][0-9]{0,15})|g[1-9])")
 _LINE = re.compile(rf"({_NODE.pattern})/[1-9][0-9]{{0,15}}/[1-9][0-9]{{0,15}}")
@@ -302,7 +302,7 @@ _RULE_FIELDS: Final[dict[str, Callable[[Any], bool]]] = {
 
 
 def _has(parts: dict[str, Callable[[Any], bool]], value: object) -> bool:
-    """Return whether ``value`` is an object whose known keys, where present, are valid."""
+    """Return whether ``value`` is an object whose keys in ``parts``, if present, are valid."""
     return isinstance(value, dict) and all(
         fits(value[name]) for name, fits in parts.items() if name in value
     )
@@ -399,7 +399,7 @@ _NEEDED: Final[dict[str, frozenset[str]]] = {
 
 
 def _is_valid(line: object) -> bool:
-    """Return whether an event is valid. This is the fast path, because nearly all are."""
+    """Return whether an event is valid. This is a fast path: nearly all events are valid."""
     if not isinstance(line, dict) or not isinstance(event := line.get("event"), str):
         return False
     checks = _CHECKS.get(event)

@@ -33,7 +33,7 @@ FIELDS: Final[dict[str, dict[str, str]]] = {
     }
     for kind in KINDS
 }
-"""Each kind's fields except ``instance``: those that both sender and receiver log."""
+"""For each kind, the fields that both the sender and the receiver log, except ``instance``."""
 
 OPTIONAL: Final[dict[str, list[str]]] = {
     event: [name for name in FIELDS[kind] if name not in CATALOGUE["events"][event]["fields"]]
@@ -48,4 +48,4 @@ CARRIED: Final = {kind: tuple(name for name in FIELDS[kind] if name in MARKS) fo
 """The fields from :data:`MARKS` that each kind has."""
 
 NO_PAIR: Final = "none"
-"""How ``deliver`` selects a Promise that reports no accepted proposal."""
+"""The word with which a ``deliver`` step selects a Promise that reports no accepted proposal."""

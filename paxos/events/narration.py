@@ -2,7 +2,7 @@
 
 An event uses the first template whose ``when`` conditions all hold. A condition compares
 a dotted field path with a literal, with ``null`` (the field is null or absent) or with
-``"*"`` (it is neither). In the text, ``{path}`` is replaced by that field.
+``"*"`` (the field is present and not null). In the text, ``{path}`` is replaced by that field.
 ``web/log/narration.js`` is the JavaScript port; tests check that both give the same sentences.
 """
 
@@ -32,7 +32,7 @@ def level_of(line: Line) -> str:
 
 
 def weight_of(line: Line) -> int:
-    """Return an event's importance: 3 or 2 is decisive, 1 leads up to that, and 0 is routine."""
+    """Return an event's importance: decisive (3 or 2), preparatory (1) or routine (0)."""
     weight: int = _choice(line).get("weight", 0)
     return weight
 
@@ -151,7 +151,7 @@ def _same_fan_out(one: Line, other: Line) -> bool:
     field = CATALOGUE["events"][one["event"]].get("bundle")
     if field is None or one["event"] != other["event"]:
         return False
-    # A broadcast goes in ascending node order, so a lower or equal node starts a new one.
+    # A broadcast goes in ascending node order, so a lower or equal node starts a new broadcast.
     if node_key(one[field]) >= node_key(other[field]):
         return False
     # `message` differs because each event refers to its own send event.

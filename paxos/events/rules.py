@@ -18,7 +18,8 @@ class RuleEntry:
         kind: the kind of explanation for a violation (``paxos.checker.why.KINDS``), or
             ``None`` if that depends on the violating event.
         needs_members: whether the check must know the list of acceptors.
-        needs_last_batch: whether it must know what a killed node wrote to disk but did not log.
+        needs_last_batch: whether the check must know what a killed node wrote to disk but did not
+            log.
     """
 
     title: str
@@ -47,7 +48,7 @@ _LOG_RULES: Final[Mapping[str, str]] = {
     "L4": "no invented command",
     "linearizable": "one order fits all clients",
 }
-"""The titles of the rules that only Multi-Paxos has. It lacks R7, whose place L3 takes."""
+"""The titles of the rules that only Multi-Paxos has. In Multi-Paxos, L3 replaces R7."""
 
 
 def rule_label(name: str) -> str:
@@ -62,7 +63,8 @@ def rule_label(name: str) -> str:
 
 
 OWN_CLASSES: Final = "own-classes"
-"""The variant name that is logged when a user's own classes ran. It is never a path.
+"""The variant name that is logged when the nodes ran role classes that a user wrote.
 
-Their acceptors are checked only against what "Paxos Made Simple" requires.
+The log never contains the path of the user's file in place of this name. The user's acceptors are
+checked only against what "Paxos Made Simple" requires.
 """

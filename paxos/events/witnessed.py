@@ -8,12 +8,12 @@ from paxos.events.lines import Line
 NODE: Final = "node"
 """An implementation under test that runs all three roles."""
 ACCEPTOR: Final = "acceptor"
-"""An acceptor under test. The guests that send it requests need not follow the protocol."""
+"""An acceptor under test. The external proposers (guests) that call it may break the protocol."""
 PLAYED: Final = "played"
 """A member without a process of its own: the orchestrator replies in its name."""
 
 NOT_JUDGED: Final = "not judged"
-"""The verdict for a rule that cannot be checked from such a log."""
+"""The verdict for a rule that cannot be checked from network traffic alone."""
 
 
 def witnessed(lines: Iterable[Line]) -> dict[str, str]:
