@@ -35,7 +35,7 @@ class Size:
 
     Attributes:
         nodes: the number of nodes, each with an acceptor, a proposer and a learner.
-        proposing: how many of them start ballots.
+        proposing: how many of the nodes start ballots.
         values: how many different values clients propose.
         ballots: the total number of ballots that may be started.
         crashes: the total number of kills and power losses.
@@ -59,7 +59,7 @@ class InMessages:
         steps: the length of the shortest counterexample.
         two_values_steps: the length of the shortest trace in which two values are chosen or
             learned; ``None`` if there is none within the bounds.
-        safe_ballots: the number of ballots with which agreement still holds.
+        safe_ballots: agreement still holds if no more than this many ballots are started.
     """
 
     rule: str
@@ -85,14 +85,14 @@ class Variant:
         insight: the principle that it violates.
         seen_in: a real system that had the bug, or where it is taught.
         story: how the bug arose there, or why the mistake is tempting.
-        seeds: the fuzzer finds it within seeds 1 to this number.
+        seeds: the fuzzer finds the bug with some seed from 1 to this number.
         exposed_by: the smallest size at which the model checker finds a violation; ``None`` if no
             finite interleaving shows the bug, or the shortest is too long to find.
         steps: the length of the shortest counterexample at that size.
         two_values_at: a size at which the model checker finds two values chosen or learned;
             ``None`` if that needs too large a search.
-        two_values_steps: the length of the shortest trace to that.
-        in_messages: its results in the message-set model; ``None`` if that finds nothing.
+        two_values_steps: the length of the shortest trace with two values at that size.
+        in_messages: its results in the message-set model; ``None`` if that model shows no bug.
         roles: the roles, including the change.
         keeping: the storage, including the change.
         settings: the fields of ``Settings`` that make up the change.

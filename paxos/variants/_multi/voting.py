@@ -70,7 +70,10 @@ VOTES_AFTER_COMPACTION: Final = MultiVariant(
 
 class _AppliedSlotReused(Replica):
     def restart_outdated_election(self) -> None:
-        """Do nothing. The bug: a candidate can also apply a slot because of a Commit."""
+        """Do nothing, so that only ``on_entries`` restarts an outdated election.
+
+        The bug: a Commit can also make a candidate apply a slot, and that case is not handled.
+        """
 
     def on_entries(self, source: NodeId, message: Entries) -> None:
         super().on_entries(source, message)
