@@ -36,7 +36,7 @@ class NoEtcd(Exception):
 
 
 class _Members(NamedTuple):
-    """A running cluster: a channel for each client address, the leader's, and the process IDs."""
+    """A running cluster: a channel to each member, the leader's channel, and the process IDs."""
 
     channels: dict[str, grpc.Channel]
     leader: grpc.Channel

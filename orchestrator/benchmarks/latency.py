@@ -4,7 +4,7 @@ One decision needs three sequential syncs (the proposer's round, then an accepto
 its acceptance) and two round trips between nodes. Their sum is the lower bound, called ``limit``
 in the JSON output. The latency and the lower bound are measured on the same machine in the same
 minute, so their ratio is meaningful even when the absolute times are not. Latency is measured at
-the client, and includes its hop to the node.
+the client, so it includes the call from the client to the node.
 """
 
 import math
@@ -32,7 +32,7 @@ from paxos.scenario.model import Cut
 
 VALUE: Final = "bench"
 RECORD_BYTES: Final = 100
-"""The size of the write before each measured sync, which is about that of a promise record."""
+"""The number of bytes written before each measured sync: about the size of a promise record."""
 _LINKS_LIMIT_S: Final = 30.0
 _PROBE_TIMEOUT_MS: Final = 2_000
 

@@ -4,10 +4,10 @@ An *event* is anything that has an entry in the log, whether or not the log is k
 the core, an effect, a start, or a change to a link or a message filter. The clock is process
 time, so the load from other processes does not count.
 
-There are two workloads. In *rivals*, three of five nodes propose under each seed, and a step
-that occurred under an earlier seed comes from a cache. So the first workload measured also pays
-for filling the cache. In *fuzz*, every seed has its own settings, faults and message order, and
-most steps are new.
+There are two workloads. In *rivals*, three of five nodes propose under each seed. If a step already
+occurred under an earlier seed, its result comes from a cache, so the first measurement includes
+the time to fill that cache. In *fuzz*, every seed has its own settings, faults and message order,
+and most steps are not in the cache.
 """
 
 import time

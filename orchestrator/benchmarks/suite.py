@@ -24,7 +24,7 @@ from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import interruptible_once, undisturbed
 
 Progress = Callable[[str, int], contextlib.AbstractContextManager[Callable[[int], None]]]
-"""A context manager that takes a label and a step count, and yields a callback for done steps."""
+"""A progress display. It takes a label and a step count, and yields a callback to count steps."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,7 +50,7 @@ class PeerFigures:
 
 @dataclass(frozen=True, slots=True)
 class SizeFigures:
-    """The figures of one cluster, and those of etcd measured alternately with it."""
+    """The figures of one cluster and of etcd, which were measured in alternating turns."""
 
     decisions: latency.DecisionTimes
     rates: list[Rate]
@@ -63,7 +63,7 @@ class Figures:
 
     Attributes:
         load_before, load_after: the machine's one-minute load average.
-        left_out: what was not measured, and why.
+        left_out: maps each measurement that was skipped to the reason.
     """
 
     core_count: int | None

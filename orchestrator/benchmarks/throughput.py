@@ -63,7 +63,7 @@ def rates(
 
 
 def burst(contender: Contender, client_count: int, burst_s: float) -> Rate:
-    """Let each client send at least one request until time is up, then wait for all replies."""
+    """Let each client send requests (at least one) for ``burst_s``, then wait for all replies."""
     over = threading.Event()
 
     def client() -> int:

@@ -1,7 +1,8 @@
 """Whether a node's memory, disk use and start time grow with the number of writes.
 
-With log compaction they depend only on the size of the store, which stays the same here. Only the
-last node is restarted. A restart frees leaked memory, so the other two must keep running.
+With log compaction, these figures should depend only on the size of the store. That size is
+constant, because the benchmark overwrites the same keys. Only the last node is restarted to measure
+the start time. The other two keep running, because a restart would hide a memory leak.
 """
 
 import contextlib
@@ -21,7 +22,10 @@ from orchestrator.benchmarks._multi.speed import CLIENT_COUNT
 from orchestrator.utils.errors import LabError
 
 RESTART_COUNT: Final = 8
-"""Restarts in each stage. A start takes longest just before a checkpoint, so one is too few."""
+"""The number of restarts for each reported write count.
+
+A start takes longest just before a checkpoint, and a single restart would probably miss that case.
+"""
 _SAMPLE_INTERVAL_S: Final = 0.02
 _READY_POLL_S: Final = 0.001
 _START_LIMIT_S: Final = 60.0
@@ -46,7 +50,7 @@ class Growth:
 def measure(
     nodes: Nodes, write_counts: Sequence[int], progress: Callable[[int], None]
 ) -> list[Growth]:
-    """Write to a new cluster, and return the figures at each of the increasing totals."""
+    """Write to a new cluster, and return the figures after each total in ``write_counts``."""
     disks = _DiskPeak([nodes.state_directory(node) for node in nodes.clients])
     stages = []
     written = memory_bytes = 0
@@ -63,7 +67,7 @@ def measure(
 
 
 class _DiskPeak:
-    """The largest size that any of some directories has had."""
+    """The largest size that any one of the watched directories has had."""
 
     def __init__(self, folders: Sequence[Path]) -> None:
         self._sizes: dict[Path, dict[int, int]] = {folder: {} for folder in folders}
@@ -74,11 +78,11 @@ class _DiskPeak:
             now = self._sizes[folder] = {}
             for entry in list(os.scandir(folder)):
                 with contextlib.suppress(FileNotFoundError):
-                    # By inode, because a segment is written under another name and then renamed.
+                    # Identify files by inode, so that a renamed segment is not counted twice.
                     status = entry.stat()
                     now[status.st_ino] = status.st_size
             # Compaction writes the new segment before it removes the old ones. That moment is
-            # the peak and may fall between two samples, so count the files of both.
+            # the peak and may fall between two samples, so count the files of both samples.
             self.peak = max(self.peak, sum((before | now).values()))
 
 
@@ -114,7 +118,7 @@ def _write(nodes: Nodes, count: int, disks: _DiskPeak, progress: Callable[[int],
 def _restart(nodes: Nodes, node: str) -> float:
     """Kill and start a node, and return how many seconds it took to become ready."""
     cluster = nodes.cluster
-    nodes.clients[node].get()  # It has now applied all writes.
+    nodes.clients[node].get()  # After this read, the node has applied all writes.
     cluster.kill(node)
     nodes.drop_events()
     began = time.perf_counter()
@@ -127,7 +131,7 @@ def _restart(nodes: Nodes, node: str) -> float:
             raise LabError(f"{node} did not start within {_START_LIMIT_S:g} s")
         time.sleep(_READY_POLL_S)
     taken_s = time.perf_counter() - began
-    nodes.clients[node].get()  # It has now caught up.
+    nodes.clients[node].get()  # After this read, the node has caught up.
     return taken_s
 
 

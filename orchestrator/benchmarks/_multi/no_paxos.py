@@ -1,4 +1,6 @@
-"""A gRPC server that answers every put and get at once: the limit for a node written in Python.
+"""A gRPC server that answers every put and get at once, without running Paxos.
+
+Its speed is an upper bound for any node written in Python. To run the server:
 
     python -m orchestrator.benchmarks._multi.no_paxos
 

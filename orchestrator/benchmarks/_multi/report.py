@@ -14,7 +14,7 @@ _MIB: Final = 1024 * 1024
 
 
 class Target(NamedTuple):
-    """The bounds on a ratio: upper bounds, or lower ones if ``is_minimum``."""
+    """The required bound and the goal for a ratio. Both are maximums unless ``is_minimum``."""
 
     required: float
     goal: float | None = None

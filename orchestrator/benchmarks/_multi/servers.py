@@ -55,7 +55,7 @@ class Client:
         self._call(kv_names.RANGE, self._gets[self._last_key], wait=True)
 
     def leads(self) -> bool:
-        """Return whether the server takes itself for the leader."""
+        """Return whether the server believes that it is the leader."""
         status = wire.StatusResponse.FromString(self._call(kv_names.STATUS, b""))
         return status.leader == status.header.member_id
 
@@ -95,7 +95,7 @@ class Nodes:
 
     @property
     def system(self) -> System:
-        """The nodes as they run now."""
+        """The nodes as a ``System``, with their current process IDs."""
         return System(list(self.clients.values()), self.cluster.pids)
 
     def state_directory(self, node: str) -> Path:

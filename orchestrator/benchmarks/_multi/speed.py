@@ -19,7 +19,7 @@ class Speed:
 
     Attributes:
         put_us, get_us: the median latency of sequential calls to the leader.
-        follower_put_us: the same for puts that a follower must forward.
+        follower_put_us: the median latency of puts that a follower must forward to the leader.
         puts_per_s: the throughput with ``CLIENT_COUNT`` concurrent clients of the leader.
         cpu_us: the CPU time of all members for each of those puts.
     """
@@ -32,7 +32,7 @@ class Speed:
 
 
 def turn(system: System, call_count: int, burst_s: float) -> Speed:
-    """Measure ``call_count`` sequential calls of each kind, and then one burst."""
+    """Measure ``call_count`` sequential calls of each kind, then a burst of concurrent puts."""
     leader, follower = system.leader_and_follower()
     put_us = _p50_us(leader.put, call_count)
     follower_put_us = None if follower is leader else _p50_us(follower.put, call_count)

@@ -29,7 +29,8 @@ class Plan:
 
     Attributes:
         call_count: the sequential calls of each kind, in all turns together.
-        write_counts: the totals after which growth is reported; empty skips it.
+        write_counts: the total numbers of writes after which growth is reported. If this is empty,
+            growth is not measured.
     """
 
     call_count: int
@@ -43,8 +44,8 @@ class Figures:
 
     Attributes:
         load_before, load_after: the machine's one-minute load average.
-        times_etcd: the medians of the ratios within each turn.
-        left_out: what was not measured, and why.
+        times_etcd: each figure divided by etcd's figure in the same turn, as a median over turns.
+        left_out: maps each measurement that was skipped to the reason.
     """
 
     core_count: int | None
