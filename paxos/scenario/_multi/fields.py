@@ -86,7 +86,8 @@ _SETTINGS: Final = record(
     Field(
         "checkpoint_bytes",
         whole(1, 64 * 1024 * 1024),
-        "It writes one earlier if the slots since the last are larger than this and the store.",
+        "A node writes a checkpoint early if the values since its last checkpoint are larger "
+        "than both this many bytes and the store.",
         None,
     ),
 )

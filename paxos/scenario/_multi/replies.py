@@ -24,7 +24,7 @@ REPLY: Final = shapes.record(
     Field("found", TRUTH, "Whether the key existed before the request.", None),
     Field("swapped", TRUTH, "Whether the comparison of a cas succeeded.", None),
     Field("revision", shapes.whole(0, 2**53), "The store's revision in the reply.", None),
-    Field("reason", TEXT, "A substring of the reason for another outcome than ok.", None),
+    Field("reason", TEXT, "A substring of the reason, if the outcome is not ok.", None),
 )
 
 

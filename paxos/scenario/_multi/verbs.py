@@ -49,7 +49,7 @@ _TABLE: Final = (
             Field(
                 "expected",
                 VALUE_OR_NULL,
-                "The value that the key must have. In a file, null means that it must not exist.",
+                "The value that the key must have. In a file, null means the key must not exist.",
             ),
             Field("value", VALUE, "The new value."),
             *_CLIENT,
