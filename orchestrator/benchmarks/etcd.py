@@ -134,7 +134,7 @@ def _leads(channel: grpc.Channel) -> bool:
 
 def _field(number: int, text: str) -> bytes:
     content = text.encode()
-    assert len(content) < 1 << 7, "a longer one needs a second byte for its length"
+    assert len(content) < 1 << 7, "a field must be under 128 bytes, so its length fits one byte"
     return bytes([number << 3 | 2, len(content)]) + content
 
 

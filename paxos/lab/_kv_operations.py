@@ -151,7 +151,7 @@ class KvOperations(Operations):
         self, operation: KvOperation, action: Request | Retry, nodes: Sequence[str]
     ) -> None:
         request = operation.request
-        assert request is not None, "only a workload has no request"
+        assert request is not None, "an operation that is not a workload must have a request"
         is_retry = isinstance(action, Retry)
         session = request.session if is_retry else self._take_session()
         if not is_retry:

@@ -108,7 +108,7 @@ class Stage:
             case do.Configure(settings):
                 self.world.control.configure(dict(settings))
             case _:
-                raise AssertionError(f"the stage does not know {action}")
+                raise AssertionError(f"Stage.command has no case for {action}")
 
     def _wait(self, wait: do.Wait, limit_s: float) -> None:
         start = self._commanded_at if wait.new else 0

@@ -253,7 +253,7 @@ class World(ABC):
     @property
     def links(self) -> Links:
         """The interface for cuts and message filter rules."""
-        raise self._lacks("get between its nodes")
+        raise self._lacks("inject network faults")
 
     @property
     def control(self) -> Control:
@@ -263,12 +263,12 @@ class World(ABC):
     @property
     def disks(self) -> Disks:
         """The interface for disk faults, including power loss."""
-        raise self._lacks("reach its nodes' disks")
+        raise self._lacks("inject disk faults")
 
     @property
     def hand(self) -> Hand:
         """The interface for manual delivery."""
-        raise self._lacks("hand over messages and timers")
+        raise self._lacks("deliver messages or fire timers manually")
 
     @property
     def _kv(self) -> KvClient | None:
@@ -298,7 +298,7 @@ class World(ABC):
                 pass
 
     def _lacks(self, what: str) -> NotPossible:
-        return NotPossible(f"the world {self.name!r} cannot {what}: play this on another one")
+        return NotPossible(f"the world {self.name!r} cannot {what}; run this in another world")
 
 
 def both_ways(pairs: Iterable[Way]) -> list[Way]:

@@ -25,7 +25,7 @@ def check_length(steps: DataNode) -> None:
             )
             raise step.error(
                 f"the scenario has more than {amount}, counting repetitions; "
-                f"shorten it, or, {how_to_raise()}"
+                f"shorten the scenario or, {how_to_raise()}"
             )
 
 

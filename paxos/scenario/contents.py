@@ -53,7 +53,7 @@ def _sides(node: DataNode, names: Names) -> Any:
 def _link(node: DataNode, names: Names) -> tuple[tuple[str, ...], ...]:
     ends = node.texts(among=names.members)
     if len(set(ends)) != 2 or len(ends) != 2:
-        raise node.error("a link has two ends: name two different nodes")
+        raise node.error("name exactly two different nodes, one for each end of the link")
     return do.Cut.link("", ends[0], ends[1], names.members).groups
 
 

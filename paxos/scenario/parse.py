@@ -28,7 +28,7 @@ def _node_counts(node: DataNode, _names: Names) -> tuple[int, ...]:
     counts = tuple(entry.whole(min(NODE_COUNTS), max(NODE_COUNTS)) for entry in entries)
     for entry, count in zip(entries, counts, strict=True):
         if count not in NODE_COUNTS:
-            raise entry.error(f"a cluster has 3, 4, 5, 7 or 9 nodes, not {count}")
+            raise entry.error(f"a cluster must have 3, 4, 5, 7 or 9 nodes, not {count}")
     if not counts or len(set(counts)) != len(counts):
         raise node.error("give one cluster size, or a list of different ones")
     return counts
@@ -46,9 +46,9 @@ def _check_expectation(given: Fields) -> None:
 
 def _check_file(top: Fields) -> None:
     if "variant" in top and "breaks" not in top:
-        raise top.error("'breaks' is missing")
+        raise top.error("'breaks' is missing; name the rule that the `variant` violates first")
     if "breaks" in top and "variant" not in top:
-        raise top["breaks"].error("only a scenario with a `variant` breaks a rule")
+        raise top["breaks"].error("only a scenario with a `variant` may have `breaks`")
 
 
 def _instances(node: DataNode, _names: Names) -> tuple[str, ...]:

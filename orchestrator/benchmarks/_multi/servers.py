@@ -152,7 +152,7 @@ def without_paxos() -> Iterator[System]:
             )
             stack.enter_context(process)
             stack.callback(process.kill)
-        assert process.stdout is not None, "it is a pipe"
+        assert process.stdout is not None, "stdout must be a pipe"
         port = process.stdout.readline().strip()
         if not port.isdigit():
             raise LabError("the server without Paxos did not start; see its error above")

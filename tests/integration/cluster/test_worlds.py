@@ -142,10 +142,10 @@ def world_of(kind):
 @pytest.mark.parametrize(
     ("action", "what"),
     [
-        (do.GateRule("hold", "late"), "get between its nodes"),
+        (do.GateRule("hold", "late"), "inject network faults"),
         (do.Failpoint("n1", "after_sync", "", "fruit"), "give its nodes settings or failpoints"),
-        (do.Command("power_loss", ("n1",)), "reach its nodes' disks"),
-        (do.Fire("n1", "patience", "fruit"), "hand over"),
+        (do.Command("power_loss", ("n1",)), "inject disk faults"),
+        (do.Fire("n1", "patience", "fruit"), "deliver messages or fire timers"),
     ],
 )
 def test_world_reports_missing_features_before_the_first_step(action, what):
