@@ -1,8 +1,9 @@
 """The entry point of the ``lab`` container: give up root, then run ``paxos-lab``.
 
 Compose cannot tell a container which user started it. So the container starts as root, and this
-script switches to the owner of the mounted lab directory, who then owns every file that a command
-writes. It imports nothing from the project, because that would write bytecode files as root.
+script switches to the owner of the mounted lab directory. That user then owns every file that a
+command writes. The script imports nothing from the project, because an import would write bytecode
+files as root.
 """
 
 import contextlib

@@ -88,7 +88,7 @@ def markdown() -> str:
 
 
 def _load(root: click.Context, name: str, command: click.Command) -> click.Context:
-    """Return a context for the command. A lazy command exposes its parameters only there."""
+    """Return a context for the command. A lazy command has parameters only in its context."""
     return command.make_context(name, [], parent=root, resilient_parsing=True)
 
 

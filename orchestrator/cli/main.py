@@ -28,7 +28,7 @@ from orchestrator.utils.wrapping import NO_READER, print_error, text_width, wrap
 # ruff: noqa: PLC0415
 
 DEMO: Final = ("basic", "two-proposers", "restart-all", "partition")
-"""The headline scenarios, in the order in which they are best watched."""
+"""The scenarios that ``demo`` runs, in teaching order."""
 
 _ESCAPED: Final = "paxos-lab"
 _SINGLE_ONLY: Final = (
@@ -130,7 +130,8 @@ def _verbs() -> dict[str, click.Command]:
 class _Commands(click.Group):
     """The root group, which adds the step commands and handles a closed standard output.
 
-    On a broken pipe, click exits with 1, which here means a violation. This class uses 141 instead.
+    On a broken pipe, click exits with 1, but paxos-lab uses 1 to report a violation. This class
+    exits with 141 instead.
     """
 
     def invoke(self, ctx: click.Context) -> Any:
@@ -150,7 +151,7 @@ class _Commands(click.Group):
         return [*super().list_commands(ctx), *_verbs()]
 
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
-        """Look up a command. A step may also be spelled with underscores, as in a file."""
+        """Look up a command. A step may also be spelled with underscores, as in a scenario."""
         found = super().get_command(ctx, cmd_name) or _verbs().get(cmd_name.replace("_", "-"))
         if found is None and not ctx.resilient_parsing:
             from difflib import get_close_matches
@@ -226,7 +227,7 @@ def scenario(
     with Loading():
         from orchestrator.scenarios.files import find_scenario, read_scenario
 
-    # Read the file first, so that an error in it does not wait for the slow imports below.
+    # Read the file before the slow imports below, so that an error in the file is reported at once.
     counts, found = _counts(nodes), [read_scenario(find_scenario(name))]
     with Loading():
         from orchestrator.cli.commands.scenario import run_scenarios

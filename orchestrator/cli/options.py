@@ -43,7 +43,10 @@ def _protocol_option(text: str) -> Decorator:
 
 
 def jobs_option(default: str) -> Decorator:
-    """Return ``--jobs`` for a command that has ``--scheduler``; ``default`` is help text."""
+    """Return the ``--jobs`` option for a command that also has ``--scheduler``.
+
+    ``default`` only describes the default in the help text.
+    """
 
     def alone(context: click.Context, _option: click.Parameter, jobs: int | None) -> int | None:
         if jobs is not None and isinstance(context.params.get("scheduler"), str):

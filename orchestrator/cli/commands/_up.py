@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 
 def variant_flag(variant: str | None, protocol: str) -> str:
-    """Return the end of ``KeeperPlan.unsafe`` for a broken variant; empty if there is none.
+    """Return the ``--variant`` suffix for ``KeeperPlan.unsafe``, or "" if ``variant`` is None.
 
     Raises:
         LabError: there is no such Multi-Paxos variant.

@@ -59,7 +59,7 @@ class _Progress:
 
         self.console = make_console()
         self._began = time.monotonic()
-        # The engine is the first thing that a command waits for, and it may hang.
+        # By default, name the Docker engine: a command waits for it first, and it may hang.
         self._status = self.console.status(
             first or f"connecting to the Docker engine at {engine_address()}"
         )
@@ -134,7 +134,8 @@ def up(
             teardown.take_over([count])
         roster = provision.start_majority(places, count, progress.say, protocol=protocol)
         if protocol == MULTI:
-            # External clients do not start a live run, as the first command would.
+            # Normally the first lab command starts the live run. An external client such as etcdctl
+            # cannot do that, so start the run now.
             progress.say("starting the live run, which records all events")
             live_client.keep(places, live_client.KeeperPlan("docker", count, protocol=protocol))
         elapsed_s = progress.elapsed_s
@@ -224,7 +225,7 @@ def down(nodes: str | None, *, take_over: bool, world: str | None = None) -> Non
 
 
 def _same_cluster(holder: live_client.LiveClient) -> str:
-    """Return the settings with which `make up` starts a Multi-Paxos cluster again."""
+    """Return the variables that `make up` needs to restart this Multi-Paxos cluster, or ""."""
     if holder.protocol == SINGLE or holder.unsafe:
         return ""
     size = "" if holder.node_count == DEFAULT_NODE_COUNT else f" NODES={holder.node_count}"
@@ -234,7 +235,7 @@ def _same_cluster(holder: live_client.LiveClient) -> str:
 def _down_docker(
     nodes: str | None, *, take_over: bool, is_all: bool, is_aside: bool = False, again: str = ""
 ) -> None:
-    """Remove the containers. With ``is_aside``, print nothing unless there were some."""
+    """Remove the containers. With ``is_aside``, print a summary only if something was removed."""
     from orchestrator.backends.docker import teardown
 
     with _Progress() as progress:

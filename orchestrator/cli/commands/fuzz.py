@@ -120,7 +120,7 @@ def fuzz_command(
 
 
 def _refuse(options: dict[str, object], where: str, advice: str) -> None:
-    """Raise ``LabError`` if one of these options was given."""
+    """Raise ``LabError`` if the user set one of ``options``, which apply only to ``where``."""
     for name, value in options.items():
         if value is not None:
             raise LabError(f"--{name} applies only to {where}; {advice}")

@@ -35,7 +35,7 @@ def run_demo(names: Sequence[str], node_count: int, detail: int) -> int:
     """Run the demo's scenarios on local processes, and return the exit code.
 
     Raises:
-        LabError: one of them is not written for this number of nodes.
+        LabError: a scenario does not support ``node_count`` nodes.
     """
     found = [read_scenario(find_scenario(name)) for name in names]
     for scenario in found:
@@ -86,7 +86,8 @@ def run_scenarios(
     if variant is not None:
         found = [replace(one, variant=variant, breaks=one.breaks or "a rule") for one in found]
         for one in found:
-            # Reject an unknown variant, or one of the other protocol, before any node starts.
+            # Before any node starts, reject a variant that is unknown or belongs to the other
+            # protocol.
             parts_of(variant, protocol=one.protocol)
     plays = []
     whys = []
@@ -204,5 +205,5 @@ def run_broken(detail: int, *, as_json: bool, _protocol: str = "single") -> int:
         print(indented(caught))
     if any(not result.caught and result.exit_code != 2 for result in session.results):
         return 1
-    # The others were aborted or did not start.
+    # Any scenario whose violation was not caught was aborted or did not start.
     return 0 if sum(result.caught for result in session.results) == len(scenarios) else 2

@@ -1,8 +1,8 @@
 """One command for each scenario step, generated from the table in :mod:`paxos.scenario.verbs`.
 
 Required fields become arguments, and the other fields become options. A command converts its
-arguments to a step as a scenario file would hold it, and sends that to the process that owns
-the live run. That process parses it like a command from the web UI.
+arguments to a step in the scenario file format, and sends the step to the process that owns the
+live run. That process parses the step like a command from the web UI.
 """
 
 import json
@@ -97,7 +97,10 @@ def _add_absent_flag(cas: click.Command) -> None:
 
 
 def _fields(verb: Verb) -> tuple[Field, ...]:
-    """Return a step's fields in either protocol, because a command is parsed before it connects."""
+    """Return the fields that a step has in single-decree Paxos or in Multi-Paxos.
+
+    Both sets are needed, because the command line is parsed before the cluster's protocol is known.
+    """
     own = _own_fields(verb)
     names = {one.name for one in own}
     return *own, *(
@@ -113,7 +116,7 @@ def _need_protocol(verb: Verb, values: dict[str, Any], protocol: str) -> None:
     """Reject a command or an option that belongs to the other protocol.
 
     Raises:
-        LabError: it does.
+        LabError: the command or one of its options does not apply to ``protocol``.
     """
     runs = f"this cluster runs {TITLES[protocol]}"
     if protocol == SINGLE and verb.name in OWN_VERBS:
@@ -143,7 +146,7 @@ def _value_hint(shape: Shape) -> str:
 
 
 def _multi_hint(verb: Verb, field: Field) -> str:
-    """Say how a field of a step that both protocols have differs in Multi-Paxos."""
+    """For a step that both protocols have, describe how ``field`` differs in Multi-Paxos."""
     if verb.name not in VERBS or verb.name not in verbs_of(MULTI):
         return ""
     if field.name not in {one.name for one in _own_fields(verb)}:

@@ -134,7 +134,7 @@ def try_command(
         return
     if image == "":
         # The name probably came from an unset shell variable. Treating it as "no image" would run
-        # a command on the host that was meant to run in a container.
+        # the command on the host, although it was meant to run in a container.
         raise click.UsageError("--image is empty: give the name of a Docker image.")
     if not words and not image:
         raise click.UsageError("Give a command, for example: paxos-lab try -- python acceptor.py")
