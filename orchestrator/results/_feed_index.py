@@ -1,6 +1,7 @@
 """An index of a live run's feed, from which a few instances at a time are loaded for checking.
 
-The events stay in the file. The index holds two integers per event: its offset and its number.
+The feed is the run's append-only log file. The events stay in that file. The index holds two
+integers per event: the event's offset in the file, and its sequence number.
 """
 
 import json
@@ -51,7 +52,7 @@ class FeedIndex:
     def add(
         self, outlines: Iterable[Line], instances: Collection[int], starts: Mapping[str, At]
     ) -> set[int]:
-        """Add the outlines of events, and return those of ``instances`` that they belong to."""
+        """Add events that :func:`outline` reduced; return the ``instances`` that got new events."""
         changed = set()
         for line in outlines:
             self.count += 1
@@ -72,7 +73,7 @@ class FeedIndex:
         return changed
 
     def load(self, table: Mapping[str, Any], instances: Collection[int] | None) -> Log:
-        """Load the log of some of the table's instances, or of all.
+        """Load the events of ``instances``, or of all instances in ``table`` if it is ``None``.
 
         Raises:
             LogFormatError: an event or the table is malformed.
@@ -82,7 +83,8 @@ class FeedIndex:
             for name, number in table["instances"].items()
             if instances is None or number in instances
         }
-        # A node that is down or paused at the start of a later part may have no event in it.
+        # A long run is split into parts. A node that is down or paused when a new part starts may
+        # have no event in that part.
         silent = table["members"] if table.get("previous_part") else ()
         pieces = self._pieces()
         pieces |= {node: [] for node in silent if node not in pieces}
@@ -118,7 +120,10 @@ class FeedIndex:
 
 
 def _exited_earlier(line: Line, starts: Mapping[str, At]) -> bool:
-    """Return whether an exit precedes the node's log, because a new part of the run repeats it."""
+    """Return whether a node exited before its log starts in this part of the run.
+
+    Such an exit is in the log because each new part repeats the faults that are still active.
+    """
     start = key_at(*starts.get(line["of"], (0, 0)))
     behind = map(named, line.get("behind", ()))
     return any(node == line["of"] and key < start for node, key in behind)

@@ -1,7 +1,7 @@
 """Request latency over time, with the faults: ``latency.json`` and ``latency.svg``.
 
-Both files have a bounded size, because requests are counted in time buckets, and so are faults
-if there are many. ``docs/reference/log-format.md`` describes the format.
+Both files have a bounded size, because requests are counted in time buckets. If there are many
+faults, they are counted in buckets too. ``docs/reference/log-format.md`` describes the format.
 """
 
 import math
@@ -18,7 +18,7 @@ from orchestrator.utils.json_io import compact
 _MOST_BUCKETS: Final = 150
 _LEAST_BUCKET_S: Final = 0.1
 _MOST_SINGLE_FAULTS: Final = 300
-"""More faults than this are too narrow to tell apart, so they are counted by bucket."""
+"""With more faults than this, their bars are too narrow to see, so they are counted by bucket."""
 
 
 class Request(NamedTuple):
@@ -115,7 +115,10 @@ def _span(fault: FaultSpan, duration_s: float) -> dict[str, Any]:
 
 
 def _active_percent(faults: list[FaultSpan], bucket_s: float, count: int) -> list[int]:
-    """Return for each bucket how much of its time a fault was active. ``faults`` are in order."""
+    """Return the percentage of each bucket's time during which a fault was active.
+
+    ``faults`` must be sorted by start time.
+    """
     active_s = [0.0] * count
     counted_s = 0.0
     for fault in faults:

@@ -24,7 +24,7 @@ _REQUESTS_HEIGHT: Final = 90
 _FAULTS_TOP: Final = 468
 _ROW_HEIGHT: Final = 20
 _MOST_SHADED_FAULTS: Final = 12
-"""Up to this many faults are also shaded behind the latencies. More would hide them."""
+"""Up to this many faults are also shaded behind the latencies. More would hide the latencies."""
 
 _STYLE: Final = """
 svg { --page: #fff; --ink: #182030; --line: #dce1e8; --grey: #7c8798; --failed: #c0102c;
@@ -144,7 +144,7 @@ def _log(latency_ms: float) -> float:
 
 
 def _round_up(number: float) -> float:
-    """Return the next number of the series 1, 2, 5, 10, 20, and so on."""
+    """Round a number up to a member of the series 1, 2, 5, 10, 20, and so on."""
     power = 10.0 ** math.floor(math.log10(number))
     return next(power * factor for factor in (1, 2, 5, 10) if power * factor >= number)
 

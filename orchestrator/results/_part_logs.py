@@ -31,13 +31,15 @@ def events_in(path: Path) -> Iterator[Event]:
 
 @dataclass(slots=True)
 class Survey:
-    """A filter for the events between two positions of each node, and a summary of them.
+    """A filter that admits each node's events between two positions, and summarises those events.
+
+    A position is a pair of an incarnation and a sequence number in a node's log.
 
     Attributes:
-        starts, ends: each node's first and last position. A node that logged nothing ends
-            before it starts.
+        starts, ends: each node's first and last position. If a node logged nothing, its end is
+            before its start.
         proposed: the instances in which a node received a client request.
-        active: the instances with an event other than their recovery from a disk.
+        active: the instances that have an event other than ``state_recovered``.
         recovered: the instances in ``watched`` that a node read from its disk.
     """
 
@@ -72,11 +74,14 @@ class Survey:
         return True
 
     def pieces(self, *, with_all_ends: bool = False) -> Pieces:
-        """Return ``pieces`` for ``run.json``, or with ``with_all_ends`` for ``log_closed``."""
+        """Return the range of each node's log that was admitted, as ``pieces`` of ``run.json``.
+
+        With ``with_all_ends``, every range names its last event, as ``log_closed`` requires.
+        """
         found: Pieces = {}
         for node, start in self.starts.items():
             end, lasts = self.ends[node], dict(self._lasts.get(node, {}))
-            # The end is required even if it never arrived, so that the checker sees the gap.
+            # List the last event even if it never arrived, so that the checker sees the gap.
             if end >= start:
                 lasts[end[0]] = end[1]
             is_up = self._read_incarnations.get(node, 0) < end[0]
@@ -108,7 +113,11 @@ def write_logs(folder: Path, events: Iterable[Event], starts: Mapping[str, At]) 
 
 
 def _write_merged(file: BinaryIO, events: Iterator[Event], starts: Mapping[str, At]) -> None:
-    """Merge one consistent cut after another. Each cut holds the causes of its events."""
+    """Write the events in causal order, one consistent cut at a time.
+
+    A consistent cut contains the causes of all its events, so it can be sorted without the events
+    that follow it.
+    """
     cut = _MovingCut(starts)
     rows: dict[int, bytes] = {}
     while chunk := list(islice(events, _CHUNK_COUNT)):

@@ -22,7 +22,8 @@ class StreamedLog:
     """A sink that appends each event to its writer's file in a run directory, from any thread.
 
     Args:
-        identity: a node's part of the run starts with the ``gate_changed`` that carries this text.
+        identity: the text that marks the start of the run. Each node's events are recorded from the
+            ``gate_changed`` event that carries this text.
         from_start: start with each node's first event instead.
 
     Attributes:
@@ -57,7 +58,8 @@ class StreamedLog:
                     else:
                         self._put_of_node(line)
             except OSError as error:
-                # This may be a follower's thread. The orchestrator's next event reports the error.
+                # This may be a thread that follows a node's log, so save the error. It is raised
+                # when the orchestrator writes its next event.
                 self._error = error
             if self._error is not None and lines and lines[0]["node"] == LAB:
                 raise self._error
@@ -94,7 +96,8 @@ class StreamedLog:
             **{name: self._started[name] for name in _FROM_RUN_STARTED},
             "guests": [],
             "instances": instances,
-            # No incarnation is still running, so the checker must find the end of each by itself.
+            # No incarnation is still running, so leave ``last`` empty: the checker must find each
+            # incarnation's last event itself.
             "pieces": {
                 node: [piece | {"last": None} for piece in pieces]
                 for node, pieces in closed["pieces"].items()
@@ -122,7 +125,7 @@ class StreamedLog:
 
 
 def merged(logs: Iterable[Iterable[bytes]]) -> Iterator[bytes]:
-    """Merge the writers' logs by time, with causes first. Only one event of each is in memory."""
+    """Merge the writers' logs by time, with causes first. Keep only one event per log in memory."""
     heads: dict[str, tuple[Line, bytes, Iterator[bytes]]] = {}
 
     def advance(rest: Iterator[bytes]) -> None:

@@ -1,7 +1,8 @@
 """Scheduling of checks, during a live run and at the end of a run.
 
-The rules, the replay and the index of a long run are independent, so they run in parallel
-processes. ``paxos.judging`` does the checking, and ``worker`` is the subprocess.
+A long run needs three jobs: checking the safety rules, replaying the log through the protocol core,
+and building the index. The jobs are independent, so they run in parallel processes.
+``paxos.judging`` does the checking, and ``worker`` is the subprocess.
 """
 
 import contextlib
@@ -55,7 +56,7 @@ class Work:
         self._process = _start_worker(what, folder, stderr=subprocess.DEVNULL)
 
     def result(self) -> Mapping[str, Any] | None:
-        """Wait for the result. Return ``None`` if the job failed, so the caller must do it."""
+        """Wait for the result. If the job failed, return ``None``; the caller then does it."""
         reply, _ = self._process.communicate()
         return dict(json.loads(reply)) if self._process.returncode == 0 else None
 
@@ -86,7 +87,8 @@ class Judge:
     Args:
         feed: the file of the run's events. It is first read at the first check.
         size: returns how many bytes of the file hold complete lines.
-        table: returns the run description, whose ``pieces`` say where each node's log begins.
+        table: returns the content of ``run.json``, whose ``pieces`` say where each node's log
+            begins.
         publish: receives the JSON of ``verdict`` and ``why``, under those keys.
     """
 

@@ -1,8 +1,9 @@
 """The largest consistent cut of a log that is still being written.
 
 Each node's events arrive by a separate route, so at any moment the log may contain an effect
-without its cause. A consistent cut contains the dependencies of each of its events. It is a
-state in which the cluster could have stopped, so a late event cannot cause a false violation.
+without its cause. A consistent cut contains the dependencies of each of its events. The cut is a
+state in which the cluster could have stopped. If only the cut is checked, an event that has not
+arrived yet cannot cause a false report of a violation.
 """
 
 from collections import Counter
@@ -13,7 +14,7 @@ from orchestrator.results.journal import NODE as LAB
 from paxos.events import Line
 
 LAB_LATE_NS: Final = 1_000_000_000
-"""The delay after an orchestrator event by which all earlier node events have arrived."""
+"""How long after an orchestrator event all earlier node events are assumed to have arrived."""
 
 At = tuple[int, int]
 
@@ -53,10 +54,12 @@ class ConsistentCut:
         Args:
             now_ns: the time on a monotonic clock. The orchestrator's events arrive without
                 delay, so they are held for a second until the nodes' events have caught up.
-            starts: where the run begins in each member's log. References to earlier events
-                block nothing. The default is the member's first event that has arrived.
+            starts: where the run begins in each member's log. An event whose cause precedes that
+                start does not wait for the cause. The default is the member's first event that has
+                arrived.
         """
-        # A member's first events may be late too. Until they arrive, assume its log starts at 0.
+        # A member's first events may be late too. Until they arrive, assume that the member's log
+        # starts at 0.
         begins = {**dict.fromkeys(self._members, (0, 0)), **self._first, **(starts or {})}
         moved = True
         while moved:
@@ -98,7 +101,8 @@ def _has_dependencies(line: Line, last: Mapping[str, At], begins: Mapping[str, A
             continue
         node, incarnation, seq = name.split("/")
         at = (int(incarnation), int(seq))
-        # A cause outside the run (before its start, or from an external client) blocks nothing.
+        # Do not wait for a cause outside the run: one that precedes the run's start, or that comes
+        # from an external client.
         held = node != line["node"] and (node == LAB or node in begins)
         if held and at >= begins.get(node, at) and last.get(node, (0, 0)) < at:
             return False

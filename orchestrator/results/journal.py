@@ -12,9 +12,10 @@ INCARNATION: Final = 1
 
 
 class Journal:
-    """The writer of the orchestrator's events. It numbers them and is thread-safe.
+    """The writer of the orchestrator's events. It numbers the events and is thread-safe.
 
-    The sink that also receives the nodes' events fills in ``behind``: see
+    Each event's ``behind`` field names the latest node events that had arrived before it. The sink
+    fills in that field, because the sink also receives the nodes' events: see
     :class:`~orchestrator.harness.log_watcher.Watch`.
     """
 

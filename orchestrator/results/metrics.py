@@ -20,7 +20,7 @@ Figures = dict[str, float | None]
 
 
 def figures(operations: Sequence[Operation], lines: Sequence[Line]) -> Figures:
-    """Compute the metrics of one row.
+    """Compute the metrics of one row, which is one measured series of proposals.
 
     Args:
         operations: the row's operations, in the order in which they started.
@@ -46,7 +46,10 @@ def figures(operations: Sequence[Operation], lines: Sequence[Line]) -> Figures:
 
 
 def _windows_percent(operations: Sequence[Operation], ok: Sequence[Operation]) -> float:
-    """Return the share of 100 ms windows, from first call to last reply, with a decision."""
+    """Return the percentage of 100 ms windows that contain a decision.
+
+    The windows cover the time from the first call to the last reply.
+    """
     first_ns = operations[0].invoked_ns
     last_ns = max(o.ended_ns or o.invoked_ns for o in operations)
     windows = (last_ns - first_ns) // WINDOW_NS + 1

@@ -39,7 +39,7 @@ def made(folder: Path) -> Iterator[None]:
     """Create a directory and lock it.
 
     Before the lock is taken, an orchestrator in another container, which cannot see this
-    process, may remove the directory as left over. It is then created again.
+    process, may remove the directory as left over. The directory is then created again.
 
     Raises:
         OSError: the directory already exists or cannot be created.
@@ -102,7 +102,7 @@ def _clear(path: Path) -> None:
     with contextlib.ExitStack() as holding:
         handle = os.open(path, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW)
         holding.callback(os.close, handle)
-        # If the file system has no locks this raises, and the directory is kept.
+        # If the file system does not support locks, this call raises, and the directory is kept.
         fcntl.flock(handle, fcntl.LOCK_EX | fcntl.LOCK_NB)
         run = path.with_name(found[1])
         if found[2] == _FEED and not run.exists():

@@ -48,7 +48,7 @@ def kept_runs(logs: Path) -> list[KeptRun]:
     """List the runs in a logs directory, newest first, ignoring other entries."""
     found = []
     for folder in _folders(logs) if logs.is_dir() else ():
-        # Another process may remove it meanwhile.
+        # Another process may remove the directory meanwhile.
         with contextlib.suppress(FileNotFoundError):
             found.append((folder.stat().st_mtime_ns, _read(folder)))
     # Several runs may start in the same second, so break ties by modification time.
@@ -83,7 +83,7 @@ def _read(folder: Path) -> KeptRun:
 
 
 def is_partly_judged(verdict: Mapping[str, Any]) -> bool:
-    """Return whether a ``verdict.json``, even a malformed one, has unchecked rules."""
+    """Return whether a ``verdict.json`` lists unchecked rules. Malformed content is tolerated."""
     rules = verdict.get("rules")
     return isinstance(rules, dict) and any(
         isinstance(rule, dict) and rule.get("verdict") == NOT_JUDGED for rule in rules.values()

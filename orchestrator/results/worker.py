@@ -1,6 +1,7 @@
 """The worker process: ``python -m orchestrator.results.worker WORK PATH``.
 
-It runs the jobs that would block the orchestrator or its server. ``checking`` starts it.
+The worker runs the jobs that would block the orchestrator or its server. The ``checking`` module
+starts the worker.
 """
 
 import contextlib
@@ -40,7 +41,7 @@ _SUSPECT_LIMIT_COUNT: Final = 10
 
 
 class Judgement:
-    """An incremental check of one run's events, which keeps them on disk.
+    """An incremental check of one run. The events stay on disk, and are loaded when needed.
 
     An instance is checked again whenever it has new events. The verdict describes the most
     recently active instances, and earlier ones that did not pass.
@@ -53,7 +54,8 @@ class Judgement:
         self._feed = feed
         self._part = _MovingCut(members)
         self._index = FeedIndex(feed)
-        # Sizes of the feed that are not read yet, each with the time at which it was reached.
+        # Each entry is a size up to which the feed must still be read, and the time at which the
+        # feed reached that size.
         self._unread: deque[tuple[int, int | None]] = deque()
         self._at = 0
         self._line_count = 0
@@ -61,10 +63,14 @@ class Judgement:
         self._suspects: set[int] = set()
 
     def read(self, size: int, now_ns: int | None = None) -> None:
-        """Add the feed up to ``size`` bytes, a line boundary. See :meth:`judge` for ``now_ns``."""
+        """Add the events in the feed's first ``size`` bytes, which must end with a complete line.
+
+        See :meth:`judge` for ``now_ns``.
+        """
         if size > (self._unread[-1][0] if self._unread else self._at):
             self._unread.append((size, now_ns))
-        # Callers of release 0.1.0 pass no time, and may close the file after this call.
+        # Programs written for release 0.1.0 pass no ``now_ns``, and may close the file after this
+        # call. For them, read everything now.
         while now_ns is None and self._unread:
             self._read_some()
 
@@ -72,7 +78,7 @@ class Judgement:
         """Check the events so far. If nothing is new, return only the counts.
 
         Args:
-            table: the run description, whose ``pieces`` say where each node's log begins.
+            table: the content of ``run.json``, whose ``pieces`` say where each node's log begins.
             now_ns: the time on a monotonic clock.
         """
         before = self._index.count
@@ -114,7 +120,7 @@ class Judgement:
         rows = data.split(b"\n")[:-1]
         for row in rows:
             line = json.loads(row)
-            # Without a time, each event arrives at its own timestamp.
+            # If the caller gave no arrival time, use the event's own timestamp.
             self._part.add([outline(line, self._at)], line["at_ns"] if came_ns is None else came_ns)
             self._at += len(row) + 1
         self._line_count += len(rows)
@@ -122,7 +128,10 @@ class Judgement:
             self._unread.popleft()
 
     def _move_window(self, table: Mapping[str, Any], changed: set[int]) -> set[int] | None:
-        """Check the instances that leave the window, and return those that the verdict covers."""
+        """Move the window of recently active instances, and check the instances that leave it.
+
+        Return the instances that the next verdict covers, or ``None`` for all.
+        """
         if len(table["instances"]) <= _WINDOW_COUNT:
             self._recent = list(table["instances"].values())
             return None
@@ -143,7 +152,7 @@ class Judgement:
 
 
 def _starts(pieces: Mapping[str, Any]) -> dict[str, At]:
-    # An unavailable node has no piece.
+    # An unavailable node has an empty list of pieces (ranges of its log).
     return {node: (own[0]["incarnation"], own[0]["first"]) for node, own in pieces.items() if own}
 
 

@@ -28,13 +28,13 @@ _ALL_STEPS: Final = "every step came to its end"
 _ALL_UNDONE: Final = "every fault was undone in the end"
 SCHEMA_VERSION: Final = 1
 _LONG_COUNT: Final = 20_000
-"""Below this many events the web UI needs no index, and checking is faster than a subprocess."""
+"""Below this many events, the web UI needs no index, and checking is faster without a worker."""
 _HUGE_COUNT: Final = 500_000
-"""From this many events, the index is left until the web UI opens the run, to save memory."""
+"""To save memory, a run with this many events is indexed only when the web UI opens it."""
 
 
 class Place(Protocol):
-    """The cluster on which a run took place, in any world."""
+    """The cluster on which a run took place: containers, local processes or the simulator."""
 
     @property
     def world(self) -> str:
@@ -85,7 +85,8 @@ class Result:
     def exit_code(self) -> int:
         """The exit code: 0 ok; 1 violation, unmet expectation or failed conformance; 3 unknown.
 
-        A broken variant that violated no rule also gives 1, because its scenario expects one.
+        A broken variant that violated no rule also gives 1, because its scenario expects a
+        violation.
         """
         missed = self.breaks in (*RULES, *_LOG_RULES) and self.verdict.verdict == OK
         if missed or self.verdict.verdict == VIOLATED or self.unmet or self.verdict.departed:
@@ -189,7 +190,7 @@ def _new_folder(places: Places, run: str, *, collects_garbage: bool = False) -> 
 def _gc_disabled() -> Iterator[None]:
     """Disable the cyclic garbage collector, which finds nothing and takes a quarter of the time.
 
-    It repeatedly scans all live objects, which include all the events of a long run.
+    The collector repeatedly scans all live objects, which include all the events of a long run.
     """
     was_enabled = gc.isenabled()
     gc.disable()

@@ -40,7 +40,7 @@ class Draft(Codes):
         return len(self.world["members"]) // 2 + 1
 
     def sent_by(self, at: int) -> int:
-        """Return the row of the message that an event sent, or -1."""
+        """Return the row of the message that the event in row ``at`` sent, or -1."""
         place = self.lines["flight"][at] if at >= 0 else -1
         return place if place >= 0 and self.flights["sent"][place] == at else -1
 
@@ -58,5 +58,5 @@ class Draft(Codes):
         self.lines["value"][at] = -1 if value is None else self.value_of(value)
 
     def point(self, at: int, kind: str, instance: int) -> None:
-        """Record an event as a turning point (a key moment of the run). Instance 0 means all."""
+        """Record an event as a key moment (turning point). Instance 0 means all instances."""
         self.tables["points"].add(at, instance, POINT[kind])

@@ -1,12 +1,13 @@
 """Correction of clock skew between the writers of a log.
 
 Each writer has its own clock, which may be ahead or behind, and may be reset during a run.
-Uncorrected, a message could appear to arrive before it was sent, or a run to be minutes longer
-or shorter than it was.
+Uncorrected, a message could appear to arrive before it was sent, or a run could appear minutes
+longer or shorter than it was.
 
 References between events bound the skew: a message arrives no earlier than it was sent, and the
 orchestrator reads no event before it is written. If the timestamps violate these bounds, each
-affected clock is shifted by the smallest constant that fixes them. Other times are unchanged.
+affected clock is shifted by the smallest constant that satisfies the bounds. Other times are
+unchanged.
 
 The JavaScript port is ``web/log/clocks.js``; change both together.
 """
@@ -24,7 +25,7 @@ read. A smaller difference is not treated as a clock reset.
 _BEGIN_MOST_NS: Final = 10e9
 """The longest time between a node's reply and the start of the run that waited for it."""
 _BEGIN_NS: Final = 1e9
-"""The usual upper bound for that time."""
+"""The usual upper bound for the time between a node's reply and the start of the run."""
 _MOST_CLOCKS: Final = 32
 """The maximum number of clocks. A clock that is reset counts as a new one from then on."""
 
@@ -39,11 +40,13 @@ class Clocks:
     def __init__(self, lines: "dict[str, array[Any]]") -> None:
         self._ms = lines["ms"]
         self._node = lines["node"]
-        # Per node: the first event of each of its clocks, and its last event.
+        # For each node, ``_had`` lists its clocks as pairs (first event, clock), and ``_last``
+        # holds its last event.
         self._had: dict[int, list[tuple[int, int]]] = {}
         self._last: dict[int, int] = {}
         self._before: int | None = None
-        # For each pair of clocks, how far one can be ahead of the other, given the timestamps.
+        # ``_room[a][b]`` is the most that clock b can be ahead of clock a, according to the
+        # timestamps so far.
         self._room: list[list[float]] = []
         self._of_lab: list[int] = []
         self._is_off = False
@@ -73,13 +76,13 @@ class Clocks:
         if first == second or apart >= self._room[first][second]:
             return
         missing = -(self._room[second][first] + apart)
-        # Two steadily running clocks cannot produce these times, so one was reset.
+        # Two steadily running clocks cannot produce these times, so one of the clocks was reset.
         if missing > 0 and (missing < _SLIGHT_NS or not self._find_set(one, other, missing)):
             return
         self._narrow(self._clock_of(one), self._clock_of(other), apart)
 
     def begin(self, one: int, begin: int) -> None:
-        """Record that the run began at the newest event, just after the node's reply ``one``.
+        """Record that the run began at the event ``begin``, just after a node's reply ``one``.
 
         No message has constrained the node's clock yet, so it may be far behind.
         """
@@ -118,7 +121,10 @@ class Clocks:
         self._had[node].append((begin, clock))
 
     def _set(self, node: int, last: int, begin: int) -> bool:
-        """Record a clock reset between two events of a node; return false if over the limit."""
+        """Record a clock reset between two events of a node.
+
+        Return ``False``, and record nothing, if there are already ``_MOST_CLOCKS`` clocks.
+        """
         if len(self._room) >= _MOST_CLOCKS:
             return False
         before = self._clock_of(last)
@@ -133,7 +139,8 @@ class Clocks:
         """Find which clock was reset.
 
         If the writer of the earlier event shows a time jump of at least ``missing``, its clock
-        was set forward. Otherwise the clock of the later event was set back.
+        was set forward. Otherwise the clock of the writer of the later event, ``other``, was set
+        back.
         """
         node = self._node[one]
         begin = self._had[node][-1][0]

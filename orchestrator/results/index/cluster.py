@@ -86,7 +86,7 @@ class Cluster:
             )
 
     def _lose_process(self, name: str, line: Line, at: int) -> None:
-        """Drop an exited process's memory, and the messages held by it or in flight to it."""
+        """Drop the memory of a process that exited, and the messages that it held or was to get."""
         node = self._draft.node_of(name)
         self._notes.lose_process(node, at)
         self._flights.lose_with_process(node, line, at)

@@ -38,7 +38,7 @@ class ColumnsError(Exception):
 def write_columns(folder: Path) -> Path:
     """Write the index next to a run's merged log, and return its path.
 
-    The file is written under another name and renamed, so readers never see part of it.
+    The file is written under another name and renamed, so readers never see a partial file.
     Indexing takes one pass, at about ten microseconds an event.
 
     Raises:
@@ -108,7 +108,7 @@ def encode_columns(data: bytes, members: list[str], name: str) -> bytes:
             raise ColumnsError(f"{name}, line {number}: {error}") from error
         line, wrong = _parsed(row, passes)
         if wrong is not None and number > 1 and not row.endswith(b"\n"):
-            # Every line ends in a newline, so the text after the last one is truncated.
+            # A complete line ends in a newline, so text after the last newline is a truncated line.
             torn = True
         elif wrong := wrong or _add(indexer, line, row, blank):
             raise ColumnsError(f"{name}, line {number}: {wrong}")
@@ -202,7 +202,7 @@ def _parsed(row: bytes, passes: Callable[[Any], bool]) -> tuple[Line, str | None
 
 
 def _checker() -> Callable[[Any], bool]:
-    """Return a fast validity check for events. Events that fail it are validated in full."""
+    """Return a fast validity check for events. The caller fully validates any event that fails."""
 
     def remembering(kind: str) -> Callable[[Any], bool]:
         check = KINDS[kind]

@@ -3,8 +3,8 @@
 ``clocks`` corrects timestamps, ``messages`` tracks messages, ``instances`` tracks instances and
 ``cluster`` tracks nodes and partitions. All of them write to one ``Draft`` of the index. The
 JavaScript port is ``web/log/indexer.js`` with its neighbouring files. Tests check that the Python
-and JavaScript indexers produce the same bytes, and that the port agrees with a fold over the
-events, so change them together.
+and JavaScript indexers produce the same bytes, and that the port agrees with the state computed by
+applying the events one by one. So change the two indexers together.
 """
 
 from typing import Any, Final
@@ -69,7 +69,8 @@ class Indexer(Draft):
         """
         self._is_multi = self._is_multi or line.get("protocol") == "multi"
         if self._is_multi and line.get("instance", 0) > NUMBER_LIMIT:
-            # A fault's event names a slot of a late epoch. The web UI finds slots without the index.
+            # A fault's event may name a slot of a late epoch, whose number does not fit in the
+            # column. Drop the field, because the web UI finds slots without the index.
             line = {name: field for name, field in line.items() if name != "instance"}
         seq, incarnation = line["seq"], line["incarnation"]
         instance = line.get("instance", 0)

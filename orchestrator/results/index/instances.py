@@ -14,8 +14,8 @@ from paxos.events.lines import NO_BALLOT
 _State = list[Any]
 """An acceptor's state, as a list.
 
-The first item says whether its memory is known. The promise, accepted ballot and accepted value
-follow twice: as in memory, then as on disk.
+The first item says whether the acceptor's in-memory state is known. The next three are the promised
+ballot, accepted ballot and accepted value in memory. The last three are the same fields on disk.
 """
 
 
@@ -130,12 +130,12 @@ class Notes:
         notes.acceptors[node] = [True, *disk, *disk]
         if pair is not None:
             self._accepted(notes, node, pair["ballot"], pair["value"], at)
-        # The node learned this earlier, so it is not a turning point.
+        # The node learned the value before it restarted, so this is not a turning point.
         if line["learned"] is not None and node not in notes.learned:
             self._open_learned(notes, node, line["learned"]["value"], at)
 
     def ready(self, node: int) -> None:
-        """Record that the instances a node did not recover were not on its disk."""
+        """Record that a restarted node has an empty state in each instance it did not recover."""
         for notes in self._all.values():
             acceptor = notes.acceptors.get(node)
             if acceptor is not None and not acceptor[0]:
@@ -199,7 +199,7 @@ class Notes:
         notes.learned[node] = self._draft.tables["learned"].add(*row)
 
     def remember(self, line: Line, node: int) -> None:
-        """Adopt the state that a step left in an acceptor's memory."""
+        """Record an acceptor's in-memory state after a step, from the event's ``after`` field."""
         if "after" not in line or "instance" not in line:
             return
         acceptor = line["after"].get("acceptor")

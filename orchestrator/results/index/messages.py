@@ -12,7 +12,8 @@ class Flights:
     """The messages of a log.
 
     Attributes:
-        flying: by row, each in-flight message with the ID of the message it answers, or "".
+        flying: maps the row of each in-flight message to the ID of the message that it answers, or
+            to "" if it is not a reply.
     """
 
     def __init__(self, draft: Draft) -> None:
@@ -58,7 +59,8 @@ class Flights:
 
     def arrive(self, place: int, at: int) -> None:
         """Record that a message arrived."""
-        # The message may have been counted as lost, or be a duplicate. An arrival overrides that.
+        # The message may have been counted as lost, or be a duplicate. The arrival replaces the
+        # outcome that was recorded before.
         if place not in self.flying:
             self._draft.tables["late"].add(place, self._draft.flights["ended"][place])
         self._leave(place, at)
@@ -107,7 +109,7 @@ class Flights:
         columns["next"][last] = hold
 
     def lose_earlier(self, line: Line, at: int, node: int) -> None:
-        """Mark an earlier incarnation's undelivered messages as lost with its connections."""
+        """Mark an earlier incarnation's undelivered messages as lost: its connections closed."""
         source, sent = self._draft.flights["source"], self._draft.flights["sent"]
         incarnations = self._draft.lines["incarnation"]
         for place in list(self.flying):

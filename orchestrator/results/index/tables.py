@@ -79,7 +79,7 @@ _MULTI_KINDS: Final = [
     for event in CATALOGUE["events"]
     if event.startswith("multi_") and event.endswith("_sent")
 ]
-"""The Multi-Paxos messages. Their codes follow the others, which stored indexes use."""
+"""The Multi-Paxos messages. They get the last codes, so that stored indexes stay valid."""
 KIND: Final = {name: code for code, name in enumerate([*KINDS, *_MULTI_KINDS])}
 POINT: Final = {name: code for code, name in enumerate(POINTS)}
 RANKS: Final = {"story": 0, "detail": 1, "quiet": 2}
