@@ -1,6 +1,7 @@
 """The daemon in a container of its own; see :mod:`orchestrator.admin._container_client`.
 
-Compose does not know this container, so the daemon watches for `docker compose stop` and `down`.
+Compose does not manage this container, so `docker compose stop` and `down` do not stop it. The
+daemon therefore watches for those commands, and ends the run itself.
 """
 
 import contextlib
@@ -25,7 +26,7 @@ from orchestrator.web.live.terminal_api import SharedWorld
 _ALIVE: Final = frozenset({"running", "paused"})
 _FATAL: Final = frozenset({str(signal.SIGTERM.value), str(signal.SIGKILL.value)})
 _FROM_OUTSIDE: Final = frozenset({"stop", "destroy", "remove"})
-"""Engine events that no fault causes. Podman calls ``destroy`` ``remove``."""
+"""Engine events that no injected fault causes. ``remove`` is Podman's name for ``destroy``."""
 
 
 def main(plan: KeeperPlan) -> None:
@@ -43,7 +44,8 @@ def main(plan: KeeperPlan) -> None:
     except LabError as error:
         # `docker compose down` may remove the nodes before their disks have been read.
         print(error, file=sys.stderr)
-    # The container's other processes die with this one, and one may still hold the last reply.
+    # The container's other processes die when this process exits. Wait for them, because a
+    # forwarder may not have passed on the last reply yet.
     _exec_socket.await_forwarders()
 
 
@@ -52,8 +54,9 @@ def _watch(
 ) -> None:
     """Stay on the control network only while a node runs, and end the run with the cluster.
 
-    `docker compose down` cannot remove a network that has a container on it. To leave in time,
-    this reacts to the last node's signal instead of its exit, and sends no queries meanwhile.
+    `docker compose down` cannot remove a network that has a container on it. To leave the network
+    in time, this function reacts as soon as the last node is sent a fatal signal, instead of
+    waiting for the node to exit. It sends the engine no queries meanwhile.
     """
     names = {layout.container_name(number) for number in layout.node_ids}
     found = engine.containers_of(api, layout)

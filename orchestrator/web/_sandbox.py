@@ -2,7 +2,8 @@
 
 A request may come from an untrusted link and carries no token. So it must be same-origin, and it
 is parsed and answered in a child process (``_sandbox_worker``) with limits on time, memory and
-concurrency. The child is killed when the client disconnects, which is what *Stop* does.
+concurrency. The child is killed when the client disconnects, which happens when the user presses
+*Stop*.
 """
 
 import asyncio
@@ -34,12 +35,12 @@ class _Limits:
     """The limits of sandbox requests.
 
     Attributes:
-        body_bytes: enough for the largest recipe: 60,000 strings of 200 characters, at 12 bytes
-            for a character that JSON writes as two escapes.
-        time_s: the time from reading the body to having the answer.
+        body_bytes: enough for the largest recipe: 60,000 strings of 200 characters, where a
+            character takes up to 12 bytes (two JSON escapes).
+        time_s: the time allowed for reading the body and computing the answer.
         memory_bytes: the resident memory of one child process.
         process_count: the number of requests that are computed at once.
-        wait_s: how long a further request waits for its turn.
+        wait_s: how long a request waits for a free process.
     """
 
     body_bytes: int = 150_000_000

@@ -4,9 +4,9 @@ It calls the same function as the web worker, :func:`paxos.sandbox.border.answer
 the same bytes. It refuses edited code, and it exits as soon as its standard input is closed,
 which also happens when the server is killed.
 
-Both directions use frames: an 8-byte length, and then that many bytes. The first frame in is the
-scenarios as JSON. Each further frame is a request, and gets two frames back: a JSON header, and
-the body of the response.
+Both directions use frames: an 8-byte length, and then that many bytes. The first frame that the
+child receives holds the scenarios as JSON. Each further frame is a request, and gets two frames
+back: a JSON header, and the body of the response.
 
 The file is run as a script, with the memory limit in bytes as its argument, because importing
 its package would load the whole HTTP server.
@@ -93,7 +93,7 @@ def _refusal(request: bytes) -> tuple[int, str] | None:
 
 
 def _respond(request: bytes, stories: Mapping[str, Any]) -> tuple[int, bytes]:
-    """Return the HTTP status, and the response or the reason for a refusal."""
+    """Return the HTTP status and the body, which is the answer or the reason for a refusal."""
     from paxos.sandbox.border import _OUT_OF_MEMORY, answer  # noqa: PLC0415 - only in the child
 
     if refused := _refusal(request):
@@ -107,7 +107,7 @@ def _respond(request: bytes, stories: Mapping[str, Any]) -> tuple[int, bytes]:
 
 def _resident_bytes() -> int:
     if sys.platform == "linux":
-        # On Linux, ru_maxrss starts at the parent's value.
+        # Do not use ru_maxrss: on Linux, it starts at the parent process's value.
         size = int(Path("/proc/self/statm").read_bytes().split()[1]) * resource.getpagesize()
     else:
         size = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
@@ -134,7 +134,7 @@ def _read_frames(frames: "queue.SimpleQueue[bytes]") -> None:
 
 
 def _main(limit_bytes: int) -> None:
-    # The browser has no numpy, and the model checker must use the same engine as there.
+    # The browser has no numpy, and the model checker must use the same engine as in the browser.
     sys.modules["numpy"] = None  # type: ignore[assignment]
     # This stops one huge allocation, which could happen between two checks of _watch_memory.
     with contextlib.suppress(ValueError, OSError):

@@ -206,7 +206,10 @@ def _live_routes(
 async def _run_on_own_thread(
     do: Callable[[Mapping[str, Any]], dict[str, Any]], data: Mapping[str, Any]
 ) -> dict[str, Any]:
-    """Run a handler on its own thread: waits could fill a pool and block what ends them."""
+    """Run a handler on a thread of its own, instead of in a pool.
+
+    Handlers that wait could fill a pool, and so block the command that would end their wait.
+    """
     return await asyncio.wrap_future(on_thread(partial(do, data)))
 
 

@@ -28,10 +28,11 @@ def main(plan: KeeperPlan) -> None:
 
 
 def _hold(plan: KeeperPlan, prepare: Callable[[SharedWorld], None]) -> None:
-    # PYTHONPATH was set for this process. Compose 1 is Python too, and breaks on our libraries.
+    # PYTHONPATH was set for this process only. Child processes must not inherit it, because Compose
+    # version 1 is also a Python program, and fails if it imports our libraries.
     os.environ.pop("PYTHONPATH", None)
     places = Places.from_environment()
-    # The parent reads until the pipe is closed, so no child process may inherit it.
+    # The parent reads until the pipe is closed, so no child process may inherit the pipe.
     starter = os.dup(1)
     os.dup2(2, 1)
     clear_leftovers(places.logs)

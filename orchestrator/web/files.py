@@ -33,7 +33,7 @@ TYPES: Final = {
     ".woff2": "font/woff2",
 }
 PACKED: Final = ("application/octet-stream", "application/wasm", "font/woff2")
-"""Content types that are not compressed, because over loopback that costs more than it saves."""
+"""Content types that are sent uncompressed: over loopback, compressing them only costs time."""
 
 _PAGE_TYPES: Final = {".html", ".js", ".css", ".svg", ".woff2"}
 _RUN: Final = re.compile(r"[A-Za-z0-9][A-Za-z0-9._+-]{0,127}")
@@ -116,7 +116,10 @@ def file_response(path: Path) -> Response:
 
 
 def small_file(path: Path) -> Response:
-    """Read a static file synchronously: there are about 170, and a thread each costs more."""
+    """Return a response with a static file, which is read synchronously.
+
+    There are about 170 such files, and handing each one to a thread would cost more than the read.
+    """
     try:
         return Response(path.read_bytes(), media_type=TYPES[path.suffix])
     except OSError:

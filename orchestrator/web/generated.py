@@ -104,7 +104,10 @@ def _pyodide(request: Request) -> Response:
 
 
 def _started(_request: Request) -> Response:
-    """Send the snapshot, or an empty body if there is none: a browser would log a 404."""
+    """Send Pyodide's memory snapshot.
+
+    If there is no snapshot, send an empty body, because a browser would log a 404 as an error.
+    """
     from orchestrator.web.assets.pyodide import FOLDER
     from orchestrator.web.assets.pyodide_snapshot import started_python
 
@@ -119,7 +122,7 @@ def _start_ahead() -> None:
 
 
 def sandbox_state() -> dict[str, Any]:
-    """Return the content of ``sandbox.json``. Without Pyodide, the server is the engine."""
+    """Return the content of ``sandbox.json``. Without Pyodide, the server runs the sandbox."""
     from orchestrator.web.assets.pyodide import _why_not_used, sandbox_json
 
     state = sandbox_json()
@@ -143,7 +146,7 @@ class Made:
         self._started = Kept(_start_ahead)
 
     def warm(self) -> None:
-        """Start generating what every visitor requests, so that the first need not wait."""
+        """Start generating the files that every visitor requests, before the first one arrives."""
         self._kept["/stories.json"].begin()
         self._kept["/variants.json"].begin()
         self._started.begin()

@@ -105,7 +105,7 @@ async def broken_down(request: Request, _error: Exception) -> Response:
 
 
 class SafeHeaders:
-    """Middleware that adds the security headers to every response except a 500."""
+    """Middleware that adds the security headers. For a 500, :func:`broken_down` adds them."""
 
     def __init__(self, app: ASGIApp) -> None:
         self._app = app
@@ -201,7 +201,8 @@ def _is_cross_site(headers: Headers, method: str) -> bool:
     return site not in {"same-origin", "none"} and not followed
 
 
-# Not frozen, because a context manager sets the traceback of an exception that passes through it.
+# This dataclass is not frozen, because ``contextlib`` assigns to the traceback of an exception that
+# passes through a context manager.
 @dataclass(slots=True, unsafe_hash=True)
 class Refusal(Exception):
     """A rejected request: the HTTP status and a message for the user."""

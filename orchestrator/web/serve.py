@@ -42,8 +42,8 @@ def serve(
     Args:
         port: the port to listen on; 0 lets the system choose.
         tell: prints the URL, which contains the token.
-        _published: in the ``lab`` container, the address to listen on, and the port of the
-            host's 127.0.0.1 that the engine forwards to it.
+        _published: set only in the ``lab`` container. It holds the address to listen on, and the
+            port on the host's 127.0.0.1 that the Docker engine forwards to that address.
 
     Raises:
         PageError: the port is unavailable, or the web UI's files are missing.
@@ -59,7 +59,8 @@ def serve(
         if shared is not None:
             shared.address = listener.getsockname()[1], token
         server = Server(configuration(app))
-        # A daemon thread, like its workers, so that a slow response does not delay the exit.
+        # The server and its workers are daemon threads, so that a slow response does not delay the
+        # exit.
         thread = threading.Thread(target=server.run, args=([listener],), name="server", daemon=True)
         thread.start()
         try:
@@ -67,7 +68,7 @@ def serve(
                 # The socket is already listening, so the URL can be printed.
                 (tell or _print_url)(f"{address}#token={token}", desk)
                 if shared is None or shared.plan is None:
-                    # The daemon is never asked for stories.
+                    # Skip this in the daemon, which is never asked for stories.
                     app.state.made.warm()
                 desk.work()
         finally:

@@ -153,8 +153,8 @@ def _place(out: Path, name: str) -> Path:
 def policy() -> str:
     """Return the content security policy in the form that a meta tag may contain.
 
-    A worker obeys only the headers of its own script, and a static site sends none. So the
-    worker can compile WebAssembly, while the page cannot.
+    A worker obeys only the headers of its own script, and a static site sends none. So this policy
+    does not apply to the worker: the worker can compile WebAssembly, while the page cannot.
     """
     parts = [part.strip() for part in policy_of("/").split(";")]
     return "; ".join(part for part in parts if part.split(" ", 1)[0] not in _HEADER_ONLY)
@@ -175,7 +175,7 @@ def _write_page(out: Path) -> None:
 
 
 def with_policy(html: str) -> str:
-    """Insert the content security policy into the HTML, before anything that it applies to."""
+    """Insert the content security policy into the HTML, before any element that it restricts."""
     meta = f'<meta http-equiv="Content-Security-Policy" content="{policy()}" />'
     written, count = re.subn(r"(<meta charset=[^>]*>)", rf"\1\n    {meta}", html, count=1)
     assert count == 1, "index.html begins with its character set"
@@ -222,7 +222,8 @@ def _write_sandbox(out: Path) -> Mapping[str, Any]:
         _place(out, "core.zip").write_bytes(core_zip())
         for name, path in files.items():
             shutil.copyfile(path, _place(out, f"pyodide/{name}"))
-        # Downloading the snapshot takes longer than starting Python. An empty file means none.
+        # Leave out the memory snapshot, because downloading it takes longer than starting Python.
+        # An empty file tells the web UI that there is no snapshot.
         _place(out, f"pyodide/{STARTED}").write_bytes(b"")
     return state
 

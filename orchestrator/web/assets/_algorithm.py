@@ -41,7 +41,7 @@ _RULES_BY_FUNCTION: Final = {
     "on_accept": ("2b",),
     "forget_accepted": ("2b",),
 }
-"""The rules that a variant changes, by its broken function. This overrides the group."""
+"""The rules that a variant changes, by its broken function. Overrides ``_RULES_BY_PART``."""
 
 
 def algorithm_json() -> dict[str, Any]:

@@ -1,8 +1,8 @@
 """A memory snapshot of Pyodide with the core loaded, so that the sandbox starts faster.
 
-Python takes seconds to start in a browser tab and always reaches the same state. So Node.js,
-which is installed with npm, starts it once per version of the core, and tabs resume from the
-snapshot. If there is no snapshot, the tab starts Python itself.
+Python takes seconds to start in a browser tab and always reaches the same state. So Python is
+started once per version of the core, in Node.js, which every machine with npm has. Tabs then resume
+from a snapshot of that state. If there is no snapshot, the tab starts Python itself.
 """
 
 import contextlib

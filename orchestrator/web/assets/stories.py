@@ -306,7 +306,7 @@ def _correct(change: Change) -> dict[str, Any] | None:
 
 
 def _for_the_editor(variant: Variant, found: list[Change]) -> tuple[str, str]:
-    """Return the broken source and the source that repairs it under the same name."""
+    """Return the broken source code, and repaired source code with the same function names."""
     if variant.shown is None:
         was, now = found[0].rows
         return "\n".join(now), "\n".join(was) + "\n"

@@ -2,9 +2,10 @@
 
 ``python -m orchestrator.web.live._close_part JOB STAGING`` prints the results as JSON.
 
-A part is checked in the instances that started in it, because it holds all their events up to its
-end. An older instance with events in the part is checked on the joined logs of several parts.
-A part of a Multi-Paxos run is checked on its own, as a log that starts in the middle.
+A long live run is split into consecutive parts. An instance that started in a part is checked on
+that part's log, which holds all of the instance's events so far. An instance that started earlier,
+and has events in this part, is checked on the joined logs of several parts. A part of a Multi-Paxos
+run is checked on its own, as a log that starts in the middle.
 """
 
 import contextlib
@@ -39,13 +40,14 @@ Table = dict[str, Any]
 
 
 def close_part(job_file: Path, staging: Path) -> list[dict[str, Any]]:
-    """Write and check the part whose directory holds the job, and return the results."""
+    """Write and check the part whose directory contains ``job_file``, and return the results."""
     job, folder = json.loads(job_file.read_bytes()), job_file.parent
     table: Table = job["table"]
     earlier = _earlier_parts(folder.parent, table)
     highest_before = table["part"]["highest_before"]
     survey = _survey_of(table, table)
-    # A restart reads every instance from the disk. Checking all of them again would take too long.
+    # A restart reads every instance from the disk. Checking all of them again would take too long,
+    # so watch only the instances that started in the previous part.
     if earlier:
         survey.watched = range(earlier[0]["part"]["highest_before"] + 1, highest_before + 1)
 
@@ -109,7 +111,10 @@ def _earlier_parts(logs: Path, table: Table) -> list[Table]:
 
 
 def _parts_to_join(instances: set[int], earlier: Sequence[Table]) -> tuple[list[Table], set[int]]:
-    """Return the earlier parts back to the start of these instances, and the instances found."""
+    """Return the earlier parts to join, and those of ``instances`` that started in them.
+
+    The parts reach back to the oldest part in ``earlier`` in which one of the instances started.
+    """
     count, found = 0, set[int]()
     for index, table in enumerate(earlier, 1):
         own = set(table["instances"].values())
@@ -121,7 +126,7 @@ def _parts_to_join(instances: set[int], earlier: Sequence[Table]) -> tuple[list[
 
 
 def _check_continued(parts: list[tuple[Table, Path]], instances: set[int]) -> list[dict[str, Any]]:
-    """Check instances on the joined logs. Keep those as a run only if they do not pass."""
+    """Check instances on the joined logs. Save these logs as a run unless the check passes."""
     first, (last, staging) = parts[0][0], parts[-1]
     run = f"{last['run']}-joined"
     names = {name: n for one, _ in parts for name, n in one["instances"].items() if n in instances}
@@ -171,9 +176,11 @@ def _write_run(
     """Complete ``table``, and write it and the logs.
 
     Args:
-        may_check: whether the logs hold all events of an instance that an external client used.
+        may_check: takes an instance that an external client used, and returns whether the logs hold
+            all of that instance's events.
     """
-    # The first pass finds what run_started must say.
+    # The events are read twice. The first pass finds the instances and log ranges that run_started
+    # must list.
     is_admitted = bytes(survey.admits(line) for line, _ in events())
     external = filter(may_check, survey.proposed - set(table["instances"].values()))
     table["instances"] = table["instances"] | {f"external:{n}": n for n in sorted(external)}

@@ -58,7 +58,7 @@ class Closer:
 
     def submit(self, part: Part, job: Mapping[str, Any], *, is_last: bool) -> None:
         """Queue a part. The job waits on disk, so that a long queue needs little memory."""
-        # If this fails, so does the worker, and that is reported.
+        # If this write fails, the worker fails too, and the worker's failure is reported.
         with contextlib.suppress(OSError):
             (part.folder / _JOB).write_text(json.dumps(job), encoding="ascii")
         self._thread.submit(self._close, part, is_last=is_last)

@@ -1,6 +1,7 @@
 """The faults of a live run that are still active, as log events and as scenario steps.
 
-A new part of the run starts by repeating them, so that it can be understood and replayed alone.
+A new part of the run starts by repeating these faults, so that the part can be understood and
+replayed without the earlier parts.
 """
 
 from collections.abc import Iterator, Mapping
@@ -31,7 +32,7 @@ class FaultRecord:
         self.recent: list[Line] = []
         self.disk_faults: dict[str, str] = {}
         self._network_events: list[Line] = []
-        # By node, and then by "exit", "process" or "disk".
+        # The events are keyed by node, and then by "exit", "process" or "disk".
         self._node_events: dict[str, dict[str, Line]] = {}
         self._network_steps: dict[str, tuple[StepData, ...]] = {}
         self._failpoints: dict[str, dict[do.Failpoint, StepData]] = {}

@@ -1,4 +1,4 @@
-"""The commands of a live run that only Multi-Paxos has: their replies, and ``applied``."""
+"""Multi-Paxos commands of a live run: replies to key-value requests, and the ``applied`` wait."""
 
 import contextlib
 import time
@@ -65,13 +65,16 @@ def _effect(request: KvRequest, reply: KvReply) -> str:
 
 
 def await_applied(clients: Clients, up: Sequence[str], wanted: Applied, limit_s: float) -> None:
-    """Ask the nodes until they have applied a slot. Their events may be in an earlier part.
+    """Poll the nodes until they have applied a slot.
+
+    Searching the log would not work, because the events may be in an earlier part of the run.
 
     Args:
         up: the running nodes.
 
     Raises:
-        TimeoutError: some have not. The message says how far each one is.
+        TimeoutError: some nodes did not apply the slot in time. The message gives each node's last
+            applied slot.
     """
 
     def slot_of(node: str) -> int:

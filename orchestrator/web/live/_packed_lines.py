@@ -22,7 +22,7 @@ class _Column:
         """The position of each event among the events of all types."""
         self._blocks: list[bytes] = []
         self._open: list[bytes] = []
-        # The number of events at the start of the first block that were dropped.
+        # This many events at the start of the first block have been dropped.
         self._dropped = 0
         self._unpacked: tuple[bytes, list[bytes]] = (b"", [])
 
@@ -45,7 +45,7 @@ class _Column:
         return line
 
     def drop_before(self, place: int) -> None:
-        """Forget the events before a position, and free the blocks that hold no others."""
+        """Forget the events before a position, and free the blocks that hold only such events."""
         count = bisect_left(self.places, place)
         block_count, self._dropped = divmod(self._dropped + count, _BLOCK_COUNT)
         del self._blocks[:block_count], self.places[:count]
@@ -56,7 +56,7 @@ def _load(data: bytes) -> Any:
 
 
 class _AllEvents:
-    """The events in order of arrival, read like a list. Positions survive dropping old events."""
+    """The events in order of arrival, read like a list. Dropping old events moves no others."""
 
     def __init__(self) -> None:
         self.first = 0
@@ -84,7 +84,7 @@ class PackedLines(Lines):
         super().__init__(instances, self._all, self._places)  # type: ignore[arg-type]
 
     def update_instances(self) -> None:
-        """Keep the events of the instances that are in the mapping now."""
+        """From now on, keep the events of the instances that ``self.instances`` now lists."""
         self._numbers = frozenset(self.instances.values())
 
     def keeps(self, line: Line) -> bool:

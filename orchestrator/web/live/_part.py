@@ -100,7 +100,9 @@ class Part:
 
     @contextlib.contextmanager
     def replaced(self) -> Iterator[None]:
-        """Free the directory's name for the finished run, without interrupting the feed's readers.
+        """Move this directory aside, so that the finished run directory can take its name.
+
+        The feed's readers are not interrupted.
 
         If the block raises before it has created the new directory, the old one is restored.
         """

@@ -42,7 +42,7 @@ class Recorder:
 
     Args:
         folder: the directory of the first part. Its name is the run's.
-        find_ends: returns a position of each node that is after all of its events so far.
+        find_ends: returns, for each node, a log position that covers all its events so far.
 
     Attributes:
         played: the run. The caller sets it before any event arrives.
@@ -80,7 +80,10 @@ class Recorder:
         self.watch = LiveWatch(situation.instances, self.part.take, self.faults.take_event)
 
     def begin(self, highest_instance: int) -> None:
-        """Describe the first part, once the run has started. Nodes have seen no higher instance."""
+        """Describe the first part, once the run has started.
+
+        ``highest_instance`` is the highest instance that any node has seen so far.
+        """
         self.part.instances = dict(self._situation.instances)
         self.part.pieces = self.played.pieces
         self.part.checker.notice()
@@ -126,12 +129,12 @@ class Recorder:
 
     @property
     def is_full(self) -> bool:
-        """Whether the current part has reached its size."""
+        """Whether the current part has reached its size limit."""
         return self.watch.part_count >= self._limit
 
     @contextlib.contextmanager
     def remembering(self) -> Iterator[None]:
-        """Keep all requests, names and events until the block ends. Thread-safe."""
+        """Forget no requests, instance names or events until the block ends. Thread-safe."""
         self._holds.append(None)
         try:
             yield
@@ -168,7 +171,7 @@ class Recorder:
             self.watch.forget_old_events()
 
     def end(self) -> list[Outcome]:
-        """Close the last part, and wait for the results of all."""
+        """Close the last part, and wait for the results of all parts."""
         played, count = self.played, self.notes.command_count
         wrong = [text for text in (played.failure, *played.left) if text]
         evidence = "; ".join(wrong) or f"{count} command{'' if count == 1 else 's'}"
@@ -224,7 +227,8 @@ class Recorder:
         self.notes = self._new_notes()
         self.notes.steps += map(dict, self.faults.steps(settings))
         if situation._protocol == MULTI:
-            # The exported scenario does not repeat them, so it must not wait for them either.
+            # The exported scenario does not repeat the pending requests, so it must not wait for
+            # them either.
             self._not_exported = {one.name for one in self._carried}
             return
         names = {number: name for name, number in situation.instances.items()}
@@ -259,7 +263,8 @@ class Recorder:
 
     def _close(self, part: Part, job: dict[str, Any], *, is_last: bool) -> None:
         part.checker.close()
-        # A logged reply to a client needs the nodes' events that justify it, which may be late.
+        # If the part contains a reply to a client, it must also contain the node events that
+        # justify the reply. Those events may arrive late, so wait for them.
         job["table"]["part"]["ends"] = self.watch.end_part(self._find_ends(), _ARRIVAL_LIMIT_S)
         self._closer.submit(part, job, is_last=is_last)
 
@@ -282,7 +287,8 @@ class Recorder:
                         if (call.ended_ns or self._began_ns) >= self._began_ns
                     ]
         in_use = {one.instance for one in operations.all}
-        # The first name stays, because settings are changed and restored from its number on.
+        # Keep the first instance's name: changing or restoring settings applies to all instances
+        # from that instance's number on.
         automatic = [name for name in situation.instances if _AUTOMATIC.fullmatch(name)]
         for name in automatic[1:-_KEPT_COUNT]:
             if situation.instances[name] not in in_use:

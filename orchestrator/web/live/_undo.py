@@ -42,11 +42,11 @@ def undo_faults(faults: Faults, conditions: Conditions, disks: Mapping[str, str]
 def _start_those_down(faults: Faults, conditions: Conditions, disks: Mapping[str, str]) -> None:
     """Start the nodes that are down, except those whose disk was corrupted or lost.
 
-    Those would refuse to start, because an acceptor that forgets its promises could let two
-    values be chosen.
+    A node with such a disk would refuse to start, because an acceptor that forgets its promises
+    could let two values be chosen.
 
     Raises:
-        LabError: some nodes could not be started. All the others were.
+        LabError: some nodes could not be started. All the other nodes were started.
     """
     failures = []
     for node, condition in conditions().items():

@@ -28,7 +28,7 @@ class LiveWatch(Watch):
     Attributes:
         part_count: the number of events in the current part.
         highest_instance: the highest instance that an event has named.
-        learned: the value that each node has learned, by the number of a named instance.
+        learned: maps the number of each named instance to the value that each node has learned.
     """
 
     def __init__(
@@ -58,7 +58,8 @@ class LiveWatch(Watch):
     def update_instances(self) -> None:
         """Start watching the instances that were added to the mapping."""
         with self._changed:
-            # No event was missed: their numbers are above all that the nodes have seen.
+            # No event of a new instance was missed, because its number is higher than any that the
+            # nodes have seen.
             self._packed.update_instances()
 
     def keep_all(self, read: Callable[[], Iterable[Line]]) -> None:
@@ -97,7 +98,8 @@ class LiveWatch(Watch):
         """Wait until nodes have learned a value, in this part of the run or an earlier one.
 
         Raises:
-            TimeoutError: some did not. The message says what each node has learned.
+            TimeoutError: some nodes did not learn it in time. The message says what each node has
+                learned.
         """
         nodes, number = set(wanted.by or members), self.lines.instances[wanted.instance]
 
@@ -127,7 +129,7 @@ class LiveWatch(Watch):
             return self.positions(), self.highest_instance
 
     def end_part(self, ends: dict[str, At], limit_s: float) -> dict[str, At]:
-        """Wait for the nodes' events up to a consistent cut at or after ``ends``, and return it."""
+        """Wait for node events up to a consistent cut at or after ``ends``; return the cut."""
         while all(self._await(node, end, limit_s) for node, end in ends.items()):
             with self._changed:
                 later = ends_together(self._late, ends)
@@ -139,7 +141,7 @@ class LiveWatch(Watch):
         return ends
 
     def forget_old_events(self) -> None:
-        """Forget the events before the part that just ended, and unnamed instances."""
+        """Forget the events that precede the part that just ended, and instances with no name."""
         with self._changed:
             self._packed.drop_before(self._part_began)
             self._part_began = len(self.lines.all)

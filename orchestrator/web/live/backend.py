@@ -1,8 +1,9 @@
 """The cluster that a live run uses.
 
-It is either the containers of ``make up``, or local processes or containers that are created
-for the run. Unless a world is requested, it is the containers if they are up, and local processes
-otherwise. Disk faults are allowed only on a cluster that was created for the run.
+A run either uses the containers that ``make up`` started, or creates its own local processes or
+containers. Unless the user chooses with ``--world``, a run uses the ``make up`` containers if they
+are up, and local processes otherwise. Disk faults are allowed only on a cluster that was created
+for the run.
 """
 
 from typing import TYPE_CHECKING, Final
@@ -37,7 +38,7 @@ class LabWorld:
         node_count: the cluster size; ``None`` for 5, or the size of the cluster that is up.
         disk_faults: create containers for each run, so that disk faults are allowed.
             Temporary local processes always allow them.
-        port_base: local processes listen on ports above this one, and keep their disks.
+        port_base: if set, local processes listen on ports above this one, and keep their disks.
         unsafe: the value of ``KeeperPlan.unsafe``.
         protocol: the protocol of the nodes that a run creates.
     """

@@ -1,8 +1,9 @@
 """Parsing and validation of the commands of a live run.
 
 A command is one scenario step, and the scenario parser reads it. A scenario's author knows which
-faults are active and which nodes are down at each step. Here those preconditions are checked
-against the current state, and a failed check becomes a message for the user.
+faults are active and which nodes are down at each step. In a live run, this module checks a
+command's preconditions against the current state, and a failed check becomes a message for the
+user.
 """
 
 import itertools
@@ -50,8 +51,8 @@ class InForce:
     """An active network fault.
 
     Attributes:
-        file_names: its names in the exported scenario. There are several if a scenario
-            needs several message filter rules to express it.
+        file_names: the fault's names in the exported scenario. There are several if a scenario
+            needs several message filter rules to express the fault.
     """
 
     action: do.Cut | do.GateRule
@@ -229,7 +230,7 @@ def said_of(action: do.Action) -> str:
 
 
 def _need_possible(action: do.Action, roster: Membership | None) -> None:
-    """Reject an action that no other command in this run could make possible."""
+    """Reject an action that stays impossible in this run, whatever other commands are given."""
     if is_virtual(action):
         raise Refusal(400, sentence(ONLY_VIRTUAL))
     if isinstance(action, do.Propose) and (size := len(action.value.encode())) > VALUE_LIMIT_BYTES:
@@ -331,7 +332,7 @@ def _with_defaults(
 
 
 def _named(verb: str, content: object, situation: Situation) -> dict[str, Any]:
-    """Give a client's step a name, and let it run while the next commands are carried out."""
+    """Name a client's request, and run it in the background so that it delays no command."""
     first_field = verbs_of(MULTI)[verb].fields[0].name
     fields = dict(content) if isinstance(content, Mapping) else {first_field: content}
     numbered = (f"{verb}-{number}" for number in itertools.count(situation._request_count + 1))
@@ -379,7 +380,8 @@ def _cut(order: Order, cut: do.Cut, situation: Situation) -> list[Order]:
         state = "isolated" if cut.fault == "isolate" else "cut"
         raise Refusal(409, f"{'-'.join(ends)} is already {state}.")
     step = replace(order.step, action=replace(cut, name=name))
-    # A scenario allows one such cut at a time, so a second is exported as filter rules.
+    # A scenario allows only one ``cut`` and one ``isolate`` at a time, so a second fault of the
+    # same kind is exported as message filter rules.
     alone = all(cut.fault not in fault.file_names for fault in situation.in_force.values())
     return [Order(step, order.file if alone else _as_rules(name, ends))]
 

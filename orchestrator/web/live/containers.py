@@ -50,7 +50,7 @@ class OwnContainers(DockerCluster):
 
 
 class MadeContainers(UnsafeDockerCluster):
-    """Unsafe containers that are created for one live run, and removed with their disks.
+    """Containers that allow disk faults, created for one live run and removed with their disks.
 
     Raises:
         LabError: Docker or the image is missing, or a node does not start. Anything that was

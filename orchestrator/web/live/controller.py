@@ -33,7 +33,7 @@ _CLOSING: Final = "The server is shutting down."
 
 @dataclass(slots=True)
 class Live:
-    """The part of a live run that event streams read.
+    """The state of a live run that event streams read.
 
     Attributes:
         judged: the latest ``verdict`` and ``why``, as JSON, under those keys.
@@ -250,7 +250,8 @@ class LiveController:
                 if job is None:
                     return
                 self._carry_out(job)
-            # Poll even if jobs keep arriving, because a poll also limits the run's size.
+            # Poll even if jobs keep arriving, because a poll also starts a new part when the
+            # current part is full.
             if time.monotonic() - polled_s >= _POLL_EVERY_S:
                 self._poll()
                 polled_s = time.monotonic()
@@ -332,7 +333,7 @@ class LiveController:
         return {"sentence": result, "live": self.state()}
 
     def _refresh(self, active: AtWork) -> None:
-        """Publish the run's state, and move the event streams on if it has started a new part."""
+        """Publish the run's state. If the run has started a new part, point the streams to it."""
         self._state = active.state()
         old, self.live = self.live, active.live
         if old is not None and old is not self.live:
@@ -347,7 +348,8 @@ class LiveController:
 
     def _end(self) -> dict[str, Any]:
         active = self._need_run()
-        # An interrupt after the run is detached and before it has ended would lose it.
+        # Defer interrupts: the run would be lost if one came after the run is detached from the
+        # controller and before it has ended.
         with undisturbed():
             return self._end_of(active)
 

@@ -1,7 +1,7 @@
 """The feed: a live run's append-only log file, which each reader follows with a cursor.
 
 A cursor is the number of complete lines that a reader has received. So a disconnected reader
-resumes exactly where it was, a slow reader delays no other and uses no memory, and a late
+resumes exactly where it was, a slow reader delays no other reader and needs no buffer, and a late
 reader starts from the beginning.
 """
 
@@ -47,7 +47,7 @@ class Bell:
                 await self._event.wait()
         except TimeoutError:
             return False
-        # Reset before the reader reads, so that anything newer rings again.
+        # Reset the bell before the reader reads, so that any later event rings it again.
         self._event.clear()
         self._rung = False
         return True
@@ -129,7 +129,7 @@ class Feed:
 
         Args:
             after: the number of lines that the reader has received.
-            limit_bytes: the maximum size, but one line is returned even if it is longer.
+            limit_bytes: the maximum size to return. A single longer line is still returned.
         """
         with self._lock:
             if self._file is None or after >= self.count:

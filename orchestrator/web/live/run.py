@@ -182,7 +182,7 @@ class LiveRun(Runner):
         return " ".join(sentences)
 
     def look(self) -> bool:
-        """Log nodes that have exited, and start a new part if needed; return whether it did."""
+        """Log node exits, and start a new part if needed; return whether anything changed."""
         noticed = self._notice_exits()
         if self._recorder.is_full:
             try:
@@ -230,7 +230,8 @@ class LiveRun(Runner):
                 # Every other fault has ended with the nodes' processes.
                 with contextlib.suppress(LabError):
                     self._cluster.cables.replug()
-            # On a cluster that ends with its run, the exported scenario must start them itself.
+            # A scenario does not restart nodes on a cluster that ends with its run. So the exported
+            # scenario needs a step that starts the nodes that were just restarted.
             started = [node for node in down if node not in self._faults.down]
             if started:
                 self._recorder.notes.steps.append({"start": started})
@@ -315,7 +316,8 @@ class LiveRun(Runner):
         """
         step = self.read_wait(data)
         if isinstance(step.action, do.Exits):
-            # The stage would log the exit, but only `look`, on the controller thread, may do that.
+            # Do not use ``stage.perform``, which would log the exit. Only ``look``, on the
+            # controller thread, may log an exit.
             node, code = step.action.node, step.action.code
             is_present = node in self._present
             exit_ = self._cluster.wait_exit(node, step.limit_s) if is_present else None
@@ -352,7 +354,7 @@ class LiveRun(Runner):
                 500, sentence(f"The command failed: {failed.__cause__ or failed}")
             ) from failed
         except Exception:
-            # A bug of ours: the fault may be partly active, with no record of it.
+            # This is a bug in Paxos Lab. The fault may be partly active without being recorded.
             self._undo_unconfirmed(action)
             raise
         self._remember(order)
@@ -403,7 +405,7 @@ class LiveRun(Runner):
         first = 0
         with contextlib.suppress(NodeSilent):
             first = first_free(self._clients, up, 1)
-        # No node may have seen this run's latest instance yet.
+        # It is possible that no node has seen this run's latest instance yet, so skip it too.
         own = max(self._situation.instances.values())
         self._recorder.add_instance(name, max(first, own + 1))
         at_once(self._world.give_settings, up)
@@ -431,7 +433,7 @@ class LiveRun(Runner):
     # --- the end of a part, and of the run ----------------------------------------
 
     def _find_ends(self) -> dict[str, At]:
-        """Return a position of each node that is after all events that it has logged so far."""
+        """Return, for each node, a log position that covers all of the node's events so far."""
         ends = {}
         for node in self._present:
             with contextlib.suppress(LabError, NodeSilent):

@@ -40,7 +40,7 @@ class Notes:
         self._waits = Waits(members)
 
     def add(self, steps: Iterable[Mapping[str, Any]], seen: Seen) -> None:
-        """Record a completed command's steps, preceded by waits for the progress before it."""
+        """Record a completed command's steps, after steps that wait for the progress ``seen``."""
         own = [dict(step) for step in steps]
         self.steps.extend(self._waits.before(own, seen))
         self.steps.extend(own)
@@ -51,7 +51,7 @@ class Notes:
         self._commands.append(_summarise(command))
 
     def end(self, seen: Seen) -> None:
-        """Record waits for the progress at the end of the run."""
+        """Record steps that wait for the progress that was visible at the end of the run."""
         if self.steps:
             self.steps.extend(self._waits.before((), seen))
 
@@ -155,7 +155,8 @@ def as_yaml(data: Mapping[str, Any]) -> str:
         """A representer that escapes non-printable characters."""
 
         def represent_str(self, data: str) -> ScalarNode:
-            # Unquoted, some of them count as line breaks and are read back as spaces.
+            # Without quotes, some non-printable characters count as line breaks and are read back
+            # as spaces.
             style = None if data.isprintable() else '"'
             return self.represent_scalar("tag:yaml.org,2002:str", data, style=style)
 

@@ -23,7 +23,7 @@ _FLUSH_LIMIT_S: Final = 0.5
 
 
 class EventStream(Response):
-    """The response to ``live/events``. It ends when the client, the run or the server does.
+    """The response to ``live/events``. It streams one run to one client.
 
     Args:
         live: the run that was active when the client connected. Later runs are not streamed.
@@ -74,7 +74,8 @@ class EventStream(Response):
         clock = asyncio.get_running_loop().time
         while True:
             began = clock()
-            # Read this before sending, so that everything from before the end is sent too.
+            # Read ``ended`` before sending, so that all events from before the run's end are sent
+            # before the "ended" message.
             ended = self._live.ended
             while data := self._next_batch():
                 await send({"type": "http.response.body", "body": data, "more_body": True})
@@ -93,7 +94,7 @@ class EventStream(Response):
         """Return the next batch of messages that this client has not received."""
         parts: list[bytes] = []
         state = self._controller.state_of(self._live)
-        # line_count changes with every event, so it alone does not trigger a message.
+        # line_count changes with every event, so ignore it when deciding whether to send the state.
         if self._has_changed("live", json_io.compact({**state, "line_count": 0})):
             parts.append(message("live", json_io.compact(state)))
         lines, self._after = self._live.feed.read(self._after)

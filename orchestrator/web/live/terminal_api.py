@@ -40,7 +40,7 @@ _TOO_FEW_PROMISES: Final = re.compile(
 
 
 class SharedWorld:
-    """A world that advertises its live run to the CLI. Implements ``World`` and ``AtWork``.
+    """A source of live runs that lets the CLI find its run. Implements ``World`` and ``AtWork``.
 
     Args:
         plan: the daemon's plan, or ``None`` in the web UI's server. A daemon's controller
@@ -192,7 +192,7 @@ class SharedWorld:
 
 
 def _await_client(run: "LiveRun", name: str) -> Answer:
-    """Wait for a Multi-Paxos request or workload. Its client's timeouts limit the wait."""
+    """Wait for a Multi-Paxos request or workload. Only the client's timeouts limit the wait."""
     while "answers" not in (reply := _wait(run, {"await": name, "limit_s": _LONGEST_WAIT_S})):
         continue
     return reply

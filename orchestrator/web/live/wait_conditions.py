@@ -57,7 +57,7 @@ class Sight:
 
     Args:
         _only_proposed: ignore the instances in which no operation proposes. A replay of the run
-            makes no progress in them.
+            makes no progress in those instances, so it must not wait for them.
     """
 
     def __init__(self, *, _only_proposed: bool = False) -> None:
@@ -199,7 +199,10 @@ class Waits:
 
 
 def _held(had: Seen, seen: Seen, steps: Sequence[Mapping[str, Any]]) -> Iterator[dict[str, Any]]:
-    """Wait for each rule's first held message, or for all of them before a partial release."""
+    """Yield steps that wait for the first message that each filter rule holds.
+
+    If the next command releases only some messages, wait for all held messages instead.
+    """
     if any("first" in step.get("release", {}) for step in steps):
         count = sum(seen.held.values())
         if count:
