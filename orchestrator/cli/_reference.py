@@ -70,7 +70,7 @@ _STEP_OPTIONS: Final = ("world", "nodes", "as_json")
 
 def markdown() -> str:
     """Return the text of the page."""
-    assert isinstance(app, _Commands), "the root command knows the groups"
+    assert isinstance(app, _Commands), "the root command must be a _Commands group"
     root = click.Context(app, info_name="paxos-lab", **app.context_settings)
     step = _load(root, "propose", _verbs()["propose"])
     own = {option.name for option in step.command.params}.difference(_STEP_OPTIONS)

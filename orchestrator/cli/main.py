@@ -399,7 +399,7 @@ def completion(shell: str) -> None:
     from click.shell_completion import get_completion_class
 
     found = get_completion_class(shell)
-    assert found is not None, "click knows each shell that may be chosen"
+    assert found is not None, f"click has no completion class for the shell {shell!r}"
     print(found(app, {}, "paxos-lab", "_PAXOS_LAB_COMPLETE").source())
 
 
@@ -517,6 +517,6 @@ def _print_in_any_encoding() -> None:
 
 
 def _escaped(error: UnicodeError) -> tuple[str, int]:
-    assert isinstance(error, UnicodeEncodeError), "it is for what is printed"
+    assert isinstance(error, UnicodeEncodeError), "this handler supports only encoding errors"
     units = error.object[error.start : error.end].encode("utf-16-be", "surrogatepass").hex()
     return "".join(f"\\u{units[at : at + 4]}" for at in range(0, len(units), 4)), error.end

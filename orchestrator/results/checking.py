@@ -121,7 +121,7 @@ class Judge:
         # The thread uses the pipes until it reads end-of-file, so wait before closing them.
         self._thread.join()
         for pipe in (self._process.stdin, self._process.stdout):
-            assert pipe is not None, "both are pipes"
+            assert pipe is not None, "the worker's stdin and stdout must be pipes"
             with contextlib.suppress(OSError):
                 pipe.close()
 
@@ -150,8 +150,8 @@ class Judge:
     def _check(self) -> bool:
         """Check the consistent part of the log; return whether unchecked events remain."""
         requests, answers = self._process.stdin, self._process.stdout
-        assert requests is not None, "the worker's stdin is a pipe"
-        assert answers is not None, "the worker's stdout is a pipe"
+        assert requests is not None, "the worker's stdin must be a pipe"
+        assert answers is not None, "the worker's stdout must be a pipe"
         asked = {"size": self._size(), "now_ns": time.monotonic_ns(), "table": self._table()}
         requests.write(json.dumps(asked).encode() + b"\n")
         requests.flush()

@@ -73,7 +73,7 @@ def _read(folder: Path) -> KeptRun:
     if said == "held" and is_partly_judged(verdict):
         said = "wire held"
     stamp = _NAME.fullmatch(folder.name)
-    assert stamp is not None, "_folders yields only names that match _NAME"
+    assert stamp is not None, "_folders must yield only names that match _NAME"
     try:
         begun_s = calendar.timegm(time.strptime(stamp[1], "%Y%m%d-%H%M%S"))
     except ValueError:

@@ -80,8 +80,8 @@ class _Child:
         from orchestrator.web.assets.core_archive import scenario_data  # noqa: PLC0415 - slow
 
         requests, responses = self.process.stdin, self.process.stdout
-        assert requests is not None, "the input is a pipe"
-        assert responses is not None, "the output is a pipe"
+        assert requests is not None, "the child's stdin must be a pipe"
+        assert responses is not None, "the child's stdout must be a pipe"
         try:
             if not self._has_scenarios:
                 write_frame(requests, json_io.compact(scenario_data()))
@@ -104,7 +104,7 @@ class _Child:
         self.process.wait()
         for pipe in (self.process.stdin, self.process.stdout):
             with contextlib.suppress(OSError):
-                assert pipe is not None, "both streams are pipes"
+                assert pipe is not None, "the child's stdin and stdout must be pipes"
                 pipe.close()
 
 

@@ -120,7 +120,7 @@ class Server(uvicorn.Server):
     async def shutdown(self, sockets: list[socket.socket] | None = None) -> None:
         """End every event stream and sandbox process, then shut down."""
         app = self.config.app
-        assert isinstance(app, Starlette), "the configuration holds the application itself"
+        assert isinstance(app, Starlette), "config.app must be the Starlette application"
         app.state.desk.send_away()
         if sandbox := getattr(app.state, "sandbox", None):
             sandbox.close()

@@ -178,7 +178,7 @@ def with_policy(html: str) -> str:
     """Insert the content security policy into the HTML, before any element that it restricts."""
     meta = f'<meta http-equiv="Content-Security-Policy" content="{policy()}" />'
     written, count = re.subn(r"(<meta charset=[^>]*>)", rf"\1\n    {meta}", html, count=1)
-    assert count == 1, "index.html begins with its character set"
+    assert count == 1, "index.html must have a <meta charset> tag"
     return written
 
 

@@ -276,7 +276,7 @@ def _row(row: str) -> list[str]:
 
 
 def _handler(change: Change) -> dict[str, Any]:
-    assert change.broken is not None, "a setting has no handler"
+    assert change.broken is not None, "the change must replace a function, not a setting"
     owner = change.owner
     return {
         "name": _function(change.broken).__name__,

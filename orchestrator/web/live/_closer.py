@@ -72,7 +72,7 @@ class Closer:
         try:
             self.outcomes += _write_run(part)
         except Exception as error:  # Top of a thread: the other parts are still checked.
-            note = f"it could not be checked, and holds only the events: {error}"
+            note = f"it could not be checked, so its directory holds only the events: {error}"
             print(f"{part.live.run}: {note}", file=sys.stderr)
             self.outcomes.append(
                 {"run": part.live.run, "verdict": "unknown", "exit_code": 2, "note": note}

@@ -25,7 +25,7 @@ _ECHO_LENGTH: Final = 80
 def answer_of(operation: KvOperation) -> dict[str, Any]:
     """Return the result of a finished request or workload, with a sentence and an exit code."""
     request, reply = operation.request, operation.reply
-    assert reply is not None, "it was waited for"
+    assert reply is not None, "the request must have completed"
     code = 1 if reply.status == "mismatch" else _EXIT_CODES[reply.outcome]
     head = {"name": operation.name, "exit_code": code}
     if request is None:

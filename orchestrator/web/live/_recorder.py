@@ -112,7 +112,7 @@ class Recorder:
         seen = self.watch.wait_for(
             lambda lines: self._sight.look(lines, requests, cut_off, has_rules=has_rules), 0.0
         )
-        assert seen is not None, "one looks before one waits"
+        assert seen is not None, "wait_for must test its condition once, even with no timeout left"
         return seen
 
     def state(self) -> dict[str, Any]:

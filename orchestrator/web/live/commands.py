@@ -147,7 +147,7 @@ def read_orders(
     if stands_for := verbs_of(situation._protocol)[verb].stands_for:
         end, begin = stands_for
         first = read_orders({end: data[verb]}, situation, conditions)
-        assert isinstance(first[0].step.action, do.Command), "a stop is a command"
+        assert isinstance(first[0].step.action, do.Command), "the first step must be a node command"
         nodes = list(first[0].step.action.nodes)
         ended = {**conditions, **dict.fromkeys(nodes, Condition.EXITED)}
         return [*first, *read_orders({begin: nodes}, situation, ended)]
@@ -301,8 +301,8 @@ def _with_defaults(
         if not _INSTANCE.fullmatch(name):
             raise Refusal(
                 400,
-                "An instance name has up to 31 lower-case letters, digits and hyphens, "
-                "and starts with a letter.",
+                "An instance name must have at most 31 lower-case letters, digits and hyphens, "
+                "and must start with a letter.",
             )
         automatic = _AUTOMATIC.fullmatch(name)
         name_count = len(situation.instances) + situation._forgotten_count

@@ -146,7 +146,7 @@ class Feed:
             OSError: the rename failed, and the directory has its old name.
         """
         with self._lock:
-            assert self._file is not None, "it is renamed before it is closed"
+            assert self._file is not None, "cannot rename the directory of a closed feed"
             # Under WSL, a Windows drive cannot rename a directory that contains an open file.
             file, self._file = self._file, None
             os.close(file)

@@ -275,7 +275,7 @@ class LiveRun(Runner):
     def answer_to(self, name: str) -> dict[str, Any]:
         """Return the reply to a client request that has completed."""
         request = self._played.operations.named(name)
-        assert request.outcome, "it was waited for"
+        assert request.outcome, f"the request {name!r} must have completed"
         if isinstance(request, KvOperation):
             return answer_of(request)
         answer = ClientAnswer(request.outcome, request.told, request.yours, request.reason)
