@@ -56,7 +56,7 @@ class Work:
         self._process = _start_worker(what, folder, stderr=subprocess.DEVNULL)
 
     def result(self) -> Mapping[str, Any] | None:
-        """Wait for the result. If the job failed, return ``None``; the caller then does it."""
+        """Wait for the result. On failure, return ``None``; the caller must then do the job."""
         reply, _ = self._process.communicate()
         return dict(json.loads(reply)) if self._process.returncode == 0 else None
 

@@ -54,9 +54,8 @@ class ConsistentCut:
         Args:
             now_ns: the time on a monotonic clock. The orchestrator's events arrive without
                 delay, so they are held for a second until the nodes' events have caught up.
-            starts: where the run begins in each member's log. An event whose cause precedes that
-                start does not wait for the cause. The default is the member's first event that has
-                arrived.
+            starts: where the run begins in each member's log. The default is the member's first
+                event that has arrived. An event does not wait for a cause that precedes the start.
         """
         # A member's first events may be late too. Until they arrive, assume that the member's log
         # starts at 0.

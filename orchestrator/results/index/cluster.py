@@ -86,7 +86,10 @@ class Cluster:
             )
 
     def _lose_process(self, name: str, line: Line, at: int) -> None:
-        """Drop the memory of a process that exited, and the messages that it held or was to get."""
+        """Drop the in-memory state of a process that exited.
+
+        Also drop the messages that the process held, and those that were in flight to it.
+        """
         node = self._draft.node_of(name)
         self._notes.lose_process(node, at)
         self._flights.lose_with_process(node, line, at)
