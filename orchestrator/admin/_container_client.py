@@ -1,10 +1,11 @@
 """Client for a live run that is controlled from a container of the Compose service ``lab``.
 
 `docker compose run --rm lab kill n3` removes its container when the command returns, and a daemon
-in it would die too. So the daemon gets a container of its own, which is removed when the run ends.
+in that container would die too. So the daemon gets a container of its own, which is removed when
+the run ends.
 
-Whether such a process is alive is asked of the engine, because Docker Desktop does not reliably
-share file locks between containers and the host.
+The client asks the Docker engine whether the process is alive. It cannot test a file lock, because
+Docker Desktop does not reliably share file locks between containers and the host.
 """
 
 import contextlib
@@ -35,7 +36,8 @@ class ContainerClient(LiveClient):
     """A :class:`LiveClient` whose process listens at ``host`` inside a container.
 
     Attributes:
-        started: when the container was started. A restarted container keeps its ID.
+        started: when the container was started. The ID alone would not reveal a restart, because
+            a restarted container keeps its ID.
     """
 
     container: str = ""
@@ -52,7 +54,7 @@ class ContainerClient(LiveClient):
         return cls(**asdict(holder), container=container, started=started, host=host)
 
     def is_alive(self) -> bool:
-        """Return whether the process's container has been running since it wrote its file.
+        """Return whether the container has kept running since the discovery file was written.
 
         Raises:
             LabError: the engine does not answer.
@@ -93,8 +95,9 @@ def start_daemon(places: Places, plan: KeeperPlan) -> str | None:
         model = _model(api, layout, places.home)
         if model is None:
             return None
-        # The daemon does not end with the web UI's server. Compose stops that server together with
-        # the nodes, and undoing the faults would start them again.
+        # Leave out ``lender``, so that the daemon does not exit with the web UI's server. Compose
+        # stops that server together with the nodes. An exiting daemon undoes its faults, which
+        # would start the nodes again.
         words = [_DAEMON_FLAG, json.dumps(asdict(KeeperPlan(plan.world, plan.node_count)))]
         with engine.doing("starting the container that controls the live run"):
             made = api.create_container(
@@ -102,7 +105,8 @@ def start_daemon(places: Places, plan: KeeperPlan) -> str | None:
                 words,
                 name=f"{layout.project}-live-{secrets.token_hex(4)}",
                 environment=_environment(model),
-                # An image that Compose built names its project, which this is not a part of.
+                # An image that Compose built has a project label. Clear the label, because this
+                # container is not part of the Compose project.
                 labels={_LAB_LABEL: layout.project, "com.docker.compose.project": ""},
                 host_config=api.create_host_config(
                     volumes_from=[model["Id"]],
@@ -130,14 +134,14 @@ def _start(api: docker.APIClient, container: str) -> str:
             api.start(container)
             return bytes(next(output, b"")).decode(errors="replace")
     except BaseException:
-        # Also on Ctrl-C. The next run repairs what the daemon may have left.
+        # Also on Ctrl-C. The next run undoes any faults that the daemon has left active.
         with contextlib.suppress(APIError):
             api.remove_container(container, force=True)
         raise
 
 
 def _model(api: docker.APIClient, layout: Layout, home: Path) -> dict[str, Any] | None:
-    """Return the container whose image, mounts and settings the daemon gets."""
+    """Return the container from which the daemon's container copies image, mounts and settings."""
     if IN_CONTAINER:
         return engine.inspect(api, _lab_service.own_id(), "the lab container")
     # A container of another project has that project's settings, and would control its nodes.

@@ -13,7 +13,8 @@ from orchestrator.utils.errors import LabError
 TOKEN_HEADER: Final = "X-Paxos-Lab-Token"  # noqa: S105 - the name of a header
 _GREETING_LIMIT_S: Final = 20.0
 _COMMAND_LIMIT_BYTES: Final = 7 * 65_536
-"""Room for the largest value, in which JSON may write a byte as six, and for the other fields."""
+"""The size limit of a command. JSON may escape each byte of the largest value (65,536 bytes) as six
+bytes, and the other fields need room too."""
 _ON_THE_HOST: Final = (
     "the live run was started on the host, and a container cannot reach its process; run this "
     "command on the host, or end that run there with `.venv/bin/paxos-lab down`"
@@ -25,13 +26,13 @@ class KeeperPlan:
     """The cluster that a daemon should control.
 
     Attributes:
-        port_base: the port above which local nodes listen.
+        port_base: local node *i* listens on port ``port_base + i``.
         lender: the process ID of the web UI server that started the daemon, or 0. The daemon
-            exits with that server, unless it has received a command from a terminal.
-        unsafe: ``disk-faults`` or ``manual``, perhaps followed by `` --variant NAME``. Nodes and
-            disks are then created for this run only.
+            exits with that server, unless the daemon has received a command from a terminal.
+        unsafe: ``disk-faults`` or ``manual``, perhaps followed by `` --variant NAME``. If this is
+            set, nodes and disks are created for this run only.
         protocol: the protocol of the nodes that the daemon starts. Containers that are already
-            up keep theirs.
+            up keep their protocol.
     """
 
     world: str
@@ -66,7 +67,10 @@ class LiveClient:
         return f"{self.node_count} {'containers' if self.world == 'docker' else 'local processes'}"
 
     def request(self, path: str, data: Mapping[str, Any] | None = None) -> bytes:
-        """Build a GET, or a POST if there is data. In HTTP/1.0 a reply ends with the connection."""
+        """Build a GET request, or a POST request if there is data.
+
+        It uses HTTP/1.0, so the server marks the end of its reply by closing the connection.
+        """
         host = f"127.0.0.1:{self.port}"
         if data is None:
             return f"GET {path} HTTP/1.0\r\nHost: {host}\r\n\r\n".encode()
@@ -85,14 +89,15 @@ class LiveClient:
             LabError: the command is too large, or the process is unresponsive or has exited.
         """
         request = self.request(path, data or {})
-        # The server would close the connection early, which looks as if it had exited.
+        # Check the size before sending. On an oversized command the server closes the connection
+        # early, which would look as if the server had exited.
         if (size := len(request.partition(b"\r\n\r\n")[2])) > _COMMAND_LIMIT_BYTES:
             raise LabError(
                 f"the command has {size:,} bytes as JSON, but the limit is "
                 f"{_COMMAND_LIMIT_BYTES:,}, so nothing was done; use a shorter value"
             )
-        # Check first that the process responds. If it is suspended, it would otherwise run the
-        # command on resuming, after the user has given up on it.
+        # Check first that the process responds. A suspended process would otherwise run the
+        # command when it resumes, long after the user has stopped waiting.
         self.state()
         return self._exchange(request, None)
 

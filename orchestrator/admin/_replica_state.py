@@ -41,7 +41,8 @@ def describe(state: ClusterState, last: int, slot: int | None) -> Data:
         "leader": _replicas.leader_of(memories),
         "slot_count": len(slots),
         "slots": slots[-last:] if slot is None else [one for one in slots if one["slot"] == slot],
-        # A restarted node is behind the disks until the next request makes it catch up.
+        # Show the newest store. That may be the one rebuilt from the disks, because a restarted
+        # node's memory is out of date until the next request makes the node catch up.
         "store": max([*stores, on_disks], key=lambda store: store["slot"]),
     }
 

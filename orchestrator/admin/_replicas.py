@@ -44,7 +44,10 @@ def on_disk(found: Mapping[str, Any]) -> Data:
 
 
 def leader_of(memories: Mapping[str, Data]) -> str | None:
-    """Return the node that leads with the highest ballot. A deposed leader may not know yet."""
+    """Return the node that acts as leader with the highest ballot.
+
+    Several nodes may act as leader, because an old leader may not know yet that it was replaced.
+    """
     leaders = [node for node, memory in memories.items() if memory["role"] == "leader"]
     return max(leaders, key=lambda node: _rank(memories[node]["highest"]), default=None)
 
@@ -62,7 +65,7 @@ def leader_sentence(memories: Mapping[str, Data]) -> str:
 
 
 def store_in_memory(node: str, reply: control_pb2.ReplicaStateReply) -> Data:
-    """Describe a running node's store, with the entries that it has sent."""
+    """Describe a running node's store, with the entries that its reply includes."""
     names = "key", "value", "created", "modified", "version"
     return {
         "from": node,
@@ -76,8 +79,9 @@ def store_in_memory(node: str, reply: control_pb2.ReplicaStateReply) -> Data:
 def slots_on_disks(disks: Mapping[str, Mapping[str, Any]], member_count: int) -> list[Data]:
     """List each slot that a disk holds, with each node's accepted proposal and the chosen value.
 
-    ``chosen`` is ``None`` unless a majority of the disks hold the same proposal. The slot may be
-    chosen all the same, because a later ballot or a checkpoint can replace a proposal on a disk.
+    ``chosen`` is ``None`` unless a majority of the disks hold the same proposal. Even then a value
+    may have been chosen: a majority may have accepted it, and on some of their disks a later ballot
+    or a checkpoint has since replaced the proposal.
     """
     accepted: dict[int, dict[str, tuple[str, str]]] = {}
     for node, disk in disks.items():
@@ -108,7 +112,7 @@ def store_on_disks(
             break
         last += 1
         for command in commands:
-            # Nothing after the end of an epoch is applied.
+            # Once a command has ended the epoch (by changing the members), apply no more commands.
             if store.epoch == epoch:
                 store.run(command)
     first = sorted(store.entries.items())[:key_limit]

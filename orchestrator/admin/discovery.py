@@ -64,7 +64,8 @@ def find(
     """Find the cluster to inspect. Prefer one with a daemon, then Docker, then local disks.
 
     Args:
-        protocol: by default that of the running nodes, or else the first one that has disks.
+        protocol: the protocol to look for. The default is the protocol of the running nodes, or
+            else the first protocol for which disks exist.
 
     Raises:
         LabError: there is no cluster.
@@ -99,7 +100,7 @@ def find(
 
 
 def _first(found: Sequence[_Candidate], keeper: LiveClient | None = None) -> FoundCluster:
-    """Return the first cluster, and mention if Multi-Paxos disks were passed over for it."""
+    """Return the first cluster. Its ``why`` mentions any Multi-Paxos disks that were skipped."""
     world, count, protocol = found[0]
     what = "docker" if world == "docker" else "local processes"
     why = f"World: {what}, {count} nodes{', Multi-Paxos' if protocol == MULTI else ''}."
@@ -157,10 +158,10 @@ class ClusterInspector:
 
     @contextlib.contextmanager
     def reader(self, node: str) -> Iterator[tuple[str, str] | None]:
-        """Yield a container and a path from which to copy a node's disk; ``None`` without one.
+        """Yield the container and path from which to copy a node's disk, or ``None`` if no disk.
 
-        For a node without a container, this creates a temporary one. It never starts, but the
-        engine can still copy files from its volume.
+        For a node without a container, this creates a temporary container. That container is
+        never started, but the engine can still copy files from the volume that it mounts.
         """
         if node in self.containers:
             yield self.layout.container_name(node_key(node)), "/state"

@@ -1,8 +1,9 @@
 """Discovery of the process that controls a live run, which is a daemon or a web UI server.
 
 That process writes its port and token to a discovery file in ``state/live/`` that only its user
-can read. It holds a lock on the file while it lives. So the file of a killed process is never
-trusted, even if another process has reused its port or process ID.
+can read. The process holds a lock on the file until it exits, and readers ignore an unlocked
+file. So the file of a killed process is never trusted, even if another process has reused the port
+or the process ID.
 
 Names in this module call the daemon a ``keeper``, and either kind of process a ``holder``.
 """
@@ -194,7 +195,7 @@ def _start(places: Places, plan: KeeperPlan) -> None:
         from orchestrator.admin._container_client import start_daemon
 
         # While the `lab` service is up, the host also starts the daemon in a container, because
-        # the service could not reach a process on the host.
+        # commands in the service's containers cannot reach a process on the host.
         said = start_daemon(places, plan)
     if said is None:
         said = _start_process(places, plan)

@@ -34,7 +34,7 @@ def end(places: Places, holder: LiveClient, *, aside: bool = False) -> int:
     with waiting("Ending the live run and checking its log ..."):
         ended = holder.ask("/live/end")
     if not ended["ok"] and "run" in ended:
-        # A refusal names the run only while the run is still going.
+        # A refusal has the key "run" only if the run is still going.
         raise LabError(
             "another command is ending the live run, or too many commands are queued; "
             "try again soon"
@@ -74,8 +74,9 @@ def borrowed(
 
     Args:
         clusters: the world and size of each cluster.
-        but_for: a node that is about to be recovered, so its being down needs no confirmation.
-        protocol: a live run with the other protocol has other disks, and is left alone.
+        but_for: a node that is about to be recovered. If this node is down, the user is not asked
+            to confirm that the fault may be undone.
+        protocol: only live runs with this protocol are ended. The other protocol has its own disks.
 
     Raises:
         LabError: injected faults are active, and the user did not agree to undo them.

@@ -56,7 +56,7 @@ def recover(places: Places, found: FoundCluster, node: str, say: Say) -> Recover
 
 
 def need_cause(places: Places, found: FoundCluster, node: str) -> None:
-    """Run the checks of :func:`recover`, so that a live run is not ended for nothing."""
+    """Run the checks of :func:`recover`, so that a live run is ended only if they pass."""
     with _about(found, node):
         if found.world == "local":
             disks: Survey | None = survey(*LocalCluster(places, found.node_count).disks)
@@ -64,7 +64,8 @@ def need_cause(places: Places, found: FoundCluster, node: str) -> None:
             layout = layout_of(found.node_count)
             with connect() as api:
                 disks = _survey_with(api, layout, layout.image)
-        # Without an image the disks cannot be read. `recover` builds one and checks them itself.
+        # Without an image the disks cannot be read. `recover` then builds the image and checks
+        # the disks itself.
         if disks is not None:
             need_replacement(disks, node_key(node))
 
@@ -103,7 +104,7 @@ def _of_docker(places: Places, count: int, node: str, say: Say) -> Recovery:
         stop_nodes(api, layout, [number])
         say(f"searching all logs and asking peers for the highest incarnation of {node}")
         above = max(_known_of_container(api, places, layout, node))
-        # Let Compose recreate a missing volume, so that it recognises the volume as its own.
+        # Let Compose recreate a missing volume, so that Compose accepts the volume later.
         make_disks_ready(api, layout)
         done = replace_volume(api, layout, number, above)
         say(f"{node} has a new disk")

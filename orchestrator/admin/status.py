@@ -172,7 +172,8 @@ def _ask(cluster: Cluster, nodes: list[dict[str, Any]]) -> dict[str, control_pb2
 
         def ask(node: dict[str, Any]) -> None:
             name = node["node"]
-            # In the lab container, show the host's ports instead of the addresses used here.
+            # In the lab container, show the ports published on the host, not the addresses on the
+            # control network that this process calls.
             if isinstance(cluster, DockerCluster):
                 places_of = cluster._published[name]
             else:
@@ -276,7 +277,8 @@ def show_status(console: Console, status: dict[str, Any]) -> None:
     paragraph(console, f"Links: {len(links['ready'])} of {count} are ready{missing}.")
     if not status["faults"]:
         paragraph(console, "Faults: none.")
-    # Prefer the faults as the user gave them, because one partition is a dozen filter rules.
+    # Prefer the faults as the user entered them over those that the nodes report, because the nodes
+    # report a single partition as a dozen filter rules.
     orders = status.get("standing")
     for text in orders or map(_fault_in_words, status["faults"]):
         paragraph(console, f"{'Active fault' if orders else 'Fault'}: {text}.", "yellow")
