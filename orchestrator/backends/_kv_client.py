@@ -16,7 +16,8 @@ _REJECTED: Final = frozenset(
         grpc.StatusCode.INVALID_ARGUMENT,
         grpc.StatusCode.UNIMPLEMENTED,
         # gRPC itself sends this for an oversized request or too many calls, before any handler
-        # runs. It would also report an oversized reply so, but one key's reply is far too small.
+        # runs. gRPC uses the same code for an oversized reply, when the call did have an effect.
+        # That cannot happen to this client, because a reply about one key is far below the limit.
         grpc.StatusCode.RESOURCE_EXHAUSTED,
     }
 )
@@ -36,8 +37,8 @@ def call(
 
     Args:
         cause: the ID of the call's ``command_invoked`` event, if it has one.
-        answer: called exactly once, by the request's timeout. It may run in one of gRPC's threads,
-            or before this function returns, so it must not block.
+        answer: called exactly once, at the latest when the request times out. It may run in one of
+            gRPC's threads, or before this function returns, so it must not block.
     """
     metadata = [(kv_names.CAUSE_KEY, cause)] if cause else []
     if request.session:
@@ -120,7 +121,8 @@ def _from_error(error: Any) -> KvReply:
     metadata = dict(error.trailing_metadata() or ())
     outcome, revision = metadata.get(kv_names.OUTCOME_KEY), metadata.get(kv_names.REVISION_KEY, "")
     if outcome in ("ok", "mismatch") and revision.isdecimal():
-        # A repeated write. The key existed, but the node no longer knows what it held.
+        # The request repeated a write that was already applied. The key existed before that write,
+        # but the node no longer knows the key's previous value.
         return KvReply("ok", outcome, int(revision), found=True)
     has_failed = outcome == "failed" or error.code() in _REJECTED
     reason = f"{error.code().name}: {error.details()}".replace("\n", " ")

@@ -38,8 +38,8 @@ class Unsafe:
         faults: whether disk syncs can be made to fail.
         apart: the name of a run that injects disk faults and so gets a cluster to itself.
         classes: a Python file with custom roles. A scenario cannot set this.
-        protocol: the protocol of that separate cluster. A Multi-Paxos scenario always gets
-            one, because its replicated log must start at slot 1.
+        protocol: the protocol of the separate cluster. A Multi-Paxos scenario always gets
+            a separate cluster, because its replicated log must start at slot 1.
     """
 
     variant: str = ""
@@ -111,7 +111,7 @@ class Endpoints:
 
 
 class Follower(Protocol):
-    """A stream of the events that nodes log after its creation, across restarts."""
+    """A stream of the events that nodes log from now on. It continues when a node restarts."""
 
     def drain(self, node: str, limit_s: float) -> bool:
         """Wait until all events of an exited node have been delivered; return whether they were."""
@@ -148,7 +148,7 @@ class Cluster(Protocol):
         world: ``local`` or ``docker``.
         roster: which nodes take part and vote, as of the last :meth:`muster`.
         outlives_run: whether the cluster keeps running after the orchestrator exits. If so,
-            killed nodes must be restarted before that.
+            the orchestrator must restart killed nodes before it exits.
         cables: the real links, or ``None`` if only the message filter can cut a link.
         state_place: the location of the nodes' disks, for the final report.
         process_mechanism: how processes are killed and paused: ``signal`` or ``docker``.
@@ -221,7 +221,7 @@ class Cluster(Protocol):
             hurt: a function that modifies the directory and describes the change.
 
         Returns:
-            That description.
+            The description that ``hurt`` returned.
 
         Raises:
             LabError: the node is running, or this backend does not support disk faults.

@@ -1,5 +1,6 @@
 """A search of logs for the highest incarnation of a node whose disk is lost.
 
+An incarnation is one start of a node; a node numbers its starts and puts the number in event IDs.
 Logs are searched as bytes, because they may be large, truncated or damaged. A result that is too
 high is harmless, but reusing an incarnation would give two events the same ID.
 """
@@ -24,7 +25,8 @@ def highest_in(node: str, chunks: Iterable[bytes]) -> int:
     highest, rest = 0, b""
     for chunk in chunks:
         text = rest + chunk
-        # Ignore huge numbers: a proposed value that looks like an event ID could use them all up.
+        # Ignore huge numbers. A proposed value can look like an event ID, and a huge number in it
+        # would leave the node no incarnation numbers for later starts.
         numbers = (int(digits) for digits in set(named.findall(text)))
         highest = max([highest, *(number for number in numbers if number <= INCARNATION_LIMIT)])
         rest = text[-_OVERLAP_BYTES:]

@@ -64,7 +64,8 @@ class FileFollower:
         place = self._places[node]
         while time.monotonic() < deadline:
             self._look()
-            # The other thread delivers all that it has read before it releases the lock.
+            # The background thread delivers everything that it has read before it releases the
+            # lock. So while we hold the lock, every event up to the offset has been delivered.
             with self._lock:
                 if place.offset == place.path.stat().st_size:
                     return True

@@ -1,4 +1,4 @@
-"""Which nodes of a cluster take part and vote, and the messages that explain the others."""
+"""Which nodes of a cluster take part and vote, with messages that say why the others do not."""
 
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
 NO_CONTAINER: Final = "no container"
 _NOT_INSPECTED: Final = "its disk was not inspected"
-"""The start of the reason for a disk that nothing could read, and that may be healthy."""
+"""How ``Absence.reason`` begins if no tool was available to read the disk, which may be healthy."""
 _REPAIRED_BY_UP: Final = frozenset({NO_CONTAINER, "prepared"})
 """The causes of absence that `make up` repairs without loss of the node's vote."""
 
@@ -91,7 +91,7 @@ class Membership:
         return len(self.voters) >= self.quorum
 
     def need_majority(self) -> None:
-        """Require a majority of usable disks. Without one, the cluster's identity is unknown.
+        """Require usable disks on a majority of nodes; fewer cannot establish the cluster's ID.
 
         Raises:
             LabError: fewer than a majority of the nodes take part.
@@ -182,7 +182,8 @@ class Membership:
         if self.out[node].reason.startswith(_NOT_INSPECTED):
             return self._start, "{} builds the image."
         if cause == "unreadable":
-            # Do not suggest `recover`: the disk may be intact, and a lost vote never comes back.
+            # Do not suggest `recover`: the disk may be intact, and a recovered node never votes
+            # again.
             return self._start, "Make the disk readable, then run {}."
         if cause == "unwritable":
             return self._start, "Free some space on the disk, or make it writable, then run {}."

@@ -120,7 +120,7 @@ def await_links(cluster: Cluster, clients: Clients, cut: Collection[Pair], limit
 
 
 def _call_limit_s(began: float) -> float:
-    """Return the deadline of the next poll. It grows, so that a slow node's reply counts too."""
+    """Return the timeout of the next poll. It grows over time, so that a slow node can reply."""
     return max(_ASK_LIMIT_S, (time.monotonic() - began) / 2)
 
 

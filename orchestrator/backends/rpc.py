@@ -33,7 +33,7 @@ _MANUAL_LIMIT_S: Final = 24 * 3600.0
 _REPEATABLE: Final = frozenset({"Info", "Held", "Probe", "DisarmFailpoints", "ReplicaState"})
 """The Control methods that are safe to retry. The others get one attempt of ``WAIT_LIMIT_S``."""
 _ATTEMPTS_S: Final = (1.0, 2.0, 4.0, 8.0, 15.0, 30.0)
-"""The deadline of each attempt. The first are short, so that an exit is noticed early."""
+"""The deadline of each attempt. Early ones are short, so that a node's exit is noticed soon."""
 _TRANSIENT: Final = frozenset({"DEADLINE_EXCEEDED", "UNAVAILABLE", "CANCELLED"})
 
 # A restarted node has the same address, so reconnect often. gRPC also uses the minimum
@@ -88,7 +88,8 @@ class Clients:
         Args:
             timeout_s: the deadline of a single attempt. By default the call is retried for up to
                 a minute, while the node is running.
-            below: limits ``highest_instance`` to instances below this one; 0 means no limit.
+            below: the reply's ``highest_instance`` counts only instances with a lower number than
+                this. 0 means no limit.
 
         Raises:
             NodeSilent: the node did not answer in time.
@@ -115,10 +116,10 @@ class Clients:
             ) from error
 
     def set_gate(self, node: str, rules: Sequence[control_pb2.GateRule], identity: str = "") -> int:
-        """Replace a node's message filter rules; return the ``seq`` of the event that logs this.
+        """Replace a node's message filter rules; return the ``seq`` of the logged event.
 
         Args:
-            identity: the identity of a run that starts with that event.
+            identity: if a run starts with that event, the run's ID, which the event records.
         """
         request = control_pb2.SetGateRequest(rules=rules, identity=identity)
         reply: control_pb2.SetGateReply = self._control(node, "SetGate", request)
@@ -311,7 +312,11 @@ class Clients:
         *,
         wait: bool = False,
     ) -> Any:
-        """Call a Control method: once if ``timeout_s`` is given, otherwise allowing a slow node."""
+        """Call a Control method.
+
+        With ``timeout_s``, make one attempt. Without it, wait up to a minute for a slow node, and
+        retry if the method is safe to repeat.
+        """
         if timeout_s is not None:
             attempts_s: Sequence[float] = [timeout_s]
         else:
@@ -355,7 +360,7 @@ def _silence(node: str, method: str, error: grpc.RpcError, began: float) -> Node
 def _answer_from_error(error: grpc.RpcError) -> ClientAnswer:
     code = _code(error)
     # These codes mean that the request was rejected and had no effect. After any other
-    # error, it may have reached the node.
+    # error, the request may have reached the node.
     definite = code in {"INVALID_ARGUMENT", "OUT_OF_RANGE", "UNIMPLEMENTED"}
     outcome = "failed" if definite else "unknown"
     return ClientAnswer(outcome, None, yours=False, reason=f"{code}: {_details(error)}"[:200])

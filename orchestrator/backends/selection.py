@@ -1,4 +1,4 @@
-"""Selection of the world in which a scenario runs, and detection of a Docker engine."""
+"""Selection of a scenario's world (simulator, processes or Docker), and Docker detection."""
 
 import contextlib
 import socket
@@ -50,7 +50,10 @@ def choose_world(world: str | None, scenario: Scenario, counts: Sequence[int]) -
 
 
 def _docker(scenario: Scenario) -> Choice:
-    """Choose those sizes of a scenario that have containers; `make up` creates one at a time."""
+    """Choose those of a scenario's cluster sizes for which containers exist.
+
+    Usually only some do, because `make up` creates a cluster of one size at a time.
+    """
     from orchestrator.backends.docker.cluster import clusters_there  # noqa: PLC0415 - slow to load
 
     there = clusters_there()

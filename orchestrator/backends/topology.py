@@ -112,7 +112,7 @@ class ComposeSettings:
 
     @property
     def trial_blocks(self) -> list[IPv4Network]:
-        """The address blocks for ``try --image``: one per concurrent run, unused by any cluster."""
+        """The address blocks for ``try --image``. Each run takes one; no cluster uses them."""
         thirds = range(2 * _UNSAFE_THIRD_OCTET, 256, 2)
         return [IPv4Network(f"{self.subnet_prefix}.{third}.0/23") for third in thirds]
 
@@ -169,8 +169,9 @@ class Layout:
         unsafe: The environment variables that make its nodes unsafe. An unsafe
             cluster has its own names, addresses and ports, so it can run next to
             the cluster that `make up` starts.
-        protocol: ``single`` or ``multi``. The two clusters differ only in their volumes
-            and in the nodes' environment, so only one of them can run at a time.
+        protocol: ``single`` or ``multi``. The clusters of the two protocols differ only in their
+            volumes and in the nodes' environment. They share container names, addresses and ports,
+            so only one of them can run at a time.
     """
 
     node_count: int

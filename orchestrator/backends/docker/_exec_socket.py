@@ -39,7 +39,7 @@ while data := server.recv({_CHUNK_BYTES}):
 def connect(container: str, host: str, port: int) -> socket.socket:
     """Return a socket that is connected to an address inside a container that has Python.
 
-    If nothing listens there, the socket reaches its end without any data.
+    If nothing listens at that address, reading from the socket returns end-of-file and no data.
 
     Raises:
         LabError: the container is not running, or the engine does not answer.
@@ -52,7 +52,8 @@ def connect(container: str, host: str, port: int) -> socket.socket:
         remote: socket.socket = getattr(stream, "_sock", stream)
     remote.settimeout(None)
     ours, theirs = socket.socketpair()
-    # The SDK's response owns the file object, and fails in its finalizer if that is closed first.
+    # Close the SDK's response rather than the file object that it owns. The response's finalizer
+    # fails if the file object was closed first.
     owner = getattr(stream, "_response", stream)
     threading.Thread(target=_forward, args=(ours, remote, owner), daemon=True).start()
     return theirs

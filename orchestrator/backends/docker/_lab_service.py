@@ -1,10 +1,10 @@
 """The containers of the Compose service ``lab``, in which the orchestrator itself runs.
 
 Such a container cannot reach the ports that the nodes publish on the host's loopback interface.
-It joins the control network instead, and calls the nodes at their addresses there. Compose does
-not connect it, for two reasons. The engine would give it the first free address, which may be
-that of a node that is down. And the container that serves the web UI needs no node, so it stays
-off every network that a node is on.
+It joins the control network instead, and calls the nodes at their addresses there. The container
+connects itself, rather than through the Compose file, for two reasons. First, the engine would give
+it the first free address, which may belong to a node that is down. Second, the container that
+serves the web UI never calls a node, so it stays off every network that a node is on.
 """
 
 import contextlib
@@ -56,7 +56,8 @@ def join_control(api: docker.APIClient, layout: Layout) -> IPv4Network:
     """Connect this container to a control network, at an address that no node uses.
 
     Returns:
-        The network's subnet. A cluster that was created with other settings keeps its own.
+        The network's actual subnet. It differs from the subnet in ``layout`` if the cluster was
+        created with other settings.
 
     Raises:
         LabError: the network does not exist, or has no free address.
@@ -72,7 +73,8 @@ def join_control(api: docker.APIClient, layout: Layout) -> IPv4Network:
             try:
                 api.connect_container_to_network(own_id(), name, ipv4_address=str(address))
             except APIError as error:
-                # Another lab container has this address. The message depends on the engine.
+                # Another lab container has this address. The error text differs between engines,
+                # so try the next address after any error.
                 refusal = engine.reason(error)
             else:
                 return subnet
@@ -109,7 +111,7 @@ def release_networks(api: docker.APIClient, layout: Layout) -> None:
 
 
 def web_address(port: int) -> tuple[str, int]:
-    """Return this container's address on its own network, and the host port that leads to a port.
+    """Return this container's address on its own network, and the host port mapped to ``port``.
 
     Raises:
         LabError: the port is not published, or is published beyond the host's loopback interface.

@@ -2,8 +2,8 @@
 
 The lock is on the engine, so it works across lab directories and from inside a container. It is
 a running container with a fixed name, and the engine allows only one container per name. That
-container runs ``cat`` on a connection to the holder. If the holder is killed, the connection
-closes, ``cat`` exits and the engine removes the container.
+container runs ``cat``, whose standard input is a connection to the process that holds the lock. If
+that process is killed, the connection closes, ``cat`` exits and the engine removes the container.
 """
 
 import contextlib
@@ -57,7 +57,7 @@ def locked(places: Places, layout: Layout) -> Iterator[None]:
 
 
 def need_unlocked(api: docker.APIClient, layout: Layout) -> None:
-    """Check that no run holds a cluster's lock, and remove what a killed holder left.
+    """Check that no run holds a cluster's lock, and remove the lock container of a killed run.
 
     Raises:
         LabError: a run holds the lock.
@@ -65,13 +65,15 @@ def need_unlocked(api: docker.APIClient, layout: Layout) -> None:
     with engine.doing(f"checking the lock of {layout.project}"), _ignoring_races():
         found = api.inspect_container(_name(layout))
         if found["State"]["Running"]:
-            # A timeout, which requests reports as either exception, means that the holder lives.
+            # If the wait times out, the holder is still alive. The requests library reports a
+            # timeout as either of the two exceptions below.
             try:
                 api.wait(found["Id"], timeout=_EXIT_LIMIT_S)
             except (requests.ReadTimeout, requests.ConnectionError):
                 raise LabError(_busy_message(layout, found["Config"]["Labels"])) from None
-        # Without `force`, this fails if the container's creator has started it meanwhile.
-        # If it succeeds, that creator cannot start it. Either way there is only one holder.
+        # Another process may have created the container and be about to start it. Without `force`,
+        # the removal fails if that process has started the container meanwhile. If the removal
+        # succeeds, that process's start fails. Either way, at most one process holds the lock.
         with _ignoring_races():
             api.remove_container(found["Id"])
         with contextlib.suppress(requests.ReadTimeout, requests.ConnectionError):
@@ -87,7 +89,8 @@ def _try_lock(
         container = _create(api, places, layout)
         attempt.callback(_remove, api, container)
         connection = api.attach_socket(container, {"stdin": 1, "stream": 1})
-        # The SDK's response owns the socket, and fails in its finalizer if that is closed first.
+        # Close the SDK's response rather than the socket that it owns. The response's finalizer
+        # fails if the socket was closed first.
         attempt.callback(getattr(connection, "_response", connection).close)
         api.start(container)
         held.push(attempt.pop_all())
@@ -98,7 +101,8 @@ def _try_lock(
 def _create(api: docker.APIClient, places: Places, layout: Layout) -> str:
     labels = {
         _HOLDER_LABEL: _describe_process(places),
-        # An image that Compose built has this label, which would add the lock to the project.
+        # An image that Compose built has this label. Clear it, or Compose would treat the lock
+        # container as part of the project.
         "com.docker.compose.project": "",
     }
     host = api.create_host_config(

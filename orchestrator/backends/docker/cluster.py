@@ -423,7 +423,8 @@ def own(places: Places, layout: Layout) -> contextlib.ExitStack:
         need_own(api, places, layout)
     with contextlib.ExitStack() as held:
         held.enter_context(_lock.locked(places, layout))
-        # Take a file lock too, because older releases do not check the container lock. It also protects the copies of the disks.
+        # Take a file lock too, because older releases do not check the container lock. The file
+        # lock also protects the copies of the disks.
         what = f"the cluster {layout.project}"
         folder = disk_folder(places, replace(layout, protocol=SINGLE))
         held.enter_context(own_folder(places, folder, what))

@@ -82,7 +82,7 @@ def compose_up(
     nodes: Sequence[str],
     identity: str = "",
 ) -> None:
-    """Create and start these nodes' containers, or the format container if none is given."""
+    """Start these nodes' containers. With no nodes, start the container that formats the disks."""
     program, version = compose
     file = compose_file(PROJECT, layout, missing_limits(api))
     command = [*program, "-p", layout.project, "-f", str(file)]

@@ -122,10 +122,11 @@ def made_path(root: Path, layout: Layout) -> Path:
 
 
 def compose_file(root: Path, layout: Layout, without: Collection[str] = ()) -> Path:
-    """Return the path of a cluster's Compose file, and write it unless it is the committed one.
+    """Return the path of a cluster's Compose file, and write the file unless it is in Git.
 
     Args:
-        without: the limits that the engine does not support. The committed file sets all.
+        without: the limits that the engine does not support. If there are any, a new file is
+            written, because the committed ``docker-compose.yml`` sets every limit.
     """
     path = made_path(root, layout) if without else path_of(root, layout)
     if path.parent != root:
@@ -142,13 +143,14 @@ def _fill(document: CommentedMap, layout: Layout) -> None:
         container_name=f"{layout.project}_format",
         labels=_labels(layout),
         command=["format-all", *layout.disk_flags],
-        # Not a flag, which the image of an older release would reject. Plain
-        # `docker compose up` uses the existing image, however old it is.
+        # Use environment variables, because the image of an older release would reject an unknown
+        # flag. Plain `docker compose up` uses the existing image, however old it is.
         environment={"PAXOS_IDENTITY_FILE": _IDENTITY_FILE, **node_environment(layout.protocol)},
         volumes=[
             *(f"{node}:{names.STATES_FOLDER}/{node}" for node in nodes),
             f"identity:{_IDENTITY_FOLDER}",
-            # The owner record is never read here, but `down -v` removes only mounted volumes.
+            # This container never reads the owner record (see ownership.py). The record is mounted
+            # because `docker compose down -v` removes only mounted volumes.
             "home:/owner:ro",
         ],
     )
@@ -185,7 +187,8 @@ def _fill_lab(document: CommentedMap, layout: Layout, context: str) -> None:
     if layout.unsafe:
         del services["lab"]
         return
-    # Without the nodes' labels, `make up` and `make down` do not mistake it for one of them.
+    # The service does not get the nodes' labels, so that `make up` and `make down` do not mistake
+    # its containers for nodes.
     label = {names._LAB_LABEL: layout.project}
     mounts = {
         "/code": context,
@@ -201,7 +204,8 @@ def _fill_lab(document: CommentedMap, layout: Layout, context: str) -> None:
             names.PORT_BASE_VARIABLE: Quoted(str(settings.port_base or "")),
             **{name: f"${{{name}:-}}" for name in PASSED_SETTINGS},
         },
-        # With the short syntax, the engine would create a missing source as a directory of root's.
+        # Use the long mount syntax. With the short syntax, the engine would create a missing source
+        # path as a directory owned by root.
         volumes=[
             _in_a_line({"type": "bind", "source": Quoted(source), "target": target})
             for target, source in mounts.items()

@@ -187,7 +187,7 @@ def _protocol_of(api: docker.APIClient, layout: Layout) -> str | None:
 
 
 def inspect(api: docker.APIClient, container: str, called: str = "") -> dict[str, Any]:
-    """Inspect a container. Errors name it as ``called``, if that is given."""
+    """Inspect a container. Error messages refer to it as ``called``, unless that is empty."""
     with doing(f"inspecting {called or container}"):
         return dict(api.inspect_container(container))
 
@@ -200,7 +200,7 @@ def condition_of(state: Mapping[str, Any]) -> Condition:
 
 
 def missing_limits(api: docker.APIClient) -> list[str]:
-    """Return the Compose limits that the engine lacks, as some NAS and rootless engines do."""
+    """Return the resource limits that the engine does not support (some NAS or rootless ones)."""
     with doing("querying the resource limits that the engine supports"):
         said = api.info()
     return [limit for limit, needs in _LIMITS.items() if any(said.get(it) is False for it in needs)]
@@ -224,7 +224,7 @@ def volumes_of(api: docker.APIClient, layout: Layout) -> list[str]:
 def _is_of(layout: Layout, name: str, entry: Mapping[str, Any]) -> bool:
     labels = entry.get("Labels") or {}
     # A container that a user starts from our image inherits LABEL, so require COUNT_LABEL too.
-    # Project names have no underscore, so no other project has the prefix tested below.
+    # Project names have no underscore, so no other project's objects start with "<project>_".
     ours = labels.get(LABEL) == "1" and labels.get(COUNT_LABEL) == str(layout.node_count)
     # Compose adds a prefix to the name of a container that it is about to replace.
     made = labels.get(_COMPOSE_LABEL) == layout.project

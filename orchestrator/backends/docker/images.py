@@ -51,8 +51,8 @@ SUITE: Final = "bookworm"
 PYTHON_VERSION: Final = "3.11"
 """The Python version of both base images, for which wheels are downloaded."""
 
-# The packages are only unpacked, not installed. Dependencies are listed only if no package
-# declares them: grpc's wheel links against libstdc++6, and a shell, pip and the health
+# The packages are only unpacked, not installed. A dependency is listed only if no other package
+# declares it: grpc's wheel links against libstdc++6, and a shell, pip and the health
 # check need the rest.
 PACKAGES: Final = (
     "base-files",
@@ -130,8 +130,8 @@ class ImageError(LabError):
 def base_image(say: Say) -> str:
     """Choose the base image, and pull or build it if it is missing.
 
-    An existing image is used as it is, because an unreachable registry would cost a timeout at
-    every start.
+    An existing image is not pulled again, because every start would then wait for a timeout if the
+    registry is unreachable.
 
     Returns:
         The value for the Dockerfile's ``BASE_IMAGE``.
@@ -276,8 +276,8 @@ def own_apt_sources(folder: Path) -> dict[str, str]:
         folder: The apt configuration directory, normally ``/etc/apt``.
 
     Returns:
-        The text of each sources file by its name, whose suffix tells apt the format. Empty if
-        the machine has no source for that release.
+        A map from the name of each sources file to its text. The name's suffix tells apt the
+        format. The map is empty if the machine has no source for that release.
     """
     stanzas: list[str] = []
     lines: list[str] = []
@@ -414,7 +414,7 @@ def build_images(root: Path, say: Say, targets: Sequence[str] = ("node",)) -> No
         command += [f"--build-arg=BASE_IMAGE={base}", f"--tag={image}", str(root)]
         _build(root, command, variables, say)
         if before is not None and before != image_id(image):
-            # This fails while a container uses the old image, which is then removed later.
+            # This fails while a container uses the old image. `make clean` removes such leftovers.
             _run(["docker", "image", "rm", before], check=False)
 
 
@@ -425,7 +425,7 @@ def _built_from(image: str) -> str:
 
 
 def _is_current_compose_build(root: Path, image: str) -> bool:
-    """Return whether ``image`` has no digest, as after a build by Compose, but is up to date."""
+    """Return whether ``image`` is up to date but has no digest label, as when Compose built it."""
     if _built_from(image) or not has_image(image):
         return False
     read = ["docker", "run", "--rm", "--network=none", "--entrypoint=cat", image, CHECKSUMS_FILE]
@@ -434,13 +434,14 @@ def _is_current_compose_build(root: Path, image: str) -> bool:
 
 
 def _builder_options() -> tuple[list[str], dict[str, str]]:
-    """Return the flags and environment variables that make a build store a plain image."""
+    """Return the flags and environment variables for a local image without attestations."""
     components = ["docker", "version", "--format={{json .Server.Components}}"]
     if "Podman" in _run(components, check=False).stdout:
         # Use Podman's own builder. buildx would start BuildKit in a container, which needs a
         # registry and cannot see the engine's base image.
         return [], {"DOCKER_BUILDKIT": "0"}
-    # Some builders keep the image in their cache without --load. The legacy one rejects the flag.
+    # Without --load, some builders keep the image only in their cache. The legacy builder rejects
+    # the flag, so check for it first.
     can_load = "--load" in _run(["docker", "build", "--help"], check=False).stdout
     # An attestation contains the time of the build, so it would change the image's ID.
     return ["--load"] if can_load else [], {"BUILDX_NO_DEFAULT_ATTESTATIONS": "1"}

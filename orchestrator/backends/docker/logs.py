@@ -32,8 +32,8 @@ class ContainerFollower:
 
     Args:
         containers: each node's container, which must exist but need not run.
-        last_count: how many existing events to deliver first. A few are always needed,
-            because a stream starts slightly late.
+        last_count: how many existing events to deliver first. Always ask for a few: a stream starts
+            slightly late, and would otherwise miss the events logged in the meantime.
     """
 
     def __init__(
@@ -69,7 +69,8 @@ class ContainerFollower:
         for stream in self._streams:
             stream.close()
         for stream in self._streams:
-            # These are daemon threads, so one that the engine blocks ends with the process.
+            # A thread may be stuck in a call to the engine, so wait only for a limited time. It is
+            # a daemon thread, so it ends with the process.
             stream.thread.join(_CLOSE_LIMIT_S)
 
 

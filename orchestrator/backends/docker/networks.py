@@ -17,8 +17,8 @@ from paxos.events import node_key
 class DockerCables:
     """Links that are cut by disconnecting a container from a network. Implements ``Cables``.
 
-    Only the higher node is disconnected, which is enough because the network has only two
-    members. It gets its previous address back when it is reconnected.
+    Only the node with the higher ID is disconnected, which is enough because the network has only
+    two members. That node gets its previous address back when it is reconnected.
 
     Args:
         removed: the nodes that have no container.
@@ -90,7 +90,8 @@ class DockerCables:
             with doing(f"disconnecting {end} from the link {cable.name}"):
                 self._api.disconnect_container_from_network(container, network)
         except LabError:
-            # Disconnecting twice fails, with a message that depends on the engine.
+            # Disconnecting a container twice fails, which is harmless. The error text differs
+            # between engines, so check the container's networks instead.
             if network in self._networks_of(end):
                 raise
 

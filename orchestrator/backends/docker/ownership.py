@@ -2,7 +2,7 @@
 
 Everyone has the same default names, so one user could pause, recreate or delete another's
 cluster. `make up` therefore creates an owner record: an empty volume whose labels name the lab
-directory that created the cluster. It lasts as long as the disks. The Compose file declares
+directory that created the cluster. The record lasts as long as the disks. The Compose file declares
 the volume, so that `docker compose down -v` removes it. A cluster without these labels, such as
 one from `docker compose up` or from release 0.1.0, can be used by anyone.
 """
@@ -47,7 +47,7 @@ def need_own(api: docker.APIClient, places: Places, layout: Layout) -> None:
     """Check that no other lab directory owns the cluster.
 
     Raises:
-        LabError: another one owns it.
+        LabError: another lab directory owns the cluster.
     """
     sentence = other_owner(api, places, layout)
     if sentence is not None:
@@ -72,7 +72,8 @@ def claim(api: docker.APIClient, places: Places, layout: Layout) -> None:
     }
     need_own(api, places, layout)
     if _read(api, layout) != wanted:
-        # Labels cannot be changed. Compose made the volume, or the lab directory has moved.
+        # The labels differ if Compose created the volume, or if the lab directory has moved.
+        # A volume's labels cannot be changed, so remove the volume and create it again.
         release(api, layout)
     with doing(f"recording the owner of {layout.project}"):
         # If two commands race, the engine keeps the first volume and returns it to both.
@@ -86,7 +87,8 @@ def release(api: docker.APIClient, layout: Layout) -> None:
     """Remove a cluster's owner record."""
     with doing(f"removing the owner record of {layout.project}"), contextlib.suppress(NotFound):
         api.inspect_volume(note_of(layout))
-        # The format container mounts the record. It has exited, and each `up` recreates it.
+        # The container that formats the disks mounts the record, so remove that container first.
+        # This is safe, because the container has exited and each `up` recreates it.
         for name in containers_of(api, layout):
             if name.endswith(f"{layout.project}_format"):
                 api.remove_container(name, force=True)
@@ -105,7 +107,8 @@ def _read(api: docker.APIClient, layout: Layout) -> dict[str, Any]:
 
 def _conflict_message(places: Places, layout: Layout, labels: dict[str, Any]) -> str | None:
     folder, machine = labels.get(_FOLDER_LABEL), labels.get(_MACHINE_LABEL)
-    # Match the path, in case `state/` was deleted, or the ID, in case the directory moved.
+    # The cluster is ours if either the path or the ID matches. The path still matches after
+    # `state/` was deleted, and the ID still matches after the directory was moved.
     here = (folder, machine) == (str(places.home), socket.gethostname())
     if not labels or here or labels.get(HOME_LABEL) == _identity(places):
         return None

@@ -28,10 +28,10 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import PROJECT, Places
 
 _ANSWER_LIMITS_S: Final = (2.0, 15.0, 160.0)
-"""The successive waits for the nodes. After each, unreachable ports are reported."""
+"""The lengths of successive waits for the nodes. Between waits, their ports are checked."""
 
 
-# A fragment of the format error that means that only new disks can help.
+# If the error from formatting the disks contains this text, only new disks can repair the cluster.
 _LOST: Final = "format all nodes of the cluster"
 
 
@@ -63,7 +63,7 @@ def _need_same_protocol(api: docker.APIClient, layout: Layout) -> None:
     """Check that the cluster has no containers of the other protocol, which Compose would replace.
 
     Raises:
-        LabError: it has some.
+        LabError: the cluster has such containers.
     """
     running = engine._protocol_of(api, layout) or layout.protocol
     if running != layout.protocol:
@@ -105,8 +105,9 @@ def _start(api: docker.APIClient, places: Places, layout: Layout, say: Say) -> N
         disks = make_disks_ready(api, layout, compose)
         sound, out = disks.having(Health.SOUND), [found.node_id for found in disks.out]
         say(f"starting {len(sound)} nodes, {len(layout.cables)} links and a control network")
-        # Start all nodes, because Compose 1 connects a container's networks only when it starts.
-        # A node rejects an unusable disk before it serves.
+        # Start even the nodes with unusable disks, because Compose 1 connects a container to its
+        # networks only when the container starts. This is safe, because a node rejects an unusable
+        # disk before it serves any request.
         compose_up(api, layout, compose, layout.members)
     except BaseException:
         # Also on Ctrl-C: a new cluster that failed to start must not block other users.
@@ -149,8 +150,9 @@ def make_disks_ready(
 def _need_supported_engine(api: docker.APIClient) -> None:
     """Reject rootless Podman, whose port forwarding does not work for the nodes.
 
-    It forwards a published port to an arbitrary one of a container's addresses. Control listens
-    only on the control network, and a partition removes the other addresses.
+    Rootless Podman forwards a published port to an arbitrary one of a container's addresses. Only
+    the address on the control network would work: the Control service listens nowhere else, and a
+    partition can remove any of the other addresses.
 
     Raises:
         LabError: the engine is rootless Podman.
@@ -263,5 +265,5 @@ def _await_answers(
 
 
 def take_down(node_counts: Sequence[int], say: Say) -> teardown.Belongings:
-    """Call :func:`teardown.take_down` for the default lab directory (the released signature)."""
+    """Call :func:`teardown.take_down` for the default lab directory. Kept for compatibility."""
     return teardown.take_down(Places.from_environment(), node_counts, say)

@@ -85,7 +85,7 @@ def take_down(places: Places, node_counts: Sequence[int], say: Say) -> Belonging
     """Remove the containers and networks of these clusters, whatever their state.
 
     Args:
-        places: the lab directory. Clusters that another one owns are left alone.
+        places: the lab directory. Clusters that another lab directory owns are left alone.
 
     Returns:
         What was removed, and the volumes that are kept.
@@ -99,7 +99,8 @@ def take_down(places: Places, node_counts: Sequence[int], say: Say) -> Belonging
     with engine.connect() as api:
         layouts, others = _own_layouts(api, places, node_counts)
         for layout in layouts:
-            # A `down` that runs in the service leaves it up, because it would end itself.
+            # If `down` runs in a `lab` container, it must not remove those containers, because it
+            # would kill its own process.
             if not IN_CONTAINER:
                 containers += _remove_lab_containers(api, layout, say)
             found, cables = _take_down(api, layout, say)

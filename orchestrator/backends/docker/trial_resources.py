@@ -31,7 +31,7 @@ _SLOTS: Final = range(2, 31)
 
 
 class Network(NamedTuple):
-    """A trial's network. A container's address in it is given by the container's slot."""
+    """A trial's network. A container's address is ``subnet[slot]``; see ``TrialResources``."""
 
     name: str
     subnet: IPv4Network
@@ -63,7 +63,10 @@ class TrialResources:
             self._free.append(number)
 
     def control(self) -> Network:
-        """Return the control network, which no fault affects. Creating it reserves addresses."""
+        """Return the control network, which no fault affects.
+
+        Creating this network reserves a block of addresses for all of the trial's networks.
+        """
         with self._lock, engine.doing("creating a network for the trial"):
             if made := self._networks.get(topology.CONTROL_NETWORK):
                 return made

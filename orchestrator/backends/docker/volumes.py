@@ -127,7 +127,7 @@ def answer_of(api: docker.APIClient, container: str) -> Any:
 def _run(api: docker.APIClient, layout: Layout, image: str, words: Sequence[str]) -> Any:
     # Mount only existing volumes, because the engine would create missing ones.
     there = volumes_of(api, layout)
-    # Mount them writable, as a node does, because the survey checks for write access.
+    # Mount the volumes writable, as a node does, because the survey checks for write access.
     binds = [
         f"{layout.volume_name(n)}:{STATES_FOLDER}/n{n}"
         for n in layout.node_ids

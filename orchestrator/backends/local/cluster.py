@@ -52,7 +52,8 @@ class LocalCluster:
         keeps_disks: whether the disks are kept after :meth:`close`.
         port_base: node *i* serves clients on ``port_base + i``, and its Control service 100
             ports higher. ``None`` selects free ports.
-        protocol: the protocol of the nodes, unless ``unsafe`` is set and names its own.
+        protocol: the protocol of the nodes, unless ``unsafe`` is set. Then
+            ``unsafe.protocol`` applies.
     """
 
     world = "local"
@@ -126,7 +127,7 @@ class LocalCluster:
         self.start(self.roster.present)
 
     def muster(self) -> Membership:
-        """Return the membership found by :meth:`open`. The disks have been locked since then."""
+        """Return the membership found by :meth:`open`. The lock on the disks keeps it current."""
         return self.roster
 
     def endpoints(self, node: str) -> base.Endpoints:
@@ -315,8 +316,8 @@ class LocalCluster:
 def free_ports(claims: contextlib.ExitStack) -> Iterator[int]:
     """Yield free TCP ports, reserved against other runs until ``claims`` is closed.
 
-    A node's TCP port is unbound while the node starts or is down. Runs therefore reserve a port
-    by binding the UDP port with the same number.
+    A node's TCP port is unbound while the node starts or is down, so another run could take it.
+    To prevent that, every run reserves a port by binding the UDP port with the same number.
     """
     begin = random.randrange(len(_PORTS))  # noqa: S311 - no secret
     for port in (*_PORTS[begin:], *_PORTS[:begin]):

@@ -3,9 +3,9 @@
 Importing a node's modules takes longer than the rest of its start-up. The fork server imports
 them once, and each node is a fork of it with its own session, files and settings.
 
-A killed orchestrator cannot clean up, and a paused node could not notice that it is gone. The
-fork server notices, because its socket closes, and kills all nodes, including paused ones. If
-the fork server itself is killed, the kernel kills the nodes, but only on Linux.
+A killed orchestrator cannot clean up, and a paused node cannot notice that the orchestrator is
+gone. The fork server does notice, because its socket closes. It then kills all nodes, including
+paused ones. If the fork server itself is killed, the kernel kills the nodes, but only on Linux.
 
 On macOS a fork cannot use libraries that have touched the system frameworks, as gRPC has. So
 on systems other than Linux the server imports nothing, and each fork execs a new interpreter.
@@ -44,7 +44,8 @@ class Process:
 
     Args:
         life: a pipe on which the fork server writes the process ID and later the exit code.
-            If the pipe closes first, the server has died and the node counts as killed.
+            If the pipe closes before the exit code arrives, the server has died and the node counts
+            as killed.
     """
 
     def __init__(self, life: int) -> None:
@@ -125,15 +126,17 @@ class ForkServer:
         """Start a node.
 
         Args:
-            settings: its ``PAXOS_`` variables. Those in the orchestrator's environment are
-                dropped, because they would affect local nodes but not the other worlds.
+            settings: the node's ``PAXOS_`` environment variables. The node inherits no such
+                variables from the orchestrator, because containers and simulated nodes do not
+                inherit them either.
             out: the file descriptor for its log.
             flags: the arguments after ``serve``.
         """
         request = json.dumps({"settings": dict(settings), "flags": list(flags)}).encode()
         with self._lock:
             life, told = os.pipe()
-            # Do not wait for the process ID: if Ctrl-C arrives, the caller needs this handle.
+            # Return without waiting for the process ID. If Ctrl-C interrupted that wait, the caller
+            # would have no handle with which to stop the node.
             process = Process(life)
             try:
                 socket.send_fds(self._opened(), [request], [out, errors, told])
