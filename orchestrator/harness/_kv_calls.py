@@ -18,7 +18,8 @@ class KvCalls:
     """Calls through the nodes' etcd API. Implements ``KvClient``.
 
     Args:
-        answered: held while a reply is recorded, and notified afterwards.
+        answered: a condition variable that is locked while a reply is recorded, and notified
+            afterwards.
         manual: whether messages and timers wait for manual delivery.
     """
 
@@ -34,7 +35,7 @@ class KvCalls:
         """Send a request. With manual delivery, also wait until its node has received it.
 
         Raises:
-            LabTimeout: the node has neither received nor rejected it.
+            LabTimeout: the node has neither received nor rejected the request.
         """
         has_ended = threading.Event()
 

@@ -21,7 +21,7 @@ UNDONE: Final = "what was not synced is undone"
 
 
 class _FutureOperation(operations.Operation):
-    """An operation in the form of 0.1.0: ``told`` is the whole answer, ``ended`` its future."""
+    """An operation as in 0.1.0: ``told`` is the whole answer, and ``ended`` is a future for it."""
 
     def __init__(self, *fields: Any) -> None:
         super().__init__(*fields)
@@ -34,7 +34,7 @@ class _FutureOperation(operations.Operation):
 
     @told.setter
     def told(self, _value: object) -> None:
-        """Ignore the base class, which stores only the chosen value here."""
+        """Ignore the assignment, because the base class would store only the chosen value."""
 
 
 class Operations(NumberedOperations, metaclass=Adapter):
@@ -136,7 +136,7 @@ def as_text(rule: GateRule) -> str:
     """Describe a gate rule, for example ``accept from n1, 2 times each``."""
     if rule.action not in {"duplicate", "reorder"}:
         return gate_text(rule)
-    # The text of a rule that holds messages has no percentage in front.
+    # To leave out "100 %", describe the rule as a "hold" rule, whose text has no percentage.
     text = gate_text(rule if rule.percent < 100 else replace(rule, action="hold"))
     if rule.action == "duplicate":
         return f"{text}, {rule.copies + 1} times each"

@@ -1,6 +1,6 @@
 """Longer default time limits for real nodes, whose speed depends on the machine's load.
 
-The defaults in the scenario format cannot grow, because stored simulator runs depend on them.
+The defaults in the scenario format cannot be raised, because stored simulator runs depend on them.
 """
 
 from dataclasses import replace
@@ -11,11 +11,11 @@ from paxos.scenario import model as do
 from paxos.scenario._multi.actions import TIMEOUT_MS, Reply, Request, Retry, Workload
 
 _CLIENT_TIMEOUT_MS: Final = 120_000
-"""A background proposal may have to outlast several restarts of nodes."""
+"""The client's timeout. A background proposal may have to wait through several node restarts."""
 
 
 def steps_for_real_nodes(scenario: do.Scenario) -> list[do.Step]:
-    """Return a scenario's steps with longer limits wherever it has not changed the default."""
+    """Return a scenario's steps with longer time limits in place of the default ones."""
     expected = (expectation.what for expectation in scenario.expectations)
     must_succeed = {
         one.of for one in expected if isinstance(one, do.Answer) and one.outcomes == ("ok",)
@@ -36,7 +36,8 @@ def _longer_request_timeout(step: do.Step, may_time_out: set[str]) -> do.Step:
 
 
 def _longer_client_timeout(step: do.Step, must_succeed: set[str]) -> do.Step:
-    # Other proposals keep their timeout, because the scenario may wait for it to expire.
+    # Extend the timeout only if the proposal must succeed. For any other proposal, the scenario may
+    # be waiting for the timeout to expire.
     action = step.action
     if not isinstance(action, do.Propose) or action.name not in must_succeed:
         return step

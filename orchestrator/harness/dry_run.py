@@ -10,9 +10,9 @@ from paxos.simulator.player import play
 
 
 def rehearse(scenario: Scenario, roster: Membership, seed: int) -> set[int]:
-    """Simulate the scenario, and return a number for each thing that fails.
+    """Simulate the scenario, and return a set of numbers that identify what failed.
 
-    The number is 0 if a step fails, and an expectation's position (from 1) if it is not met.
+    The set contains 0 if a step failed, and the position (from 1) of each unmet expectation.
     """
     before = [do.Step(action) for action in _losses(roster)]
     played = play(replace(scenario, steps=(*before, *scenario.steps)), len(roster.members), seed)

@@ -11,8 +11,9 @@ from orchestrator.utils.errors import LabError
 def first_free(clients: Clients, nodes: Sequence[str], count: int) -> int:
     """Return the first of ``count`` consecutive instances that no node has seen.
 
-    They follow the highest instance in use. If a client has used the last possible number,
-    the search continues in the lower half of the numbers, and so on.
+    The range starts right after the highest instance in use. If too few numbers are left above
+    that instance, the search is repeated in the lower half of all numbers, then in the lowest
+    quarter, and so on.
 
     Raises:
         LabError: there is no such range.

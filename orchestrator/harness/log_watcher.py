@@ -27,12 +27,12 @@ class Start:
 class Watch:
     """Receives the events of all nodes and of the orchestrator, from any thread.
 
-    It stamps each event of the orchestrator with the node events that arrived before it,
-    because the nodes' clocks cannot give that order.
+    In an orchestrator event's ``behind`` field, it records the last event that has arrived from
+    each node. Timestamps cannot order these events, because each node has its own clock.
 
     Args:
-        instances: the run's instances, by their names in the scenario. They need no numbers
-            until the run starts.
+        instances: maps each instance's name in the scenario to its number. The numbers may be
+            placeholders until the run starts.
         tell: also receives every event of the run, for printing.
     """
 
@@ -75,7 +75,7 @@ class Watch:
                 self._changed.wait(min(left_s, _LOOK_EVERY_S))
 
     def wait_until_at(self, node: str, incarnation: int, seq: int, limit_s: float) -> bool:
-        """Wait for a node's events up to this one, and return whether they arrived."""
+        """Wait for a node's events up to ``(incarnation, seq)``; return whether they arrived."""
 
         def there(_lines: Lines) -> bool | None:
             own = self._by_node.get(node)
@@ -85,7 +85,10 @@ class Watch:
         return self.wait_for(there, limit_s) is not None
 
     def _events_up_to(self, node: str, start: Start, limit_s: float) -> list[Line]:
-        """Before :meth:`begin`, wait for an event; return its incarnation's events up to it."""
+        """Wait for a node's event at ``start``, and return that incarnation's events up to there.
+
+        This works only before :meth:`begin` is called.
+        """
 
         def look(_lines: Lines) -> list[Line] | None:
             process = node, start.incarnation

@@ -1,9 +1,10 @@
 """The network and clock of a run with manual delivery.
 
-In this mode, nodes hand over every message and timer (``node/rpc/manual_transport.py``).
+In this mode, a node does not send its messages or run its timers. It hands them over to the
+orchestrator instead (``node/rpc/manual_transport.py``).
 This module keeps the messages, even after their sender has exited, and a step of the
 scenario delivers one of them. After each step, every affected node is idle and has handed
-over what it sent. So which message is the oldest does not depend on any node's speed.
+over what it sent. So the order of the waiting messages does not depend on any node's speed.
 """
 
 import time
@@ -35,7 +36,7 @@ class ManualNetwork:
     """Delivers messages and fires timers, one at a time.
 
     Args:
-        instances: the instance numbers, by their names in the scenario.
+        instances: maps each instance's name in the scenario to its number.
     """
 
     def __init__(self, cluster: Cluster, clients: Clients, instances: Mapping[str, int]) -> None:
@@ -55,7 +56,7 @@ class ManualNetwork:
         """Collect the messages that a node sends, until it is idle or has exited.
 
         Raises:
-            LabError: it does neither in time.
+            LabError: the node neither became idle nor exited in time.
         """
         deadline = time.monotonic() + limit_s
         while True:
@@ -125,7 +126,7 @@ class ManualNetwork:
     def messages(self, instance: str, *, delivered: bool = False) -> list[str]:
         """Describe the pending messages of an instance, or the delivered ones.
 
-        In Multi-Paxos, those of all slots are described.
+        In Multi-Paxos, the messages of all slots are described.
         """
         return [
             in_words(one.message)

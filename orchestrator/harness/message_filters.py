@@ -1,7 +1,8 @@
 """The active rules of all nodes' message filters (gates).
 
-A node's filter has one list of rules, which is always replaced as a whole. The lists are
-built from the table here, because a restarted node comes back with an empty filter.
+A node's filter has one list of rules, which is always replaced as a whole. The orchestrator
+keeps all active rules in a :class:`GateTable` and builds the list from that table. It cannot rely
+on a node's own list, because a restarted node comes back with an empty filter.
 """
 
 from collections.abc import Iterable, Mapping
@@ -19,8 +20,8 @@ from paxos.scenario.model import GateRule
 def rules_of(rule: GateRule, instances: Mapping[str, int]) -> list[control_pb2.GateRule]:
     """Convert a scenario's rule to gRPC rules, one for each pair of sender and recipient.
 
-    Every node gets all of them. A request is filtered at its sender and a reply at its
-    recipient, so each message still meets each rule once.
+    Every node gets all of the rules. Still, no rule is applied twice to one message, because a
+    request is filtered only at its sender, and a reply only at its recipient.
     """
     instance = 0 if rule.instance is None else instances[rule.instance]
     return [wire_rule(part) for part in scripted.rules_of(rule, instance)]

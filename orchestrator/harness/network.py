@@ -26,7 +26,7 @@ class Network:
     """Cuts links and installs filter rules, and verifies each change by asking the nodes.
 
     Args:
-        instances: the instance numbers, by their names in the scenario.
+        instances: maps each instance's name in the scenario to its number.
     """
 
     def __init__(self, cluster: Cluster, clients: Clients, instances: Mapping[str, int]) -> None:
@@ -47,7 +47,7 @@ class Network:
             self._cluster.cables.unplug(pairs)
 
     def mend(self, name: str, pairs: Sequence[Pair]) -> list[Way]:
-        """Undo a cut, wait for the restored links, and return their directions."""
+        """Undo a cut, wait for the restored links, and return them as (from, to) pairs."""
         with _without(self._cuts, name):
             free = [pair for pair in pairs if pair not in self._cut_now()]
             if self._cluster.cables is None:
@@ -92,7 +92,7 @@ class Network:
         """Probe links until each gives the expected result, and return how many were probed.
 
         Raises:
-            LabError: a probe keeps giving the other result.
+            LabError: a probe still gives the unexpected result when the time is up.
         """
         up = set(running(self._cluster))
         ways = [way for way in ways if way[0] in up and way[1] in up]

@@ -1,8 +1,9 @@
 """Preflight check that a scenario can run while some nodes are unavailable.
 
-No single step says which nodes a scenario needs. That depends on the messages that it holds,
-the links that it cuts and the results that it expects. So the scenario is first run in the
-simulator, where waiting for a timeout takes no real time.
+No single step says which nodes a scenario needs. The answer depends on the messages that the
+scenario holds back, the links that it cuts and the results that it expects. So the scenario is
+first run in the simulator with the same nodes missing. There, waiting for a timeout takes no real
+time.
 """
 
 from collections.abc import Iterable
@@ -40,7 +41,7 @@ def cast(scenario: do.Scenario, roster: Membership) -> do.Scenario:
     """Return the scenario with "all" narrowed to the available nodes.
 
     Raises:
-        NodesUnavailable: those nodes cannot run it.
+        NodesUnavailable: the available nodes are not enough to run the scenario.
     """
     if roster.is_whole:
         return scenario
@@ -73,7 +74,7 @@ def commanded(action: do.Action) -> tuple[str, ...]:
 
 
 def _falls_short(scenario: do.Scenario, roster: Membership) -> bool:
-    """Return whether something fails that would succeed on a complete cluster."""
+    """Return whether a step or expectation fails that would pass with all nodes available."""
     from orchestrator.harness.dry_run import rehearse  # noqa: PLC0415 - slow to load, seldom needed
 
     whole = Membership(roster.world, roster.members)

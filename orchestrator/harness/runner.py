@@ -62,10 +62,11 @@ def _was_read(played: RealRun, node: str) -> bool:
 
 
 def _is_first_run(watch: Watch, starts: Starts) -> bool:
-    """Return whether all events since the nodes started have arrived, and no other run has any.
+    """Return whether this is the first run since the nodes started, and no event is missing.
 
-    A Multi-Paxos run then includes them, because the checker needs each node's recovered state.
-    An earlier run's events would cite client requests that this run does not have.
+    If so, a Multi-Paxos run's log includes every event since the nodes started, because the checker
+    needs the state that each node recovered at start-up. A later run cannot include those events,
+    because some of them refer to an earlier run's client requests, which are not in its log.
     """
     for node, start in starts.items():
         own = watch._events_up_to(node, Start(*start), _DRAIN_LIMIT_S)
@@ -110,7 +111,8 @@ class Runner:
             scenario: must be written for the cluster's number of nodes.
             on_begin: called once with the numbers of the scenario's named instances, before
                 their first event.
-            brake: the interrupt handler of a caller that goes on to save the run.
+            brake: the caller's interrupt handler. Pass one if it must stay installed after this
+                returns, while the caller saves the run.
 
         Raises:
             LabError: the cluster is not healthy, or a fault could not be undone.
@@ -118,7 +120,7 @@ class Runner:
         if brake is None:
             with braked() as own:
                 return self.play(scenario, run, on_begin, own)
-        # These numbers are replaced when the run starts.
+        # These instance numbers are placeholders, which are replaced when the run starts.
         instances = number_instances(scenario, 1)
         watch = Watch(instances, self._tell)
         world = RealWorld(self._cluster, self._clients, watch, manual=scenario.manual)
@@ -147,7 +149,7 @@ class Runner:
         return played
 
     def _note_failure(self, played: RealRun, error: Exception) -> None:
-        """Add an error to the run's failure. The first error decides whether it timed out."""
+        """Add an error to the run's failure. Only the first error can mark the run as timed out."""
         if played.failure is not None:
             played.failure += f"; {error}"
             return
@@ -166,7 +168,7 @@ class Runner:
         is_multi = self._cluster.roster.protocol == MULTI
         if is_multi:
             infos = at_once(self._clients.info, self._present)
-            # Read before the run changes them.
+            # Read the settings before the run changes them.
             settings = [
                 dict(one.settings) for one in at_once(self._clients._replica_state, self._present)
             ]
@@ -197,10 +199,10 @@ class Runner:
             played.journal.write("node_exited", of=node, exit_code=_NOT_STARTED, reason=reason)
 
     def _number_instances(self, played: RealRun) -> list[InfoReply]:
-        """Choose instances that no node has seen when its part of the log starts.
+        """Choose instance numbers that no node had seen before the run started.
 
         Returns:
-            Each node's reply to ``Info`` at that moment.
+            Each node's reply to the ``Info`` call that confirmed that the numbers are unused.
         """
         nodes, count = self._present, len(played.instances)
         while True:
@@ -208,12 +210,12 @@ class Runner:
             played.instances.update(number_instances(played.scenario, first))
             last = first + count - 1
             infos = at_once(partial(self._clients.info, below=last + 1), nodes)
-            # Another client may have taken one of them meanwhile.
+            # Another client may have used one of these instances meanwhile.
             if all(info.highest_instance < first for info in infos):
                 return infos
 
     def _restore_settings(self, played: RealRun) -> None:
-        """Undo the run's settings. A node that is down has already lost them."""
+        """Undo the run's settings. Skip nodes that are down, because a restart resets them."""
         numbers = played.instances.values()
         first, last = min(numbers, default=1), max(numbers, default=1)
         restore = partial(self._clients.restore_settings, first=first, last=last)
@@ -269,8 +271,8 @@ class Runner:
             played.watch.wait_until_at(node, info.incarnation, info.seq, _DRAIN_LIMIT_S)
             return info.seq
         # The disk shows whether the node's last writes completed, but not which events are
-        # missing. So it is read only if the whole log has arrived. A disk with an injected
-        # fault was already read, before the fault.
+        # missing. So the disk is read only if the node's whole log has arrived. If a fault was
+        # injected into the disk, the disk was read before the fault and is not read again.
         if drain(node, _DRAIN_LIMIT_S) and not _was_read(played, node):
             write_disk_read(self._cluster, played.journal, node)
         return None
@@ -287,9 +289,11 @@ class Runner:
             return None
 
     def _extend_to_consistent_cut(self, played: RealRun) -> None:
-        """Extend each node's part of the log until it includes every cause that others cite.
+        """Extend each node's part of the log to include every event that another part refers to.
 
-        The cluster may still be busy, with another client's request or a proposer's retry.
+        The cluster may still be busy, with another client's request or a proposer's retry. One
+        node's part may then include the receipt of a message that was sent after the end of the
+        sender's part.
         """
         ends: dict[str, tuple[int, int]] = {}
         for node, pieces in played.pieces.items():
@@ -299,7 +303,8 @@ class Runner:
             lines = {node: played.watch.of_node(node) for node in self._cluster.members}
             later = ends_together(lines, ends)
             moved = {node: end for node, end in later.items() if end != ends[node]}
-            # A cited event has been written. If it does not arrive, the verdict is unknown.
+            # An event that another event refers to has already been written, so wait for it. If it
+            # does not arrive, the verdict is unknown.
             if not moved or not all(
                 played.watch.wait_until_at(node, *end, _DRAIN_LIMIT_S)
                 for node, end in moved.items()

@@ -33,7 +33,7 @@ from paxos.scenario import Scenario
 VERDICT: Final = -1
 """The verbosity at which only the verdict is printed."""
 BRIEF: Final = 0
-"""The default verbosity: the message flow after the run. Higher ones print each event live."""
+"""The default verbosity: the message flow after the run. Higher levels print events live."""
 
 SCREEN: Final = 45
 """The number of rows above which the message flow of a run leaves out whole ballots."""
@@ -53,7 +53,7 @@ class Session:
         rows: the number of rows above which a message flow is shortened. With 0, each run
             gets a single row.
         alone: there is only one run, and :func:`show_end` prints its verdict last.
-        seed: the seed of all randomness in the simulator. Real nodes take none.
+        seed: the seed of all randomness in the simulator. Real nodes do not use it.
         keeps_disks: keep the disks of local processes for inspection.
         is_demo: each run has a numbered title and its own verdict, and no table follows.
     """
@@ -96,8 +96,8 @@ class Session:
         A series continues after a timeout or a failed control call. :func:`show_end` reports them.
 
         Raises:
-            LabError: the first scenario cannot run for a lasting reason, such as a missing
-                cluster, or every scenario was skipped.
+            LabError: the first scenario cannot run for a reason that a retry would not fix, such as
+                a missing cluster, or every scenario was skipped.
         """
         ways_out = []
         failed_starts = 0
@@ -131,7 +131,7 @@ class Session:
             self._warn(told)
 
     def _warn(self, text: str) -> None:
-        """Print something that is needed to understand the verdict; with JSON, to stderr."""
+        """Print a warning that affects the verdict. With JSON output, it goes to stderr."""
         report.paragraph(self.console, text, "yellow")
 
     def play(self, scenario: Scenario, world: str, node_count: int) -> Result:

@@ -45,7 +45,8 @@ class WatchedWorld(World):
 
     @property
     def _first_command_number(self) -> int:
-        # No run sends a million writes a second, so the next run's numbers are higher.
+        # Number the writes from the current time in microseconds. No run sends a million writes a
+        # second, so the next run starts above every number that this run has used.
         return self._created_us
 
     def now_ns(self) -> int:
@@ -183,8 +184,8 @@ class RealWorld(WatchedWorld):
         return [info.incarnation for info in infos]
 
     def _configure_after_start(self, node: str) -> None:
-        # Each node is configured as soon as it serves, because it must follow the run's
-        # rules however long the others take to start.
+        # Each node is configured as soon as it serves, because it must apply the run's filter
+        # rules and settings even while the other nodes are still starting.
         await_serving(self._cluster, self._clients, [node], SERVE_LIMIT_S)
         self._network.bring_up_to_date([node])
         self.give_settings(node)
