@@ -1,4 +1,4 @@
-"""The protocols that a cluster can run, and the errors for commands that need the other one."""
+"""The protocols that a cluster can run, and the errors for using the wrong protocol."""
 
 from typing import Final
 
@@ -21,7 +21,7 @@ def suffix(protocol: str) -> str:
 
 
 def make_setting(protocol: str) -> str:
-    """Return the setting that selects a protocol in a ``make`` command, after a space."""
+    """Return the ``make`` setting that selects a protocol, with a leading space, or ``""``."""
     return "" if protocol == SINGLE else f" PROTOCOL={protocol}"
 
 

@@ -56,7 +56,8 @@ def _for_container(text: str) -> str:
         return _of_package(found)
 
     text = _MAKE.sub(rewrite, _DEFAULT_SETTINGS.sub(r"\1`", text))
-    # Odd pieces are commands. One that still needs make keeps its variables.
+    # The pieces at odd indexes were in backquotes, so they are commands. Rewrite make variables
+    # only outside them, because a command that still uses make needs its variables.
     pieces = text.replace("`paxos-lab ", f"`{_container.RUN} ").split("`")
     return "`".join(it if at % 2 else _ALONE.sub(_flag, it) for at, it in enumerate(pieces))
 

@@ -24,7 +24,8 @@ _IN_IMAGES: Final = ("node", "paxos")
 
 IS_INSTALLED: Final = _CARRIED.is_dir()
 SCHEMA: Final = (_CARRIED if IS_INSTALLED else CODE) / "scenarios" / "schema.json"
-"""The scenario schema. Scenario files link to it, so this avoids the cache, whose path changes."""
+"""The scenario schema. Scenario files link to this path, so it must be stable. It therefore does
+not point into the cache, whose path changes with each installation."""
 
 
 def project() -> Path:
@@ -53,7 +54,7 @@ def _cache() -> Path:
     me = os.geteuid()
     folder = Path(tempfile.gettempdir()) / f"{NAME}-{me}"
     folder.mkdir(mode=0o700, exist_ok=True)
-    # Any user can create this directory, and it will hold code that we run.
+    # Check the owner: any user could have created this directory, and we will run code from it.
     if folder.is_symlink() or folder.stat().st_uid != me:
         raise PermissionError(errno.EACCES, "it belongs to another user", str(folder))
     return folder
@@ -61,7 +62,8 @@ def _cache() -> Path:
 
 def _lay_out(folder: Path) -> None:
     folder.parent.mkdir(parents=True, exist_ok=True)
-    # Build it aside and rename it atomically, because two commands may start at once.
+    # Build the directory under a temporary name and rename it atomically, because two commands may
+    # start at once.
     with tempfile.TemporaryDirectory(dir=folder.parent) as work:
         made = Path(work) / "made"
         shutil.copytree(_CARRIED, made)

@@ -29,8 +29,8 @@ def _interrupt(_number: int, _frame: FrameType | None) -> None:
 def _handling(handler: Handler, forget: Callable[[], None] = lambda: None) -> Iterator[None]:
     """Install a handler for SIGINT, SIGTERM and SIGHUP during the block.
 
-    Python ignores exceptions raised in a finalizer. If that swallows an interrupt, this calls
-    ``forget`` and sends the signal again.
+    Python ignores exceptions raised in a finalizer. If a ``KeyboardInterrupt`` is lost that way,
+    this function calls ``forget``, so that the lost signal is not counted, and sends SIGINT again.
     """
     # Only the main thread may set handlers, and only it receives signals.
     if threading.current_thread() is not threading.main_thread():
@@ -141,7 +141,7 @@ class Brake:
 
     @contextlib.contextmanager
     def steps(self) -> Iterator[None]:
-        """Mark the block that the first signal interrupts. If it has already arrived, raise now."""
+        """Let the first signal interrupt the block. If a signal has already arrived, raise now."""
         self._is_stepping = True
         try:
             if self.is_on:
