@@ -1,7 +1,7 @@
 """The orchestrator: it starts nodes, injects faults, runs scenarios and provides the CLI.
 
-Every orchestrator process imports this package first, so the fixes for the user's environment
-are applied here.
+Every orchestrator process imports this package first. This module therefore holds the workarounds
+that must apply before any other import: one for ``PYTHONPATH`` and one for gRPC on macOS.
 """
 
 import os

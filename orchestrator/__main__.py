@@ -1,4 +1,4 @@
-"""The entry point. It imports almost nothing before Ctrl-C is set to exit silently."""
+"""The entry point. It makes Ctrl-C exit silently first, and only then does the slow imports."""
 
 from orchestrator.utils.startup import Loading
 
