@@ -221,7 +221,7 @@ def _start_process(places: Places, plan: KeeperPlan) -> str:
             # Detach it, so that it survives Ctrl-C and the closing of the terminal.
             start_new_session=True,
         )
-    assert process.stdout is not None, "it is piped"
+    assert process.stdout is not None, "the daemon must be started with its output piped"
     said = ""
     with process.stdout:
         try:

@@ -178,7 +178,7 @@ class Membership:
         if cause == "prepared" or (not self.present and causes <= {"prepared", "lost"}):
             return self._start, "{} finishes formatting it."
         if cause == "unsupported":
-            return self._start, "Run {} with the version that wrote it."
+            return self._start, "Run {} with the version of Paxos Lab that wrote the disk."
         if self.out[node].reason.startswith(_NOT_INSPECTED):
             return self._start, "{} builds the image."
         if cause == "unreadable":

@@ -103,7 +103,7 @@ class ComposeSettings:
         if not network.is_private:
             raise ComposeError(
                 f"{SUBNET_PREFIX_VARIABLE} is {self.subnet_prefix!r}: it must be in a "
-                "private range, such as 10.213, so that no public address is hidden"
+                "private range, such as 10.213, or the cluster would shadow public addresses"
             )
         base = self.port_base
         highest = _PORT_LIMIT - _UNSAFE_PORTS_ABOVE - 100 - max(NODE_COUNTS)

@@ -26,6 +26,6 @@ def first_free(clients: Clients, nodes: Sequence[str], count: int) -> int:
             return highest + 1
         limit //= 2
     raise LabError(
-        f"the nodes have used instances up to {highest}, and no {count} consecutive ones are free; "
-        "run `make down` and `make clean` to start a new cluster"
+        f"the run needs {count} consecutive unused instances, but none were found (the nodes have "
+        f"used instances up to {highest}); run `make down` and `make clean` to start a new cluster"
     )

@@ -102,7 +102,7 @@ class ManualNetwork:
         fitting = [timer for timer in own if timer.timer == fire.timer]
         if not fitting:
             there = ", ".join(timer.timer for timer in own) or "none"
-            raise LabError(f"{fire.lacking()}; set are: {there}")
+            raise LabError(f"{fire.lacking()}; its pending timers: {there}")
         self._clients.fire(fire.node, fitting[-1])
         self.settle(fire.node, limit_s)
 
@@ -137,7 +137,8 @@ class ManualNetwork:
 
     def _nothing_fits(self, deliver: Deliver) -> str:
         there = self.messages(deliver.instance, delivered=deliver.again)
-        return f"{deliver.lacking()}; there is: {'; '.join(there) or 'nothing'}"
+        kind = "delivered" if deliver.again else "waiting"
+        return f"{deliver.lacking()}; {kind} messages: {'; '.join(there) or 'none'}"
 
     def _check_up(self, node: str) -> None:
         condition = self._cluster.condition(node)

@@ -82,7 +82,7 @@ class Network:
 
     def release(self, release: Release) -> int:
         """Release the oldest matching held messages, node by node, and return their number."""
-        assert release.first is not None, "all go with the end of their rule"
+        assert release.first is not None, "to release all held messages, use end_rule()"
         count, rules = 0, self._gate_names(release.name)
         for node in running(self._cluster):
             count += self._release(node, rules, replace(release, first=release.first - count))
@@ -103,10 +103,10 @@ class Network:
             left = [way for way, reply in zip(left, replies, strict=True) if reply is not answered]
             if left and time.monotonic() > deadline:
                 named = ", ".join(f"{source} to {to}" for source, to in left)
-                state = "is still lost" if answered else "still passes"
+                state = "is still lost" if answered else "still gets through"
                 # A reply proves that a link is open. Silence may only mean that a node is slow.
                 raise (LabTimeout if answered else LabError)(
-                    f"the network change could not be verified: a probe {state} from {named}"
+                    f"the network change could not be verified: a probe from {named} {state}"
                 )
             if answered:
                 timeout_ms = min(2 * timeout_ms, _LONGEST_PROBE_MS)

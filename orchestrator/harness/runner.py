@@ -324,7 +324,7 @@ class Runner:
             # Record the first and last event, whether or not they have arrived. Events after
             # the last one do not belong to the run.
             first, last = pieces[0]["first"], pieces[-1]["last"]
-            assert first is not None, "every piece has a first line"
+            assert first is not None, "every piece of a node's log must have a first event"
             starts[node] = (int(pieces[0]["incarnation"] or 0), first)
             if last is not None:
                 end = int(pieces[-1]["incarnation"] or 0), last

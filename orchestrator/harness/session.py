@@ -293,8 +293,8 @@ class Session:
             self._cluster = self._make(world, node_count, unsafe)
             self._clients = Clients(self._cluster)
             self._key = key
-        assert self._cluster is not None, "a cluster was made above"
-        assert self._clients is not None, "and so were its clients"
+        assert self._cluster is not None, "the cluster must be open by now"
+        assert self._clients is not None, "an open cluster must have clients"
         try:
             repairs = make_whole(self._cluster, self._clients)
         except NodeSilent as silent:

@@ -77,7 +77,7 @@ def play_by_hand(terminal: Terminal) -> None:
     """Choose a value and lose a disk under manual delivery, then replay the saved scenario."""
     # The deliveries take longer than this timeout, which must not run out by itself.
     assert "prepare 1.n1 from n1 to n3" in terminal.done("propose n1 apple --timeout-ms 1")
-    assert "there is: prepare" in terminal.done("deliver accept n1 n2 --ballot 1.n1", 2)
+    assert "waiting messages: prepare" in terminal.done("deliver accept n1 n2 --ballot 1.n1", 2)
     assert "leave the message undelivered" in terminal.done("cut n1 n2", 2)
     for ask, answer in (("prepare", "promise"), ("accept", "accepted")):
         for node in ("n2", "n3"):

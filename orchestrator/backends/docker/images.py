@@ -194,7 +194,7 @@ def pull(image: str) -> str | None:
         )
         try:
             with selectors.DefaultSelector() as selector:
-                assert process.stdout is not None, "the pull's output is piped"
+                assert process.stdout is not None, "the pull must be started with its output piped"
                 selector.register(process.stdout, selectors.EVENT_READ)
                 if not selector.select(REGISTRY_ANSWER_LIMIT_S):
                     return f"no registry answered within {REGISTRY_ANSWER_LIMIT_S:g} s"

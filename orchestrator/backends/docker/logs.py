@@ -144,7 +144,7 @@ class _NodeStream:
                 pass
 
     def _read(self) -> None:
-        assert self._stream is not None, "a stream is opened before it is read"
+        assert self._stream is not None, "the stream must be opened before it is read"
         rest = b""
         for data in self._stream:
             # Docker splits long lines into several chunks.
@@ -187,7 +187,7 @@ class _NodeStream:
             if reaches_back or not count:
                 self._put([line for line in lines if known is None or _at(line) > known])
                 return reaches_back
-        raise AssertionError("the last of the counts looks back to the start")
+        raise AssertionError("the last of _LOOK_BACK_COUNTS must be 0, which reads the whole log")
 
     def _put(self, lines: list[Line]) -> None:
         if lines:

@@ -162,7 +162,7 @@ def _need_supported_engine(api: docker.APIClient) -> None:
         if is_rootless and "Podman" in str(api.version().get("Components")):
             raise LabError(
                 "rootless Podman is not supported, because it may forward a node's ports to the "
-                "wrong one of its networks: use rootful Podman (`podman machine set --rootful`, "
+                "wrong network: use rootful Podman (`podman machine set --rootful`, "
                 "or on Linux DOCKER_HOST=unix:///run/podman/podman.sock as root), Docker, or "
                 "local processes (WORLD=local)"
             )

@@ -144,7 +144,7 @@ def test_manual_delivery_and_disk_faults(terminal):
     """A write needs each message of both phases, and a damaged disk is refused."""
     terminal.done(f"{UP_MULTI} --manual")
     assert "prepare 1.n1 for slot 1 from n1 to n3" in terminal.done("put fruit apple --at n1")
-    assert "there is: prepare" in terminal.done("deliver accept n1 n2", 2)
+    assert "waiting messages: prepare" in terminal.done("deliver accept n1 n2", 2)
     for request, reply in (("prepare", "promise"), ("accept", "accepted")):
         for node in ("n2", "n3"):
             terminal.done(f"deliver {request} n1 {node} --ballot 1.n1")
