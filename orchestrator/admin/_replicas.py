@@ -112,7 +112,7 @@ def store_on_disks(
             break
         last += 1
         for command in commands:
-            # Once a command has ended the epoch (by changing the members), apply no more commands.
+            # A command that replaces a node's disk ends the epoch. No later command is applied.
             if store.epoch == epoch:
                 store.run(command)
     first = sorted(store.entries.items())[:key_limit]
