@@ -10,8 +10,9 @@ promised to reject every ballot below b and has reported what it accepted. That
 majority shares an acceptor with any majority that could choose a value below b.
 If the shared acceptor accepted first, its Promise reports that proposal or a
 later one; the proposer takes the highest reported proposal, which by induction
-carries the chosen value. If it promised first, it rejects the lower ballot.
-So once a value is chosen, every higher ballot proposes the same value.
+carries the chosen value. If the shared acceptor promised b first, it rejects the lower ballot, so
+the other majority never forms. So once a value is chosen, every higher ballot proposes the same
+value.
 
 Every module in this package follows these rules:
 
@@ -22,8 +23,8 @@ Every module in this package follows these rules:
 3. Handlers are named ``on_<message>`` or ``on_<timer>``, return
    ``(state, effects)``, and never raise because of what a peer sent.
 4. Effects run in list order, and a ``Persist`` precedes every ``Send`` that
-   relies on it (§2.5). A crash can stop the list at any position, which defines
-   the crash points for the node, the simulator and the model checker alike.
+   relies on it (§2.5). A crash can stop the list at any position. The node, the simulator and the
+   model checker all use these positions as their crash points.
 5. A handler that ignores an input returns ``Ignore`` with the reason.
 6. Effects never depend on set or dict order, on ``hash()`` or on floats, so two
    runs print the same bytes on every Python version.

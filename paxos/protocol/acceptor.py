@@ -36,11 +36,10 @@ class Acceptor:
         values be chosen.
 
         A repeated Prepare for the promised ballot gets a Promise again, in case
-        the first was lost. The state does not change, so nothing is written. If
-        this ballot's proposal is already accepted, the Promise reports it, and
-        the proposer, which is past phase 1, ignores the reply. (The paper lets
-        the acceptor "ignore a prepare request for a proposal it has already
-        accepted", which only saves a message.)
+        the first was lost. The state does not change, so nothing is written. If the acceptor has
+        already accepted a proposal at this ballot, the Promise reports that proposal. The proposer
+        is then past phase 1 and ignores the reply. (The paper lets the acceptor "ignore a prepare
+        request for a proposal it has already accepted", which only saves a message.)
 
         Returns:
             The next state and the effects: ``Persist`` if the state changed,

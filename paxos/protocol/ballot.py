@@ -17,7 +17,7 @@ GUESTS: Final = range(101, 110)
 RANGE_SIZE: Final = 1000
 """How many rounds a proposer owns under :attr:`NumberScheme.RANGES`."""
 MOST_ROUND: Final = 2**53 - 1
-"""The highest round, so that a log reader that uses doubles (JavaScript) stays exact."""
+"""The highest round allowed. Above it, a log reader that uses doubles (JavaScript) is inexact."""
 
 _NAMES: Final = {one: f"g{one - 100}" if one in GUESTS else f"n{one}" for one in range(GUESTS.stop)}
 
@@ -63,7 +63,7 @@ class NumberScheme(StrEnum):
     """One above the highest round seen, whichever node used that round."""
 
     INTERLEAVED = "interleaved"
-    """n = k·N + id: every round belongs to one proposer."""
+    """Proposer ``id`` uses the rounds k·N + id, where N is the number of acceptors."""
 
     RANGES = "ranges"
     """One block of 1,000 rounds per proposer: 0-999 for n1, 1000-1999 for n2, ...
@@ -96,7 +96,8 @@ def next_round(
     Raises:
         RangeExhausted: no such round is left. Under ``RANGES`` the limit is the end
             of the proposer's block, because the next block belongs to another node.
-            Otherwise it is ``MOST_ROUND``; a guest may already have used that round.
+            Under the other schemes the limit is ``MOST_ROUND``. It can be reached at once, because
+            a guest may send a ballot with that round.
     """
     # If this node's ID is higher than that of `highest`, the same round would already give
     # a higher ballot. But a new round is easier to follow and costs nothing.

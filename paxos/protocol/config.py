@@ -17,8 +17,8 @@ class Settings:
         backoff: whether to wait before a retry. Without back-off, two proposers
             can pre-empt each other forever.
         backoff_base_ms: the longest wait before the second attempt. This maximum doubles
-            with each attempt. The actual wait is random, from half the maximum to all of it.
-        backoff_most_ms: the upper limit of that doubling.
+            with each attempt. The actual wait is random, between half the maximum and the maximum.
+        backoff_most_ms: the limit at which the maximum wait stops doubling.
         attempt_limit: the number of attempts after which a proposer stops, provided
             that no client is still waiting.
         learn_interval_ms: the interval for resending an unacknowledged Learn, and
@@ -26,7 +26,7 @@ class Settings:
         learn_timeout_ms: how long a node that has accepted a proposal waits to learn
             the outcome. It then starts a ballot without a client request (an *own
             ballot*) to find out. The actual wait is random, up to twice this long.
-        own_ballots: whether a node starts such ballots at all.
+        own_ballots: whether a node starts own ballots at all.
     """
 
     scheme: NumberScheme = NumberScheme.ROUNDS

@@ -60,7 +60,7 @@ class RoundRecord:
 
 @dataclass(frozen=True, slots=True)
 class LearnedRecord:
-    """A learned value and the majority that accepted it. If it is lost, the node learns again."""
+    """A learned value and the majority that accepted it. Losing this record is safe."""
 
     instance: int
     ballot: Ballot
@@ -95,8 +95,8 @@ class Send:
 class Pass:
     """Forward a client request to a voting node, which gets it as ``ProposeRequested``.
 
-    It may be lost, delayed or duplicated, and the reply is discarded. A driver never
-    delivers it to a non-voting node, so a request cannot be forwarded in a loop.
+    The forwarded request may be lost, delayed or duplicated, and the reply is discarded. A driver
+    never delivers the request to a non-voting node, so a request cannot be forwarded in a loop.
     """
 
     instance: int
@@ -179,7 +179,7 @@ class Received:
 class ProposeRequested:
     """Input: a client proposes ``value`` and waits up to ``timeout_ms`` for the result.
 
-    ``request`` is a number that is unique within one incarnation of the node.
+    ``request`` is a number that is unique within one incarnation (one run) of the node's process.
     """
 
     instance: int

@@ -1,8 +1,8 @@
 """One node's acceptor, proposer and learner for one instance.
 
 :meth:`Instance.step` is the driver's entry point. It routes each input to its
-role and connects the roles: when the acceptor takes part, the learner schedules
-its Status requests, and when the learner learns, the proposer replies to its clients.
+role and connects the roles: once the acceptor has promised or accepted, the learner schedules its
+Status requests, and once the learner knows the chosen value, the proposer replies to its clients.
 """
 
 from collections.abc import Callable
@@ -107,7 +107,7 @@ class Instance:
     """The complete state of one instance on one node.
 
     A driver passes one input to :meth:`step`, adopts the returned state and
-    executes the effects in order. Only then may it pass this instance's next input.
+    executes the effects in order. Only then may the driver pass this instance's next input.
     """
 
     config: Config
@@ -138,7 +138,7 @@ class Instance:
         stored: Stored,
         roles: Roles = ROLES,
     ) -> "Instance":
-        """Restore an instance from its stored state. Pass ``Started`` once the node serves.
+        """Restore an instance from its stored state. Pass ``Started`` when the node is up.
 
         The caller applies ``roles.recover`` to ``stored`` first, so that the log
         shows the state that the roles really start with.

@@ -2,8 +2,9 @@
 
 "To learn that a value has been chosen, a learner must find out that a
 proposal has been accepted by a majority of acceptors." Acceptors send Accepted
-to the proposer's node, which acts as the paper's distinguished learner. It
-counts the replies, then sends Learn to every peer until each acknowledges it.
+to the proposer's node, which acts as the paper's distinguished learner. That node counts the
+replies. Once a majority has accepted, it sends Learn to every peer and repeats the message until
+the peer acknowledges it.
 
 A node that missed the Learn asks its peers with Status. If no peer knows the
 value, a node that has accepted a proposal starts a ballot of its own ("have a
@@ -41,7 +42,7 @@ class Tally:
 
 @dataclass(frozen=True, slots=True)
 class Learner:
-    """The state of one learner in one instance. If it is lost, the node learns again.
+    """The state of one learner in one instance. After losing it, the node can learn again.
 
     Attributes:
         config: the instance, this node, the acceptors and the settings.
@@ -49,8 +50,8 @@ class Learner:
         tallies: the Accepted replies so far, sorted by ballot; empty once learned.
         unanswered: the peers that have not acknowledged the Learn yet, sorted.
         ask_ms: the interval until the next Status request; 0 if none is scheduled.
-        own_ballot_planned: whether the timer is running after which this node starts
-            a ballot of its own to learn the outcome.
+        own_ballot_planned: whether ``Timer.OWN_BALLOT`` is running. When that timer fires, this
+            node starts a ballot of its own to learn the outcome.
     """
 
     config: Config
@@ -137,7 +138,7 @@ class Learner:
         return learned, effects
 
     def on_learned(self, source: NodeId) -> tuple["Learner", list[Effect]]:
-        """Handle Learned, a peer's acknowledgement. The last one stops the resend timer."""
+        """Handle Learned, a peer's acknowledgement. Stop resending once all peers have replied."""
         if source not in self.unanswered:
             return self, [Ignore("nothing was asked of it")]
         left = tuple(node for node in self.unanswered if node != source)
@@ -149,7 +150,7 @@ class Learner:
     def on_resend(self, reachable: tuple[NodeId, ...]) -> tuple["Learner", list[Effect]]:
         """Resend Learn to the reachable peers that have not acknowledged it.
 
-        If there are none, the timer stays off until a link comes back.
+        If there is no such peer, the resend timer stays off until a link comes back.
         """
         targets = tuple(node for node in self.unanswered if node in reachable)
         if not targets:

@@ -71,7 +71,7 @@ class Learn:
 
 @dataclass(frozen=True, slots=True)
 class Learned:
-    """The acknowledgement of a :class:`Learn`, which stops its sender from resending it."""
+    """The acknowledgement of a :class:`Learn`, after which the Learn is no longer resent."""
 
     instance: int
 

@@ -44,8 +44,8 @@ class Wish:
 
     Attributes:
         request: the number that the driver gave the request.
-        sent: whether an Accept was ever sent for this value. After that the
-            value may be chosen, so the request can no longer fail for certain.
+        sent: whether an Accept was ever sent for this value. After that the value may be chosen, so
+            the client must not be told that the request failed.
         answered: whether the request timed out and the client got ``UNKNOWN``.
             The proposer keeps proposing the value.
     """
@@ -79,7 +79,7 @@ class Proposer:
         wishes: the pending client requests, oldest first. Empty if the ballot
             was started only to learn the chosen value.
         pushing: the proposal sent in phase 2, once that has started.
-        reported: the promise that determined the value of ``pushing``; ``None``
+        reported: the Promise that determined the value of ``pushing``; ``None``
             if the proposer was free to use a client's value.
     """
 
@@ -124,7 +124,7 @@ class Proposer:
 
         The round is persisted before it is used (§2.5: a proposer "remembers (in
         stable storage) the highest-numbered proposal it has tried to issue").
-        Otherwise it could reuse a ballot after a crash with a different value,
+        Otherwise the proposer could reuse a ballot after a crash with a different value,
         and both values could be chosen.
 
         Returns:
@@ -249,8 +249,9 @@ class Proposer:
         """Handle Nack: note the higher ballot, and abandon a ballot that cannot succeed.
 
         End of §2.2. A single Nack is not enough, because the other acceptors may
-        still form a majority. The ballot is abandoned before its timeout only
-        when they cannot. A Nack for an older ballot says nothing about this one.
+        still form a majority. The ballot is abandoned before its timeout only when too few
+        acceptors remain for a majority. A Nack for an older ballot says nothing about the current
+        ballot.
 
         Returns:
             The next state and, if the ballot is abandoned, the effects that cancel
@@ -291,11 +292,11 @@ class Proposer:
         return self.begin()
 
     def on_give_up(self, request: int) -> tuple["Proposer", list[Effect]]:
-        """Handle a client request's timeout: reply ``FAILED`` if certain, else ``UNKNOWN``.
+        """Handle a client request's timeout: reply ``FAILED`` or ``UNKNOWN``.
 
-        Failure is certain only if no Accept was ever sent for the value; the
-        request is then dropped before the reply. Otherwise the value may still be
-        chosen, and the proposer keeps proposing it.
+        If no Accept was ever sent for the value, the proposer drops the request and replies
+        ``FAILED``. Otherwise the value may still be chosen, so the reply is ``UNKNOWN`` and the
+        proposer keeps proposing the value.
 
         Returns:
             The next state and the effects: the ``Answer``, then ``CancelTimer``

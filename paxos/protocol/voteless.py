@@ -2,9 +2,10 @@
 
 "An acceptor must remember this information even if it fails and then
 restarts" ("Paxos Made Simple" §2.2), and a proposer must remember its highest
-ballot (§2.5). A node that has forgotten them is safe only if it acts as though
-it had never restarted. The other nodes see a member that is permanently down,
-plus a client. Quorums remain majorities of all members, so the proof is unchanged.
+ballot (§2.5). A node that has forgotten this state is safe only if its acceptor and its proposer
+act as though the node had stayed down. To the other nodes it looks like a member that is
+permanently down and, because it forwards requests, like a client. Quorums remain majorities of all
+members, so the proof is unchanged.
 """
 
 from dataclasses import dataclass
@@ -49,7 +50,7 @@ class Relay(Proposer):
 
     It keeps forwarding until its own learner learns the value. It discards the
     voters' replies: a ``FAILED`` concerns only one copy of the request, and another
-    copy may still succeed. Here ``attempt`` counts the forwarded copies, and
+    copy may still succeed. In this class, ``attempt`` counts the forwarded copies, and
     ``Wish.sent`` means that the request was forwarded.
     """
 
@@ -68,7 +69,7 @@ class Relay(Proposer):
         ]
 
     def on_pass(self, request: int, voters: tuple[NodeId, ...]) -> tuple[Proposer, list[Effect]]:
-        """Forward a request to the next voter in turn, allowing two phase timeouts for it.
+        """Forward a request to the next voter in turn, and give that voter two phase timeouts.
 
         Returns:
             The next state and the effects: ``Pass`` if a voter is reachable, then
