@@ -15,7 +15,8 @@ Read the modules in this order. ``docs/explanation/multi-paxos.md`` gives the re
 - ``replica``: one node with all of these roles; the driver's entry point.
 - ``messages``, ``effects``, ``records``, ``commands``, ``context``: data types and settings.
 - ``invariants``: what must hold after every step.
-- ``calls``, ``recorder``: what all drivers share: the table of open client calls, and log events.
+- ``calls``, ``recorder``: the table of open client calls, and the log events. All drivers share
+  both.
 
 The rules of :mod:`paxos.protocol` apply: no I/O, clock or randomness, and a driver carries out
 the effects in order. But the state is changed in place, because a store is too large to copy at

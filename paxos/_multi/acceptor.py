@@ -3,7 +3,8 @@
 "An acceptor responds with more than a simple OK only if it has already received a phase 2 message
 from some proposer" ("Paxos Made Simple" §3), so one short Promise covers infinitely many slots.
 
-The replica passes on only the requests for slots that it has not applied yet.
+The replica passes a request to the acceptor only if the node has not yet applied the request's
+slot.
 """
 
 from paxos._multi.context import Context
@@ -39,8 +40,9 @@ class Acceptor:
     def promise(self, request: Prepare) -> Promise:
         """Return the reply to a Prepare.
 
-        A report that does not fit in one message must say where it ends. Otherwise the leader
-        would take the remaining slots for empty, and could overwrite a chosen value.
+        If the accepted proposals do not fit in one message, the Promise names the last slot that it
+        covers. Otherwise the leader would assume that nothing was accepted in the remaining slots,
+        and could overwrite a chosen value.
         """
         pairs = self.accepted_from(request.slot)
         count = self.context.fitting_count(proposal.value for _, proposal in pairs)

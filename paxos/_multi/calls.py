@@ -12,7 +12,7 @@ _Call = TypeVar("_Call")
 
 
 class CallRefused(Exception):
-    """The node did not take the command, so it has no effect. Another node may take it."""
+    """The node refused the command, so the command has no effect. Another node may take it."""
 
 
 class TooManyCalls(CallRefused):
@@ -22,10 +22,12 @@ class TooManyCalls(CallRefused):
 class Calls(Generic[_Call]):
     """The calls that wait for each command. A driver chooses what represents a call.
 
-    A write without a session borrows one of the node's, so it takes effect at most once even if
-    the node sends it to several leaders. Sessions are reused, also after a restart, so there are
-    never more of them than open calls. Their numbers include the incarnation: otherwise an old
-    command that is chosen late could be mistaken for a new one.
+    The store uses a command's session and number to recognise a repeat. If a write has no session,
+    the node lends it one, so the write takes effect at most once even if the node sends it to
+    several leaders. Sessions are reused, also after a restart, so their count never exceeds the
+    peak number of open calls. The command numbers in a lent session include the node's incarnation
+    (its count of starts). Otherwise an old command that is chosen late could be mistaken for a new
+    one.
     """
 
     def __init__(self, node: str, disk: str, incarnation: int) -> None:
@@ -46,7 +48,8 @@ class Calls(Generic[_Call]):
 
         Args:
             request: the command, with an empty session if the client has none.
-            votes: whether the node's disk votes. The store knows only such a disk's sessions.
+            votes: whether the node's disk votes. The store runs a write in a lent session only if
+                the lending node's disk votes.
 
         Raises:
             InvalidCommand: the command is malformed or too large.
@@ -60,7 +63,7 @@ class Calls(Generic[_Call]):
                 f"{self._node} already has {MAX_OPEN_CALL_COUNT:,} open calls; try again later"
             )
         if request.op not in WRITES:
-            # A repeated read must not get the result of an earlier slot, so its name is always new.
+            # A read always gets a new name, so a retry cannot get the result of an earlier slot.
             command = self._named(request, self._prefix + "read")
         elif request.session:
             command = request
@@ -81,7 +84,7 @@ class Calls(Generic[_Call]):
         return calls
 
     def cancel(self, name: Name, call: _Call) -> bool:
-        """Remove one call. Return whether it was the last, so that the command is abandoned."""
+        """Remove one call. Return whether it was the last call that waited for the command."""
         calls = self._calls.get(name, [])
         if call not in calls:
             return False

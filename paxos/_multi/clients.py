@@ -1,8 +1,9 @@
 """The client side of a node: it gets each command to the leader, and starts elections.
 
-A command waits at the node that its client called until that node applies it. So a client need not
-find the leader, and a change of leader loses nothing. Reads go through the log too, which makes
-them linearizable without a clock.
+A command waits at the node that its client called until that node applies it. The node forwards the
+command to the leader, and again to each new leader. So a client need not find the leader, and a
+change of leader loses no command. Reads go through the log too, which makes them linearizable
+without a clock.
 
 There are no heartbeats. A node starts an election only when a client waits and the log does not
 grow, so an idle cluster sends nothing. Nothing in this module affects safety.
@@ -20,7 +21,7 @@ from paxos._multi.messages import Forward, Have
 from paxos.protocol import Ballot, NodeId, node_name
 
 DETOUR_COMMAND_COUNT: Final = 1000
-"""After a timeout, this many commands go to all peers before the leader alone is tried again."""
+"""How many commands a node sends to all peers after a timeout, instead of only to the leader."""
 _MAX_TIMEOUT_DOUBLING_COUNT: Final = 3
 
 
@@ -29,7 +30,8 @@ class Clients:
 
     Attributes:
         waiting: the commands of this node's clients that have no result yet.
-        highest: the highest ballot that this node has heard of. Its owner is taken for the leader.
+        highest: the highest ballot that this node has heard of. The node assumes that this ballot's
+            owner is the leader.
     """
 
     def __init__(self, context: Context, learner: Learner, leader: Leader, highest: Ballot) -> None:
@@ -39,20 +41,21 @@ class Clients:
         self.highest = highest
         self.waiting: dict[Name, Command] = {}
         self._must_resubmit = False
-        # What had happened when the election timer was last started.
+        # The last applied slot and the waiting commands when the election timer was last started.
         self._applied_before = 0
         self._waiting_before: frozenset[Name] = frozenset()
         self._election_count = 0
         self._links_down: set[NodeId] = set()
         self._has_lost_leader = False
         self._detour_count = 0
-        # The peer that sent each command passed on to the leader, and that peer's last slot.
+        # For commands that this node relayed to the leader: the peer that each command came from,
+        # and the last slot that each of those peers has applied.
         self._relayed: dict[Name, NodeId] = {}
         self._relayed_applied: dict[NodeId, int] = {}
 
     @property
     def votes(self) -> bool:
-        """Whether this node's disk is the one that the store names. Only then may it vote."""
+        """Whether this node may vote: the store must list its disk as the node's voting disk."""
         context = self.context
         return self.learner.store.voting_disk(node_name(context.node_id)) == context.disk
 
@@ -81,7 +84,7 @@ class Clients:
             self.context.emit(Answer(self.learner.applied, due))
 
     def on_applied(self, value: str) -> None:
-        """Send the new slots to each peer for which this node passed on a command of the batch.
+        """Send the new slots to each peer whose relayed command is in the applied batch.
 
         Such a peer may be cut off from the leader, and would then not learn the result.
         """
@@ -103,7 +106,7 @@ class Clients:
         elif (
             self._detour_count > 0 or believed not in context.peers or believed in self._links_down
         ):
-            # The leader may be cut off from this node only, so let the other nodes pass them on.
+            # The leader may be cut off from this node only, so let the peers relay the commands.
             self._detour_count = max(0, self._detour_count - len(commands))
             self.forward(commands, context.peers)
         else:
@@ -125,7 +128,7 @@ class Clients:
                 self.context.send(peer, Forward(self.learner.applied, batch, relayed))
 
     def on_forward(self, source: NodeId, message: Forward) -> None:
-        """Queue a peer's commands if this node leads or should, or else pass them on once."""
+        """Queue a peer's commands if this node leads or should lead; otherwise relay them once."""
         if self.leader.ballot is None and self._should_lead():
             self.start_election()
         if self.leader.ballot is not None:
@@ -187,8 +190,9 @@ class Clients:
     def on_election_timer(self) -> None:
         """Act on the commands that have waited for a full timeout.
 
-        If the log has not grown either, the leader is probably gone. If it has, there is a leader
-        that these commands do not reach, and an election would only disturb it.
+        If the log has not grown in that time, the leader is probably gone. If the log has grown, a
+        leader is active but these commands do not reach it. An election would only disturb that
+        leader, so the commands are sent through the peers instead.
         """
         context = self.context
         should_take_over = self.votes and self.learner.applied == self._applied_before
@@ -208,7 +212,7 @@ class Clients:
             for peer in context.peers:
                 context.send(peer, Have(self.learner.applied, lacks=True))
         elif overdue:
-            # The queue may have been full.
+            # This node's leader may have dropped the commands because its queue was full.
             self._submit(overdue)
         self._restart_timer()
 

@@ -44,13 +44,13 @@ class Command(NamedTuple):
     """One request to the store.
 
     Attributes:
-        session: the sender. It has one write in progress at a time.
+        session: identifies the sender. A session has at most one write in progress.
         number: increases with each command of the session.
         op: ``put``, ``delete``, ``cas`` (compare-and-swap), ``get``, ``range``, or ``admit``,
             which gives a node's vote to a new disk.
         key: the key; for ``range`` the first key; for ``admit`` the node's name.
         value: the new value. A ``cas`` without one deletes. For ``admit``, the disk's name.
-        compare: the field that ``cas`` compares. The numbers of a missing key are 0.
+        compare: the field that ``cas`` compares. For a missing key, the numeric fields count as 0.
         expected: what that field must equal. For ``admit``, the current epoch.
         end: the key before which ``range`` stops, if any.
     """
@@ -92,7 +92,7 @@ class Status(StrEnum):
     STORE_FULL = "store_full"
     TOO_MANY_SESSIONS = "too_many_sessions"
     SUPERSEDED = "superseded"
-    """Its session has moved on. It will not take effect now, but it may have earlier."""
+    """Its session has a newer write or was deleted. The command may have taken effect earlier."""
 
 
 class Result(NamedTuple):
@@ -101,8 +101,8 @@ class Result(NamedTuple):
     Attributes:
         revision: the store's revision after the command. Every change increases it by one.
         found: whether the key existed before the command.
-        entry: what the key held before the command. A repeated result lacks it, because
-            sessions that kept old values would keep a full store full.
+        entry: what the key held before the command. A repeated result has no entry: if sessions
+            kept old values, deleting a key would not free its space.
         entries: the keys that a ``range`` found, sorted.
         repeated: whether the write was applied earlier and this result comes from its session.
     """
@@ -148,7 +148,7 @@ def validate(command: Command) -> None:
     if command.op == "admit" and not all(
         _NODE_OR_DISK.fullmatch(str(name)) for name in (command.key, command.value)
     ):
-        # Both become part of the names of the sessions that the node lends.
+        # Both names become part of the names of the sessions that the node lends.
         raise InvalidCommand("a node or disk name has 1 to 32 letters, digits, dots, - or _")
     if command.end is not None:
         _validate_text("end of the range", command.end, MAX_KEY_BYTES)
@@ -222,6 +222,6 @@ def split_into_batches(
 
 
 def _size_bound(command: Command) -> int:
-    """Return more than a valid command adds to a batch. JSON needs at most 6 bytes a character."""
+    """Return an upper bound on a valid command's size as JSON, at 6 bytes a character."""
     texts = command.key, command.value, command.expected, command.end
     return _MAX_OVERHEAD_BYTES + 6 * sum(len(text) for text in texts if isinstance(text, str))

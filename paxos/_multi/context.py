@@ -12,7 +12,7 @@ from paxos.protocol import Ignore, NodeId
 from paxos.protocol.quorum import majority
 
 MAX_MESSAGE_BYTES: Final = MAX_BATCH_BYTES
-"""The total size of the values in one message. Only a snapshot can be larger."""
+"""The limit on the total size of the values in one message. Only a snapshot may exceed it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,13 +22,13 @@ class Settings:
     Attributes:
         election_timeout_ms: how long a client waits without progress before its node starts an
             election. The actual wait is random, up to twice this, and grows after failures.
-        resend_interval_ms: how often the leader repeats unanswered messages at first.
+        resend_interval_ms: the initial interval at which the leader repeats unanswered messages.
         window_slot_count: how many slots with new commands may be in phase 2 at once.
         batch_command_count: the most commands in one slot.
         message_value_count: the most values in one ``Promise`` or ``Entries``.
         checkpoint_slot_count: a checkpoint is written after this many slots at the latest.
-        checkpoint_bytes: it is written earlier if the values since the last one are larger than
-            both this and the store.
+        checkpoint_bytes: a checkpoint is written earlier once the values applied since the last
+            checkpoint total at least this size and at least the size of the store.
     """
 
     election_timeout_ms: int = 500
@@ -85,7 +85,7 @@ class Context:
         self.effects.append(SetTimer(timer, least_ms, most_ms))
 
     def fitting_count(self, values: Iterable[str]) -> int:
-        """Return how many of the first values fit in one message. Any single batch does."""
+        """Return how many of the first values fit in one message. One batch always fits."""
         count = size = 0
         for value in values:
             size += byte_count(value)

@@ -57,7 +57,7 @@ class TimerFired:
 
 @dataclass(frozen=True, slots=True)
 class LinkChanged:
-    """The connection to a peer came up or went down. Safety does not depend on it.
+    """The connection to a peer came up or went down. Safety does not depend on this input.
 
     Progress does: a leader resends only to reachable peers, and resumes when a link comes up.
     """
@@ -144,7 +144,7 @@ class Opened:
 
 @dataclass(frozen=True, slots=True)
 class Learned:
-    """The node knows a slot's value. ``ballot`` is set only if it counted the votes itself."""
+    """The node knows a slot's value. ``ballot`` is set only if the node counted the votes."""
 
     slot: int
     value: str

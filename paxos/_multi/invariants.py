@@ -9,7 +9,7 @@ from paxos._multi.store import MAX_STORE_BYTES
 
 
 def broken_invariants(replica: Replica) -> list[str]:
-    """Return the invariants that do not hold. Rules that span nodes are the log checker's."""
+    """Return the invariants that do not hold. The log checker checks rules that span nodes."""
     return [invariant for invariant, holds in _invariants(replica) if not holds]
 
 

@@ -36,7 +36,8 @@ class Election:
 
     Attributes:
         first: the first slot that the candidate had not applied when it started.
-        awaited: for each acceptor whose report is incomplete, the slot where it continues.
+        awaited: maps each acceptor that has not finished reporting to the first slot that its next
+            Promise must cover. A long report is split over several Promises.
         reported: the highest-numbered proposal reported for each slot.
     """
 
@@ -51,8 +52,8 @@ class OpenSlot:
 
     Attributes:
         names: the names of the commands in ``value``.
-        senders: the nodes whose clients wait for it.
-        acceptors: the nodes that have accepted it.
+        senders: the nodes whose clients wait for one of these commands.
+        acceptors: the nodes that have accepted ``value``.
     """
 
     value: str
@@ -96,7 +97,7 @@ class Leader:
     # --- phase 1 ----------------------------------------------------------------------
 
     def start_election(self, highest: Ballot) -> Ballot:
-        """Send Prepare, at a ballot above ``highest``, for all slots that are not applied here."""
+        """Send Prepare, at a ballot above ``highest``, for all slots that are not yet applied."""
         context, first = self.context, self.learner.applied + 1
         self.round = max(self.round, highest.round) + 1
         self.ballot = Ballot(self.round, context.node_id)
@@ -139,9 +140,10 @@ class Leader:
     def unfinished_values(self, election: Election) -> list[tuple[str, Origin]]:
         """Return what a new leader must propose before any new command.
 
-        A reported value may be chosen, so it is proposed again. A slot without a report below a
-        reported one is a gap: no later slot can be applied until it is filled, "by proposing, as
-        commands 136 and 137, a special 'no-op' command that leaves the state unchanged" (§3).
+        A reported value may already be chosen, so it is proposed again. If a slot has no report but
+        a later slot has one, the earlier slot is a gap. No later slot can be applied until the gap
+        is filled, "by proposing, as commands 136 and 137, a special 'no-op' command that leaves the
+        state unchanged" (§3).
         """
         reported = election.reported
         return [
@@ -161,7 +163,8 @@ class Leader:
     def enqueue(self, commands: Iterable[Command], sender: NodeId) -> None:
         """Queue the commands that are not in an open slot yet.
 
-        If the queue is full, a command is dropped. Its node sends it again after a timeout.
+        If the queue is full, a command is dropped. The client's node sends the command again after
+        a timeout.
         """
         for command in commands:
             name = command.name
@@ -201,7 +204,8 @@ class Leader:
             self.context.send(member, accept)
         self._expect_replies()
         if origin is Origin.REPORTED:
-            # Nodes resubmit their commands to a new leader, so these may be in the queue too.
+            # Nodes resubmit their commands to a new leader, so this batch's commands may be in the
+            # queue too.
             for name in names:
                 if queued := self.queue.pop(name, None):
                     senders.add(queued[1])
@@ -234,7 +238,8 @@ class Leader:
     def is_contradicted(self, number: int, chosen: str) -> bool:
         """Return whether this leader did not propose the value that is chosen in a slot.
 
-        It must then resign, because its next Commit would declare its own value chosen.
+        The leader must then resign, because its next Commit would wrongly declare that its own
+        value was chosen in that slot.
         """
         return self.leads and (number not in self.open or self.open[number].value != chosen)
 

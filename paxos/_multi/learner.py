@@ -1,7 +1,8 @@
 """The learner: applies chosen values in slot order, and helps other nodes to catch up.
 
-What a node has learned is not written to disk, which leaves one sync per slot. After a restart the
-node continues from its last checkpoint, and gets the later values from a peer or from phase 1.
+What a node has learned is not written to disk, so a slot costs only one sync, for the vote. After a
+restart the node continues from its last checkpoint, and gets the later values from a peer or from
+phase 1.
 """
 
 from collections.abc import Container
@@ -58,7 +59,7 @@ class Learner:
         return self.store.epoch > epoch_of(self.applied)
 
     def skip_to_next_epoch(self) -> None:
-        """Skip the remaining slots of the epoch, even those that the old disks have chosen.
+        """Skip the remaining slots of the epoch, even those in which a value was chosen.
 
         Nothing is lost: no node applies those slots, so no client has had a reply from one.
         """
@@ -88,7 +89,7 @@ class Learner:
         self.context.send(peer, self.snapshot)
 
     def on_link_up(self, peer: NodeId) -> None:
-        """Serve the peer's next request, because no earlier snapshot is still on its way."""
+        """Stop skipping the peer's requests, because a new link has no snapshot in flight."""
         self._requests_to_skip.pop(peer, None)
 
     def is_ahead(self, snapshot: Snapshot) -> bool:
@@ -111,7 +112,8 @@ class Learner:
     def take_snapshot(self) -> Snapshot:
         """Serialise the store, and discard the values that the previous snapshot covers.
 
-        The values since then are kept, so a peer that is slightly behind needs no snapshot.
+        The values after the previous snapshot are kept, so a peer that is slightly behind needs no
+        snapshot.
         """
         self.log = {slot: value for slot, value in self.log.items() if slot > self.snapshot.slot}
         self.snapshot = Snapshot(self.applied, self.store.dump())

@@ -1,4 +1,4 @@
-"""The messages between Multi-Paxos nodes. Each travels one way and begins with a slot."""
+"""The messages between Multi-Paxos nodes. Each is one-way, and its first field is a slot."""
 
 from dataclasses import dataclass
 from typing import Final, get_args
@@ -12,7 +12,7 @@ EPOCH_SLOT_COUNT: Final = 1_000_000_000
 
 
 def epoch_of(slot: int) -> int:
-    """Return a slot's epoch. Because the slot determines it, no message has to carry it."""
+    """Return a slot's epoch. The slot determines the epoch, so no message has to carry one."""
     return slot // EPOCH_SLOT_COUNT
 
 
@@ -28,7 +28,7 @@ class Prepare:
 class Promise:
     """Phase 1(b), with the accepted proposals from this slot on.
 
-    If they do not fit in one message, ``last`` is the last slot that this one reports on.
+    If the proposals do not fit in one message, ``last`` is the last slot that this Promise covers.
     """
 
     slot: int
@@ -74,7 +74,7 @@ class Commit:
 
 @dataclass(frozen=True, slots=True)
 class Have:
-    """The sender has applied the slots up to this one. With ``lacks`` it asks for later ones."""
+    """The sender has applied the slots up to this one. ``lacks`` asks for the later slots."""
 
     slot: int
     lacks: bool

@@ -1,8 +1,9 @@
 """Conversion of a replica's inputs and effects to log events, shared by all drivers.
 
-A driver writes the input's event before the first effect, a ``Send``'s before the message leaves,
-and a ``Persist``'s after the sync. It adds the header, the record's ``number`` to the event of a
-``Persist``, and ``after_ms`` to that of a ``SetTimer``. It logs changes of links by itself.
+A driver logs an input before the first effect, a ``Send`` before the message leaves, and a
+``Persist`` after the sync. The driver adds the header to every event, the record's ``number`` to
+the event of a ``Persist``, and ``after_ms`` to the event of a ``SetTimer``. The driver also logs
+link changes, for which this module returns no event.
 """
 
 import hashlib
@@ -16,7 +17,7 @@ from paxos._multi.records import Checkpoint, Pairs, Record
 from paxos.events import Line, logged_value
 from paxos.protocol import AcceptorRecord, Ignore, NodeId, RoundRecord, node_name
 
-# One batch appears in about ten events, and a long one is hashed.
+# Cached, because one batch appears in about ten events, and logging a long batch means hashing it.
 _logged_batch: Final = lru_cache(maxsize=16)(logged_value)
 
 
@@ -59,7 +60,7 @@ def input_event(
 
 
 def effect_event(effect: effects.Effect, cause: str | None = None) -> Line | None:
-    """Return the event of an effect. ``cause`` is that of the step's input."""
+    """Return the event of an effect. ``cause`` is the value passed to :func:`input_event`."""
     match effect:
         case effects.Send(to, message):
             event = f"multi_{messages.KINDS[type(message)]}_sent"
@@ -97,7 +98,7 @@ def _slot_event(
     if isinstance(note, effects.Applied):
         return {"event": "slot_applied", **line}
     if isinstance(note, effects.Opened):
-        # The only event with the commands in full. The checker's model of the store needs them.
+        # Only this event has the commands in full. The checker's model of the store needs them.
         commands = [command.fields() for command in decode_batch(note.value)]
         line |= {"ballot": str(note.ballot), "origin": str(note.origin), "commands": commands}
         return {"event": "slot_opened", **line}

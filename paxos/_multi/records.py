@@ -33,13 +33,14 @@ class Checkpoint:
 
 
 Record = AcceptorRecord | RoundRecord | Checkpoint
-"""The first two are those of single-decree Paxos, with the slot as their instance."""
+"""The first two record types come from single-decree Paxos; their ``instance`` holds the slot."""
 
 
 def recover(checkpoint: Checkpoint | None, slots: Mapping[int, Stored]) -> Checkpoint:
     """Merge a disk's last checkpoint with the records that follow it.
 
-    A promise is written with one slot but holds for all, so the highest one counts.
+    A promise is stored in the record of one slot but holds for all slots, so the highest promise in
+    any record counts.
     """
     start = checkpoint or Checkpoint()
     accepted = dict(start.accepted)

@@ -26,7 +26,7 @@ from paxos._multi.records import Checkpoint
 from paxos.protocol import Ballot, NodeId, Proposal
 
 MAX_UNAPPLIED_VOTE_COUNT: Final = 1024
-"""A node that is behind the leader keeps at most this many votes. Only applying frees them."""
+"""The most votes that a lagging node keeps. A vote is freed only when its slot is applied."""
 
 
 class Replica:
@@ -127,15 +127,16 @@ class Replica:
     def is_closed(self, slot: int) -> bool:
         """Return whether this node has applied a slot, and so no longer votes in it.
 
-        It sends the chosen value instead. Because of this rule a node may forget its old votes,
-        which keeps the disk small and a Promise short.
+        The node replies with the chosen value instead. Because of this rule a node may forget its
+        old votes, which keeps the disk small and a Promise short.
         """
         return slot <= self.learner.applied
 
     def restart_outdated_election(self) -> None:
         """Start a new ballot if this candidate has since applied the first slot of its Prepare.
 
-        Otherwise it could propose a new value in that slot, along with a Commit that covers it.
+        Otherwise the candidate could propose a new value in that slot, which is already decided,
+        and its Commit would then wrongly declare the new value chosen.
         """
         election = self.leader.election
         if election is None or election.first > self.learner.applied:
@@ -184,7 +185,8 @@ class Replica:
             self.context.ignore("this node has already applied these slots")
         if has_advanced and self.leader.election is not None and self.clients.waiting:
             # The log is growing, so there is a leader, perhaps one that this node cannot reach.
-            # Each new Prepare would be outdated again, so let the sender pass the commands on.
+            # A new Prepare would again be for a slot that is already decided, so ask the sender to
+            # relay the commands to that leader instead.
             self.clients.take_detour(self.clients.waiting.values(), [source])
 
     def on_snapshot(self, source: NodeId, message: Snapshot) -> None:
@@ -192,8 +194,9 @@ class Replica:
         if not self.learner.is_ahead(message):
             self.context.ignore("this node has already applied these slots")
             return
-        # A follower does not resubmit its commands here, but waits for its timer. Otherwise their
-        # new slots could make it need the next snapshot, and so on without end.
+        # A follower does not resubmit its commands here, but waits for its timer. Otherwise the
+        # commands would fill new slots, the follower could fall behind again and need another
+        # snapshot, and this cycle might never end.
         if self.leader.ballot is not None:
             # A leader cannot tell whether the skipped slots hold the values that it proposed.
             self.clients.resign("it fell behind and installed a snapshot")
@@ -214,7 +217,7 @@ class Replica:
         self._apply(value)
 
     def _apply_chosen_slots(self) -> None:
-        """Apply the leader's chosen slots. Any message may have filled the gap before them."""
+        """Apply the leader's chosen slots. Any message may have decided the slot before them."""
         while (value := self.leader.chosen_value(self.learner.applied + 1)) is not None:
             self._apply(value)
 
@@ -230,7 +233,7 @@ class Replica:
             self._write_checkpoint()
 
     def start_next_epoch(self) -> None:
-        """Move to the next epoch. Other disks vote there, so it needs a new phase 1."""
+        """Move to the next epoch. The set of voting disks has changed, so phase 1 runs again."""
         was_leader = self.leader.leads
         self.clients.resign("the epoch ended")
         self.learner.skip_to_next_epoch()

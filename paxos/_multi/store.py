@@ -11,7 +11,10 @@ from paxos._multi.commands import WRITES, Command, Entry, Result, Status, byte_c
 from paxos._multi.records import ORIGINAL_DISK
 
 MAX_STORE_BYTES: Final = 8 * 1024 * 1024
-"""The total size of keys and values. Sessions have their own limit, so they never block a write."""
+"""The limit on the total size of keys and values.
+
+Sessions have a separate limit, so they never use up the space that a write needs.
+"""
 ENTRY_OVERHEAD_BYTES: Final = 100
 MAX_CLIENT_SESSION_COUNT: Final = 4096
 
@@ -66,14 +69,16 @@ class Store:
     def earlier_result(self, command: Command) -> Result | None:
         """Return the reply to a write that must not run (again), or ``None`` if it may.
 
-        Clients, nodes and the network all repeat commands, so one can be chosen in several slots.
-        A session has one write in progress at a time, so its last number identifies all repeats.
+        Clients, nodes and the network all repeat commands, so one command can be chosen in several
+        slots. A session has one write in progress at a time, so a write is new only if its number
+        is above the session's last number.
         """
         number, result = self.sessions.get(command.session, (-1, None))
         if command.number == number:
             return result
         lender = lender_of(command.session)
-        # A replaced disk's sessions are deleted, so a repeat of its write would look new.
+        # A replaced disk's sessions are deleted, so a repeat of one of its writes would look new.
+        # All writes in those sessions are therefore refused.
         if command.number < number or (lender and self.voting_disk(lender[0]) != lender[1]):
             return Result(Status.SUPERSEDED, self.revision)
         return None
@@ -120,10 +125,11 @@ class Store:
         """Give a node's vote to a new disk, which ends the epoch.
 
         The command names its epoch. Otherwise a delayed ``admit`` from an abandoned attempt could
-        undo a later replacement. This also makes a repeat harmless, so it needs no session.
+        undo a later replacement. The epoch also makes a repeated ``admit`` harmless, so the store
+        keeps no session for it.
 
-        The caller must not admit a disk again after it was replaced. Its sessions are gone, so a
-        delayed repeat of one of its writes would run a second time.
+        The caller must not admit a disk again after it was replaced. That disk's sessions are gone,
+        so a delayed repeat of one of its writes would run a second time.
         """
         node, disk = command.key, str(command.value)
         if self.is_current(command) and disk not in (ORIGINAL_DISK, self.voting_disk(node)):
