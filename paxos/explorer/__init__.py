@@ -44,12 +44,13 @@ def explore(
         accused: the protocol under test; the correct one by default.
         engine: ``plain`` or ``arrays``; by default ``arrays`` if numpy can be loaded.
         until: stop at the first level at which one of these properties is violated or reached.
-        limit: stop after more than this number of states.
+        limit: stop once the number of states visited exceeds this limit.
         watch: called periodically; the search stops when it returns false.
 
     Raises:
         ModelError: the engine is unavailable, or the model is too large for it.
-        NotReducible: the model drops dead messages, and one of them had an effect.
+        NotReducible: the model drops *dead* messages (see ``reduced``), and one of them had an
+            effect.
     """
     return search(model, accused, engine).run(until, limit, watch)
 

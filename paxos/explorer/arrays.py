@@ -1,10 +1,11 @@
 """The numpy engine, which expands a level by gathering, adding, sorting and comparing arrays.
 
 A state is one 64-bit word: the number of each node's *part* (its local state and sent messages;
-see ``tables``), then the ballots, crashes and disk faults used. The encoding is exact, because
-nothing is hashed, and it is sortable. A transition (a table row) is a number to add to the word.
-A level therefore costs a few array passes, however many states it has, and the protocol core is
-no longer called once the tables are full.
+see ``tables``), then the ballots, crashes and disk faults used. Nothing is hashed, so two different
+states never get the same word, and words can be sorted. A transition (a table row) is a number to
+add to the word, so numpy can apply transitions to many states at once. A level of the breadth-first
+search therefore costs a few array passes, however many states it has, and the protocol core is no
+longer called once the tables are full.
 
 Each level is kept sorted, at 8 bytes a state, so traces need no parent pointers
 (:meth:`ArraySearch.trace` searches backwards). To detect new states, all states seen are also
@@ -24,7 +25,8 @@ from paxos.explorer.tables import ALL, PRICES, RULES, Tables, rules_of
 
 _U64: Final = np.uint64
 _ONE: Final = _U64(1)
-# The low bits of an availability mask are the budget: bit c is set if cost c is affordable.
+# An *availability mask* says which transitions a node can take in a state. Its low bits describe
+# the remaining budget: bit c is set if cost c is affordable. Each higher bit stands for a message.
 _RESERVED: Final = 8
 _CHUNK: Final = 1 << 16
 _EVERY_BIT: Final = _U64(0xFFFF_FFFF_FFFF_FFFF)
@@ -255,7 +257,7 @@ class ArrayTables:
         for place, (bound, width, shift) in enumerate(
             zip(self.bounds, self.counters, self.layout.counter_shifts, strict=True)
         ):
-            # The costs that do not use this counter.
+            # ``without`` has a bit for each cost that does not use this counter.
             without = sum(1 << cost for cost in range(_RESERVED) if not cost >> place & 1)
             if bound == 0:
                 payable &= _U64(without)
@@ -402,7 +404,7 @@ class ArraySearch(Search):
             following = list(self._arrays.successors(piece))
             if self._arrays.is_too_narrow:
                 # The tables have outgrown the layout. Re-encode all states and repeat this chunk,
-                # whose rows are now known.
+                # whose table rows are now filled in.
                 everything = [*self._levels, *self._seen.runs, *pieces]
                 moved = self._arrays.widen(everything)
                 levels, runs = len(self._levels), len(self._seen.runs)
@@ -478,7 +480,8 @@ class Judged:
     def __init__(self, tables: Tables, arrays: ArrayTables) -> None:
         self._tables = tables
         self._arrays = arrays
-        # Fact numbers are below this base, so a combination is encoded as its digits.
+        # A combination is encoded as one integer in this base, with one digit per node. Each digit
+        # is the number of that node's ``Facts``, so the base must exceed all such numbers.
         self._base = 4
         self._met = np.zeros(0, np.int64)
         self._reported: set[str] = set()

@@ -1,22 +1,26 @@
 """Search for the values that the correct protocol can still choose from a given state.
 
-The node model (``tables``) grows with everything that a node can do, so five nodes with two
-ballots are too large for it. This search calls the real acceptors and proposers, but omits what
-has no influence on the value that the *correct* protocol chooses:
+The node model (``tables``) includes everything that a node can do, which gives too many states for
+five nodes and two ballots. This search calls the real acceptors and proposers, but omits what has
+no influence on the value that the *correct* protocol chooses:
 
-1. *No learning.* Learning stops a proposer and changes no acceptor, so it only removes behaviour.
-2. *No Nacks.* A Nack only says how high the next ballot must be. Here a ballot may start above
-   any ballot that may have been promised, whether or not its proposer knows about that one.
-3. *Promises arrive at once.* A Promise that arrives later could as well have been sent later. A
-   Promise that never arrives only restricts its acceptor, so it makes no further value choosable.
-4. *Acceptors are interchangeable.* A quorum is a count of acceptors, so a state stores them
-   sorted, and states that differ by a permutation are the same.
+1. *No learning.* Learning only stops a proposer and changes no acceptor, so a search without
+   learning misses no value.
+2. *No Nacks.* A Nack only says how high the next ballot must be. In this search, a proposer may
+   start above any ballot that an acceptor may have promised, even if no Nack has reported that
+   ballot.
+3. *Promises arrive at once.* A delayed Promise is treated as a Promise that was sent later. A lost
+   Promise is left out: its only effect is that its acceptor rejects more requests, which cannot
+   help any value to be chosen.
+4. *Acceptors are interchangeable.* A quorum depends on how many acceptors reply, not on which ones.
+   So a state stores the acceptors sorted, and two states that differ only in the order of the
+   acceptors are the same.
 5. *Obsolete data is dropped*: requests that would be rejected, Promises for a ballot that is past
    phase 1, and acceptances of proposals that can no longer be chosen.
 
-Each abstraction allows at least what real nodes can do, so a value that cannot be chosen here
-cannot be chosen at all. None of them is valid for every broken protocol, so those use the node
-model. A test compares the two searches.
+Each abstraction allows at least what real nodes can do, so a value that cannot be chosen in this
+search cannot be chosen by real nodes either. The abstractions may be wrong for a broken protocol,
+so broken protocols are checked with the node model. A test compares the two searches.
 """
 
 from collections.abc import Callable, Iterator, Sequence
@@ -39,7 +43,8 @@ class AcceptorStart:
     """An acceptor at the start of the search.
 
     Attributes:
-        node: its node ID, used only to match Promises that were received before the search.
+        node: its node ID, used only to find this acceptor's Promises among those that the proposers
+            received before the search.
         acceptor: its state, taken from its disk if it is down.
         accepted: every (ballot, value) pair that it ever accepted, including overwritten ones.
         requests: Prepares and Accepts that may still reach it.
@@ -96,13 +101,15 @@ class _Column(NamedTuple):
     """An acceptor within a state, encoded as small integers.
 
     Attributes:
-        kept: the index of its :class:`Acceptor`, or -1 minus that index if its disk is lost.
-        history: bit set of the pairs that it has accepted and that may still be chosen.
+        kept: the index ``i`` of its :class:`Acceptor` state, or ``-1 - i`` if its disk is lost.
+        history: bit set of the (ballot, value) pairs that it has accepted and that may still be
+            chosen.
         accepts: bit set of the Accepts that were sent to it before the search.
         prepares: bit set of the proposers whose Prepare from before the search may still arrive.
-        late: for each proposer, the reports in earlier Promises that may still arrive.
-        heard: for each proposer, this acceptor's report that the proposer counts for its current
-            ballot; -1 for none.
+        late: for each proposer, the reports in this acceptor's Promises that were sent before the
+            search and may still arrive. A *report* is the accepted proposal in a Promise.
+        heard: for each proposer, the report that it has received from this acceptor for its current
+            ballot; -1 if it has received none.
     """
 
     kept: int
@@ -113,7 +120,11 @@ class _Column(NamedTuple):
     heard: tuple[int, ...]
 
     def heard_as(self, position: int, report: int) -> "_Column":
-        """Return a copy in which a proposer counts this report and no old message is in flight."""
+        """Return a copy in which the proposer at ``position`` has received ``report``.
+
+        The copy drops that proposer's Prepare and this acceptor's Promises to it, if any of them
+        are still in flight from before the search.
+        """
         return self._replace(
             prepares=self.prepares & ~(1 << position),
             late=_changed(self.late, position, ()),
@@ -152,7 +163,7 @@ def find_choices(
 
     Args:
         proposers: the proposers that may start a ballot or have one in progress. The caller must
-            omit those that have learned.
+            omit the proposers of nodes that have learned the chosen value.
     """
     search = _Search(acceptors, proposers, bounds)
     try:
@@ -163,7 +174,7 @@ def find_choices(
 
 
 class _Search:
-    """The search. It calls each handler once per input and caches the result by number."""
+    """The search. It numbers all objects, and caches each handler's result by those numbers."""
 
     def __init__(
         self,
@@ -179,11 +190,13 @@ class _Search:
         self._pairs: Interned[protocol.Proposal] = Interned()
         self._values: Interned[str] = Interned()
         self._columns: Interned[_Column] = Interned()
-        # For each acceptor, the pairs that it would newly accept; for each pair, its value's bit.
+        # ``_takes`` holds, for each acceptor state, the pairs that it would accept and does not
+        # hold yet. ``_value_bits`` holds, for each pair, the bit that stands for the pair's value.
         self._takes: list[int] = []
         self._value_bits: list[int] = []
         self._ids = tuple(proposer.config.node_id for proposer in proposers)
-        # Ballots from before the search reach only their actual recipients; new ones reach all.
+        # A request that was sent before the search can reach only the acceptors that it is still in
+        # flight to. A request of a new ballot can reach every acceptor.
         self._old = tuple(proposer.ballot for proposer in proposers)
         self._old_rounds = {0, *(ballot.round for ballot in self._old)} | {
             request.ballot.round for start in acceptors for request in start.requests
@@ -287,8 +300,8 @@ class _Search:
     ) -> _State:
         """Return the canonical form of a state, without data that no longer matters.
 
-        If no acceptor can newly accept a pair, it is either chosen already or never will be. In
-        both cases it does not matter which acceptors accepted it.
+        If no further acceptor can accept a pair, that pair is either chosen already or never will
+        be. In both cases the state need not record which acceptors accepted the pair.
         """
         known, takes = self._columns.items, self._takes
         living = met = 0
@@ -315,11 +328,11 @@ class _Search:
         return _State(tuple(sorted(columns)), proposers, pushed & living, chosen, ballots, crashes)
 
     def _find_with_history(self, number: int, history: int) -> int:
-        """Return the column with its history reduced to the pairs that still count."""
+        """Return the column with its history reduced to the pairs that may still be chosen."""
         return self._columns.number(self._columns.items[number]._replace(history=history))
 
     def _find_acting(self, proposers: tuple[int, ...], may_begin: bool) -> tuple[int, ...]:
-        """Replace proposers that can no longer act with -1. Valid only when no crash is left."""
+        """Replace each proposer that can no longer act with -1, once all crashes are used up."""
         beginners = self._bounds.beginners if may_begin else ()
         known, preparing = self._proposers.items, protocol.Phase.PREPARING
         return tuple(
@@ -333,7 +346,7 @@ class _Search:
         columns, proposers, pushed, chosen, ballots, crashes = state
         before = -1
         for place, number in enumerate(columns):
-            # The columns are sorted, so an equal acceptor has just been expanded.
+            # The columns are sorted, so equal columns are adjacent. Expand only the first of them.
             if number == before:
                 continue
             before = number
@@ -373,7 +386,7 @@ class _Search:
         )
 
     def _promised(self, number: int, ballot: protocol.Ballot) -> Iterator[tuple[int, int]]:
-        """Yield the acceptor's state after promising and its report, or nothing if it rejects."""
+        """Yield (next acceptor state, report) if the acceptor promises; otherwise yield nothing."""
         acceptor = self._acceptors.items[number]
         request = protocol.Prepare(acceptor.instance, ballot)
         after, effects = acceptor.on_prepare(ballot.node_id, request)
@@ -395,7 +408,7 @@ class _Search:
         return self._reset(state._replace(pushed=state.pushed | 1 << bit), position, after)
 
     def _find_pushes(self, number: int, reports: Sequence[int]) -> tuple[int, int] | None:
-        """Return the proposer after a quorum sent these reports, and the pair in its Accept."""
+        """Give a quorum's reports to a proposer; return its next state and the pair it proposes."""
         proposer = self._proposers.items[number]
         *first, last = [
             protocol.Report(node, self._reports.items[report])
@@ -438,8 +451,9 @@ class _Search:
     def _floors(self, state: _State) -> list[int]:
         """Return the rounds that a Nack could require a new ballot to exceed.
 
-        A Nack may still report a promise that has since been superseded, so every ballot that was
-        started or sent counts.
+        A Nack in flight may report a promise that its acceptor has since replaced with a higher
+        one. The result therefore includes the round of every ballot that was started or sent, not
+        only the current promises.
         """
         kept = [self._columns.items[number].kept for number in state.columns]
         rounds = {self._acceptors.items[number].promised.round for number in kept if number >= 0}
@@ -468,7 +482,7 @@ def _accepted(acceptor: protocol.Acceptor, pair: protocol.Proposal) -> protocol.
 
 
 def _begun(proposer: protocol.Proposer, values: Sequence[str]) -> Iterator[protocol.Proposer]:
-    """Yield the proposer after starting a ballot, for its waiting clients or for a new one."""
+    """Yield the proposer after starting a ballot, for a waiting client or for a new client."""
     if proposer.wishes and proposer.phase is not protocol.Phase.IDLE:
         wishes = [proposer.wishes]
     else:
@@ -476,7 +490,7 @@ def _begun(proposer: protocol.Proposer, values: Sequence[str]) -> Iterator[proto
     for wished in wishes:
         begun, _ = replace(proposer, wishes=wished, attempt=0).begin()
         if begun.phase is protocol.Phase.PREPARING and begun.ballot != proposer.ballot:
-            # ``highest`` is reset, because each new ballot gets its own floor.
+            # ``highest`` is reset, because ``_floors`` supplies it again for each new ballot.
             yield _at_start(begun)
 
 

@@ -2,7 +2,7 @@
 
 The caller passes each node as a :class:`~paxos.explorer.tables.Start`, and the bounds count only
 what happens after that. Besides the usual properties, the search records which values can be
-chosen: several before a value is chosen, and only that value afterwards.
+chosen. Several values may be possible at first, but once a value is chosen, no other value may be.
 """
 
 from collections.abc import Sequence

@@ -1,8 +1,8 @@
 """Narrow search with many ballots: all orders in which requests reach the last node.
 
 The other nodes take each ballot through phase 1 in one fixed order. This finds an acceptor that
-accepts ballot 2, then accepts ballot 1 and forgets 2. That bug shows only in its Promise for a
-third ballot, and a full search with three ballots does not get that deep.
+accepts ballot 2, then accepts ballot 1 and forgets ballot 2. That bug shows only in the acceptor's
+Promise for a third ballot, and a full search with three ballots does not get that deep.
 """
 
 from collections.abc import Iterator
@@ -13,7 +13,7 @@ from paxos.protocol import Prepare, Promise
 
 
 class LatecomerSearch(PlainSearch):
-    """The search. It requires ``Model.whole_steps``, and a quorum without the last node."""
+    """The search. It needs ``Model.whole_steps``, and all nodes but the last must be a quorum."""
 
     def rows(self, state: State) -> Iterator[tuple[int, Row, State]]:
         """Yield every transition of the last node, and the single next step of the others."""

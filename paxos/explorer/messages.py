@@ -24,9 +24,10 @@ Phase2a   ``Proposer.on_promise`` with any Promises in any order, if it sends an
 Phase2b   ``Acceptor.on_accept``, if it accepts, including a repeated acceptance.
 
 A broken variant's roles can replace the correct ones. An acceptor may then also restart, if
-:attr:`Roles.recover` changes its state, and if that function forgets the round, the proposer
-reuses a ballot. Neither adds states to the correct protocol. The model has no timers and no disk,
-so it does not check R6. The rules are checked on messages alone.
+:attr:`Roles.recover` changes its state. If that function forgets the proposer's round, the proposer
+may also reuse a ballot. Neither can happen with the correct roles, so their state counts are
+unaffected. The model has no timers and no disk, so it does not check R6. The rules are checked on
+messages alone.
 
 A state is an integer: the number of each acceptor's interned state, then one bit per message.
 """
@@ -143,7 +144,7 @@ def explore_messages(
 
 @dataclass(frozen=True, slots=True)
 class _Edge:
-    """A transition of one acceptor or ballot, shared by all states with the same key.
+    """A transition of one acceptor or ballot, shared by states that agree on the bits it reads.
 
     Attributes:
         change: the bits to flip in the acceptors' part of the state.
@@ -168,7 +169,7 @@ class _Attempt:
         starts: the states just after starting the ballot, one for each value.
         prepare: the bit of its Prepare; 0 for none.
         ways: the next state for each (state, message) that changes anything.
-        heeded: bit set of the messages that change anything.
+        heeded: bit set of the messages that change at least one of the proposer's states.
     """
 
     nodes: Interned[tuple[protocol.Proposer, frozenset[str]]] = field(default_factory=Interned)
@@ -200,7 +201,8 @@ class _Model:
         self._requests = 0
         self._replies = dict.fromkeys(self.members, 0)
         self._acceptances = 0
-        # For each acceptor: the mask of its state, and its transitions by the bits they depend on.
+        # For each acceptor: the mask of its state, and a cache of its transitions. The cache key
+        # consists of the state bits that the transitions depend on.
         self._acceptor_steps: list[tuple[NodeId, int, dict[int, tuple[_Edge, ...]]]] = [
             (member, ((1 << _MEMORY_BITS) - 1) << self._shift(member), {})
             for member in self.members
@@ -416,9 +418,10 @@ class _Model:
         )
 
     def _learned(self, bits: int) -> frozenset[str]:
-        """Return what a learner can learn from any subset of these, each delivered once or twice.
+        """Return the values that a learner can learn from any subset of these Accepted messages.
 
-        Each subset is delivered in only one order, because a learner only counts.
+        Each message is delivered twice, to test duplicates. Each subset is delivered in only one
+        order, because a learner only counts the messages.
         """
         learner: protocol.Learner = self.roles.learner(self._config)
         learned: frozenset[str] = frozenset()

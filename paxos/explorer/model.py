@@ -26,11 +26,11 @@ class Model:
         crashes: the total number of kills and power losses.
         disk_faults: the total number of disk faults.
         whole_steps: whether an input and all its effects form one transition. A crash can still
-            interrupt the effects anywhere, so this reduction keeps the network and the disks of
-            every state between two steps.
+            interrupt the effects anywhere, so this reduction still reaches every combination of
+            network and disk contents that can occur between two steps.
         reduced: whether to drop messages that can no longer have an effect (a second reduction,
             see the module ``reduced``). Requires ``whole_steps``.
-        name: the display name; empty for a model that was given by its bounds.
+        name: the display name; empty for a model that is defined only by its bounds.
         recovered: how many nodes, starting with n1, may lose their disk and return as non-voting
             nodes. Each recovery uses one crash and one disk fault.
     """
@@ -101,7 +101,7 @@ class Model:
 
     @property
     def sometimes(self) -> tuple[str, ...]:
-        """Return the properties that some state must reach, or else the check is vacuous."""
+        """Return the properties that must hold in some state, or else the check proves nothing."""
         duel = ("duel",) if self.proposing > 1 and self.ballots > 1 else ()
         return ("chosen", "learned", *duel, *(("recovered",) if self.recovered else ()))
 
@@ -135,10 +135,11 @@ class Accused:
     checker does not import variants.
 
     Attributes:
-        only_promises_bind: require only what "Paxos Made Simple" requires of an acceptor. It may
-            then answer ballots below one that it accepted, and a Promise need only report
-            proposals below its own ballot. It may also repeat an Accepted after a higher promise,
-            and a proposer may use a report that it remembers from an earlier ballot.
+        only_promises_bind: require only what "Paxos Made Simple" requires of an acceptor. The
+            acceptor may then answer a ballot that is lower than a ballot it has accepted, and a
+            Promise need only report proposals below the Promise's ballot. The acceptor may also
+            repeat an Accepted after a higher promise, and a proposer may use a report that it
+            remembers from an earlier ballot.
     """
 
     roles: Roles = ROLES

@@ -11,7 +11,7 @@ The model omits the following, because no message or record depends on them:
 - correct replies to clients;
 - ``Status`` and ``Learned``, which only start or stop retransmission of ``Learn`` (any message in
   the set can already be delivered repeatedly);
-- the fields that only these use.
+- the state fields that only the items above use.
 """
 
 from collections.abc import Callable, Hashable, Iterable
@@ -34,8 +34,8 @@ class DiskState:
     Attributes:
         durable: what survives a power loss.
         cached: what survives a kill, which includes writes that are not yet synced.
-        older: the state that a storage would fall back to if it silently skipped a corrupt record;
-            kept only for variants that do so.
+        older: the state that remains if start-up silently skips a corrupt last record. It is kept
+            only for the broken variants that skip such a record.
         votes: false if this disk replaces a lost one.
     """
 
@@ -52,15 +52,16 @@ class Ghost:
     A *pair* is a ballot with a value.
 
     Attributes:
-        accepted: pairs that were once durable here and are no longer on the disk. Pairs that were
-            sent in an ``Accepted`` are omitted, because the network records them (see ``tables``).
+        accepted: pairs that were once durable on this node and are no longer on the disk. Pairs
+            that were sent in an ``Accepted`` are omitted, because the network records them (see
+            ``tables``).
         kept: the last durable state, if a disk fault or a broken storage has since lost it;
-            ``None`` if the disk still holds it.
+            ``None`` if nothing was lost.
         unheeded: Promises for the current ballot that arrived but that the proposer does not count.
         unheard: Promises that the proposer counts but that never arrived for this ballot.
         told_chosen: pairs reported to clients as chosen, except those that the node has learned.
-        told_failed: pairs that the node was free to propose, proposed for a client, and then
-            reported as failed.
+        told_failed: pairs that the node proposed with a client's value (not a value from a
+            Promise), and then reported to that client as failed.
     """
 
     accepted: frozenset[Pair] = frozenset()
@@ -195,7 +196,7 @@ def start_ballot(local: Local, value: str | None) -> Local | None:
 
 
 def give_up(local: Local) -> Local | None:
-    """Time out a client's request while its value is in phase 2.
+    """Time out a client's request after an Accept for its value was sent.
 
     Returns:
         ``None`` if there is no such client or the reply is not ``failed``, because then nothing
@@ -245,7 +246,7 @@ def persist(local: Local, accused: Accused, *, fails: bool = False) -> Local:
     # A sync also flushes earlier unsynced writes.
     durable = replace(disk.durable, learned=disk.cached.learned).with_record(effect.record)
     older = disk.durable if disk.older is not None else None
-    # The new record replaces any lost state as what the node must recover from now on.
+    # From now on, a restart must recover the new record, so any lost state no longer matters.
     ghost = replace(local.ghost, kept=None)
     after = replace(
         local, pending=rest, disk=DiskState(durable, cached, older, disk.votes), ghost=ghost
@@ -254,7 +255,7 @@ def persist(local: Local, accused: Accused, *, fails: bool = False) -> Local:
 
 
 def sent(local: Local) -> Local:
-    """Send the next effect."""
+    """Remove the next effect, a ``Send``, from the pending effects."""
     assert isinstance(local.pending[0], protocol.Send), f"{local.pending[0]} is no message"
     pending = local.pending[1:]
     return _without_idle_ghost(Local(local.memory, pending, local.disk, local.ghost, local.refused))
@@ -339,7 +340,8 @@ def lose_disk(local: Local, accused: Accused) -> Local:
 def recover(local: Local) -> Local:
     """Replace the disk of a node that is down, which makes it a non-voting node.
 
-    Its earlier acceptances still count towards a choice, but it need not remember them.
+    Its earlier acceptances still count towards a choice, but the node is no longer required to
+    remember them.
     """
     lost = _lose(local, protocol.Stored())
     return replace(lost, disk=replace(lost.disk, votes=False), ghost=replace(lost.ghost, kept=None))

@@ -2,8 +2,8 @@
 
 A message is *dead* if delivering it, now or later, changes nothing that matters. Examples are a
 Promise whose proposer is past phase 1, an Accepted for a learner that has learned, and a Prepare
-for an abandoned ballot to an acceptor that has promised at least that ballot. A state behaves the
-same with and without its dead messages, so the search treats the two as one.
+whose ballot is abandoned and whose recipient has already promised that ballot or a higher one. A
+state behaves the same with and without its dead messages, so the search treats the two as one.
 
 This argument may be false for a broken protocol (such a reduction once hid a planted bug in a
 study). The search therefore tests it as it runs, and raises :class:`NotReducible` if a test fails:
@@ -12,8 +12,8 @@ study). The search therefore tests it as it runs, and raises :class:`NotReducibl
    only with dead messages.
 2. No step of a node may make a dead message live again.
 
-The state counts of a reduced search are never reported as those of the full model. It uses the
-plain engine, because few states remain.
+The state counts of a reduced search are never reported as those of the full model. The reduced
+search uses the plain engine, because few states remain.
 """
 
 from collections import defaultdict
@@ -69,7 +69,8 @@ class ReducedSearch(PlainSearch):
         for position, row, after in super().rows(state):
             self._test_step(position, state[position], row.target)
             bare = self.without_dead(after)
-            # Sending a message that is dead at once changes no state, but may violate a rule.
+            # A message may be dead as soon as it is sent. Sending it then changes no state, but may
+            # still violate a rule.
             if bare != state or row.broken:
                 yield position, row, bare
 
@@ -152,8 +153,8 @@ class ReducedSearch(PlainSearch):
         """Deliver a supposedly dead message to the real object, and check that it is harmless.
 
         The node must not change. It may repeat an Accepted that it has already sent. It may also
-        send a reply about a request's own ballot, because a request is dropped only once its
-        proposer has finished that ballot.
+        answer a Prepare or an Accept with a Promise or a Nack for the same ballot. Such a reply is
+        dead too, because a request is dropped only once its proposer has finished that ballot.
         """
         if local.memory is None:
             return
@@ -196,10 +197,10 @@ class ReducedSearch(PlainSearch):
 def _is_done_with(
     local: Local, envelope: Envelope, sent_accepted: frozenset[Pair], *, crashes: bool
 ) -> bool:
-    """Return whether the recipient's state stays the same, whenever the message arrives.
+    """Return whether the message leaves its recipient unchanged, no matter when it arrives.
 
     Args:
-        sent_accepted: the pairs that it has sent in an Accepted.
+        sent_accepted: the pairs that the recipient has sent in an Accepted.
         crashes: whether nodes can crash in this model.
     """
     source, message = envelope.source, envelope.message

@@ -18,8 +18,8 @@ from paxos.explorer.node import Local, Pair, heard, pairs_of
 ALWAYS: Final = ("R1", "R2", "R3", "R4", "R5", "R6", "R7", "agreement", "validity")
 """The safety properties, which must hold in every state, in display order.
 
-The list is separate from the rulebook because a search must not report that a rule holds unless
-this module checks it.
+The list is not derived from ``RULEBOOK``, because a search must not report that a rule holds unless
+this module checks that rule.
 """
 TITLES: Final = {
     **{name: RULEBOOK[name].title for name in ALWAYS},
@@ -40,7 +40,7 @@ _NEEDS_A_VOTE: Final[dict[type, str]] = {
 
 _Premise = tuple[protocol.Ballot, protocol.Ballot, str]
 """The condition that justifies an Accept: ``(least, ballot, value)`` holds if some node proposed
-``value`` at ``least`` or higher, and below ``ballot``."""
+``value`` at a ballot b with ``least <= b < ballot``."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,9 +50,11 @@ class Outbox:
     The private fields stay empty unless ``only_promises_bind`` is set.
 
     Attributes:
-        _reported: the pairs that it reported in its first Promise above their ballot.
+        _reported: the pairs that the node reported in a Promise before it had promised any ballot
+            above the pair's own.
         _proposed: the same as ``accepts``.
-        _premises: one for each Accept whose value the Promises of its ballot do not justify.
+        _premises: one ``_Premise`` for each Accept whose value the Promises of its ballot do not
+            justify.
     """
 
     replied: protocol.Ballot = protocol.Ballot.ZERO
@@ -206,10 +208,11 @@ def _broken_by_first_accept(local: Local, value: str, members: int) -> list[str]
 def _premise_of(
     local: Local, outbox: Outbox, message: protocol.Message, members: int
 ) -> _Premise | None:
-    """Return the premise of a first Accept that has a quorum, but not the value it dictates.
+    """Return the condition that would justify a ballot's first Accept, if it needs one.
 
-    A user's proposer may remember the value from an earlier ballot. Whether the value was
-    proposed there depends on other nodes, so :func:`judge` decides.
+    An Accept needs such a condition if a quorum has promised but those Promises do not justify its
+    value. A user's proposer may remember the value from an earlier ballot. Whether the value was
+    proposed at an earlier ballot depends on other nodes, so :func:`judge` decides.
     """
     if not isinstance(message, protocol.Accept) or message.ballot in dict(outbox.accepts):
         return None
@@ -236,7 +239,8 @@ class Facts:
         learned: the pairs that it has learned, in memory or on disk.
         refused: whether its current ballot has received a Nack.
         told_chosen: pairs that it reported to clients as chosen without having learned them.
-        told_failed: pairs that it proposed only for a client and then reported as failed.
+        told_failed: pairs that it proposed with a client's value (not a value from a Promise), and
+            then reported to that client as failed.
         votes: false once it has been recovered as a non-voting node.
         _proposed, _premises: see :class:`Outbox`.
     """

@@ -59,7 +59,8 @@ class Turn:
     """A move together with its effects at the node.
 
     Attributes:
-        action: the input. It includes all its effects, except those that ``action.after`` cut off.
+        action: the input. The turn includes all effects of the input, unless ``action.after`` names
+            a fault that interrupts them.
         pending: the effects of the step.
     """
 
@@ -173,9 +174,10 @@ def steps(
         starts: the initial nodes in order; new nodes by default.
         received: the messages that were delivered before the trace.
         wish: the prefix for the names of client requests.
-        copies: whether to express a node that starts with a copied promise as a disk loss and a
-            start. A real node copies the highest promise of its peers, which may differ from the
-            model's, so only running the steps shows whether the rule is violated there too.
+        copies: whether to allow the move ``copy``, in which a node starts with a peer's promise.
+            The move becomes two steps: a disk loss and a start. A real node copies the highest
+            promise of its peers, which may differ from the promise copied in the model, so only
+            running the steps shows whether real nodes violate the rule too.
 
     Raises:
         NotPlayable: a move cannot be expressed as a scenario step.
@@ -289,8 +291,8 @@ def _point(pending: Sequence[Persist | Send], done: int) -> str:
         return "before_write"
     rest, last = pending[done:], pending[done - 1]
     if isinstance(last, Persist):
-        # There is no failpoint after an unsynced record, so use the next message, which is sent
-        # but never delivered.
+        # There is no failpoint after an unsynced record, so crash after the next message instead.
+        # That message is sent but never delivered.
         if not last.sync and any(isinstance(effect, Send) for effect in rest):
             return "between_sends"
         return "after_sync" if not any(isinstance(e, Persist) for e in rest) else "between_sends"
@@ -377,7 +379,7 @@ def scenario(
 
 
 def told_by_a_log(trace: Trace, accused: Accused) -> Iterator[StepData]:
-    """Yield the extra steps that make a false sync visible in the log.
+    """Yield the extra steps that expose a false sync (one that made nothing durable) in the log.
 
     The model knows at once that a reply was not durable. A node, and therefore its log, finds out
     only when it restarts after a power loss.

@@ -9,8 +9,8 @@ A :class:`Row` is one transition of a part: the message that it needs, its cost,
 part. Rows are created when a search first combines a part with a message, so the protocol core is
 called once for each (local state, message), however many states share that pair.
 
-A transition that changes nothing gets no row. This is determined by delivering the message to the
-real object, and is never assumed.
+A transition that changes nothing gets no row. The tables never assume that a message has no effect:
+they deliver it to the real protocol object and compare the states.
 """
 
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
@@ -101,8 +101,8 @@ class Sent(NamedTuple):
 
     Attributes:
         bits: bit set of its messages that are in the network.
-        outbox: a summary of everything that it ever sent, for the rules. It follows from ``bits``
-            unless dead messages are dropped.
+        outbox: a summary of everything that it ever sent, for the rules. The summary can be derived
+            from ``bits``, unless dead messages are dropped.
     """
 
     bits: int
@@ -114,7 +114,7 @@ class Row(NamedTuple):
 
     Attributes:
         action: the number of the :class:`Action`.
-        need: the bit of the message that it receives, among those for this node; -1 for none.
+        need: the message that it receives, as an index into the node's ``arriving``; -1 for none.
         cost: the budget that it uses.
         target: the number of the node's next part.
         broken: the rules that it violates, as bits in the order of ``RULES``.
@@ -169,8 +169,8 @@ class NodeTable:
         known: for each part, the bit set of messages that its rows cover. It is ``ALL`` if no
             message can have an effect, and ``NOT_EVEN_OWN`` until the part is first filled.
         facts: for each part, the number of its :class:`Facts`.
-        outgoing: for each part and each recipient's position, the messages sent, as bits of the
-            recipient's ``arriving``.
+        outgoing: ``outgoing[part][position]`` is the bit set of the messages sent to the node at
+            ``position``. The bits are indexes into that node's ``arriving``.
         arriving: the messages to this node, in bit order.
         deliveries: the number of the action that delivers each of those messages.
         leaving: the messages from this node, in bit order.
@@ -478,9 +478,10 @@ class Tables:
         return table.leaving.number(envelope)
 
     def _settled(self, table: NodeTable, local: int, sent: int) -> tuple[int, int]:
-        """Return the part that this state settles into, and the rules violated on the way.
+        """Carry out the effects that are not steps; return the part and the rules violated.
 
-        Sending a message again changes nothing, so it does not count as a step.
+        With whole steps, no effect is a step of its own. Otherwise only a repeated ``Send`` is
+        carried out, because sending a message again changes nothing.
         """
         broken = 0
         while table.locals.items[local].pending:
