@@ -20,25 +20,27 @@ batch was written. ``crc`` is the CRC-32 of record and mark. The record kinds ar
 A Multi-Paxos disk (version 3) also has ``checkpoint`` records. Each begins a segment and
 replaces all earlier segments, which are removed once it is durable.
 
-**Why nothing is lost.** A record overwrites padding, so a sync has only the record's bytes
-to flush. Every other change replaces a file atomically: write a temporary file, sync it,
-rename it, sync the directory. That is how a new segment is created, and how each start
-rewrites the last segment without a torn record and with the new incarnation. A segment is
-sealed only after the next one exists, and the next one gets records only after the seal
-is synced. So recovery keeps a prefix of what was written that includes all synced records.
+**Why nothing is lost.** A record overwrites padding and never changes the file's length, so a sync
+has only the record's bytes to flush. Every other change replaces a file atomically: write a
+temporary file, sync it, rename it, sync the directory. That is how a new segment is created, and
+how each start rewrites the last segment to remove any torn (partly written) record and to add the
+new incarnation. A segment is sealed only after the next one exists, and the next one gets records
+only after the seal is synced. So recovery keeps a prefix of what was written that includes all
+synced records.
 
 **Why damage is not mistaken for a crash.** A crash leaves complete records, followed by
 some blocks of unsynced records, in the last non-empty segment. A line with a newline and
 no padding is complete and must verify. A line that lacks only its newline is kept if it
-verifies. A record never contains padding and a segment always ends with it, which exposes
-holes below a mark and truncated files. Record numbers expose gaps, and seals expose
-missing files. Each of these raises a :class:`StorageError` and changes nothing.
+verifies. A record never contains padding, so padding in place of a record that a mark covers is
+damage. A segment always ends with padding, which exposes truncated files. Record numbers expose
+gaps, and seals expose missing files. Each of these raises a :class:`StorageError` and changes
+nothing.
 
 **What cannot be detected.** Synced records that turn back into padding are noticed only if
 a surviving mark or a later segment shows that they were synced. So if the end of the last
 segment is blanked, any number of batches can be lost, up to all records of that segment.
-The directory then looks as it did earlier, as does one restored from an older copy, and
-the node starts without its latest promises.
+The directory then looks valid but is out of date, like a directory restored from an older copy. In
+both cases the node starts without its latest promises.
 
 **The driver's duties.** All I/O goes through :class:`Files`. A driver appends, syncs, and
 only then replies. On :class:`StorageFailed` it exits and never retries.

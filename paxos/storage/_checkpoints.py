@@ -39,8 +39,9 @@ class CheckpointRecord:
     """A checkpoint, with all that a start would otherwise read from the removed segments.
 
     Attributes:
-        segment: the name of the segment that it begins. This exposes an old checkpoint that was
-            copied to a newer name, which would otherwise replace the node's state.
+        segment: the name of the segment that begins with this checkpoint. If an old segment is
+            copied to a newer name, the mismatch exposes the copy. Otherwise the old checkpoint
+            would replace the node's state.
     """
 
     number: int
@@ -66,8 +67,9 @@ def need_removal(files: Files) -> RemovingFiles:
 def remove_segments(files: Files, names: Sequence[str]) -> None:
     """Durably remove segments that a durable checkpoint has replaced.
 
-    Without the sync they could return after a power loss. If the checkpoint's segment were then
-    lost too, they would look like a healthy disk that lacks the latest promises.
+    Without the directory sync, the removed segments could reappear after a power loss. If the
+    checkpoint's segment were then lost, the old segments would look like a healthy disk that lacks
+    the latest promises.
     """
     if names:
         removing = need_removal(files)
@@ -97,8 +99,9 @@ def encode_checkpoint(record: CheckpointRecord) -> bytes:
 def has_checkpoint(data: bytes) -> bool:
     """Return whether a segment begins with a checkpoint, intact or not.
 
-    There are two signs, so that one damaged byte still gives an error about the checkpoint.
-    A value cannot imitate them, because JSON escapes the quotes in a string.
+    Either of two byte strings identifies a checkpoint, so a checkpoint with one damaged byte is
+    still recognised and reported. A value cannot imitate these strings, because JSON escapes the
+    quotes in a string.
     """
     return any(sign in data[:_HEAD_BYTES] for sign in _SIGNS)
 
@@ -123,7 +126,7 @@ def read_checkpoint(name: str, data: bytes) -> tuple[CheckpointRecord, int]:
 
 
 def _mark(number: int) -> bytes:
-    """Return a checkpoint's mark. It replaces all earlier records, so they count as synced."""
+    """Return a checkpoint's mark. All earlier records count as synced, since it replaces them."""
     return b"%b%d" % (records._MARK, number - 1)
 
 
@@ -133,7 +136,8 @@ def _decode(line: bytes) -> CheckpointRecord:
     number, crc, body = int(start[1]), int(start[2], 16), line[start.end() : -2]
     if (found := zlib.crc32(body)) != crc:
         raise BadRecord(f"its checksum is {found:08x}, but should be {crc:08x}")
-    # The checksum covers the mark but not the number, and no earlier record confirms the number.
+    # The checksum covers the mark but not the number, and no earlier record confirms the number. So
+    # check the number against the mark, which must be one lower.
     if not body.endswith(end := b"}" + _mark(number)):
         raise BadRecord(f"its number, {number}, does not follow its mark")
     head, _, store = body[: -len(end)].partition(_STORE)

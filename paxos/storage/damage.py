@@ -11,7 +11,7 @@ from paxos.storage.files import Files
 from paxos.storage.segments import _segment_indexes, segment_name
 
 STARTS: Final = "starts"
-"""The file that records, on the replacement for a lost disk, how often the node was started.
+"""The file that records how often the node was started. Only a replacement disk has it.
 
 It models knowledge kept outside the disk. A node that starts from such a disk continues
 its incarnation numbers from that count, so event IDs are never reused. A directory with
@@ -19,7 +19,8 @@ only this file counts as empty.
 """
 
 _INCARNATION: Final = re.compile(rb',"(?:incarnation|starts)":([0-9]{1,10})\}')
-# A checkpoint's store follows its incarnation. It holds clients' keys, which can be any text.
+# A checkpoint's store follows its incarnation. The store is left out of the search for
+# incarnations, because it holds clients' keys, which can be any text.
 _STORE: Final = re.compile(rb',"store":[^\n]*')
 _PROMISED: Final = re.compile(
     rb'"record":\{"kind":"(?:acceptor","instance|checkpoint","slot)":[0-9]+,"promised":"([0-9])'

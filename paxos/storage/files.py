@@ -14,7 +14,8 @@ class Files(Protocol):
     The listing is needed to detect a lost middle segment. A reader that opened
     ``segment-000003``, ``-000004`` and so on until one was missing would silently skip
     all later segments. Storage never truncates or extends a segment, so the interface has
-    no such operations. Only Multi-Paxos removes segments, and needs ``remove(name)`` too.
+    no such operations. Only Multi-Paxos removes segments, so only a Multi-Paxos disk also needs a
+    ``remove(name)`` method.
 
     A method that fails raises ``OSError`` and may have done part of its work. Only one
     caller may use it at a time. ``str(files)`` names the directory in error messages.

@@ -42,7 +42,7 @@ def format_directory(
 
 
 def prepare_directory(files: Files, record: FormatRecord) -> None:
-    """Run phase one: write the first segment under a name that no node starts from.
+    """Run phase one of formatting: write the first segment under a name that start-up rejects.
 
     A prepared directory has never promised anything, so it is always safe to prepare
     it again or to commit it.

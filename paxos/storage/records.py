@@ -7,7 +7,7 @@ and any other is rejected, so a line that decodes is unchanged since it was writ
 
 From version 2, a *mark* ``,"synced":S`` follows R and is covered by C. S is the number of
 the last record that was durable before this line's batch was written. The mark comes last
-so that it survives when the block with the start of the line is lost.
+so that it survives even if the disk block that holds the start of the line is lost.
 """
 
 import codecs
@@ -39,7 +39,8 @@ IDENTITY_DIGIT_COUNT: Final = 16
 class FormatRecord:
     """Record 1, which names the cluster and the node. ``members`` is sorted.
 
-    Version 1 has none of the following fields, and version 2 has only the first three.
+    Format version 1 stores none of the attributes listed below, and version 2 stores only
+    ``identity``, ``votes`` and ``starts``.
 
     Attributes:
         identity: distinguishes clusters that have the same name. Empty in version 1.

@@ -68,8 +68,8 @@ class Recovered:
         record_count: the number of the last record.
         torn: the torn record that was found, if any. ``open_storage`` truncates it.
         identity: distinguishes clusters that have the same name.
-        votes: whether the node may promise, accept and start ballots. It stays false on a
-            Multi-Paxos replacement, whose store says whether it has been admitted.
+        votes: whether the node may promise, accept and start ballots. On a Multi-Paxos replacement
+            disk this field stays false, and the key-value store says whether the disk may vote.
         protocol: ``"single"`` or ``"multi"``.
         disk: the name of a Multi-Paxos disk.
         epoch: the epoch in which a Multi-Paxos disk was formatted.
@@ -97,7 +97,8 @@ class SoundDirectory:
     """A verified directory: its state, and the segment to append to.
 
     ``previous`` is the sealed segment before that one, if there is one. ``leftovers`` are the
-    segments before the last checkpoint, which a crash kept from being removed.
+    segments before the last checkpoint, which still exist because a crash interrupted their
+    removal.
     """
 
     recovered: Recovered
@@ -173,8 +174,8 @@ def read_disk(files: Files) -> SoundDirectory:
                 previous = segment
             else:
                 active, index = segment, position
-        # A crash during a switch of segments can leave the new one behind. It must be
-        # blank, because nothing is written to it until the old one is sealed.
+        # A crash during a switch of segments can leave a new segment after an unsealed one. The new
+        # segment must be blank, because it gets no records until the old segment is sealed.
         elif position > index + 1 or not is_blank(data):
             raise errors.Damaged(
                 f"{name} follows {active.name}, whose last record, number {replay.record_count}, "
@@ -234,7 +235,7 @@ class Replay:
 
     @property
     def identity(self) -> FormatRecord | None:
-        """The name of ``first`` in release 0.1.0."""
+        """An alias of ``first``, which had this name in release 0.1.0."""
         return self.first
 
     def take(self, entry: Entry, segment: str, next_segment: str) -> None:

@@ -142,9 +142,10 @@ def read_segment(
         except records.BadRecord as error:
             raise _damaged(_place(name, end, number), str(error)) from error
     elif torn and not records.may_be_torn(torn, number):
-        # This is either a record that lacks only its newline, or damage, which raises.
-        # Keep such a record, because its checksum shows that it is complete. Dropping it
-        # would lose a promise if the newline was damaged after the record was synced.
+        # This is either a record that lacks only its newline, or damage, for which ``_read_record``
+        # raises. Keep a record that lacks only its newline, because its checksum shows that it is
+        # complete. Dropping it would lose a promise if the newline was damaged after the record was
+        # synced.
         entries.append(_read_record(name, torn, end, number))
         sealed = isinstance(entries[-1], records.SealedRecord)
         content, torn, marked = content + torn + b"\n", b"", records.has_mark(torn)

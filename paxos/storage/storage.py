@@ -40,8 +40,8 @@ class Storage:
     because the file's content is unknown until a restart reads it.
 
     Attributes:
-        segment_room_bytes: the minimum free space in a new segment. Starting a segment
-            takes three syncs, so a busy node should ask for large ones.
+        segment_room_bytes: the minimum free space in a new segment. Starting a segment takes three
+            syncs, so a busy node should ask for large segments.
     """
 
     segment_room_bytes = 0
@@ -123,8 +123,8 @@ class Storage:
     def _compact(self, name: str, line: bytes) -> None:
         """Begin a segment with a checkpoint, and remove the older ones once it is durable."""
         older = _segment_indexes(self._files.names())
-        # About as much will be appended before the next checkpoint as since the last one.
-        # Room for all of it saves the three syncs of each further segment.
+        # Expect about as many bytes before the next checkpoint as were appended since the last
+        # checkpoint. Reserving that much room avoids further segments, which cost three syncs each.
         expected = min(self._appended_byte_count * 9 // 8, _CHECKPOINT_ROOM_LIMIT_BYTES)
         room = self.segment_room_bytes and max(self.segment_room_bytes, expected)
         byte_count = make_segment(self._files, name, line, room)
@@ -159,7 +159,8 @@ class Storage:
 
         The order matters: make the new segment durable, seal and sync the old one, and
         only then write to the new one. So a crash never leaves a sealed segment without
-        a successor, and a power loss never keeps a record while losing an older segment's.
+        a successor, and a power loss never keeps a record of the new segment while losing a record
+        of an older segment.
         """
         name = segment_name(self._index + 1)
         byte_count = make_segment(self._files, name, b"", max(size, self.segment_room_bytes))
@@ -243,7 +244,8 @@ def open_storage(
         line = encode_line(found.record_count + 1, begun, found.record_count if marked else None)
         content = segment.content + line
         byte_count = make_segment(files, segment.name, content)
-        # The checkpoint that replaces the leftovers is known to be durable only now.
+        # Remove the old segments last, because only now is the checkpoint that replaces them known
+        # to be durable.
         remove_segments(files, disk.leftovers)
     now = replace(found, incarnation=begun.incarnation, record_count=found.record_count + 1)
     written = replace(

@@ -3,7 +3,8 @@
 The blocks of an unsynced write reach the disk in any order, so a power loss may leave
 padding (a *hole*) followed by later bytes. Lost blocks of synced records look the same,
 except for the marks: each line ends with the last record number that was synced before
-its batch. If a mark after the hole covers the missing record, that record had been durable.
+its batch. If a mark after the hole is at least the missing record's number, that record was
+durable, so the hole is damage.
 """
 
 import re
@@ -16,7 +17,8 @@ BLOCK_BYTES: Final = 512
 
 _PIECE: Final = re.compile(rb"[^\t]+")
 # Matches the mark at the end of a line. A value cannot imitate it, because JSON escapes newlines.
-# If a mark's first digits are in the hole, this finds a lower number, which was synced too.
+# If a mark's first digits are in the hole, the pattern finds a lower number. That is harmless,
+# because the record with the lower number was synced too.
 _MARK: Final = re.compile(rb"([0-9]{1,18})\}\n")
 _NUMBER: Final = re.compile(rb'\{"number":([0-9]{1,18}),')
 
