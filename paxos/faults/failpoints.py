@@ -1,4 +1,4 @@
-"""Armed failpoints. Each kills its process once, at an exact point of the protocol."""
+"""Armed failpoints. Each kills its process once, at a named point in the protocol."""
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass

@@ -133,7 +133,8 @@ class Rule:
     def fields(self, *, simulated: bool = False) -> Line:
         """Return the rule as it is logged in ``gate_changed``.
 
-        A real node logs the numbers that the action uses; a simulated node logs the nonzero ones.
+        A real node logs the numeric fields that the rule's action uses. A simulated node logs the
+        numeric fields that are not zero.
         """
         fields: Line = {"name": self.name, "action": str(self.action)}
         if self.source:
@@ -159,7 +160,7 @@ class Fate:
     Attributes:
         lines: the events to log immediately.
         count: the number of copies to deliver; 0 if the message is dropped.
-        holder: the rule that holds it until it is released. No delay applies then.
+        holder: the rule that holds the message until it is released. No delay applies then.
         delay_ms: the sum of all delays; ``None`` if no rule delays it.
         mixer: the rule that reorders it; see :class:`Overtaking`.
     """
