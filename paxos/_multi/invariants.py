@@ -17,16 +17,19 @@ def _invariants(replica: Replica) -> Iterator[tuple[str, bool]]:
     acceptor, learner, leader = replica.acceptor, replica.learner, replica.leader
     clients, applied = replica.clients, replica.learner.applied
     yield (
-        "no accepted ballot is above the promise",
+        "no accepted ballot is higher than the promised ballot",
         all(proposal.ballot <= acceptor.promised for proposal in acceptor.accepted.values()),
     )
     yield (
         "the acceptor holds only unapplied slots of the current epoch",
         all(slot > applied and epoch_of(slot) == epoch_of(applied) for slot in acceptor.accepted),
     )
-    yield "the node has heard of its own promise", acceptor.promised <= clients.highest
     yield (
-        "a node keeps a ballot only while it votes and knows no higher one",
+        "the highest ballot that the node knows of is at least the ballot that it promised",
+        acceptor.promised <= clients.highest,
+    )
+    yield (
+        "a node is a candidate or the leader only while it votes and knows of no higher ballot",
         leader.ballot is None or (leader.ballot == clients.highest and clients.votes),
     )
     yield (
@@ -34,7 +37,7 @@ def _invariants(replica: Replica) -> Iterator[tuple[str, bool]]:
         leader.election is None or leader.election.first == applied + 1,
     )
     yield (
-        "a leader's open slots directly follow its applied ones",
+        "a leader's open slots directly follow its last applied slot",
         not leader.leads
         or (
             leader.next_slot > applied
@@ -42,13 +45,19 @@ def _invariants(replica: Replica) -> Iterator[tuple[str, bool]]:
         ),
     )
     yield "only a leader proposes", leader.leads or not (leader.open or leader.backlog)
-    yield "a chosen next slot is applied at once", leader.chosen_value(applied + 1) is None
+    yield (
+        "the leader applies the next slot as soon as that slot's value is chosen",
+        leader.chosen_value(applied + 1) is None,
+    )
     yield (
         "the log has every slot since the snapshot",
         all(slot in learner.log for slot in range(learner.snapshot.slot + 1, applied + 1)),
     )
-    yield "the store is in the epoch of its last slot", learner.store.epoch == epoch_of(applied)
-    yield "the store is within its limit", 0 <= learner.store.byte_count <= MAX_STORE_BYTES
+    yield (
+        "the store is in the epoch of the last applied slot",
+        learner.store.epoch == epoch_of(applied),
+    )
+    yield "the store is within its size limit", 0 <= learner.store.byte_count <= MAX_STORE_BYTES
     yield (
         "the election timer runs while a client waits or an election is open",
         Timer.ELECTION in replica.context.timers or not (clients.waiting or leader.election),

@@ -194,7 +194,7 @@ class Leader:
             self._open_slot(encode_batch(batch), Origin.CLIENTS, senders)
 
     def _open_slot(self, value: str, origin: Origin, senders: set[NodeId]) -> None:
-        assert self.ballot is not None, "only the leader opens a slot"
+        assert self.ballot is not None, "only the leader may open a slot"
         slot, self.next_slot = self.next_slot, self.next_slot + 1
         names = frozenset(command.name for command in decode_batch(value))
         self.open[slot] = OpenSlot(value, names, senders)

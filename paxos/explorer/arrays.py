@@ -468,7 +468,7 @@ class ArraySearch(Search):
                 if len(hits):
                     first = hits[0]
                     return self._move_at(position, int(flat[first])), int(piece[origin[first]])
-        raise AssertionError("a state of a level follows from the level before")
+        raise AssertionError("the state has no predecessor in the previous level")
 
 
 class Judged:
@@ -510,7 +510,7 @@ class Judged:
         old, nodes = self._base, len(self._arrays.nodes)
         while len(self._tables.facts) > self._base:
             self._base *= 2
-        assert self._base**nodes < 1 << 63, "combinations of facts fit a word, as states do"
+        assert self._base**nodes < 1 << 63, "a combination of facts must fit in 63 bits"
         met = np.zeros(len(self._met), np.int64)
         for place in range(nodes):
             met += self._met // old**place % old * self._base**place

@@ -133,9 +133,11 @@ def explore_messages(
         until: stop when there is a trace to each of these rules or :data:`CHOSEN`.
         watch: called periodically with the progress; false stops the search.
     """
-    assert 1 <= acceptors <= MOST_ACCEPTORS, f"1 to {MOST_ACCEPTORS} acceptors, not {acceptors}"
-    assert values >= 1, f"at least one value, not {values}"
-    assert ballots >= 1, f"at least one ballot, not {ballots}"
+    assert 1 <= acceptors <= MOST_ACCEPTORS, (
+        f"the model needs 1 to {MOST_ACCEPTORS} acceptors, not {acceptors}"
+    )
+    assert values >= 1, f"the model needs at least one value, not {values}"
+    assert ballots >= 1, f"the model needs at least one ballot, not {ballots}"
     return _Search(_Model(acceptors, values, ballots, roles), until, watch).run()
 
 
@@ -254,7 +256,7 @@ class _Model:
         memory = self._memories.items[number]
         replies = [message for _, message in self.messages(state & self._replies[member])]
         for _, request in self.messages(state & self._requests):
-            assert isinstance(request, Prepare | Accept), "acceptors are asked these two"
+            assert isinstance(request, Prepare | Accept), "a request must be a Prepare or an Accept"
             if isinstance(request, Prepare):
                 if request.ballot == memory.promised:
                     continue
@@ -277,7 +279,7 @@ class _Model:
 
     def _memory(self, acceptor: protocol.Acceptor) -> int:
         number = self._memories.number(acceptor)
-        assert number < 1 << _MEMORY_BITS, "an acceptor has more states than there is room for"
+        assert number < 1 << _MEMORY_BITS, "an acceptor has too many states for _MEMORY_BITS"
         return number
 
     def _shift(self, member: NodeId) -> int:
@@ -309,7 +311,9 @@ class _Model:
         idle = self.roles.proposer(self._config, last_round=ballot.round - 1)
         for value in self.values:
             begun, effects = idle.on_propose(protocol.ProposeRequested(_INSTANCE, 1, value, 1))
-            assert begun.ballot == ballot, f"it began {begun.ballot}, not {ballot}"
+            assert begun.ballot == ballot, (
+                f"the proposer started ballot {begun.ballot}, not {ballot}"
+            )
             attempt.starts.append(attempt.nodes.number((begun, _asked(effects))))
             if Prepare(_INSTANCE, ballot) in _sent(effects):
                 attempt.prepare = self._bit(0, Prepare(_INSTANCE, ballot))
@@ -411,7 +415,7 @@ class _Model:
     def _chosen(self, bits: int) -> frozenset[str]:
         by_pair: dict[tuple[Ballot, str], set[NodeId]] = {}
         for sender, message in self.messages(bits):
-            assert isinstance(message, Accepted), "only acceptances are counted"
+            assert isinstance(message, Accepted), "expected only Accepted messages"
             by_pair.setdefault((message.ballot, message.value), set()).add(sender)
         return frozenset(
             value for (_, value), senders in by_pair.items() if len(senders) >= self.quorum
@@ -426,7 +430,7 @@ class _Model:
         learner: protocol.Learner = self.roles.learner(self._config)
         learned: frozenset[str] = frozenset()
         for sender, message in self.messages(bits):
-            assert isinstance(message, Accepted), "only acceptances are counted"
+            assert isinstance(message, Accepted), "expected only Accepted messages"
             for _ in range(2):
                 learner, _ = learner.on_accepted(sender, message)
             learned |= self.chosen_and_learned(bits ^ self._bits[sender, message])[1]

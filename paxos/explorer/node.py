@@ -238,7 +238,7 @@ def persist(local: Local, accused: Accused, *, fails: bool = False) -> Local:
             marked clean, so a later sync does not flush them.
     """
     effect, rest = local.pending[0], local.pending[1:]
-    assert isinstance(effect, protocol.Persist), f"{effect} is no record"
+    assert isinstance(effect, protocol.Persist), f"expected a Persist, not {effect}"
     disk = local.disk
     cached = disk.cached.with_record(effect.record)
     if fails or not effect.sync or accused.faults.synced is Synced.CACHED:
@@ -256,7 +256,7 @@ def persist(local: Local, accused: Accused, *, fails: bool = False) -> Local:
 
 def sent(local: Local) -> Local:
     """Remove the next effect, a ``Send``, from the pending effects."""
-    assert isinstance(local.pending[0], protocol.Send), f"{local.pending[0]} is no message"
+    assert isinstance(local.pending[0], protocol.Send), f"expected a Send, not {local.pending[0]}"
     pending = local.pending[1:]
     return _without_idle_ghost(Local(local.memory, pending, local.disk, local.ghost, local.refused))
 
@@ -326,7 +326,7 @@ def corrupt(local: Local, accused: Accused) -> Local:
     """Corrupt the last record of a node that is down."""
     if accused.faults.corrupt is CorruptRecord.REFUSES:
         return replace(local, refused=True)
-    assert local.disk.older is not None, "it keeps what to fall back on"
+    assert local.disk.older is not None, "the disk has no older state to fall back on"
     return _lose(local, local.disk.older)
 
 
@@ -359,8 +359,8 @@ def _lose(local: Local, left: protocol.Stored) -> Local:
 
 
 def _at_rest(local: Local) -> protocol.Instance:
-    assert local.memory is not None, "a node that is down does nothing"
-    assert not local.pending, "a node carries its effects out before it takes an input"
+    assert local.memory is not None, "a node that is down cannot handle an input"
+    assert not local.pending, "a node with pending effects cannot handle an input"
     return local.memory
 
 

@@ -187,7 +187,7 @@ def _is_durable(local: Local, ballot: protocol.Ballot, reported: protocol.Propos
 
 
 def _broken_by_first_accept(local: Local, value: str, members: int) -> list[str]:
-    assert local.memory is not None, "only a node that is up sends"
+    assert local.memory is not None, "a node that is down cannot send an Accept"
     quorum = protocol.majority(members)
     reports = heard(local)
     by_node: dict[protocol.NodeId, list[protocol.Proposal | None]] = {}

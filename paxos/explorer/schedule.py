@@ -151,7 +151,7 @@ def _acted(local: Local, move: Move, model: Model, accused: Accused) -> Local:
             after = _OF_A_DISK[verb](local, accused)
         case other:
             after = _OF_A_NODE[other.verb](local)
-    assert after is not None, "a move of a trace is possible"
+    assert after is not None, f"the trace contains a move that is not enabled: {move}"
     return after
 
 
@@ -201,7 +201,7 @@ def steps(
                 found.append({"fire": {"node": name, "timer": str(Timer.GIVE_UP)}})
             case "deliver":
                 envelope = turn.action.envelope
-                assert envelope is not None, "a delivery has a message"
+                assert envelope is not None, "a deliver move must have a message"
                 again = envelope in delivered
                 delivered.add(envelope)
                 found.append({"deliver": described(envelope, again=again)})
@@ -228,7 +228,7 @@ def disk_fault(name: str, fault: str) -> StepData:
 
 
 def _fires(turn: Turn, name: str) -> Iterator[StepData]:
-    assert turn.before.memory is not None, "only a node that is up begins a ballot"
+    assert turn.before.memory is not None, "a node that is down cannot start a ballot"
     if turn.before.memory.proposer.phase is not Phase.BACKING_OFF:
         yield {"fire": {"node": name, "timer": str(Timer.PATIENCE)}}
     yield {"fire": {"node": name, "timer": str(Timer.RETRY)}}
@@ -321,7 +321,7 @@ def told_move(move: Move) -> str:
         case "give_up":
             text = f"{name} replies to a client that timed out that its proposal failed"
         case "deliver" | "copy" as verb:
-            assert envelope is not None, "a message is taken"
+            assert envelope is not None, f"a {verb} move must have a message"
             does = "receives" if verb == "deliver" else "restarts with a copy of"
             text = f"{name} {does} {_message_text(envelope)}"
         case "effect":
@@ -424,6 +424,6 @@ def _event_pattern(turn: Turn) -> StepData:
     return line
 
 
-assert INSTANCE == 1, "the one instance of the model is the scenario's first"
+assert INSTANCE == 1, "the model's instance must be 1, the number of a scenario's first instance"
 
 Step = StepData  # Kept for compatibility.

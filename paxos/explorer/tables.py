@@ -441,7 +441,7 @@ class Tables:
             return after, sent, 0
         local = table.locals.items[number]
         send = local.pending[0]
-        assert isinstance(send, Send), f"{send} has no bit"
+        assert isinstance(send, Send), f"expected a Send, not {send}"
         bits, outbox = table.sents.items[sent]
         lenient = self.accused.only_promises_bind
         broken = broken_by_sending(

@@ -37,8 +37,8 @@ class Ballot:
     ZERO: ClassVar["Ballot"]
 
     def __post_init__(self) -> None:
-        assert self.round >= 0, f"a round counts from 0, not {self.round}"
-        assert self.node_id >= 0, f"a node id is not negative: {self.node_id}"
+        assert self.round >= 0, f"the round must not be negative, but is {self.round}"
+        assert self.node_id >= 0, f"the node ID must not be negative, but is {self.node_id}"
 
     def __str__(self) -> str:
         return f"{self.round}.{node_name(self.node_id)}"

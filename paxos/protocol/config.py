@@ -65,10 +65,12 @@ class Config:
     settings: Settings = field(default_factory=Settings)
 
     def __post_init__(self) -> None:
-        assert self.instance >= 1, f"instances count from 1, not {self.instance}"
-        assert self.node_id in self.members, f"node {self.node_id} is no member of {self.members}"
+        assert self.instance >= 1, f"the instance must be at least 1, not {self.instance}"
+        assert self.node_id in self.members, (
+            f"node {self.node_id} is not a member of {self.members}"
+        )
         assert self.members == tuple(sorted(set(self.members))), (
-            f"members are distinct and in order: {self.members}"
+            f"the members must be distinct and sorted, but are {self.members}"
         )
 
     @property

@@ -220,7 +220,7 @@ class Learner:
         return self, [self._own_ballot_timer()]
 
     def _tell(self, nodes: tuple[NodeId, ...]) -> list[Effect]:
-        assert self.learned is not None, "only a learned value is told"
+        assert self.learned is not None, "cannot send Learn before a value is learned"
         known = self.learned
         message = Learn(known.instance, known.ballot, known.value, known.acceptors)
         return [Send(node, message) for node in nodes]

@@ -8,7 +8,7 @@ N ≥ 2F + 1 acceptors, a majority remains after F failures.
 
 def majority(acceptor_count: int) -> int:
     """Return the smallest group size at which any two groups overlap: N // 2 + 1."""
-    assert acceptor_count >= 1, f"a cluster has at least one acceptor, not {acceptor_count}"
+    assert acceptor_count >= 1, f"a cluster needs at least one acceptor, not {acceptor_count}"
     return acceptor_count // 2 + 1
 
 

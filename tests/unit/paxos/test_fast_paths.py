@@ -43,7 +43,7 @@ def test_replace_runs_non_trivial_constructors():
     new = replace(old, instance=2)
     assert new == Own(2, colour="red")
     assert new.notes is not old.notes
-    with pytest.raises(AssertionError, match="no member"):
+    with pytest.raises(AssertionError, match="not a member"):
         replace(NEW.config, node_id=9)
 
 

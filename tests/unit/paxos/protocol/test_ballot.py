@@ -47,7 +47,7 @@ class TestOrder:
     @pytest.mark.parametrize(("round_", "node"), [(-1, 1), (1, -1)])
     def test_negative_round_or_node_fails_an_assertion(self, round_: int, node: int) -> None:
         """The codec rejects such a ballot, so reaching this point is a bug."""
-        with pytest.raises(AssertionError, match=r"round counts from 0|not negative"):
+        with pytest.raises(AssertionError, match="must not be negative"):
             Ballot(round_, node)
 
 

@@ -95,10 +95,10 @@ class TestOneNode:
     @pytest.mark.parametrize(
         ("number", "node", "members", "text"),
         [
-            (0, 1, (1, 2), "count from 1"),
-            (1, 3, (1, 2), "no member"),
-            (1, 1, (2, 1), "distinct and in order"),
-            (1, 1, (1, 1), "distinct and in order"),
+            (0, 1, (1, 2), "must be at least 1"),
+            (1, 3, (1, 2), "not a member"),
+            (1, 1, (2, 1), "distinct and sorted"),
+            (1, 1, (1, 1), "distinct and sorted"),
         ],
     )
     def test_invalid_configuration_fails_an_assertion(

@@ -326,5 +326,5 @@ def test_tallies_are_sorted_by_ballot() -> None:
 def test_sending_learn_before_learning_fails_an_assertion() -> None:
     """Only a bug in the protocol could cause this."""
     node = Node(1)
-    with pytest.raises(AssertionError, match="only a learned value"):
+    with pytest.raises(AssertionError, match="cannot send Learn"):
         node.state.learner._tell((2,))
