@@ -50,12 +50,13 @@ class Row:
 
     Attributes:
         hub: the sender of a request or the receiver of a reply; empty if the row is a sentence.
-        peers: the other ends of the grouped messages, or the subjects of a sentence.
-        ballot: the ballot that the row belongs to. A row without one is never left out.
+        peers: the nodes that ``hub`` sends to or receives from. If the row is a sentence, they are
+            the nodes that the sentence is about.
+        ballot: the ballot that the row belongs to. Shortening keeps every row without a ballot.
         fate: ``held``, ``lost`` or ``released``, if the row is only about such messages.
         remarks: what to print beside the row, each with the peers that it concerns.
         events: the IDs of the log events that the row shows.
-        messages: the IDs of the ``*_sent`` events among them.
+        messages: the IDs of the ``*_sent`` events of the messages that the row shows.
         is_restart: whether the row is a node's restart, which no other row may be moved across.
     """
 
@@ -115,7 +116,8 @@ class Flow:
         # Each step and each fault starts a section. Rows are grouped only within a section.
         self._sections: list[list[Row]] = [[]]
         self._last_fault = 0
-        # The section of each event, by its ID, and of the latest event, by (node, instance).
+        # Maps an event ID to that event's section. Also maps (node, instance) to the section of
+        # the node's latest event in that instance.
         self._section_of: dict[object, int] = {}
         self._input_section: dict[str, int] = {}
         self._latest_instance: int | None = None
@@ -169,7 +171,7 @@ class Flow:
     def _place(self, event: Line) -> int:
         """Return the section of an event.
 
-        The scenario may start its next step while a proposal of the last one is still running.
+        The scenario may start its next step while the previous step's proposal is still running.
         A message then stays with the step that caused it, unless a fault came in between.
         The events of one node in one instance always keep their order.
         """
@@ -236,7 +238,8 @@ class Flow:
         """Merge a row into an equal row of this section, or else append it. Return the row kept.
 
         Args:
-            moves: whether the group moves to the end, because its last message is what counts.
+            moves: whether the merged row moves to the end of the section. Replies move, because
+                the last reply of a group is the one that can complete a quorum.
         """
         for other in self._section:
             if _GROUP_KEY(other) == _GROUP_KEY(row):
@@ -285,7 +288,7 @@ class Flow:
             row.remarks[f"{share}: a majority"] = set()
             return
         if all(one["value"] != reply["value"] for one in self._chosen(row.instance)):
-            # A broken learner has counted replies that do not add up to a choice.
+            # The value is not chosen: a broken learner has counted replies that form no quorum.
             return
         for note in self._section:
             if note.kind is Kind.CHOSEN and (note.instance, note.ballot) == (
@@ -307,7 +310,7 @@ class Flow:
         peers = set(new.peers)
         row = None
         if fate == "released":
-            # Its effects belong to the step that released it, not to the one that sent it.
+            # The message's effects belong to the step that released it, not the step that sent it.
             self._section_of[name] = self._section_of[line_id(event)]
         else:
             earlier = (row for section in reversed(self._sections) for row in section)
@@ -315,7 +318,7 @@ class Flow:
         if row is None:
             new.fate = fate
             if sent["event"] == "learn_sent" and line_id(event) not in self.required:
-                # Learn is sent again and again until it arrives. One row makes the point.
+                # A Learn is resent until it arrives. Show only the first held or lost broadcast.
                 this = (id(self._section), _GROUP_KEY(new))
                 if self._first_stuck_learn.setdefault(new.instance, this) != this:
                     return None
@@ -346,8 +349,8 @@ class Flow:
         else:
             row = Row(Kind.FAULT, narrate(event))
         if event["event"] == "fault_undone" and self._step_just_started:
-            # A repair is logged once it is verified, which can be after its first effects.
-            # It goes right after the last message that the fault still affected.
+            # A repair is logged only once it is verified, and messages may get through before that.
+            # So put the repair's row right after the last message that the fault still affected.
             self._last_fault = len(self._sections) - 1
             section = self._sections[-1]
             losses = [at for at, one in enumerate(section) if one.remarks.keys() & _LOSSES]

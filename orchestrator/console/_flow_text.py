@@ -83,8 +83,8 @@ def _named_instances(events: Sequence[Line]) -> dict[str, int]:
 def _shortened(flow: Flow, row_limit: int) -> list[Row]:
     """Leave out whole ballots, the later ones first, and put a note in their place.
 
-    A ballot stays if it is its proposer's first, if it chose a value, or if the scenario
-    requires one of its events. The result may therefore exceed the limit.
+    Three kinds of ballot always stay: each proposer's first ballot, a ballot in which a value was
+    chosen, and a ballot with an event that must be shown. So the result may exceed the limit.
     """
     rows = list(flow.rows())
     ballots: dict[_BallotOfInstance, list[Row]] = {}

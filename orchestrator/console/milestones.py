@@ -1,6 +1,6 @@
 """Milestones that no single event states: a majority of Promises, and a chosen value.
 
-Each is attached to the event that completes it, with the same sentence as in the web UI.
+Each milestone is attached to the event that completes it, and is worded as in the web UI.
 """
 
 from collections.abc import Iterable
@@ -59,7 +59,8 @@ def turns(lines: Iterable[Line]) -> dict[str, Turn]:
                     )
                     found[name] = Turn(text, 2 if outbid else 1)
             case "node_started":
-                # The node reports its disk next. A damaged disk may have lost the value.
+                # A damaged disk may have lost the value, so stop counting this node. If the value
+                # survived, the `state_recovered` event that follows adds the node again.
                 for there in disks.values():
                     there.discard(node)
             case "state_persisted" | "state_recovered" if line.get("accepted") is not None:

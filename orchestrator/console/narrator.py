@@ -1,8 +1,8 @@
 """Prints each event of a run as it arrives, for ``-v`` and ``logs``.
 
-An event is printed only after it has arrived. Events of several nodes arrive in bursts.
-Each one waits for a moment, so that its cause at another node can be printed first, and
-so that a broadcast (five Prepares) can be printed as one sentence.
+The events of the nodes reach the orchestrator in bursts. Each event is held for a moment before
+it is printed, so that its cause at another node can be printed first, and so that a broadcast
+(five Prepares) can be printed as one sentence.
 
 The time beside a sentence is when the event reached the orchestrator, because the nodes'
 clocks may be ahead or behind, and may jump.
@@ -25,7 +25,7 @@ from paxos.events import Line, bundled, level_of
 
 _WAIT_S: Final = 0.06
 _TAKEN_S: Final = 0.03
-"""When any event has waited ``_WAIT_S``, all events at least this old are printed with it."""
+"""Once an event has waited ``_WAIT_S``, every event that has waited ``_TAKEN_S`` is printed."""
 LEVELS: Final = {"story": 0, "detail": 1, "quiet": 2}
 """For each level of the event catalogue, the lowest verbosity at which it is printed."""
 _INDENT: Final = " " * 11
@@ -65,11 +65,11 @@ _TOLD_ELSEWHERE: Final = frozenset(
 
 
 class _Console(Console):
-    """A console that prints no control characters but its own, and handles a closed pipe."""
+    """A console that replaces control characters in the text, and handles a closed pipe."""
 
     @property
     def file(self) -> IO[str]:
-        # Bypass the cleaning of standard output, which would escape the colours.
+        # Bypass the control-character filter on standard output, which would escape colour codes.
         stream = super().file
         return stream.unfiltered if isinstance(stream, CleanStream) else stream
 
@@ -81,14 +81,14 @@ class _Console(Console):
         self, renderable: RenderableType, options: ConsoleOptions | None = None
     ) -> Iterator[Segment]:
         if isinstance(renderable, Text):
-            # Clean it before wrapping, because a replacement is wider than a control character.
+            # Replace control characters before wrapping, because their replacements are wider.
             renderable = renderable.copy()
             renderable.plain = replaced(renderable.plain)
         for part in super().render(renderable, options):
             yield part if part.control else Segment(replaced(part.text), part.style)
 
     def on_broken_pipe(self) -> None:
-        # Rich would exit with 1, which means a violation.
+        # Rich would exit with code 1, which Paxos Lab uses to report a violation.
         with contextlib.suppress(SystemExit):
             super().on_broken_pipe()
         raise SystemExit(NO_READER)
@@ -177,13 +177,13 @@ class Narrator:
         if line["event"] in _TOLD_ELSEWHERE or level > self._detail:
             return False
         instance = line.get("instance")
-        # A Multi-Paxos run has no instances of its own. Some of its events call a slot so.
+        # Do not filter a Multi-Paxos run by instance: in its events, `instance` is a slot number.
         return instance is None or instance in self._told or self._is_multi
 
     def _run(self) -> None:
         try:
             self._print_all()
-        except Exception as error:  # The top of a thread. flush() raises the error.
+        except Exception as error:  # Top level of the thread. flush() re-raises the error.
             with self._changed:
                 self._failure = error
                 self._changed.notify_all()
@@ -231,7 +231,7 @@ class Narrator:
             for row in wrapped(sentence, self._console.width, first="> ", later="  "):
                 self._console.print(Text(row, "bold"), soft_wrap=True)
             return
-        # A cause may have arrived later than its effect.
+        # A cause may have arrived later than its effect. Keep the printed times from decreasing.
         self._latest_ns = max(self._latest_ns, line["at_ns"])
         milliseconds = (self._latest_ns - self._began_ns) // 1_000_000
         rows = wrapped(sentence, self._console.width - len(_INDENT)) or [""]
@@ -244,7 +244,8 @@ class Narrator:
 def _rest_of_fan_out(line: Line, following: list[Line]) -> Iterator[Line]:
     """Remove and yield the events in ``following`` that continue the broadcast of ``line``.
 
-    It stops at the node's first other event, so the order of a node's events never changes.
+    Stop at the sender's first event that is not part of the broadcast, so that the order of a
+    node's events never changes.
     """
     for other in list(following):
         if other["node"] != line["node"]:

@@ -46,7 +46,7 @@ def paragraph(console: Console, text: str, style: str = "", indent: str = "") ->
 
 
 def whole(console: Console, row: str, style: str = "") -> None:
-    """Print one row without wrapping it, because it is to be copied or already fits."""
+    """Print one row without wrapping. Use this for text that users copy, or that already fits."""
     console.print(Text(row, style), soft_wrap=True)
 
 

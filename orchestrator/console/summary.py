@@ -1,8 +1,9 @@
 """A summary of a run in a few sentences, which ``paxos-lab try`` quotes for a failed check.
 
-The event catalogue gives each sentence a weight. Among sentences of equal weight, the first
-of each kind comes before the second of any kind, so a duel of forty ballots takes no more
-room than a duel of two.
+The event catalogue gives each sentence a weight, and heavier sentences are selected first. Among
+sentences of equal weight, one sentence of every kind is selected before a second of any kind.
+The number of sentences of one kind is limited, so proposers that compete for forty ballots do not
+crowd out the rest of the run.
 """
 
 from collections import Counter
@@ -27,8 +28,8 @@ class Point:
 
     Attributes:
         step: the heading of the scenario's step in which it happened; may be empty.
-        rank: the sort key: its negated weight, then how many of its kind came before. Points
-            with a lower rank are kept first.
+        rank: the sort key, which is the negated weight followed by the number of earlier points
+            of the same kind. Points with a lower rank are selected first.
     """
 
     step: str

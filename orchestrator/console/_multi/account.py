@@ -45,7 +45,7 @@ def multi_account_of(
 
 
 def _shortened(rows: list[SlotRow], row_limit: int, required: Collection[str]) -> list[SlotRow]:
-    """Leave out phase 2 of uneventful slots, the later ones first, and say where that begins.
+    """Leave out phase 2 of uneventful slots, highest slot first, and mark the first omission.
 
     Elections, faults and the clients' results stay, so the result may exceed the limit.
     """

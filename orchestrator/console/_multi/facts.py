@@ -29,11 +29,11 @@ class Facts:
 
     Attributes:
         sent: the events that send a message, by their ID.
-        received: the IDs of those whose message arrived.
-        useful: the IDs of those from which a node learned a slot or installed a snapshot.
-        fates: what a message filter did to a message, by the same ID.
+        received: the IDs in ``sent`` whose message arrived.
+        useful: the IDs in ``sent`` whose message made a node learn a slot or install a snapshot.
+        fates: maps an ID in ``sent`` to what a message filter did to that message.
         calls: the ``command_invoked`` events, by operation number.
-        counted_votes: each slot and ballot whose leader counted a majority.
+        counted_votes: the (slot, ballot) pairs for which the leader saw that a majority accepted.
     """
 
     def __init__(self, events: Sequence[Line]) -> None:
@@ -59,11 +59,11 @@ class Facts:
         }
 
     def of(self, *types: str) -> list[Line]:
-        """Return the events of these types. Those of one type are in order."""
+        """Return the events of these types, grouped by type and in log order within each group."""
         return [event for name in types for event in self._by_type.get(name, ())]
 
     def commands(self, value: object) -> list[Line] | None:
-        """Return the commands of a logged batch, if the run includes its proposal."""
+        """Return the commands of a logged batch, or ``None`` if it was not proposed in this run."""
         return self._batches.get(str(value))
 
     def label(self, value: object) -> str:
@@ -76,7 +76,7 @@ class Facts:
         return self._workloads.get((command["session"], command["number"]))
 
     def workload_of_batch(self, value: object) -> str | None:
-        """Return a batch's workload, if no other client has a command in it."""
+        """Return a batch's workload, or ``None`` unless all of its commands come from workloads."""
         found = [self.workload_of_command(one) for one in self.commands(value) or ()]
         return found[0] if found and all(found) else None
 

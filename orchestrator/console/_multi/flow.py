@@ -2,7 +2,8 @@
 
 As in the single-decree flow, a request is listed when it is sent and a reply when it is received.
 A message that spreads chosen values is listed only if its receiver learned something from it.
-The slots of a workload get one summary instead of rows.
+A workload (a scenario step that generates many client calls) gets one summary instead of rows for
+each of its slots.
 """
 
 from collections import Counter
@@ -19,14 +20,14 @@ from paxos.events import Line, line_id, narrate
 _REPLIES: Final = frozenset({"promise", "accepted", "nack"})
 _PHASE_2: Final = frozenset({"accept", "accepted", "commit"})
 _INPUTS: Final = frozenset({"commands_received", "multi_timer_fired", "link_up", "node_started"})
-"""Besides the ``*_received`` events, those that can make a node act."""
+"""The events that can make a node act, in addition to the receipt of a message."""
 _SIDE_EFFECTS: Final = frozenset({"command_completed", "node_exited"})
 """The orchestrator's events that a fault can cause before the fault itself is logged."""
 
 
 @dataclass(eq=False, slots=True)
 class SlotRow(Row):
-    """A row of the flow. ``slot`` is set if it is a routine part of that slot's phase 2."""
+    """A row of the flow. ``slot`` is set if the row shows a routine phase 2 message of a slot."""
 
     slot: int | None = None
 
@@ -110,7 +111,7 @@ class MultiFlow:
         return self._append(SlotRow(kind, text))
 
     def _group(self, row: SlotRow, *, moves: bool = False) -> SlotRow:
-        """Merge a row into an equal one of this section, which may move to the end."""
+        """Merge a row into an equal row of this section. With ``moves``, put the result last."""
         kept = self._groups.setdefault((id(self._section), row.hub, row.text, row.fate), row)
         kept.peers |= row.peers
         if kept is not row and moves:
@@ -190,7 +191,7 @@ class MultiFlow:
         return row
 
     def _is_hidden(self, event: Line, kind: str) -> bool:
-        """Return whether a message serves only a workload."""
+        """Return whether a message is hidden because it concerns only a workload's commands."""
         if line_id(event) in self._required:
             return False
         if kind == "forward":
@@ -358,7 +359,8 @@ class MultiFlow:
         if event.get("mechanism") == "failpoint":
             return None
         self._fault_count += -1 if is_undone else 1
-        # The rows of the affected messages show a rule for some kinds, and a restart has its own.
+        # Two cases need no row. A filter rule for selected message kinds is visible in the rows of
+        # the affected messages. The end of a crash is visible in the row of the node's restart.
         is_selective = fault in {"hold", "cut one way"} and "kinds" in event["detail"]
         if (is_selective and not (is_undone and fault == "hold")) or (
             is_undone and fault in _CRASHES
@@ -371,7 +373,8 @@ class MultiFlow:
             Kind.FAULT, "The held messages are released." if is_release else narrate(event)
         )
         if is_undone and self._has_step_just_started:
-            # A repair is logged once it is verified, which can be after its first effects.
+            # A repair is logged only once it is verified, and messages may get through before that.
+            # So put the repair's row directly below the step's heading.
             self._sections[-1].insert(1, row)
         else:
             self._sections.append([row])

@@ -16,7 +16,7 @@ from paxos._multi.store import Store
 from paxos.events import Line
 
 _MAX_ROW_COUNT: Final = 12
-"""With more rows than this, neighbouring slots that look alike on all nodes share a row."""
+"""With more rows than this, consecutive slots share a row if their cells are the same."""
 _MAX_KEY_COUNT: Final = 10
 
 
@@ -25,9 +25,10 @@ class _Node:
     """One node's replicated log, according to the events since its last start.
 
     Attributes:
-        last: the last slot that its store includes.
-        jumps: each slot up to which it got the store in one piece, and how.
-        applied, accepted: the logged batch of each slot.
+        last: the last slot that the node's key-value store includes.
+        jumps: a (slot, label) pair for each time that the node advanced to a slot without applying
+            the slots one by one. The label is ``checkpoint``, ``snapshot`` or ``skipped``.
+        applied, accepted: map each slot to the batch that the node applied or accepted in it.
     """
 
     last: int = 0
