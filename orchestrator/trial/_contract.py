@@ -1,4 +1,7 @@
-"""Explanations for two shortcuts that look safe to their authors, but are against the contract."""
+"""Explanations for two shortcuts that look safe to their authors, but are against the contract.
+
+The contract is the set of requirements that ``paxos-lab try`` places on the program under test.
+"""
 
 from typing import Final
 
@@ -19,6 +22,7 @@ def explained(violation: Violation) -> str:
     """Return a violation's sentence and any explanation of the contract, without a full stop."""
     at, lines = violation.at, violation.lines
     # The evidence for R4 includes every Promise of the ballot that the proposer had received.
+    # If the Accept is the only evidence, the proposer sent it without any Promise.
     if violation.rule == "R4" and at["event"] == "accept_sent" and len(lines) == 1:
         return f"{violation.sentence}. {_SKIPS_PHASE_1}"
     is_restart = any(

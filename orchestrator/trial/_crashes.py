@@ -19,7 +19,8 @@ _VALUE_LIMIT_COUNT: Final = 40
 def missing_file(words: Sequence[str], output: str) -> str | None:
     """Return the program file in a command that failed because this file does not exist.
 
-    The output must confirm it, because a command may look for the file in another directory.
+    The program's output must also say that the file was not found. Checking the current directory
+    is not enough, because a command may look for the file in another directory.
     """
     complaints = [line for line in output.splitlines() if _NOT_FOUND.search(line)]
     for word in filter(_PROGRAM_FILE.fullmatch, words[1:]):

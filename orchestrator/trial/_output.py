@@ -15,7 +15,7 @@ _BLOCK_LINE_COUNT: Final = 8
 _LINE_LIMIT_COUNT: Final = 200
 _COLOUR: Final = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]")
 _CRASH: Final = re.compile(r"panic: |fatal error: |Exception in thread |thread .* panicked at ")
-"""The first line of a crash report of Go, Java or Rust. These print the cause before the stack."""
+"""The first line of a crash report in Go, Java or Rust, which print the cause before the stack."""
 
 
 class Buffer:
@@ -42,7 +42,8 @@ class Buffer:
 class Excerpt(str):
     """The first and last lines of a program's output, and the start of any crash report in it.
 
-    It is a string, safe for a terminal, because the public ``output`` attributes are strings.
+    The text is safe to print on a terminal. The class extends ``str`` because the public ``output``
+    attributes, which hold excerpts, are declared as strings.
 
     Attributes:
         complete: the output from which the lines were taken.

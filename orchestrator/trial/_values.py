@@ -1,4 +1,4 @@
-"""Values that the contract allows, but that a program's own file format or tests may not."""
+"""Values that the contract allows, but that a program may mishandle or never be tested with."""
 
 from typing import Final
 

@@ -67,7 +67,8 @@ class Image:
     def _listen(self, trial: Trial) -> bool:
         """Return whether calls from the container seem to reach this machine.
 
-        That is so if the proposer makes a call, or behaves in a way that no firewall explains.
+        The result is true if the proposer makes a call. It is also true if the node exits or
+        reports a chosen value without a call, because a firewall cannot be the cause of that.
         """
         with socket.create_server(("127.0.0.1", 0)) as relay, self.node() as node:
             node.start(dict.fromkeys(MEMBERS, f"127.0.0.1:{relay.getsockname()[1]}"))

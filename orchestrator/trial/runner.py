@@ -25,7 +25,7 @@ class Trial:
         deadline: the end of the trial. Required work that is unfinished by then has timed out.
         serves: which of Prepare, Accept, Propose and Learn the program implements.
         restarts: whether a node may be restarted. If not, a part leaves out every case that
-            expects a node to remember something after it was ended.
+            expects a node to remember something across a restart.
     """
 
     program: Program

@@ -22,7 +22,8 @@ def with_value(value: str) -> list[Questions]:
 def repeated_accepts() -> list[Questions]:
     """List sequences that repeat an Accept after a higher promise, then test the acceptor's state.
 
-    The acceptor may acknowledge the Accept again, but only the same one, and must change nothing.
+    Despite the higher promise, the acceptor may acknowledge an Accept that it has already accepted.
+    It must not change its state in doing so, and must reject any other Accept below the promise.
     """
     first, second = ((Question(Prepare, rank), Question(Accept, rank)) for rank in (0, 1))
     again, highest = first[1], Question(Prepare, 2)
@@ -39,7 +40,7 @@ def races() -> list[Questions]:
     """List sequences that send two requests at once, then test what the acceptor remembers.
 
     If the acceptor grants both requests, it must behave as if the lower ballot had come first.
-    Each sequence is repeated, because the two requests may not meet inside the program.
+    Each sequence is repeated, because the two requests do not always overlap inside the program.
     """
     races = (
         (Question(Accept, 0), Prepare, Question(Prepare, 2)),

@@ -2,8 +2,8 @@
 
 - A file's content is durable once the file is synced.
 - A new name (from a creation, a link or a rename) is durable once its directory is synced, or
-  the file is synced under that name. POSIX guarantees only the first, but ext4, XFS and Btrfs
-  provide both, and many correct programs rely on that.
+  the file is synced under that name. POSIX guarantees only the directory sync, but ext4, XFS and
+  Btrfs provide both guarantees, and many correct programs rely on that.
 - A deletion is durable at once, because SQLite's default mode commits by deleting its journal
   and does not sync the directory afterwards.
 """
@@ -25,8 +25,10 @@ class Inode:
 
     Attributes:
         synced: the content at the last sync, or ``None`` if it was never synced.
-        is_mapped: whether it has had a shared, writable mapping. Writes to one are invisible.
-        is_synced_unseen: whether it was synced after that, so that ``synced`` may be incomplete.
+        is_mapped: whether the file has had a shared, writable memory mapping. ``strace`` cannot
+            see writes through such a mapping.
+        is_synced_unseen: whether the file was synced after it was mapped. If so, ``synced`` may
+            lack some of the durable writes.
     """
 
     is_directory: bool = False
@@ -58,7 +60,7 @@ Image = dict[str, bytes | None]
 class FileSystem:
     """The files that a program has used, by absolute path.
 
-    A path that the program uses without creating it is assumed to have been there, durably.
+    A path that the program uses without creating it is assumed to exist on disk already.
     """
 
     def __init__(self) -> None:
@@ -135,7 +137,7 @@ class FileSystem:
         self._entries[entry] = inode
 
     def _keep(self, entry: _Entry) -> None:
-        """Make an entry durable. A rename is atomic, so its other entry becomes durable too."""
+        """Make an entry durable. A rename is atomic, so both of its entries become durable."""
         if entry in self._on_disk:
             for inode in filter(None, (self._on_disk.pop(entry), self._entries[entry])):
                 self._keep_names(inode)

@@ -1,7 +1,7 @@
 """Early detection of an acceptor that rejects a request by not replying.
 
-The paper allows that, but a trial cannot tell it from a slow reply, and would wait until its time
-limit. This check ends the trial early, with the same outcome: a timeout, never a failure.
+The paper allows that, but a trial cannot tell silence from a slow reply, and would wait until the
+time limit. This check ends the trial early, with the same outcome: a timeout, never a failure.
 """
 
 import contextlib
@@ -27,7 +27,10 @@ _LEAST_WAIT_S: Final = 2.0
 _SLOWDOWN: Final = 20
 """A Nack may take this many times as long as the Promise before it."""
 _TIME_SHARE: Final = 0.01
-"""A Nack may also take this fraction of the time limit. A trial needs hundreds of Nacks."""
+"""A Nack may also take this fraction of the remaining time.
+
+A trial needs hundreds of Nacks, so with slower Nacks it would time out anyway.
+"""
 _DEADLINE_SHARE: Final = 0.9
 """A server knows a call's deadline, and may end the call slightly earlier with its own status."""
 
@@ -58,7 +61,8 @@ def guarded(parts: Sequence[Part]) -> list[Part]:
 def check(trial: Trial) -> None:
     """Raise ``Silence`` if the acceptor promises quickly, but then ignores a lower ballot.
 
-    It must do so in two processes in a row, so that one stall of the machine is not enough.
+    The check runs twice, each time with a new process, and raises only if both processes ignore a
+    request. A single stall of the machine is therefore not mistaken for silence.
     """
     # The parts themselves report every other problem, in more detail.
     try:

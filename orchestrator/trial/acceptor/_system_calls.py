@@ -77,7 +77,8 @@ def parse(trace: str) -> list[Call]:
             waiting[thread] = began, name, (ended[1] if ended else text).removesuffix(_UNFINISHED)
             continue
         call = Call(thread, name, _split(ended[1]), ended[2])
-        # Others can see the effect of these calls before strace reports that they returned.
+        # A fork, a close or a send is ordered by its start, because other threads and processes
+        # can see its effect before strace reports that it returned.
         calls[began if name in (*_FORKS, "close") or call.is_send else number] = call
     for thread, (began, name, text) in waiting.items():
         call = Call(thread, name, _split(text), "")
@@ -192,13 +193,13 @@ class Replay:
         if call.name in ("sync", "syncfs"):
             self.disk.sync_all()
         elif call.name == "msync":
-            # Addresses are not tracked, so this counts for every shared mapping.
+            # Memory addresses are not tracked, so assume that msync syncs every shared mapping.
             for inode in self._shared if "MS_SYNC" in call.arguments[2] else ():
                 self.disk.sync(inode)
         elif file := process.files.get(_number(call.arguments[0])):
             self.disk.sync(file.inode)
         elif (path := _target(call.arguments[0])).startswith("/"):
-            # The descriptor was not opened here. It may have come through a Unix socket.
+            # The trace shows no open for this descriptor. It may have come through a Unix socket.
             self.disk.sync(self.disk.find(path))
 
     def _use_descriptor(self, call: Call, files: dict[int, _OpenFile], result: int) -> None:

@@ -35,7 +35,7 @@ def tracing(folder: Path) -> list[str]:
 
 
 def works() -> bool:
-    """Return whether ``strace`` is installed, is permitted to trace, and can be understood."""
+    """Return whether ``strace`` is installed, is permitted to trace, and has parsable output."""
     with tempfile.TemporaryDirectory() as place:
         folder = Path(place).resolve() / "state"
         folder.mkdir()
@@ -58,11 +58,12 @@ def why_it_stopped(folder: Path) -> str:
 def lose(folder: Path) -> list[str]:
     """Undo the killed program's unsynced changes, and return the names of the affected files.
 
-    The power fails at the program's last write to a socket, which cannot be earlier than its
-    reply. So a sync that follows the reply does not count, even if it was faster than the kill.
+    The simulated power loss happens at the program's last write to a socket. That write is the
+    reply or something later, so every sync before the reply counts. A sync after that write does
+    not count, even if it finished before the program was killed.
 
     Raises:
-        Unobservable: the trace does not explain the files, which are left unchanged.
+        Unobservable: the trace does not explain the files' content. No file is changed then.
     """
     trace = _trace_of(folder)
     if trace.stat().st_size > _TRACE_LIMIT_BYTES:

@@ -87,8 +87,9 @@ def killed_at_reply(trial: Trial) -> Result:
 def power_lost(trial: Trial) -> Result:
     """Simulate a power loss right after a reply, on a new disk for each sequence.
 
-    If the system calls do not show the writes, the page cache may still prove a missing sync. It
-    cannot show that every write was synced, so the part is then either failed or not checked.
+    If the system calls do not show the writes, the test falls back on inspecting the page cache.
+    The page cache can prove that a sync is missing, but not that every write was synced. With the
+    fallback, the outcome is therefore "failed" or "not checked", and never "passed".
     """
     if not isinstance(trial.program, LocalProgram):
         return Result(Outcome.NOT_JUDGED, "needs direct access to the state directory")
@@ -116,7 +117,7 @@ def power_lost(trial: Trial) -> Result:
 
 
 def killed_at_write(trial: Trial) -> Result:
-    """Kill the acceptor before its first write to an existing state file, then its second, etc."""
+    """Kill the acceptor just before its n-th write to an existing state file, for n = 1, 2, ..."""
     if not isinstance(trial.program, LocalProgram) or not kill_at_write.works():
         return Result(Outcome.NOT_JUDGED, "needs strace, and a program on this machine")
     count = 0
@@ -196,7 +197,8 @@ def _test_batch(
     batch = _allowed(trial, batch)
     played = _run_batch(trial, batch, ballots)
     if played.trouble and len(played.unanswered) > 1:
-        # The program crashed with several requests open. One caller shows which was the cause.
+        # The program crashed with several requests pending. Rerun the batch with one request at
+        # a time, to find the request that caused the crash.
         alone = _run_batch(trial, batch, ballots, caller_count=1)
         played = alone if alone.trouble and alone.unanswered else played
     failure = _failure(trial, played)
@@ -211,7 +213,7 @@ def _test_values(trial: Trial) -> Result | None:
     together = _allowed(trial, [steps for batch in batches for steps in batch])
     if not _failure(trial, _run_batch(trial, together, PLAIN, caller_count=1)):
         return None
-    # One value can damage a file that all instances share, so find it by testing each alone.
+    # One value can damage a file that all instances share, so test each value alone to find it.
     return next(filter(None, (_test_batch(trial, one) for one in (*batches, together))), None)
 
 
@@ -219,7 +221,7 @@ def _test_races(trial: Trial) -> Result | None:
     races = _allowed(trial, _extra_sequences.races())
     failure = _failure(trial, _run_batch(trial, races, PLAIN, caller_count=1))
     if failure and failure.rule in ("R1", "R2"):
-        # A race may not recur, and the replies are proof enough.
+        # Do not try to reproduce it: a race may not recur, and the replies prove the violation.
         return _broken(failure, f"in instance {failure.exchanges[0].request.instance}", "")
     return _reproduce(trial, failure, [PLAIN] * 3) if failure else None
 

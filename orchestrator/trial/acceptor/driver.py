@@ -61,7 +61,7 @@ class Transcript:
         exchanges: the exchanges of each instance.
         unanswered: the instances whose last request should have got a reply but did not.
         trouble: the reason why no further requests could be sent.
-        refuses_disk: whether that reason is that the program cannot restart from its own disk.
+        refuses_disk: whether ``trouble`` arose because the program cannot restart from its disk.
         unobserved: the reason why a power loss could not undo the program's unsynced changes.
     """
 
@@ -82,7 +82,7 @@ class AcceptorDriver:
         caller_count: the number of instances that receive requests concurrently.
         nth_write: the write at which :attr:`Crash.AT_WRITE` kills the program.
         follows_calls: whether :attr:`Crash.POWER` is simulated from the program's system calls.
-            It must then be the first fault.
+            If so, the power loss must be the first fault, because only the first start is traced.
     """
 
     trial: Trial
@@ -152,8 +152,8 @@ class AcceptorDriver:
         except base.TimeIsUp:
             raise
         except base.Trouble:
-            # Blame the disk, and not a busy port or a lack of memory, only if the program fails
-            # on that disk again and then starts on an empty one.
+            # The cause may be a busy port or a lack of memory. Blame the disk's content only if
+            # the program fails on that disk a second time, and then starts on an empty disk.
             with contextlib.suppress(base.Trouble):
                 self._start()
                 return
@@ -256,9 +256,9 @@ class AcceptorDriver:
     ) -> list[Exchange]:
         """Send two requests at once. Return their exchanges if both were granted, else nothing.
 
-        Two granted requests are logged in the order of their ballots, because no other order can
-        be legal where that one is not. A Nack or an error proves nothing here, because a program
-        may reject a request while it is busy.
+        The order in which the acceptor handled the requests is unknown. They are logged with the
+        lower ballot first, because a correct acceptor can grant both only in that order. A Nack or
+        an error proves nothing, because a program may reject a request while it is busy.
         """
         pair = [Exchange(step, step.request(instance, self.ballots)) for step in steps]
         is_sending = threading.Event()

@@ -133,8 +133,8 @@ def _failures(played: Transcript, proposes: bool) -> Iterator[Failure]:
 def _is_useless(now: Exchange, earlier: Sequence[Exchange], proposes: bool) -> bool:
     """Return whether the acceptor rejected a request that every version of Paxos grants.
 
-    It may reject a repeated request. As in "The Part-Time Parliament", it may also reject an
-    Accept for any ballot other than the one it promised.
+    An acceptor may reject a repeated request. As in "The Part-Time Parliament", it may also reject
+    an Accept for any ballot other than the one it promised.
     """
     ballot, reply = now.request.ballot, now.reply
     if not isinstance(reply, Nack):

@@ -6,9 +6,10 @@ This is the fallback for programs whose writes ``strace`` cannot show (see ``_tr
 a correct program may sync its record and then append something unimportant. So a change is
 reverted only with proof that *none* of it was synced:
 
-- Existing pages are mapped for writing. The kernel revokes write access when it writes a page
-  to disk, so requesting access again causes a page fault if and only if the page was written.
-- New pages have no disk blocks allocated yet, which ``FIEMAP`` reports.
+- This module maps a file's existing pages for writing. The kernel revokes write access when it
+  writes a page to disk. Requesting write access again therefore causes a page fault if and only
+  if the page was written to disk.
+- A new page that was never synced has no disk block yet. The ``FIEMAP`` ioctl reports that.
 
 Without such proof a file stays unchanged. Directory entries are never reverted.
 """
@@ -74,7 +75,7 @@ class Power(contextlib.ExitStack):
 
 
 def can_be_lost(folder: Path) -> bool:
-    """Return whether unsynced data, and nothing else, can be reverted in this directory."""
+    """Return whether, in this directory, the simulation reverts only the unsynced data."""
     # Try several times, because a `sync` by any other process spoils an attempt.
     return sys.platform == "linux" and any(_self_test(folder) for _ in range(3))
 

@@ -29,8 +29,8 @@ class Question:
 
     Attributes:
         value: the value of an Accept, if it is not the usual one for its ballot.
-        overlaps: whether the request is sent at the same time as the one before it, which must
-            have a lower ballot and no fault.
+        overlaps: whether the request is sent at the same time as the previous step's request.
+            The previous step must have a lower ballot and no fault.
     """
 
     call: type[Prepare | Accept]
@@ -65,8 +65,9 @@ The kill may hit any request after the restart. The sequence then skips to its l
 def every(length: int) -> list[Questions]:
     """List all sequences of ``length`` requests, with and without a kill between any two.
 
-    Sequences of two requests cover every pair of ballots. So among longer sequences that differ
-    only in which ballots they leave out, one is enough.
+    The sequences of two requests already test how the acceptor compares each pair of ballots. In
+    longer sequences only the relative order of the ballots matters. So a longer sequence that
+    needs just one or two different ballots is listed only with the lowest ones.
     """
     kinds = itertools.product((Prepare, Accept), range(3), (None, Crash.KILL))
     steps = list(itertools.starmap(Question, kinds))

@@ -104,7 +104,7 @@ def _without_line(message: Protobuf) -> Protobuf:
 
 
 def text_of(value: bytes) -> str:
-    """Decode a value. Invalid UTF-8 is escaped, so it differs from every value a trial proposes."""
+    """Decode a value. Invalid UTF-8 is escaped, and then matches no value that a trial proposes."""
     return value.decode("utf-8", "backslashreplace")
 
 

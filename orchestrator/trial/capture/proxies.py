@@ -49,7 +49,8 @@ _UNANSWERED_LIMIT_COUNT: Final = 20
 class _Incarnation:
     """One incarnation of a node.
 
-    Its proxies close when it ends, so its calls are never attributed to the next incarnation.
+    An incarnation is one process of the node, from its start to its exit. Its proxies are closed
+    when the process exits, so its calls are never attributed to the next incarnation.
 
     Attributes:
         channel: the channel to the node, while it is serving.
@@ -67,7 +68,7 @@ class _Incarnation:
 
 @dataclass(eq=False)
 class _Call:
-    """A call inside a proxy. It outlives its caller's timeout, which creates late messages."""
+    """A call inside a proxy. It continues after its caller times out, and so may arrive late."""
 
     caller: _Incarnation
     to: str
@@ -94,7 +95,7 @@ class Relays:
         nonsense: for each node, the error from its first message that no event can represent.
             Such messages are not forwarded.
         unanswered: for each node, the first requests that failed since its last reply.
-        bug: an exception raised inside a proxy. If there is one, the log proves nothing.
+        bug: an exception raised inside a proxy. If it is set, the log cannot be trusted.
     """
 
     def __init__(self, witness: TrafficRecorder, seed: int) -> None:
@@ -208,7 +209,8 @@ class Relays:
     async def _exchange(self, call: _Call, request: codec.Request, flight: Flight) -> None:
         """Deliver one copy of a request and its reply. The caller gets only the first reply."""
         incarnation, back, data = self._incarnations[call.to], None, None
-        # Learn takes no lock, because a node may send it while handling the call that caused it.
+        # A Learn does not take the lock. A node may send a Learn while it is still handling the
+        # request that holds the lock, and the two calls would then wait for each other.
         is_learn = isinstance(request, protocol.Learn)
         async with contextlib.nullcontext() if is_learn else incarnation.turns[request.instance]:
             entered = incarnation.channel and self._recorder.delivered(flight)

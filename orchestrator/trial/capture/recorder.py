@@ -11,10 +11,10 @@ The caller must obey three rules, or the checker may report a violation in a cor
 
 1. Only one request per instance enters a node at a time, because replies can overtake each other.
 2. If a stage returns ``None``, the process has exited, and the message must not be forwarded.
-3. Nothing that a killed process sent is reported after its successor has ``started``.
+3. Once ``started`` is called for a node's new process, no message of the old process is reported.
 
 The recorder cannot see disks. It writes storage events for the web UI and marks them ``guessed``.
-The checker does not hold a node to them (:mod:`paxos.checker.sight`).
+The checker does not use guessed events as evidence against a node (:mod:`paxos.checker.sight`).
 """
 
 import threading
@@ -40,7 +40,7 @@ class Flight:
 
     Attributes:
         line: the ID of the event that sent it; ``None`` for a guest's message.
-        caller: the incarnation that made the call. Only it can receive the reply.
+        caller: the incarnation that made the call. No other incarnation can receive the reply.
     """
 
     source: str
@@ -64,8 +64,10 @@ class _InstanceView:
         stated: the highest promise and the highest accepted proposal in its replies.
         accepted: every proposal that the log records it as accepting.
         offered: proposals that it may have accepted without saying so.
-        have: the nodes that have promised each of its ballots or accepted each of its proposals.
-        reports: for each of its ballots, the proposals that Promises reported, and their senders.
+        have: maps each of the node's own ballots to the acceptors that promised it, and each of
+            the node's own proposals to the acceptors that accepted it.
+        reports: for each of the node's own ballots, maps each proposal that a Promise reported to
+            the first acceptor that reported it.
     """
 
     stated: protocol.Stored = field(default_factory=protocol.Stored)
@@ -269,7 +271,7 @@ class TrafficRecorder:
                 self.returned(back)
 
     def knows(self, node: str, learn: protocol.Learn) -> None:
-        """Record that a node has learned a value: it announced it, or it acknowledged a Learn."""
+        """Record that a node has learned a value, which it announced or received in a Learn."""
         with self._lock:
             own, instance = self._nodes[node], learn.instance
             if not learn.acceptors:
@@ -389,7 +391,11 @@ class TrafficRecorder:
         return [node for node, own in nodes if pair in own.instances[instance].accepted]
 
     def _best_pair(self, node: str, instance: int, value: str) -> Proposal | None:
-        """Find the proposal that chose a value, assuming this node's acceptance if needed."""
+        """Return a proposal with this value that a majority has accepted, if there is one.
+
+        If a proposal lacks just one acceptance, and ``node`` may have accepted it without a
+        visible message, that acceptance is assumed and recorded.
+        """
         pairs = {pair for own in self._nodes.values() for pair in own.instances[instance].accepted}
         counts = {
             pair: len(self._acceptors(instance, pair)) for pair in pairs if pair.value == value

@@ -23,7 +23,7 @@ class Recording:
     """A run with one node under test, already started, and members that Paxos Lab simulates.
 
     Args:
-        name: takes the place of a scenario name, also in the name of the run directory.
+        name: used in place of a scenario name, both in the log and in the run directory's name.
         instances: every instance that will be used, under names of the caller's choice.
     """
 

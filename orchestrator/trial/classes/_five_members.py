@@ -1,7 +1,9 @@
 """Scripted runs in which a quorum of three reports two different values.
 
-With three members a quorum holds two reports, so a proposer that takes the most often reported
-value goes unnoticed. Random faults rarely produce such a quorum.
+They catch a proposer that adopts the most often reported value instead of the value with the
+highest ballot. That mistake shows only if two Promises report the older value and one reports the
+newer value. It therefore needs a quorum of three, and so five members: with three members, a quorum
+has only two Promises. Random faults rarely produce such a quorum.
 """
 
 from collections.abc import Iterator, Sequence
@@ -66,7 +68,7 @@ def story(lines: Sequence[Line], violation: Violation) -> list[str]:
 
 
 def _at_any_ballot(step: Step) -> Step:
-    """Drop the ballot that the format requires, because a class may number its ballots itself."""
+    """Make a ``deliver`` step match any ballot, because a class may number ballots its own way."""
     action = step.action
     return replace(step, action=replace(action, ballot=None)) if type(action) is Deliver else step
 

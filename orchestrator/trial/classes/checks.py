@@ -55,9 +55,12 @@ _STATE_LIMIT_COUNT: Final = 100_000
 A limit is needed because a class that counts its calls has infinitely many states.
 """
 _SEED_COUNT: Final = 200
-"""Enough for every built-in broken variant but ``most-reported``, which scripted runs expose."""
+"""Enough seeds to catch each built-in variant except ``most-reported`` (see ``_five_members``)."""
 _SHRINK_LINE_COUNT: Final = 50_000
-"""The approximate budget of events for shrinking a run. A run that never decides is long."""
+"""Roughly how many events may be simulated in total while a failing run is shrunk.
+
+The limit counts events and not runs, because a run that never chooses a value is very long.
+"""
 _STORY_ROW_COUNT: Final = 12
 _ONE_ROW: Final = 1_000
 """A width at which no line is wrapped."""
@@ -192,7 +195,7 @@ class Judges:
                 output=last_rows(complaint.encode()),
             )
         if run.exit_code:
-            # This depends on real time, so it does not count as a failure.
+            # Whether the run finishes depends on the machine's speed, so this is not a failure.
             why = run.unmet[0].evidence if run.unmet else run.verdict.summary()
             sentence = f"The run on real processes did not finish: {why}"
             return Result(Outcome.OUT_OF_TIME, sentence=sentence, run=run.folder)
@@ -202,7 +205,8 @@ class Judges:
         """Run the cases with five members. ``fuzzed`` describes the runs that passed before."""
         complete_count, node_count = 0, len(_five_members.MEMBERS)
         for scenario in _five_members.scenarios():
-            # A class may send other messages than the script delivers, which only ends the case.
+            # A class may not send a message that the script tries to deliver. The case then ends
+            # early, which is not a failure.
             played = play(scenario, node_count, 1, self._parts)
             if check_lines(played.world.lines).violations:
                 run = self._saved(simulation.Place(played.members), played.record)
@@ -214,7 +218,7 @@ class Judges:
     def _searched(self, model: explorer.Model, rules: Sequence[str]) -> explorer.Explored:
         if model is not _LATE:
             return explorer.explore(model, self._accused, until=rules, limit=_STATE_LIMIT_COUNT)
-        # Each state of this search takes much longer.
+        # This search needs much more time per state, so it gets a lower state limit.
         search = LatecomerSearch(explorer.Tables(model, self._accused))
         return search.run(rules, _STATE_LIMIT_COUNT // 50, None)
 
@@ -251,7 +255,8 @@ def _story(played: RunRecord, run: writer.Result) -> list[str]:
     def request_of(line: Line) -> tuple[object, ...]:
         return tuple(map(line.get, ("event", "node", "instance", "ballot", "value")))
 
-    # An Accept carries its node's reason for the value, which is false if it violates a rule.
+    # An `accept_sent` event includes the proposer's reason for its value. If the Accept violates a
+    # rule, that reason is wrong, so leave it out.
     wrong = {request_of(violation.at) for violation in run.verdict.violations}
     lines = [
         {name: field for name, field in line.items() if name not in _REASON}

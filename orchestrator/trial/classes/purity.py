@@ -1,7 +1,8 @@
 """A guard that verifies that the user's handlers are pure functions, like those of the core.
 
-The model checker calls a handler once for all interleavings that share its state and input. If
-the result depended on anything else, it would report counterexamples that cannot happen.
+The model checker calls a handler once for each state and input, and reuses the result in every
+interleaving. If the result depended on anything else, the model checker would report
+counterexamples that cannot happen.
 """
 
 import functools
@@ -32,7 +33,8 @@ class Guard:
     """The loader and monitor of a file of classes. An invalid handler call raises ``BadClass``.
 
     Attributes:
-        call: a new object for each call of the user's code; ``None`` between calls.
+        call: a token that identifies the running call of the user's code; ``None`` between calls.
+            The worker detects a hang when the token stays the same for too long.
         replies_unasked: whether a handler sent a reply that no gRPC call would be waiting for.
     """
 
@@ -175,7 +177,7 @@ def _type_error(value: Any, wanted: Any, name: str) -> str:
 
 
 def _field_type_error(value: Any, sound: Any = None) -> str:
-    """Type-check a value's fields, except those it shares with the valid value ``sound``."""
+    """Type-check a value's fields, except those shared with ``sound``, a value checked earlier."""
     for name, wanted in _declared(value.__class__):
         part = getattr(value, name)
         is_new = sound is None or part is not getattr(sound, name)

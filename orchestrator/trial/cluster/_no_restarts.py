@@ -11,7 +11,7 @@ _REPLACEMENTS: Final = {"kill": "pause", "stop": "pause", "power_loss": "pause",
 
 
 def keeps_nodes_alive(play: Play) -> bool:
-    """Return whether a schedule ends no node. A node that it ends is restarted afterwards."""
+    """Return whether a schedule never ends a node's process, which would force a restart."""
     return all(_with_pause(cue) is cue for cue in play.script)
 
 

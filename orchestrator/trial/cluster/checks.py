@@ -67,7 +67,7 @@ def scenarios(trial: Trial) -> Result:
 
 def random_faults(trial: Trial) -> Result:
     """Run rounds of random faults while there is time for another round."""
-    # No test follows this one, so it may use the trial's spare time to run for 30 seconds.
+    # This part is the last one, so it may use the trial's reserve of time to run for 30 seconds.
     ends = max(trial.share_ends, time.monotonic() + _RANDOM_S) if trial.has_time() else 0
 
     def rounds() -> Iterator[schedules.Play]:
@@ -212,7 +212,8 @@ class _Run:
     def _read(self, node: str, play: schedules.Play) -> None:
         """Propose another value in each instance until the node reports a chosen one.
 
-        This needs neither ``Learn`` nor ``Status``, and a cluster that does nothing cannot pass.
+        Reading the value in this way needs neither ``Learn`` nor ``Status``. It also ensures that a
+        cluster cannot pass by doing nothing, which would violate no safety rule.
         """
         world, operations = self.world, self._player.stage.operations
         left, reason = play.instances, None

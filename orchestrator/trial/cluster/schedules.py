@@ -88,7 +88,8 @@ def _on_the_wire(pattern: Pattern) -> Pattern:
     """Convert a pattern for an event of Paxos Lab's own node into one that traffic can show."""
     seen = tuple(one for one in pattern.conditions if one[0] not in {"hopeless", "timer", "have"})
     if pattern.event == "timeout_fired":
-        # Wait for one Prepare only, because a call on a disconnected link reaches no proxy.
+        # Traffic does not show a timeout, so wait for a Prepare instead. Wait for only one,
+        # because the Prepares that are sent on disconnected links never reach a proxy.
         return Pattern("prepare_sent", seen)
     is_repeated_reply = pattern.event == "accepted_received" and pattern.each is None
     return replace(pattern, conditions=seen, count=1 if is_repeated_reply else pattern.count)
@@ -120,8 +121,10 @@ def traps(patience_s: float) -> list[Play]:
             apple,
             _wait_for("accepted_received", source="n2"),
         ],
-        # The log must prove that an early answer came before a majority accepted. Every later
-        # quorum includes n1 or n2, so its acceptances follow the answer of one of them.
+        # This catches a node that answers its client after only half of the nodes have accepted.
+        # The log must prove that the answer came before a majority accepted. Both n1 and n2
+        # propose, and every later quorum includes one of them. That node's own log then shows its
+        # early answer before its acceptance in the later quorum.
         "only half accept": [
             do.GateRule("cut", "half", to=("n3", "n4"), kinds=("accept",)),
             apple,
@@ -172,7 +175,7 @@ def traps(patience_s: float) -> list[Play]:
     }
 
     def cues(actions: Sequence[do.Action]) -> Iterator[Cue[do.Step]]:
-        """Add a pause after each start so that nodes connect, and one at the end so they react."""
+        """Add pauses: after each start for the nodes to connect, and at the end for replies."""
         moment, is_new = AtLine(500, moment_ms, since_command=True), True
         for action in actions:
             yield Cue(_step(action, patience_s), moment if is_new else None)

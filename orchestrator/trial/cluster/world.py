@@ -33,7 +33,7 @@ _REQUESTS: Final = ("prepare", "accept", "learn")
 
 @runtime_checkable
 class Cabled(Protocol):
-    """A node with a real network link to each peer, which a cut disconnects as well as filters."""
+    """A node with a real network link to each peer. A cut both filters and disconnects the link."""
 
     def unplug(self, peer: str) -> None:
         """Disconnect the link to a peer."""
@@ -44,7 +44,7 @@ class Cabled(Protocol):
 
 @contextlib.contextmanager
 def relayed(program: Program, node_count: int, seed: int, until: float) -> Iterator["RelayedWorld"]:
-    """Create a world of unstarted nodes. No start is awaited beyond the deadline ``until``."""
+    """Create a world of unstarted nodes. ``until`` is the deadline for any node to start."""
     members = [f"n{number}" for number in range(1, node_count + 1)]
     with contextlib.ExitStack() as held:
         nodes = {name: held.enter_context(program.node(name)) for name in members}
@@ -107,7 +107,8 @@ class RelayedWorld(WatchedWorld):
         return len(self.watch.lines.all)
 
     def undisturbed(self) -> contextlib.AbstractContextManager[None]:
-        # Nothing outlives the run, and a start that hangs must not delay an interrupt.
+        # Do not defer Ctrl-C. The nodes are removed after the run, so a half-applied fault does no
+        # harm, and a node that hangs during its start must not delay the interrupt.
         return contextlib.nullcontext()
 
     # --- processes and clients ----------------------------------------------------------

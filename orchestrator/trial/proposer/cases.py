@@ -12,8 +12,9 @@ from paxos.protocol import Ballot
 STRANGER: Final = "n3"
 """The node under test.
 
-Its ID is above n1 and n2, so its first ballot is above those of the earlier proposers, and the
-acceptors' Promises report their proposals to it.
+In many cases, n1 and n2 have proposed before this node starts. Its node ID is higher than theirs,
+so its first ballot is higher than their ballots of the same round. The acceptors therefore answer
+with Promises that report the earlier proposals, and not with Nacks.
 """
 
 
@@ -22,18 +23,21 @@ class Case:
     """One test case, which runs in its own instance.
 
     Attributes:
-        low, high: the acceptors that accepted the lower and the higher ``earlier`` ballot.
+        low: the acceptors that have already accepted a proposal in ballot ``earlier[0]``.
+        high: the acceptors that have already accepted a proposal in ballot ``earlier[1]``.
+        earlier: the ballots of two proposers that ran before the node under test, lower first.
         reached: for each ballot of the node under test, the acceptors that its Prepare reaches
             and those that its Accept reaches, as space-separated names. The last entry applies
             to all later ballots.
-        late: the acceptors whose first Promise is delayed, and until when: the ``accept`` or the
-            next ``prepare``.
+        late: maps each acceptor whose first Promise is delayed to the event that ends the delay.
+            ``"accept"`` means that the node under test sends its first Accept. ``"prepare"``
+            means that it starts its second ballot.
         is_overtaken: another proposer gets its value chosen just before the first Accept arrives.
         loses_accepted: every Accepted reply is lost.
-        is_killed: the node is then killed, restarted and asked to propose another value.
+        is_killed: after its proposal, the node is killed, restarted and given another value.
         must_choose: the case is complete only when a value is chosen.
         members: the nodes of the cluster.
-        values: the values of the lower and the higher ``earlier`` ballot.
+        values: the values that the two ``earlier`` proposers try to get chosen.
         wanted: the client's value, if it is an unusual one. The node may refuse to propose it.
     """
 
@@ -70,7 +74,11 @@ def _reports_and_silence() -> list[Case]:
 
 
 def _five_members() -> list[Case]:
-    """List cases with a quorum of three, in which the highest report can be in the minority."""
+    """List cases with five members, where a quorum has three acceptors.
+
+    Two Promises can then report an older proposal while only one reports the proposal with the
+    highest ballot. This catches a proposer that adopts the most often reported value.
+    """
     five, heard = (*MEMBERS, "n4", "n5"), ("n1", "n3", "n5")
     everyone, quorum = " ".join(five), " ".join(heard)
     cases = [
@@ -103,7 +111,7 @@ CASES: Final = (
     # Too few acceptors accept, or all Accepted replies are lost.
     *(Case(reached=((_ALL, node),)) for node in ("", "n1", "n3")),
     Case(loses_accepted=True),
-    # Nacks.
+    # A competing ballot is higher than the node's, so the node receives Nacks.
     Case(low=("n1",), high=("n3",), earlier=_FAR, reached=((_TWO, _TWO),), must_choose=True),
     Case(low=("n3",), high=("n1",), earlier=_FAR, reached=((_TWO, _TWO),), must_choose=True),
     Case(is_overtaken=True, must_choose=True),
@@ -111,7 +119,8 @@ CASES: Final = (
     Case(reached=(("n1", ""), ("n3", _ALL))),
     Case(reached=((_TWO, ""), ("n3", _ALL))),
     Case(reached=((_ALL, "n1"), (_ALL, "n3"))),
-    # A proposer may remember a report for its next ballot, but a higher report takes precedence.
+    # A proposer may remember a reported proposal and use it in its next ballot. It must still
+    # prefer a reported proposal with a higher ballot.
     Case(low=("n1",), high=("n2",), reached=(("n2", ""), (_TWO, _ALL))),
     Case(low=("n1",), high=("n2",), reached=(("n1", ""), ("n2 n3", _ALL))),
     # Late replies.
@@ -122,7 +131,8 @@ CASES: Final = (
     # Unusual values, from an earlier proposer and from the client.
     *(replace(_REPORTED, values=(value, "banana")) for value in UNUSUAL),
     *(Case(wanted=value, must_choose=True) for value in UNUSUAL),
-    # A kill after a ballot that the node's own acceptor has seen, and after one that it has not.
+    # The node is killed after its first ballot, and must not reuse that ballot. Its own acceptor
+    # has received the Prepare in the first case, but not in the second.
     Case(reached=((_ALL, ""),), is_killed=True),
     Case(reached=(("n1 n2", ""),), is_killed=True),
     *_five_members(),

@@ -28,16 +28,16 @@ _AT_ONCE_COUNT: Final = 4
 """Keep this small: a node whose threads all block in ``Propose`` could not answer its own calls."""
 _REPEAT_COUNT: Final = 3
 _REQUEST_COUNT: Final = 3
-"""The most client requests in a case that need not choose a value."""
+"""The maximum number of client requests in a case without ``must_choose``."""
 _SHORT_TIMEOUT_MS: Final = 250
 _LONG_TIMEOUT_MS: Final = 3000
 _GRACE_S: Final = 2.0
 _LEARN_LIMIT_S: Final = 0.5
 _PAUSE_S: Final = 0.02
 PATIENCE_S: Final = 20.0
-"""The time limit for one case, unless the proposer test as a whole has been given longer.
+"""The time limit for one case. A case gets longer if this part's share of the time ends later.
 
-After it, the trial goes on to its other tests.
+When a case exceeds the limit, the trial goes on to its other parts.
 """
 
 
@@ -54,8 +54,9 @@ def play(trial: Trial, cases: Sequence[Case] = CASES) -> Result:
         results.append(_test(trial, [case for case in cases if case.members == members]))
         if results[-1].outcome is Outcome.BROKEN:
             return results[-1]
-    # Other cases raise a ballot counter that all instances share, which hides that it restarts
-    # from zero. So each kill is repeated as the only case of a new node.
+    # A node may use one ballot counter for all instances, and wrongly reset it at a restart. If
+    # other cases have raised the counter before the kill, the node's ballots before and after the
+    # kill differ, and the bug stays hidden. So each case with a kill is rerun alone on a new node.
     for case in (case for case in cases if case.is_killed):
         if (alone := _test(trial, [case])).outcome is Outcome.BROKEN:
             return alone
@@ -151,7 +152,8 @@ class _Session:
             self._stub = held.enter_context(connected(node.address))
             clients = ThreadPoolExecutor(_AT_ONCE_COUNT)
             held.callback(clients.shutdown, cancel_futures=True)
-            # The kill runs before the callbacks above, because it ends every pending call.
+            # Callbacks run in reverse order. The kill must come before those above, which wait for
+            # pending calls, because the kill ends those calls.
             held.callback(node.kill)
             held.callback(self._recorder.ended, STRANGER)
             node.start(addresses)

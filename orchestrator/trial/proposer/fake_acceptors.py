@@ -25,7 +25,10 @@ from paxos.events import node_key
 from paxos.lab.world import ClientAnswer
 
 _CALL_LIMIT_COUNT: Final = 300
-"""The limit per case. Further calls from a node that retries nonstop are not answered or logged."""
+"""The maximum number of calls per case. Further calls are neither answered nor logged.
+
+This guards against a node that retries nonstop.
+"""
 _SILENCE_S: Final = 0.02
 _LATE_LIMIT_S: Final = 3.0
 _THREAD_COUNT: Final = 48
@@ -65,8 +68,9 @@ class Acceptors:
         if case.low:
             self._rival(case.earlier[0], case.values[0], case.members[: self._quorum], case.low)
         if case.high:
-            # Prefer acceptors that lack the lower proposal. If that proposal is chosen, a Promise
-            # reports it anyway, and the higher proposal takes its value.
+            # Send the Prepare to acceptors that lack the lower proposal if possible, so that the
+            # second proposer may use its own value. If the lower proposal is chosen, every quorum
+            # reports it, and the second proposer adopts its value.
             unaware = sorted(case.members, key=lambda node: node in case.low)
             self._rival(case.earlier[1], case.values[1], unaware[: self._quorum], case.high)
 
@@ -138,7 +142,10 @@ class Acceptors:
     def _rival(
         self, ballot: protocol.Ballot, value: str, asked: Sequence[str], accepting: Sequence[str]
     ) -> None:
-        """Run one ballot of a correct proposer whose requests reach only the given acceptors."""
+        """Run one ballot of a correct competing proposer.
+
+        Its Prepare reaches only the acceptors in ``asked``, and its Accept only ``accepting``.
+        """
         rival, witness = protocol.node_name(ballot.node_id), self._recorder
 
         def ask(nodes: Sequence[str], request: codec.Request) -> list[protocol.Message]:

@@ -45,7 +45,7 @@ class Trouble(LabError):
 
 
 class TimeIsUp(Trouble):
-    """A timeout. A slow program cannot be told from one that hangs, so this is not a failure."""
+    """A timeout. It is not a failure, because the program may only be slow rather than stuck."""
 
 
 class ProgramNode(Protocol):
@@ -134,7 +134,7 @@ def contract(
 
 @contextlib.contextmanager
 def connected(address: str) -> Iterator[paxos_pb2_grpc.PaxosStub]:
-    """Open a stub for one incarnation. It shares no failed connection with an earlier one."""
+    """Open a stub on a new connection, so that a failure before a restart does not affect it."""
     with grpc.insecure_channel(address, CHANNEL_OPTIONS) as channel:
         yield paxos_pb2_grpc.PaxosStub(channel)
 

@@ -140,7 +140,8 @@ class Container(ProgramNode):
 
     @contextlib.contextmanager
     def _doing(self, what: str) -> Iterator[None]:
-        # The engine completes an interrupted call anyway, possibly after the clean-up.
+        # Defer Ctrl-C. The Docker engine would complete an interrupted call anyway, and could
+        # create a resource after the clean-up has run.
         with undisturbed(), self._lock, engine.doing(f"{what} {self.name}"):
             yield
 
@@ -156,7 +157,7 @@ class Container(ProgramNode):
         return self._api.inspect_container(self.container_name)["State"]
 
     def _make(self, forwarders: dict[str, str]) -> None:
-        """Recreate the container, because its environment cannot change when the peers do."""
+        """Recreate the container for new peer addresses, because its environment is immutable."""
         Remains([self.container_name], [], []).remove(self._api)
         api, control = self._api, self._resources.control()
         # Without forwarders, point the peers' addresses at a port where nothing listens.

@@ -9,10 +9,11 @@ _CHUNK_BYTES: Final = 1 << 16
 
 
 class Forwarder:
-    """A listener on the host's address in a Docker network that accepts only one source address.
+    """A listener on the host's address in a Docker network. It accepts only one source address.
 
-    A container whose link is disconnected still has a default route to this address. Its
-    connections then come from a different source address, and are rejected like any other.
+    A container that is disconnected from this network can still reach the listener through its
+    default route. Its connections then come from a different source address, so they are rejected
+    and the link stays cut.
 
     Raises:
         OSError: ``host`` is not an address of this machine.
@@ -34,7 +35,8 @@ class Forwarder:
 
     def close(self) -> None:
         """Stop listening and close all connections."""
-        # A shutdown interrupts `accept` on Linux, the only system whose host has such an address.
+        # A shutdown interrupts `accept` on Linux. Other systems do not matter, because only a Linux
+        # host has an address in a Docker network.
         shut(self._listener)
         self._thread.join()
         self._listener.close()

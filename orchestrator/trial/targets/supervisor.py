@@ -4,7 +4,8 @@ It reads one command per line of JSON and answers each with one line. When its i
 example because the orchestrator was killed, it kills the node and removes the node's directory.
 
 A process may leave its process group. On Linux it remains a descendant, because the supervisor
-adopts orphans. On other systems it is recognised by the state directory in its environment.
+adopts orphans. On other systems such a process is recognised by ``PAXOS_STATE_DIR`` in its
+environment.
 
 This is not a sandbox: it only cleans up after mistakes. To start quickly, it imports nothing
 from Paxos Lab.
