@@ -56,8 +56,8 @@ class Detection:
     """The rules that catch one variant, in the order of their first violations.
 
     Attributes:
-        breaks: the rule that its scenario should violate first.
-        seed: the first seed in which the fuzzer violates a safety rule, if any.
+        breaks: the rule that the variant's scenario should violate first.
+        seed: the fuzzer's first seed in which the variant violates a safety rule, if any.
     """
 
     variant: str

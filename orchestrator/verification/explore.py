@@ -265,7 +265,8 @@ def _play_counterexample(
 ) -> dict[str, Any]:
     """Replay the shortest counterexample in the simulator.
 
-    It leads to the first violated property, or to agreement with ``--until agreement``.
+    The counterexample is for the first violated property. With ``--until agreement``, it is for
+    the violation of agreement, if one was found.
     """
     first = found.first_broken
     if first is None:
@@ -320,7 +321,7 @@ class _Job:
 
     Attributes:
         run: searches in this process with progress, prints the result, and returns the exit code.
-        task: searches in any process.
+        task: searches without printing, and can be sent to a worker process.
         report: prints the task's result and returns the exit code.
     """
 

@@ -45,7 +45,7 @@ _COVERAGE_LABELS: Final = {
     "a start was refused": "a node refused to start",
     "a recovered node passed a wish on": "a recovered node forwarded a request",
 }
-"""Display text for the coverage facts, whose own names are fixed because they are JSON keys."""
+"""Display text for the situations that the fuzzer counts. The keys are fixed by the JSON output."""
 
 
 def run_fuzz(wish: FuzzOrder, places: Places, *, as_json: bool) -> int:

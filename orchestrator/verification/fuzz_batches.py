@@ -1,7 +1,7 @@
-"""Parallel fuzzing: blocks of seeds run on all cores or on a cluster, and return in order.
+"""Parallel fuzzing: blocks of seeds run on all cores or on a cluster.
 
-Because of the order, the result does not depend on the number of processes: the reported failure
-is always that of the lowest seed.
+The blocks' results are processed in seed order. The reported failure is therefore always that of
+the lowest failing seed, whatever the number of processes.
 """
 
 import time
@@ -21,10 +21,10 @@ from paxos.simulator.fuzz import SOMETIMES, SOMETIMES_RECOVERED, Tally, find
 from paxos.simulator.plan import NODE_COUNTS
 
 BLOCK: Final = 10
-"""The number of seeds in a task, which takes about a second at most."""
+"""The number of seeds in a task. Such a task takes about a second at most."""
 
 CLUSTER_BLOCK: Final = 40
-"""The number of seeds in a task on a cluster, where scheduling a task costs as much as a seed."""
+"""The larger task size for a cluster, where scheduling a task takes as long as running a seed."""
 
 _parts_of: Final = cache(parts_of)
 

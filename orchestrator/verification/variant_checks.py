@@ -16,19 +16,19 @@ from paxos.simulator.player import play
 from paxos.variants import Size, Variant, load
 
 LIMIT: Final = 60_000_000
-"""The model checker's state limit; the correct protocol needs fewer states at every size here."""
+"""The model checker's state limit. It suffices for the correct protocol at ``CORRECT_SIZES``."""
 
 CORRECT_SIZES: Final = (
     Size(proposing=1, values=1, ballots=2),
     Size(proposing=1, values=1, ballots=1, crashes=1, disk_faults=1),
 )
-"""The sizes at which the correct protocol is checked completely; most variants need no more."""
+"""The model sizes at which the correct protocol is checked. They also expose most variants."""
 
 CORRECT_SEEDS: Final = 200
 """The number of seeds with which the correct protocol is fuzzed."""
 
 NEVER: Final = "chosen"
-"""The reachability property that a variant may fail: a value can be chosen."""
+"""The name of the property "a value can be chosen". Reported if a variant never chooses one."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,7 +72,10 @@ class Tried:
 
 
 def try_named(name: str | None) -> Tried:
-    """Check a variant, or the correct protocol for ``None``. Takes a name, which can be pickled."""
+    """Check the named variant, or the correct protocol if ``name`` is ``None``.
+
+    The argument is a name because it may be sent to a worker, and a variant cannot be pickled.
+    """
     return try_correct() if name is None else try_variant(load(name))
 
 
@@ -165,7 +168,8 @@ def replayed(variant: str | None, found: Explored) -> str | None:
 def fuzz(variant: Variant | None, seeds: int) -> Outcome | None:
     """Run the seeds up to ``seeds``, and return the first failure.
 
-    They start at 1, or later for a variant that the fuzzer rarely finds.
+    The first seed is normally 1. To save time, a variant whose bug the fuzzer rarely finds can
+    name a higher first seed.
     """
     first = 1 if variant is None or seeds < variant._first_seed else variant._first_seed
     return find(

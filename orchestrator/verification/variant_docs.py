@@ -226,7 +226,8 @@ def _changes_of_roles(variant: Variant) -> Iterator[Change]:
                     was = inspect.getattr_static(correct, name)
                     yield Change(name, broken, member, was, (bare_source(was), bare_source(member)))
         else:
-            # The default is a lambda, so the diff shows the equivalent repair function instead.
+            # The correct protocol uses a lambda for this hook. The diff shows the equivalent named
+            # function from `variant.repairs` instead.
             repair = variant.repairs.get(broken)
             before = [] if repair is None else _source_as(part.name, repair)
             rows = before, _source_as(part.name, broken)

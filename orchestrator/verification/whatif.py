@@ -54,7 +54,8 @@ def run_whatif(
         save: where to write the counterexample as a scenario.
 
     Returns:
-        0 if it is safe within the bounds; 1 if a rule can be or has been violated; 3 if unknown.
+        0 if every continuation within the bounds is safe; 1 if a rule can be or has been
+        violated; 3 if the result is unknown.
 
     Raises:
         LabError: there is no such run or event.

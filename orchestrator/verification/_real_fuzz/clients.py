@@ -12,7 +12,7 @@ from orchestrator.verification._real_fuzz.workload import Workload
 from paxos.chance import Chance
 
 _INTERVAL_S: Final = 0.2
-"""Clients send at multiples of this time. Their requests then coincide, so that ballots compete."""
+"""Clients send at multiples of this interval, so their requests coincide and ballots compete."""
 _AVOID_S: Final = 0.5
 """For this long after a node was unavailable, clients prefer the others."""
 

@@ -86,7 +86,7 @@ def _record(
         except NodeSilent as silent:
             raise LabError(f"the run could not start: {silent}") from silent
         except KeyboardInterrupt:
-            # A Ctrl-C that was deferred until the log was saved does not prevent its check.
+            # If Ctrl-C was deferred until the log was saved, go on and check the log anyway.
             if outcome is None:
                 raise
             outcome.is_interrupted = True
@@ -95,7 +95,8 @@ def _record(
 
 def _start_cluster(options: Options, places: Places, stack: contextlib.ExitStack) -> Cluster:
     """Start nodes with new disks. Closing ``stack`` stops them and deletes the disks."""
-    # Without `faults`, correct nodes in containers would have the names and volumes of `make up`.
+    # `faults=True` gives the run a cluster of its own. Without it, containers that run no variant
+    # would reuse the names and volumes of the cluster that `make up` starts.
     unsafe = Unsafe(
         variant=options.variant or "", faults=True, apart="fuzz", protocol=options.protocol
     )

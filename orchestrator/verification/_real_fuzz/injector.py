@@ -1,4 +1,4 @@
-"""Applies planned faults with the code that scenarios use, which confirms and logs each one."""
+"""Applies planned faults with the scenario player's code, which confirms and logs each fault."""
 
 from collections.abc import Callable
 from typing import Final
@@ -10,7 +10,8 @@ from paxos.lab.faults import Faults
 from paxos.lab.world import World
 from paxos.scenario.model import Cut, GateRule
 
-# Probes are left out, because they must still confirm the cuts that overlap with a rule.
+# The message kinds that a drop, delay, duplicate or reorder fault affects. Probes are left out,
+# because they must get through to confirm a cut that is made or healed during such a fault.
 _MESSAGES: Final = ("prepare", "promise", "accept", "accepted", "nack", "learn", "learned")
 _PERCENT: Final = 30
 _DELAY_MOST_MS: Final = 500

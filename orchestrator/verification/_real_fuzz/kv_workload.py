@@ -17,14 +17,14 @@ from paxos.lab._workload import _OPERATIONS
 from paxos.scenario._multi.actions import Request
 
 SETTINGS: Final = {"checkpoint_slot_count": 10, "election_timeout_ms": 200}
-"""With these, even a short fault causes an election, or leaves a node in need of a snapshot."""
+"""Node settings under which even a short fault causes an election or a snapshot transfer."""
 
 _KEYS: Final = ("k1", "k2", "k3")
 _ATTEMPT_COUNT: Final = 3
 _TIMEOUTS_MS: Final = (100, 1_000)
-"""The range of a call's timeout. After a short one, the retry races with the first attempt."""
+"""The range of a call's timeout. After a short timeout, the retry races with the first attempt."""
 _HEALED_TIMEOUT_S: Final = 10.0
-"""Longer than the longest election timeout, because a node elects only while a client waits."""
+"""Longer than the longest election timeout, because elections run only while a client waits."""
 
 
 class KvRequests:
@@ -66,7 +66,8 @@ class KvRequests:
         outcomes = zip(nodes, at_once(self.request_decision, nodes), strict=True)
         self._unanswered = [node for node, outcome in outcomes if outcome != "chosen"]
         if self._unanswered:
-            # No node lacks this many slots, so the number falls when the comparison begins.
+            # The caller treats a falling count as progress. The factor 2**64 exceeds any number of
+            # missing slots, so the count also falls when it switches to counting slots below.
             return len(self._unanswered) * 2**64, f"a reply from {', '.join(self._unanswered)}"
         applied = {node: self._rpc._replica_state(node).applied_slot for node in self._members}
         last = max(applied.values())

@@ -20,7 +20,7 @@ _DECK: Final = (*KINDS, *("kill", "power_loss", "pause", "isolate", "partition")
 _ABSENCE_MS: Final = (5_000, 30_000)
 _SLOW_PERCENT: Final = 10
 _SLOW_MS: Final = (1_000, 3_000)
-"""Some faults last this long at any rate, so that they outlast the nodes' timeouts."""
+"""Some faults last this long regardless of the fault rate, to outlast the nodes' timeouts."""
 _RESTART_SPACING: Final = 0.01
 """The least time between two restarts, as a share of the time since the start of the run.
 
@@ -83,7 +83,7 @@ def plan_faults(seed: int, members: Sequence[str], rate: float) -> Iterator[Faul
         if kind in CRASHES:
             next_crash_ms = now_ms + round(now_ms * _RESTART_SPACING * len(nodes))
         if kind == "long_absence":
-            # Leave the cluster complete for as long as the node was away.
+            # After the node returns, start no other long absence for as long as this one lasted.
             next_absence_ms = end_ms + (end_ms - now_ms)
         yield Fault(number, kind, nodes, now_ms, end_ms)
 

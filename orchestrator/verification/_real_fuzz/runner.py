@@ -42,7 +42,7 @@ class Outcome:
         seconds: for how long faults were injected.
         events: how often the nodes logged each type of event.
         healing_s: how long it took to heal the last faults, until every link was ready.
-        first_decision_s: the time from then until a new value was chosen.
+        first_decision_s: the time from the end of healing until a new value was chosen.
         expectations: the run's requirements, as in ``verdict.json``.
         timed_out: the run ended early because a node or Docker did not confirm a step in time.
     """
@@ -91,7 +91,7 @@ class Runner:
             folder, cluster.members, secrets.token_hex(8), from_start=options.is_multi
         )
         self._journal = Journal(self._log.put)
-        # The watch stays empty, because it would keep every event in memory.
+        # No events are passed to this `Watch`, because it would keep them all in memory.
         self._world = RealWorld(cluster, rpc, Watch({}), self._journal)
         workload_class = KvRequests if options.is_multi else Proposals
         self._workload: Workload = workload_class(cluster.members, rpc, self._journal)
@@ -203,7 +203,7 @@ class Runner:
                 return
             # Defer Ctrl-C, so that a fault is never left half applied.
             with undisturbed():
-                # Look first, because a planned kill would hide that the node had already exited.
+                # Check for crashes first: a planned kill would hide that a node had already exited.
                 if not step.heals and self._note_crashes():
                     return
                 self._injector.perform(step)
@@ -213,7 +213,7 @@ class Runner:
         crashes = self._injector.crashed()
         if crashes:
             self._problems += crashes
-            # A timeout may only have been the effect of the crash.
+            # The crash may have caused an earlier timeout, so report a failure, not a timeout.
             self._outcome.timed_out = False
         return bool(crashes)
 

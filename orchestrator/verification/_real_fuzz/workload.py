@@ -91,7 +91,8 @@ class Proposals:
         at_once(lambda retry: self._propose(*retry), retries)
         if self._undecided:
             count, first = len(self._undecided), min(self._undecided)
-            # Count every node as not having learned anything, so that the number only falls.
+            # The caller treats a falling count as progress. Count every instance as unlearned at
+            # every node for now, so that the count cannot rise once all instances are decided.
             left = count + self.instance_count * len(self._members)
             return left, f"undecided instances: {count:,} (the first is {first})"
         for node in self._members:

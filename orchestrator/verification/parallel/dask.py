@@ -28,7 +28,7 @@ _UNFIT: Final = (ImportError, serialization.OtherCode)
 
 
 class _Client(distributed.Client):
-    """A Dask client whose connection attempt always ends."""
+    """A Dask client whose connection attempt cannot hang."""
 
     def start(self, **options: Any) -> None:
         """Connect. Dask's own timeout does not cover the handshake with a frozen scheduler."""
@@ -66,7 +66,7 @@ class DaskCluster:
             raise
 
     def ahead(self) -> int:
-        """Return several tasks per worker, because one machine may be much slower than the rest."""
+        """Return how many tasks to submit in advance: 8 per worker, as their speeds may differ."""
         self._poll_workers()
         return 8 * max(self._worker_count, 1)
 
@@ -81,7 +81,7 @@ class DaskCluster:
         return asyncio.run_coroutine_threadsafe(self._fetch(sent), self._client.loop.asyncio_loop)
 
     def wait(self, future: Future[T], deadline: float) -> bool:
-        """Wait for a task until the deadline, also while there is no worker."""
+        """Wait for a task until the deadline, even if the cluster has no workers."""
         while not future.done() and (left_s := deadline - time.monotonic()) > 0:
             self._poll_workers()
             wait([future], min(left_s, _POLL_INTERVAL_S))
@@ -91,7 +91,8 @@ class DaskCluster:
 
     def close(self) -> None:
         """Disconnect, which makes the scheduler cancel this client's tasks."""
-        # A frozen scheduler cannot confirm. It notices the closed connection if it recovers.
+        # A frozen scheduler cannot confirm the disconnect, so ignore the timeout. If the scheduler
+        # recovers, it notices the closed connection.
         with contextlib.suppress(TimeoutError):
             self._client.close(timeout=_CLOSE_S)
 
@@ -114,7 +115,7 @@ class DaskCluster:
 
     async def _fetch(self, sent: Any) -> Any:
         try:
-            return pickle.loads(await sent)  # noqa: S301 - as every result of Dask
+            return pickle.loads(await sent)  # noqa: S301 - Dask unpickles all results anyway
         except _UNFIT as error:
             raise _unfit("a worker", error) from error
         except distributed.KilledWorker as error:

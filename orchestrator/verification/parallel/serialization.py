@@ -1,7 +1,11 @@
 """Serialisation of tasks for Dask workers.
 
-Dask receives bytes and calls ``pickle.loads`` on them. The scheduler therefore does not need Paxos
-Lab, and a worker can compare its code with the client's before it unpickles the task.
+A task is pickled twice. The inner pickle holds the task itself. The outer pickle holds a call of
+``_run``, with two arguments: a digest of the client's source code, and the inner pickle.
+
+The client asks Dask to call ``pickle.loads`` on the outer pickle. The scheduler sees only bytes,
+so it does not need Paxos Lab installed. When a worker loads the outer pickle, that calls ``_run``.
+``_run`` compares the digest with the worker's own, and loads and runs the task only if they match.
 """
 
 import hashlib
@@ -22,17 +26,22 @@ def _code_digest() -> str:
     # A digest of no files would match every worker, whatever code it has.
     assert paths, f"no source files were found in {root}"
     for path in paths:
-        # Skip files that only an installed package bundles here, and editors' lock files.
+        # Skip `orchestrator/carried/`: an installed package keeps its examples and other data
+        # there, but a Git clone does not, and both must get the same digest. Also skip editors'
+        # lock files, such as `.#name.py`.
         if "carried" not in path.relative_to(root).parts and path.stem.isidentifier():
             digest.update(path.read_bytes())
     return digest.hexdigest()
 
 
 CODE: Final = _code_digest()
-"""Computed once, because a worker keeps its loaded modules even if the files change."""
+"""The digest of the source code.
+
+It is computed once, at import, because a worker keeps its loaded modules even if the files change.
+"""
 
 _ALONE: Final = threading.Lock()
-"""Runs one task at a time, because the simulator's caches and the GC settings are per process."""
+"""Held while a task runs, because threads share the simulator's caches and the GC settings."""
 
 
 class OtherCode(Exception):
@@ -55,7 +64,7 @@ def probe() -> bytes:
 
 
 def packed(task: Callable[[], object]) -> bytes:
-    """Return a pickle that, when a matching worker loads it, yields the task's pickled result."""
+    """Return the outer pickle. Loading it on a worker runs the task and gives a pickled result."""
     return pickle.dumps(_Call(_run, CODE, pickle.dumps(task)))
 
 
@@ -71,7 +80,7 @@ def _run(code: str, task: bytes) -> bytes:
     IS_CANCELLED.set(lambda: state.state == "cancelled")
     try:
         with _ALONE:
-            return pickle.dumps(pickle.loads(task)())  # noqa: S301 - as every task of Dask
+            return pickle.dumps(pickle.loads(task)())  # noqa: S301 - Dask trusts clients anyway
     except Cancelled:
         # Dask drops the task, or restarts it if it has been requested again.
         raise distributed.Reschedule from None
