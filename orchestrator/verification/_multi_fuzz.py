@@ -46,7 +46,7 @@ def run_multi_fuzz(order: FuzzOrder, places: Places, *, as_json: bool) -> int:
     with single._progress_bar(console, order) as progress:
         result = fuzz(order, progress)
     tally, saved = result.tally, None
-    assert isinstance(tally, MultiTally), "the order is for Multi-Paxos"
+    assert isinstance(tally, MultiTally), "a Multi-Paxos fuzzing run must produce a MultiTally"
     if result.seed is not None:
         outcome = run_seed(result.seed, parts, order.node_counts or NODE_COUNTS)
         paragraph(output, f"Seed {result.seed} {_describe_failure(outcome)}.", "bold red")

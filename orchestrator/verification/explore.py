@@ -435,7 +435,7 @@ def _select_model(model: str | None, variant: str | None) -> explorer.Model:
     size = load(variant).exposed_by
     if size is None:
         raise LabError(
-            f"no node model that is small enough to check exposes {variant}; run `paxos-lab "
+            f"exposing {variant} needs a node model that is too large to check; run `paxos-lab "
             f"variant {variant}` or `paxos-lab fuzz --variant {variant}`, or give your own bounds"
         )
     return explorer.Model(**asdict(size), whole_steps=True)

@@ -129,7 +129,7 @@ def explore_size(
 def in_messages(variant: Variant) -> Trace | None:
     """Return the shortest counterexample in the message-set model."""
     bounds = variant.in_messages
-    assert bounds is not None, f"{variant.name} shows nothing there"
+    assert bounds is not None, f"{variant.name} has no bounds for the message-set model"
     return explore_messages(
         bounds.acceptors,
         bounds.values,
@@ -153,7 +153,7 @@ def replayed(variant: str | None, found: Explored) -> str | None:
     Returns ``None`` if the counterexample cannot be expressed as a scenario.
     """
     name = found.first_broken
-    assert name is not None, "something was found"
+    assert name is not None, "cannot replay a search that found no violation"
     accused = accused_of(parts_of(variant))
     try:
         data = scenario(found.traces[name], found.model, accused, title="shortest", breaks=name)

@@ -244,7 +244,7 @@ def _owner(function: Callable[..., object]) -> type | None:
 def bare_source(thing: Handler) -> list[str]:
     """Return the source of a function without its docstring and comments."""
     function = thing.fget if isinstance(thing, property) else thing
-    assert function is not None, "a property can be read"
+    assert function is not None, "cannot show the source of a property that has no getter"
     source = textwrap.dedent(inspect.getsource(function))
     rows = _DOCSTRING.sub("", source, count=1).splitlines()
     rows = [row for row in rows if not row.lstrip().startswith("#")]

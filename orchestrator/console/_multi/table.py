@@ -102,7 +102,7 @@ def _slot_rows(nodes: dict[str, _Node], values: dict[int, object], facts: Facts)
         count = sum(len(facts.commands(values[slot]) or ()) for slot in slots)
         label = "workload: " * bool(workload) + counted(count, "command")
         span = str(slots[0]) if len(slots) == 1 else f"{slots[0]}-{slots[-1]}"
-        assert isinstance(shown, list), "it is an entry of `cells`"
+        assert isinstance(shown, list), "the last item of the group key must be a list of cells"
         rows.append([span, facts.label(values[slots[0]]) if is_single else label, *shown])
     return rows
 

@@ -72,8 +72,8 @@ def check(trial: Trial) -> None:
     if ignored:
         raise _RejectsBySilence(
             f"The acceptor answered Prepare({_GRANTED.ballot}), but then did not answer {ignored}. "
-            "Another process ignored a lower ballot too. Reject with a Nack instead of staying "
-            "silent: the paper allows silence, but a test cannot tell it from a slow reply."
+            "In a second attempt it ignored a lower ballot too. Reject with a Nack instead of "
+            "staying silent: the paper allows silence, but a test cannot tell it from a slow reply."
         )
 
 

@@ -140,7 +140,7 @@ class AcceptorDriver:
             self._start()
 
     def _lose_power(self, played: Transcript, last: Exchange) -> None:
-        assert self.node.state_dir, "only a process of this machine is traced"
+        assert self.node.state_dir, "tracing requires a node that runs as a local process"
         try:
             last.lost = _traced_power.lose(self.node.state_dir)
         except Unobservable as reason:
@@ -168,7 +168,7 @@ class AcceptorDriver:
 
     def _start_traced(self) -> None:
         node = self.node
-        assert isinstance(node, Processes), "only a process of this machine is traced"
+        assert isinstance(node, Processes), "tracing requires a node that runs as a local process"
         files = [node.state_dir, *power_loss.files(node.state_dir)]
         node.start(before=kill_at_write.killing(files, self.nth_write))
         # The program may write during start-up, and be killed there.
@@ -235,7 +235,7 @@ class AcceptorDriver:
         request, witness = exchange.request, recording.witness
         call = witness.sent(protocol.node_name(request.ballot.node_id), self.node.name, request)
         entered = call and witness.delivered(call)
-        assert entered, "guests are always there, and the node is started"
+        assert entered, "the node must be recorded as started before it is sent a request"
         try:
             if exchange.step.then in (Crash.AT_REPLY, Crash.POWER):
                 exchange.reply = self._call_and_kill(exchange)

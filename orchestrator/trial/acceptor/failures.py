@@ -32,7 +32,8 @@ _WHEN: Final = {
     Crash.KILL: "when it is killed.",
     Crash.AT_REPLY: "when it is killed right after a reply. Save first, then reply.",
     Crash.POWER: (
-        "after a power loss. Before you reply, fsync the file, and after a rename its directory."
+        "after a power loss. Before you reply, fsync the file. If you renamed the file, also fsync "
+        "its directory."
     ),
     Crash.AT_WRITE: (
         "when it is killed while saving. Write a temporary file and rename it, or append."
@@ -127,7 +128,7 @@ def _failures(played: Transcript, proposes: bool) -> Iterator[Failure]:
             yield Failure(CONTRACT, exchanges, played)
         if played.refuses_disk and exchanges[-1].step.then:
             yield Failure(RESTART, exchanges, played)
-    assert not rules, "an acceptor alone breaks a rule by a reply"
+    assert not rules, "every violation in an acceptor test must belong to a recorded reply"
 
 
 def _is_useless(now: Exchange, earlier: Sequence[Exchange], proposes: bool) -> bool:

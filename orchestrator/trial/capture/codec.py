@@ -56,7 +56,7 @@ def reply_of(
     if reply.HasField("nack"):
         return protocol.Nack(instance, ballot, _ballot(reply.nack.promised))
     if isinstance(reply, wire.AcceptReply):
-        assert isinstance(asked, protocol.Accept), "an AcceptReply answers an Accept"
+        assert isinstance(asked, protocol.Accept), "an AcceptReply is valid only for an Accept"
         _check_ballot("Accepted", reply.accepted.ballot, ballot)
         if reply.accepted.value not in (b"", asked.value.encode()):
             said, sent = shown(text_of(reply.accepted.value)), shown(asked.value)

@@ -334,7 +334,7 @@ class TrafficRecorder:
         line = self.write(
             source, f"{message_kind(message)}_sent", to=to, **_fields(message), **more
         )
-        assert line is not None, "who sends is up"
+        assert line is not None, f"cannot record a message from {source}, which is not running"
         return Flight(source, to, message, line_id(line), caller)
 
     def _receive(self, flight: Flight, **more: Any) -> None:

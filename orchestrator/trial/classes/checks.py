@@ -115,7 +115,10 @@ class Judges:
                 try:
                     found = self._searched(model, rules)
                 except (AssertionError, IndexError):
-                    return Result(Outcome.NOT_JUDGED, "the model cannot represent its behaviour")
+                    return Result(
+                        Outcome.NOT_JUDGED,
+                        "the model checker cannot represent the classes' behaviour",
+                    )
                 if not (broken := [rule for rule in rules if rule in found.traces]):
                     break
                 rule = min(broken, key=lambda rule: len(found.traces[rule]))
@@ -167,7 +170,7 @@ class Judges:
     def processes(self) -> Result:
         """Run one scenario on real node processes, with real disks and gRPC."""
         if self._guard.replies_unasked:
-            return Result(Outcome.NOT_JUDGED, "it sends replies that no gRPC call waits for")
+            return Result(Outcome.NOT_JUDGED, "a class sends replies that no gRPC call waits for")
         scenario = replace(parse(OWN_CLASSES, _ON_PROCESSES), variant=OWN_CLASSES)
         unsafe = Unsafe(OWN_CLASSES, classes=str(self._guard.path))
         with contextlib.closing(LocalCluster(Places(self._folder), 3, unsafe)) as cluster:

@@ -78,4 +78,4 @@ def _exit_reason(worker: Processes, ended: str, path: Path) -> Trouble:
     if stack.startswith("Timeout"):
         sentence = f"{where}: the call did not return. A handler must not block or loop forever."
         return TimeIsUp(sentence if where else "", worker.output())
-    return Trouble(f"{where or path.name}: the process that ran it {ended}.", worker.output())
+    return Trouble(f"{where or path.name}: the process running this code {ended}.", worker.output())

@@ -120,7 +120,7 @@ class Acceptors:
 
     def _deliver(self, call: Flight) -> Flight | None:
         request = call.message
-        assert isinstance(request, codec.Request), "only requests are delivered"
+        assert isinstance(request, codec.Request), "only a request can be delivered to an acceptor"
         with self._turns[call.to]:
             entered = self._recorder.delivered(call)
             if entered is None:
