@@ -4,7 +4,10 @@ It shares no code with the roles that it checks. It reads log events (:mod:`paxo
 and does not depend on which program wrote them. In the code an event is a ``Line``, a
 *writer* is a node or the orchestrator, and a *table* is the content of ``run.json``. A *pair*
 is a ballot with a value, and a *piece* is a range of events from one incarnation of a node.
-The *used* events are those that the rules need; the others are only counted.
+An *incarnation* is one process of a node, from its start to its exit. The *used* events are
+those that the rules need; the others are only counted. A *doubt* is a reason why a rule cannot
+be fully checked. The *traffic recorder* writes the log of another implementation from the
+messages that it sees on the network.
 
 The modules, in the order in which data flows through them:
 

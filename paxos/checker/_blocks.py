@@ -12,12 +12,16 @@ from paxos._limits import LimitError, how_to_raise, scaled
 GZIP: Final = b"\x1f\x8b"
 BLOCK_BYTES: Final = 1 << 17
 
-# zlib copies the unused input at the end of each member, so it gets small pieces.
+# A gzip file is a sequence of compressed streams, called members. At the end of each member,
+# zlib copies the rest of its input, so the input is passed in small pieces.
 _PACKED_BYTES: Final = 1 << 13
 _GZIP_FORMAT: Final = 16 + zlib.MAX_WBITS
 _FREE_MEMBERS: Final = 10_000
 _MEMBER_BYTES: Final = 64
-"""Less than any event, so that a writer may append each event as a member of its own."""
+"""One more member is allowed per this many unpacked bytes.
+
+Every event is longer than this, so a writer may append each event as a member of its own.
+"""
 
 
 class Unpacker:

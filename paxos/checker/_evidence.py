@@ -1,8 +1,8 @@
 """Look-ups that tell an explanation how much the log really shows.
 
-A rule passes an event unless the log proves a violation. Its evidence may therefore be
-incomplete, come after the event, or be inferred from network traffic. An explanation must not
-state such evidence as a fact.
+An event passes a rule unless the log proves a violation. So an event can pass although the
+evidence for it is incomplete, comes after it, or is only inferred from network traffic. An
+explanation must not state such evidence as a fact.
 """
 
 from collections.abc import Iterable, Mapping
@@ -19,9 +19,10 @@ class AcceptorIndex:
     """The first event of each kind for one acceptor in one instance.
 
     Attributes:
-        promises: by ballot, its Promise.
-        acknowledged: by pair, its Accepted.
-        bound: by ballot, a reply or a disk record that shows it to have promised that ballot.
+        promises: maps each ballot to the acceptor's first Promise of it.
+        acknowledged: maps each pair to the acceptor's first Accepted for it.
+        bound: maps each ballot to the first reply or disk record which shows that the
+            acceptor has promised that ballot.
     """
 
     promises: dict[BallotKey, Line] = field(default_factory=dict)
@@ -41,7 +42,7 @@ class Evidence:
         return self.history.order.place(earlier) <= self.history.order.place(line)
 
     def shows_all_before(self, line: Line) -> bool:
-        """Return whether the log shows everything that an event's node did before it."""
+        """Return whether the log shows everything that a node did before this event of its own."""
         return line["node"] not in self.history.witnessed and self.history.is_whole_until(line)
 
     def acceptor(self, instance: int, node: str) -> AcceptorIndex:
@@ -52,7 +53,7 @@ class Evidence:
         return self._acceptors[instance, node]
 
     def is_inferred(self, acceptance: Line, pair: Pair, line: Line) -> bool:
-        """Return whether the traffic recorder only assumed an acceptance, as of ``line``."""
+        """Return whether an acceptance is assumed from traffic, and unconfirmed as of ``line``."""
         if not acceptance.get("guessed"):
             return False
         reply = self.acceptor(acceptance["instance"], acceptance["node"]).acknowledged.get(pair)

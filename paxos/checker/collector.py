@@ -55,7 +55,7 @@ class Collector:
         self._used = used
         self._kept: defaultdict[str, list[Line]] = defaultdict(partial(_store, ()))
         instances = self._manifest.instances
-        # Events without an instance are used too.
+        # ``None`` is in the set so that events without an instance are kept too.
         self._judged = None if instances is None else {None, *instances}
         self._other_instances: set[int] = set()
         self.clues: Final = Clues()
@@ -185,9 +185,9 @@ class Collector:
     def _trim(self, node: str, final: Piece) -> None:
         """Remove the events that a later run appended to the same file.
 
-        Consecutive events after the recorded end are kept, because other nodes may have been
-        observed for longer and refer to them. If the run's last incarnation exited, the events
-        in which the next incarnation reports its recovered state are kept too.
+        Consecutive events after the recorded end are kept, because the logs of other nodes may
+        end later and refer to those events. If the node's last incarnation in the run exited, the
+        events in which the next incarnation reports its recovered state are kept too.
         """
         log = self._log
         spans = log.spans[node]

@@ -18,8 +18,8 @@ class Refused:
     """R1, at a ``nack_sent``: the promise that binds the acceptor.
 
     Attributes:
-        reply: its reply with the highest ballot, if it has sent one.
-        disk: its last known state on disk.
+        reply: the acceptor's Promise or Accepted with the highest ballot, if it has sent one.
+        disk: the acceptor's last known state on disk.
     """
 
     reply: Line | None
@@ -56,10 +56,10 @@ class Justified:
     """R4, at the first ``accept_sent`` of a ballot: the values that the proposer may propose.
 
     Attributes:
-        promises: by acceptor, the Promises of this ballot that count, as received (or as
-            sent, if the proposer keeps no log).
-        allowed: each pair (ballot and value) that is the highest report in some quorum of
-            these Promises, with the acceptors of that quorum. The highest pair comes first.
+        promises: maps each acceptor to its valid Promises of this ballot. These are the
+            proposer's receive events, or the send events if the proposer keeps no log.
+        allowed: the pairs (ballot and value) that are the highest report in some quorum of these
+            Promises, highest first. Each maps to the acceptors that reported nothing higher.
         free: the acceptors that reported no value, if they form a quorum.
     """
 
@@ -90,7 +90,7 @@ class Learnt:
 
     Attributes:
         known: the learned ``ballot``, ``value`` and ``acceptors``.
-        acceptances: by acceptor. Acceptances that the log does not show are omitted.
+        acceptances: maps each acceptor to the event that shows its acceptance, if there is one.
     """
 
     known: Line
@@ -106,7 +106,7 @@ class OnDisk:
 
 @dataclass(frozen=True, slots=True)
 class Recovered:
-    """R6 (b), at a state that was read from a disk: the last record before it."""
+    """R6 (b), at a state that was read from a disk: the last record before that read."""
 
     back: Durable
     record: Durable | None
@@ -132,8 +132,8 @@ class Answered:
     """R7, at a ``propose_answered``: the evidence that the reply is true.
 
     Attributes:
-        acceptances: for ``chosen``, the earlier acceptances, by acceptor.
-        wish: for ``failed``, the client request.
+        acceptances: if the reply is ``chosen``, each acceptor's acceptance before the reply.
+        wish: if the reply is ``failed``, the client request.
     """
 
     acceptances: Mapping[str, Line]

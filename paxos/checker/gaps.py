@@ -1,4 +1,4 @@
-"""Detection of missing events, by comparing a log with its manifest and its own references.
+"""Detection of missing events, from a log's manifest and from references between its events.
 
 A rule may conclude that something did not happen only where no event can be missing.
 """
@@ -41,11 +41,10 @@ class NodeLog:
     Attributes:
         lines: the events that rules use, in order.
         gaps: (position, reason) for each place where events are missing, in order.
-        open_end: why it is unknown whether the node's last writes reached its disk, if
-            that is unknown.
-        ends_at: the position of its last event.
-        last_named: the last event that the orchestrator saw. The node's later events need
-            not be consistent with the other logs.
+        open_end: a message if it is unknown whether the node's last writes reached its disk.
+        ends_at: the position of the node's last event.
+        last_named: the position of the node's last event that the orchestrator saw, called the
+            *recorded end*. Events after it need not be consistent with the other logs.
     """
 
     lines: list[Line] = field(default_factory=list)
@@ -71,9 +70,10 @@ class Gaps:
         members: the acceptors; empty if neither an event nor ``run.json`` lists them.
         nodes: every writer except the orchestrator, including members without events.
         witnessed: the role of each node whose events were recorded from network traffic.
-        silent: (node, position, reason) for each incarnation between two others that has
-            no event and that no event refers to. A node that exits before its first event
-            has done nothing, so this counts as a gap only with ``silence_hides``.
+        silent: (node, position, reason) for each skipped incarnation. Such an incarnation lies
+            between two others, has no event, and no event refers to it. A process that exits
+            before its first event has done nothing, so a skipped incarnation counts as a gap
+            only if ``silence_hides`` is true.
     """
 
     def __init__(self, log: Log, order: Order, *, silence_hides: bool = False) -> None:
@@ -90,7 +90,7 @@ class Gaps:
 
     @cached_property
     def voteless(self) -> dict[str, Line | None]:
-        """The non-voting nodes, each with its first non-voting start (``None``: before the log)."""
+        """Each non-voting node's first start without a vote; ``None`` if that precedes the log."""
         found: dict[str, Line | None] = {}
         if (run := self._log.run) is not None:
             found = dict.fromkeys(filter(run.begins_without_vote, self.nodes))
@@ -294,7 +294,8 @@ class Gaps:
         if torn is not None:
             own.gaps.append((own.ends_at + 1, f"{torn}, so the events after {end} are unknown"))
             return
-        # The traffic recorder wrote these events. It outlived the node and never sees disks.
+        # If the traffic recorder wrote the node's events, none is lost at the end, because the
+        # recorder outlived the node. The recorder never sees disks, so no disk_read is expected.
         if node in self.witnessed and own.last_named is not None:
             return
         # Without ``run.json`` the node may still be running, and then its log is complete so far.
@@ -340,8 +341,8 @@ class Gaps:
         for node, quotes in seen.items():
             own = self.nodes[node]
             for incarnation, line in quotes.items():
-                # The run did not see events after the recorded end. The ends in run.json
-                # need not form a consistent cut, and in older runs they do not.
+                # A reference to an event after the end that run.json records is not a gap. Those
+                # ends need not form a consistent cut, and in older runs they do not.
                 if (
                     not self._manifest.is_in_log
                     and own.last_named is not None

@@ -46,7 +46,7 @@ def order_of(ballot: str) -> BallotKey:
 
 
 def is_guest(ballot: BallotKey) -> bool:
-    """Return whether a ballot belongs to a guest proposer."""
+    """Return whether a ballot belongs to a guest: a proposer outside the cluster, with no log."""
     return ballot[1] >= _FIRST_GUEST
 
 
@@ -110,8 +110,8 @@ class Chosen:
 
     Attributes:
         ballot, value: as written in the log.
-        acceptances: for each acceptor of the quorum, the first event that shows its
-            acceptance, in merged order. The last one is the moment of choice.
+        acceptances: maps each acceptor of the quorum to the first event that shows its
+            acceptance. The entries are in merged order, so the last one completed the quorum.
     """
 
     ballot: str
@@ -131,7 +131,7 @@ class InstanceHistory:
     Attributes:
         acceptors: requests received, replies sent, and states on disk.
         proposers: requests sent, and Promises and Nacks received.
-        learned: events that state a value as learned, or that answer a client.
+        learned: events that say that a node has learned a value, or that answer a client.
         wishes: the client requests.
         passed: events by which non-voting nodes forwarded client requests.
         accept_requests: every ``accept_received``, with the acceptor that received it.
@@ -245,7 +245,7 @@ class History:
         return not own.gaps or own.is_whole_until(key_of(line))
 
     def votes_at(self, node: str, step: Line | Durable) -> bool:
-        """Return whether a node is still a voter at this step. No restart restores a lost vote."""
+        """Return whether a node may still vote at this step. A disk loss ends that for good."""
         if node not in self.voteless:
             return True
         since, line = self.voteless[node], step.line if type(step) is Durable else step
@@ -274,8 +274,8 @@ class History:
     def asks_inside(self) -> set[tuple[str, str]]:
         """The recorded nodes that may pass requests to their own acceptor internally.
 
-        Each entry is a node and a type of request event that the traffic shows it sending to
-        other nodes but never to itself.
+        Each entry is a node and an event type, ``prepare_sent`` or ``accept_sent``. The traffic
+        shows that the node sent such requests to other nodes, but never to itself.
         """
         return _asks_inside(self.log, self.witnessed)
 
@@ -298,11 +298,11 @@ class History:
         return self._gaps.was_seen_by_runner(line)
 
     def lost_before(self, line: Line) -> str | None:
-        """Return a node whose log ends before an event that this event depends on, if any.
+        """Return a node whose log ends too early to show all that led to ``line``, if any.
 
-        If a cluster keeps running while the ends of the logs are recorded, one node is observed
-        for longer than another. The log then cannot show which messages the other node
-        received and passed on after its end.
+        If a cluster keeps running while the ends of the logs are recorded, some logs end earlier
+        than others. Nothing then shows which messages a node received and passed on after the
+        end of its own log.
         """
         for node, own in self.nodes.items():
             if self.order.reach(line, node) > own.ends_at > START:
@@ -348,7 +348,7 @@ class History:
             elif "instance" in line:
                 self._take(line)
         for instance in self.instances.values():
-            # Use merged order, so that "first" in a message means first in the merged log.
+            # Sort, so that "first" in the text of a violation means first in the merged log.
             instance.learned.sort(key=self.order.place)
             instance.wishes.sort(key=self.order.place)
         self.instances = dict(sorted(self.instances.items()))
@@ -406,16 +406,16 @@ class History:
 
     def _take_durable(self, node: str, number: int, durable: Durable) -> None:
         instance = self._instance(number)
-        # An event that implies a state only by omitting the instance is not counted.
+        # ``node_ready`` and ``disk_read`` belong to no single instance, so they are not counted.
         instance.line_count += "instance" in durable.line
         instance.acceptors.setdefault(node, []).append(durable)
 
     def _take_disk_read(self, line: Line) -> None:
         """Add the state read from a stopped node's disk to that node's steps.
 
-        The read is ignored if the node restarted, because the node then logs its own state,
-        and data that was only read in between need not have been synced. A node that returned
-        as non-voting counts as still down, since it is no longer an acceptor.
+        The read is ignored if the node restarted, because the node then logs its own state.
+        Also, data that the orchestrator read before the restart may never have been synced. A
+        node that restarted as non-voting counts as still down, since it is no longer an acceptor.
         """
         node = line["of"]
         if node not in self.nodes:

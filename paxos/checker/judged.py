@@ -34,8 +34,9 @@ def apply_rules(log: Log, *, tells: bool = False) -> Judged:
     """Apply every rule to a log.
 
     An incarnation without any event is assumed to have done nothing, so it does not make
-    the verdict unknown. Its events may have been lost, however, so a violation is reported
-    only if it remains when that incarnation is treated as a gap.
+    the verdict unknown. But the incarnation may have had events that were lost. So if there is
+    a violation, the rules are applied again with that incarnation treated as a gap, and only the
+    violations that remain are reported.
 
     Args:
         tells: whether to collect evidence for explanations.

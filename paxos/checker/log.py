@@ -22,7 +22,7 @@ from paxos.events import Line, line_id
 ORCHESTRATOR: Final = "orchestrator"
 
 _Store = Callable[[Iterable[Line]], list[Line]]
-"""Creates the container of one writer's events: a list, or for a long log a spool."""
+"""Creates the container of one writer's events: a list, or a file-backed list for a long log."""
 
 
 @dataclass(slots=True)
@@ -64,11 +64,11 @@ class Log:
     """The events of a run by writer, with information about their completeness.
 
     Attributes:
-        lines: each writer's used events within the run, in its order.
+        lines: each writer's used events within the run, in the order in which it wrote them.
         spans: the sequence numbers that are present, by writer and incarnation.
         torn: a message for each writer whose file ends in a truncated line. The key ``""``
             means a file of several writers.
-        clashes: (node, position, message) for each two different events with the same ID.
+        clashes: (node, position, message) for each case of two different events with one ID.
         strays: a message for each node whose file contains another node's events.
         early: for each node, the first event of a checked instance that precedes the
             beginning given in ``run_started``.
@@ -114,7 +114,7 @@ class Log:
         return len(self.runs) > 1 and bool(self.clashes)
 
     def without(self, events: Collection[str]) -> "Log":
-        """Return the log without these types of event, which were kept only because of ``also``."""
+        """Return the log without the types of event that ``load(also=...)`` kept in addition."""
         return self._without(events, list)
 
     def _without(self, events: Collection[str], store: _Store) -> "Log":

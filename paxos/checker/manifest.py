@@ -2,7 +2,8 @@
 
 A run describes them in ``run.json``, in its ``run_started`` and ``log_closed`` events
 (:mod:`paxos.checker.table`), or not at all. Each form becomes a :class:`Manifest`. The
-collector keeps the events that it lists, and :mod:`paxos.checker.gaps` finds the missing ones.
+collector keeps the events that the manifest lists, and :mod:`paxos.checker.gaps` finds the
+missing ones.
 """
 
 from collections.abc import Collection, Mapping
@@ -31,7 +32,8 @@ class Manifest:
         is_final: whether the manifest comes from ``run.json``, written after the run. Then
             no node is still running, and later events in a file belong to a later run.
         started, closed: the IDs of ``run_started`` and ``log_closed``, if the manifest
-            comes from them. They may have been edited, so the other events must agree.
+            comes from those two events. The two may have been edited, so they are checked
+            against the other events.
         flaws: reasons why no log can be complete under this manifest.
     """
 
@@ -72,7 +74,7 @@ class Manifest:
         return self.begins.get(node, _FIRST_EVER)
 
     def due(self, node: str, found: Collection[int]) -> dict[int, Piece]:
-        """Return the range of events required of each incarnation, given the incarnations found."""
+        """Return the events that each incarnation must have. ``found`` lists those in the log."""
         first = self.first_piece(node)
         # Incarnations that the orchestrator never saw are known only from the file.
         pieces = {

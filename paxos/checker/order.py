@@ -1,13 +1,13 @@
 """The happened-before relation, which orders the events of all writers without a common clock.
 
-Two events are ordered if one node wrote both, if one is the ``cause`` of the other, or through
-a chain of such steps (Lamport, "Time, Clocks, and the Ordering of Events", 1978). :func:`merge`
+Two events are ordered if one node wrote both, if one is the ``cause`` of the other, or if a chain
+of such steps links them (Lamport, "Time, Clocks, and the Ordering of Events", 1978). :func:`merge`
 returns one sequence that respects this order, and :class:`Order` answers whether one event
 happened before another. Wall time only breaks ties between equally valid sequences.
 
 No message links the orchestrator's events to those of the nodes. Each orchestrator event
-therefore lists, in ``behind``, the last event that had been read from every node. It is placed
-after those events and before all that were read later.
+therefore lists, in ``behind``, the last event that the orchestrator had read from each node. The
+orchestrator event is placed after the listed events, and before all events that were read later.
 
 ``web/log/order.js`` is the JavaScript port; a test checks that both agree.
 """
@@ -80,8 +80,9 @@ def merge(lines: Iterable[Line]) -> list[Line]:
     causality requires otherwise. Remaining ties go to the smaller ``at_ns``, then to the writer
     with the smaller number, so the result does not depend on the order of the input.
 
-    A missing cause blocks nothing, but the earlier events of its writer still come first. A
-    cycle of causes, which no real log contains, is broken at its earliest event.
+    If an event's cause is missing from the log, the event still follows everything that the
+    cause's writer logged before the cause. A cycle of causes, which no real log contains, is
+    broken at its earliest event.
     """
     return _merged(by_writer(lines))
 
@@ -152,9 +153,9 @@ class _Known:
     """The dependencies that events do not name themselves.
 
     Attributes:
-        asked: by client operation, the ID of the event that started it.
-        answers: by that ID, the event with which the node replied.
-        released: by the ID of a held message, the event that released it.
+        asked: maps each client operation to the ID of the event that started it.
+        answers: maps the ID of such an event to the event with which the node replied.
+        released: maps the ID of a message that a filter held to the event that released it.
     """
 
     def __init__(self, writers: dict[str, list[Line]]) -> None:
@@ -181,7 +182,7 @@ class _Known:
                     self._follow_commands(line, calls)
 
     def _follow_commands(self, line: Line, calls: dict[tuple[str, str, int], list[str]]) -> None:
-        """Note the Multi-Paxos calls that an event receives, or the answer to those it answers."""
+        """Note the Multi-Paxos calls that an event receives, or link it to the calls it answers."""
         node = line["node"]
         for command in line.get("commands", ()):
             if "cause" in command:
@@ -359,7 +360,7 @@ class Order:
         return self._place[id(line)]
 
     def reach(self, line: Line, node: str) -> Key:
-        """Return the key of the last event of ``node`` that is ``line`` or happened before it."""
+        """Return the key of ``node``'s last event that happened before ``line`` or is ``line``."""
         return self.reach_from(line["node"], key_of(line), node)
 
     def reach_from(self, writer: str, key: Key, node: str) -> Key:

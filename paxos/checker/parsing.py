@@ -68,7 +68,7 @@ def _has_header(line: events.Line) -> bool:
 
 
 def _more_problems(line: events.Line) -> list[str]:
-    """Validate what the catalogue leaves open: sizes, and the items of a ``disk_read``."""
+    """Validate what the event catalogue does not check: sizes, and the items of a ``disk_read``."""
     if max(line["incarnation"], line["seq"]) >= TOO_LARGE:
         return ["incarnation or seq is too large"]
     for name in _NAMES:

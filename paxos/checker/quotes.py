@@ -2,8 +2,8 @@
 
 A receive event refers to (*quotes*) its send event, and within one run both describe the same
 message. A file from another run reuses the event IDs for different events, so most of its
-references do not match, or messages arrive before they were sent on a shared clock. A single
-mismatch does not mark a file as foreign; it is left for the rules to check.
+references do not match. If all nodes share a clock, its messages may also seem to arrive before
+they were sent. A single mismatch does not mark a file as foreign; the rules check that mismatch.
 """
 
 from collections.abc import Callable, Collection, Mapping, Sequence
@@ -20,8 +20,9 @@ _SENT: Final[Mapping[str, tuple[str, tuple[str, ...]]]] = {
 }
 """For each receive event: its send event, and the fields that must be equal in both."""
 
-# The worlds in which all events share one clock, each with how far that clock may jump back during
-# a run. Docker is not listed, because containers may have a different clock from the orchestrator.
+# Maps each world (backend) in which all events share one clock to how far that clock may jump
+# back during a run. Docker is not listed, because containers may have a different clock from the
+# orchestrator.
 _SET_BACK_NS: Final = {"sim": 0, "local": 1_000_000_000}
 _LEAST_WRONG_COUNT: Final = 2
 
@@ -64,8 +65,8 @@ def compare_quotes(
 
     Returns:
         Two mappings from writer to a description of the evidence. The first has the writers
-        from another run. The second has those that match no other log only because the
-        referenced events are missing, so their logs may just be truncated.
+        from another run. The second has the writers that match no other log, but only because
+        the referenced events are missing. In that case a log may just be truncated.
     """
     set_back = _SET_BACK_NS.get(world)
     quotes = _compare(lines, is_there, set_back)

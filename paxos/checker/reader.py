@@ -16,7 +16,8 @@ from paxos.checker.strangers import find_strangers
 from paxos.checker.table import CLOSED, STARTED, TABLE, Run, _check_instance_count, run_told
 from paxos.events import Line, LogFormatError, decode
 
-# The file of client operations. It is not read, because the orchestrator's log has them too.
+# The file of client operations. It is not read, because the orchestrator's log also has
+# these operations.
 HISTORY: Final = "history.jsonl"
 
 _MOST_FILES: Final = 1_000
@@ -63,8 +64,8 @@ USED: Final = frozenset(
 def load(*paths: str | Path, also: Collection[str] = ()) -> Log:
     """Read a run directory, or one or more log files (merged, or one for each node).
 
-    In a directory, each node's own file is read; ``events.jsonl`` is used only if there are
-    none. ``run.json`` is read from the same directory as the files. A log that turns out to be
+    In a directory, each node's own file is read; ``events.jsonl`` is used only if no node has
+    a file. ``run.json`` is read from the same directory as the files. A log that turns out to be
     from another run is treated as missing.
 
     Args:
@@ -144,7 +145,7 @@ def _checked(lines: Iterable[Line]) -> Iterator[Line]:
 
 
 def decoded(given: Iterable[Line | str | bytes] | bytes) -> Iterator[Line]:
-    """Return events as objects, given objects, one string for each event, or a single text.
+    """Return events as objects. The input is objects, one string per event, or a single text.
 
     Raises:
         LogFormatError: a string is not a valid event.

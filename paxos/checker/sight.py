@@ -16,7 +16,7 @@ _WITHOUT_OWN_REPLY: Final = ("R1", "R3")
 
 
 def why_not_applied(history: History, rule: str) -> str | None:
-    """Return why a rule would check only inferred events, or ``None`` if it can be applied."""
+    """Return why a rule cannot be applied to recorded traffic, or ``None`` if it can be."""
     if history.witnessed and rule == "R6":
         return "network traffic does not show disk writes"
     if ACCEPTOR in history.witnessed.values() and rule not in _OF_ACCEPTORS:

@@ -31,8 +31,9 @@ LINE_LIMIT_BYTES: Final = _limits.JSON_BYTES
 UNPACKED_LIMIT_BYTES: Final = 1 << 33
 """The largest size of a log file, uncompressed: about thirty million events."""
 _EXPANSION: Final = 150
-"""How many times its size a gzip file may unpack to. Real logs unpack to about 16 times."""
-# A short log of long, repetitive values compresses far better, so it may have any expansion.
+"""The highest ratio of unpacked to packed size in a gzip file. For real logs it is about 16."""
+# A short log of long, repetitive values compresses far better, so the ratio is not limited
+# for a log within both of these sizes.
 _FREE_LINES: Final = 20_000
 _FREE_BYTES: Final = 128 << 20
 
@@ -110,7 +111,7 @@ def _check_limits(files: Sequence[Path]) -> int | None:
 def _checked_blocks(path: Path) -> Iterator[tuple[int, list[bytes], bool]]:
     """Yield blocks of lines that are within the limits.
 
-    Each comes with the number of its first line, and whether all its lines start with JSON.
+    Each item is (number of the first line, lines, whether all the lines start with JSON).
     """
     try:
         with path.open("rb") as file:
@@ -147,7 +148,7 @@ def _blocks_of(path: Path, file: BufferedReader) -> Iterator[tuple[int, list[byt
         if unpacker:
             byte_count += sum(map(len, lines))
             _check_unpacked(path, unpacker.packed_bytes, first + len(lines) - 1, byte_count)
-        # If the least and the greatest line share a prefix, then all lines have it.
+        # If the first and the last line in sort order share a prefix, then all lines have it.
         is_bare = min(lines)[:2] == max(lines)[:2] == b'{"'
         if not is_bare:
             _count_skipped(path, first, lines, skipped)

@@ -25,10 +25,10 @@ class Clues:
     """Evidence, gathered while reading, of which run each writer's events come from.
 
     Attributes:
-        homes: by writer, the first file that contains its events.
-        identities: by writer, the run identity in its log.
-        earlier: by writer, the last run identity among its events from before this run.
-        others: by writer, its events in instances that are not checked.
+        homes: maps each writer to the first file that contains its events.
+        identities: maps each writer to the run identity in its log.
+        earlier: maps each writer to the last run identity that it logged before this run.
+        others: maps each writer to the keys of its events in instances that are not checked.
         samples: sample lines of each file.
         closing: the orchestrator's ``log_closed``.
     """

@@ -14,7 +14,7 @@ from paxos.checker.history import History, order_of
 from paxos.events import Line, cluster, line_id, node_key, show
 
 AT_THE_END: Final = "where the log ends,"
-"""The prefix of an explanation that is attached to a request but describes the log's end."""
+"""The prefix that says that a client request is explained as of the end of the log."""
 _AT_THE_GATE: Final = frozenset({"message_held", "message_dropped", "message_released"})
 _REQUESTS: Final = {"preparing": "prepare_sent", "accepting": "accept_sent"}
 _REPLIES: Final = {"preparing": "promise", "accepting": "accepted"}
@@ -65,9 +65,10 @@ class _Trail:
 
     Attributes:
         messages: message events by :data:`Key`, in merged order.
-        received: by message ID, the event that received it.
-        gated: by message ID, the actions of message filters on it, in order.
-        worlds, since: the states of the cluster, and the index from which each holds.
+        received: maps each message ID to the event that received the message.
+        gated: maps each message ID to the actions of message filters on the message, in order.
+        worlds, since: the successive states of the cluster, and for each state the index in
+            the merged log at which it begins.
         used: by instance and node, the requests that the node sent, in order.
     """
 

@@ -2,8 +2,8 @@
 
 ``run.json`` is written when a run ends. A log that is shared on its own has the same
 information in two events: ``run_started`` says where the nodes' logs begin, and ``log_closed``
-also says where they end. The two must agree. Only ``log_closed`` records the ends, so they are
-only as trustworthy as the source of the log.
+also says where they end. The two must agree. No other event confirms the ends, so the ends are
+only as trustworthy as whoever supplied the log.
 
 This module parses both forms; :mod:`paxos.checker.manifest` interprets them.
 """
@@ -44,12 +44,12 @@ class Piece:
 
 @dataclass(frozen=True, slots=True)
 class Bookends:
-    """The ``run_started`` and ``log_closed`` events, and their data beyond :class:`Run`.
+    """The ``run_started`` and ``log_closed`` events, and their data that :class:`Run` lacks.
 
     Attributes:
         started: the ID of the event that says where the logs begin.
         closed: the ID of the event that says where they end, or ``None``.
-        pieces: each node's pieces according to ``log_closed``, all with a last event.
+        pieces: each node's pieces according to ``log_closed``. No piece's ``last`` is ``None``.
         complaints: a message for each disagreement between the two events.
     """
 
@@ -107,7 +107,8 @@ class Run:
             closed: its ``log_closed``, if there is one.
         """
         where = line_id(started)
-        # Simulated events name the run without the date that its directory name has.
+        # In the simulator, ``run_started`` names the run without the date that is in the name of
+        # its directory, so the names are not compared.
         if self.world != started["world"] or (self.world != VIRTUAL and self.run != started["run"]):
             return f"{where} starts {started['run']!r:.80}, but {TABLE} describes {self.run!r:.80}"
         if self.scenario != started["scenario"]:

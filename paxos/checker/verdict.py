@@ -1,7 +1,7 @@
 """The verdict on a log, as text and as JSON.
 
 ``ok`` means that no rule was violated *and* that no missing event could hide a violation.
-``violated`` comes with the events that prove it, and ``unknown`` with what is missing.
+``violated`` comes with the events that prove the violation. ``unknown`` says what is missing.
 The verdict also reports coverage (:data:`SOMETIMES`), because every rule holds trivially
 in a log in which nothing happened.
 """
@@ -76,13 +76,13 @@ class Verdict:
         expectations: the results of the scenario's expectations. They do not affect
             ``verdict``.
         conformance: the result of the replay through the protocol core, if there was one.
-            It does not affect ``verdict``, because the rules apply to any implementation.
+            It does not affect ``verdict``, because a safe implementation may differ from ours.
         event_count: the number of events that belong to checked instances.
         other_line_count: the number of events of other instances, which were not checked.
         outside_count: the number of events of checked instances from before or after the
             run, which were not checked.
 
-    For Multi-Paxos, read *slot* for *instance*. Its verdict has more rules and more JSON fields.
+    For Multi-Paxos, read *slot* for *instance*. Such a verdict has more rules and JSON fields.
     """
 
     verdict: str

@@ -9,8 +9,8 @@ they are explained directly from the events.
 A sentence must be true of any log, including an incomplete one and the recorded traffic of another
 implementation. It states as a fact only what the log shows (:mod:`paxos.checker._evidence`).
 
-The time is linear in the number of events. Above a limit, the least informative kinds of
-explanation are dropped and counted.
+The running time is linear in the number of events. If there are more explanations than the
+limit, those of the least informative kinds are dropped and counted.
 """
 
 from collections import Counter
@@ -126,7 +126,8 @@ class _Explanation:
 
     Attributes:
         place: the index of its event in the merged log.
-        kind, rule, instance, line: as in the result. ``rule`` is ``None`` if none applies.
+        kind, rule, instance, line: as in the result of :func:`explain`. ``rule`` is ``None``
+            if no rule applies.
         is_ok: false if the explanation reports a violation.
         tell: builds the sentence and its evidence.
     """
@@ -199,7 +200,7 @@ def explain_log(log: Log, limit: int = LIMIT) -> dict[str, Any]:
 def _check_and_explain_slots(
     log: Log, file: IO[bytes] | None, limit: int, only: int | None = None
 ) -> tuple[Checked, dict[str, Any]]:
-    """Check a Multi-Paxos log, and explain each slot, or ``only`` one, through its projection."""
+    """Check a Multi-Paxos log, and explain every slot, or just the slot numbered ``only``."""
     attempts: list[_SlotExplanations] = []
 
     def start() -> OnShard:
@@ -237,7 +238,7 @@ class _SlotExplanations:
         self._add(answers, as_json)
 
     def add_violations(self, violations: Iterable[Violation]) -> None:
-        """Add the violations that the projection of no slot has shown."""
+        """Add the violations that were not found in any slot's projection."""
         known = {(one["line"], one["rule"]) for _, _, one in self._kept if not one["ok"]}
         new = [one for one in violations if (line_id(one.at), one.rule) not in known]
         new = [one for one in new if one.rule in _LOG_RULES or one.part == "b"]
@@ -434,7 +435,8 @@ def _explain_rejection(
     if reply is not None and order_of(reply["ballot"]) > order_of(ballot):
         verb = "promised" if reply["event"] == "promise_sent" else "accepted at"
         return f"{subject}: it has {verb} {reply['ballot']} ({line_id(reply)})", [reply]
-    # R1 follows neither the disk nor the Accepted replies of another implementation.
+    # For another implementation, R1 tracks only Promises, not the disk or Accepted replies.
+    # The explanation can therefore only repeat what the Nack reports.
     if node in history.held_to_the_paper:
         named = order_of(nack["promised"]) != NO_BALLOT
         claim = f"it has promised {nack['promised'] if named else 'nothing'}"
@@ -533,7 +535,8 @@ def _explain_accept(
     node, value = found.node, quoted(accept["value"])
     wanted = value_key(accept["value"])
     if accept["event"] == "accept_received":
-        # R4 counts the Promises to a proposer without a log even if they came after its Accept.
+        # If a proposer has no log, R4 counts even the Promises that were sent after its Accept.
+        # The explanation must cite only the earlier Promises.
         place = history.order.place
         sent = [line for lines in found.promises.values() for line in lines]
         earlier = [line for line in sent if place(line) < place(accept)]
@@ -565,7 +568,7 @@ def _explain_accept(
     allowed_values = {key for _, key in found.allowed}
     is_only = not found.free and allowed_values == {wanted}
     if node in history.held_to_the_paper:
-        # It may also use any value that was proposed since the reported ballot.
+        # Another implementation may also use any value that was proposed since the reported ballot.
         allowed_values |= {
             value_key(line["value"])
             for line in _requests_by_value(history.instances[accept["instance"]])
@@ -640,7 +643,8 @@ def _explain_chosen_reply(
     evidence: Evidence, line: Line, acceptances: Mapping[str, Line]
 ) -> tuple[str, Iterable[Line]]:
     history, wanted = evidence.history, value_key(line["value"])
-    # The acceptances that R7 found are used if they suffice, and otherwise the best ballot's.
+    # Use the acceptances that R7 found if they form a quorum. Otherwise, use those of the ballot
+    # with the most acceptances.
     best: tuple[Pair, dict[str, Line]] | None = None
     for pair, by_node in history.instances[line["instance"]].acceptances.items():
         if pair[1] != wanted:

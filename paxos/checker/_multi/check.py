@@ -43,7 +43,7 @@ _NO_MODEL: Final = "this log does not show all commands from slot 1 on"
 _SLOTS: Final = "slot"
 _BALLOTS: Final = "ballot"
 _OMISSIONS: Final = {
-    # The noun for one and for many, and the sentence.
+    # Each value is the singular noun, the plural if it is irregular, and the sentence.
     _SLOTS: ("slot", "", "the earlier events of {} that " + _EARLIER),
     _BALLOTS: ("slot", "", "the Promises for {} whose leader's election " + _EARLIER),
     store_rules.STORES: ("checkpoint", "", "the content of {}, because " + _NO_MODEL),
@@ -74,7 +74,7 @@ class Checked:
 
     Attributes:
         counts: the number of checks that each rule made.
-        violations: in merged order, with real events as evidence.
+        violations: in merged order, with events of the log as evidence, not projected events.
     """
 
     order: Order
@@ -94,9 +94,10 @@ def check(
     """Apply all rules to a log.
 
     Args:
-        file: the temporary file of a spooled log.
+        file: the temporary file that holds the events, if the log is too long for memory.
         explainer: returns a callback for explanations. It is called again if the check starts
-            over, which it does for the same reason as ``apply_rules``.
+            over. As in ``apply_rules``, the check starts over if it finds a violation while an
+            incarnation has no events.
     """
     order = Order(log.lines) if file is None else SpooledOrder(log.lines, file)
     gaps = Gaps(log, order)
@@ -159,7 +160,7 @@ class _Check:
         )
 
     def _read(self, file: IO[bytes] | None) -> Shards:
-        """Read the merged log once, with the rules that do not work slot by slot."""
+        """Split the merged log into shards, and apply the rules that span slots on the way."""
         shards, survey = Shards(file), self._survey
         nodes, clients = NodeRules(self._tally), ClientRules(self._tally, survey)
         stray: Line | None = None
@@ -208,7 +209,8 @@ class _Check:
         elif has_earlier_ballot(slot, self._survey):
             tally.skipped["R4", _BALLOTS] += 1
         chosen = _first_choice(history, slot)
-        # If a slot began earlier, a value may be chosen in it although this log does not show it.
+        # A slot that began before the log may have a chosen value that the log does not show,
+        # so such a slot is never listed as having no chosen value.
         if chosen is not None or ((slot.proposed or slot.opened) and not slot.began_earlier):
             self._chosen.add({slot.number: chosen})
             self._coverage["a value was chosen"] += chosen is not None
@@ -243,7 +245,8 @@ class _Check:
         self._doubts += [Doubt(("linearizable",), reason) for reason in found.undecided]
         conflicts = {}
         for conflict in found.conflicts:
-            # The conflict exists only from its last event on, so it is listed after its cause.
+            # The conflict exists only from its last event on. Reporting it at that event lists
+            # it after any violation that caused it.
             lines = tuple(sorted(map(self._real, conflict.events), key=self._order.place))
             at = lines[-1]
             if not tally.shows_all_before(at):
@@ -262,19 +265,21 @@ class _Check:
         open_ends = {own.open_end for own in self._gaps.nodes.values()}
         doubts = [one for one in self._gaps.doubts if one.reason not in open_ends] + self._doubts
         doubts[:0] = doubts_of_other_runs(self._log, doubts)
-        # Whatever hides events from all single-decree rules hides them from the others too.
+        # A doubt that affects all single-decree rules affects the Multi-Paxos rules too.
         return [
             replace(one, rules=RULE_NAMES) if one.rules == ALL_RULES else one
             for one in dict.fromkeys(doubts)
         ]
 
     def _omissions(self) -> Iterator[Omission]:
-        # With gaps the verdict is unknown, and the gaps are the reason for all that was skipped.
+        # If events are missing, the verdict is unknown and already gives that as the reason, so
+        # the skipped checks are not listed.
         skipped = self._tally.skipped if self._tally.is_whole else {}
         for what, (one, many, sentence) in _OMISSIONS.items():
             if rules := tuple(rule for rule in RULE_NAMES if (rule, what) in skipped):
                 yield Omission(rules, sentence.format(counted(skipped[rules[0], what], one, many)))
-        # A write that was never logged was never reported either, so no other node relies on it.
+        # A node that stayed down may have made a last disk write without logging it. No message
+        # reported that write, so no other node relies on it, and only R6 is affected.
         for node, own in self._gaps.nodes.items():
             if own.open_end is not None and own.is_whole:
                 end = name_at(node, own.ends_at)
@@ -283,7 +288,7 @@ class _Check:
 
 
 def _is_misplaced(line: Line) -> bool:
-    """Return whether an event is of single-decree Paxos, or a node's but by the orchestrator."""
+    """Return whether an event is single-decree, or is a node's event from the orchestrator."""
     event = line["event"]
     if line["node"] == ORCHESTRATOR and event in USED:
         return event not in {"command_invoked", "command_completed"}

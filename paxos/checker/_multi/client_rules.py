@@ -1,4 +1,4 @@
-"""The checks that follow a command between its client and a slot: L4, and the rest of L3."""
+"""The checks of a command's way from its client to a slot (L4), and of the reply (L3)."""
 
 from typing import Final
 
@@ -12,7 +12,7 @@ from paxos.events import Line, line_id
 
 COMMANDS: Final = "command"
 REPLIES: Final = "reply"
-"""What L4 and L3 count as skipped if the log lacks the event to compare with."""
+"""The labels under which L4 and L3 count a check that is skipped because an event is absent."""
 
 
 def _fingerprint(command: Line) -> int:
@@ -24,8 +24,8 @@ def _fingerprint(command: Line) -> int:
 class ClientRules:
     """A reader of the merged log that matches commands, answers and the clients' replies.
 
-    The merged order does not always put a node's answer before the client's event for it, so
-    either of the two waits for the other.
+    The merged order does not always put a node's answer before the event in which the client
+    receives it. Whichever of the two events comes first is therefore kept until the other is read.
     """
 
     def __init__(self, tally: Tally, survey: Survey) -> None:
@@ -38,8 +38,9 @@ class ClientRules:
         # By the ID of a ``command_invoked``: the node's answer, and the client's two events.
         self._answers: dict[str, tuple[Line, Line]] = {}
         self._completed: dict[str, tuple[Line, Placed]] = {}
-        # A duplicate call that arrives while its node syncs shares the answer that is then due,
-        # and is logged as received only afterwards. These are the results that it may have got.
+        # If a duplicate call arrives while its node syncs, it gets the answer that is waiting for
+        # that sync, but its arrival is logged only after the answer. These two mappings hold the
+        # results that such a call may have received.
         self._last_results: dict[tuple[Process, str], Line] = {}
         self._shared_results: dict[str, Line] = {}
 
@@ -89,7 +90,8 @@ class ClientRules:
         key = _fingerprint(command)
         self._received.add(key)
         early = self._not_received.get(key)
-        # A Forward without a cause leaves the two events unordered.
+        # If a Forward names no cause, a command's arrival and its proposal are unordered, and
+        # the merged log may have the proposal first.
         if early is not None and not self._tally.order.before(early[0][1], line):
             del self._not_received[key]
         if "cause" in command:
@@ -99,14 +101,15 @@ class ClientRules:
                 self._shared_results[command["cause"]] = last
 
     def _check_batch(self, placed: Placed) -> None:
-        """Check L4: a batch is what its event lists, and holds only commands of clients."""
+        """Check L4: a proposed value encodes the commands listed with it, all from clients."""
         line, commands = placed[1], placed[1]["commands"]
         is_listed = value_key(batch_text(commands)) == value_key(line["value"])
         if not is_listed or not all(map(can_run, commands)):
             wrong = "holds an invalid command" if is_listed else "is not the commands that it lists"
             sentence = f"{line['node']} proposed a value that {wrong} ({line_id(line)})"
             self._tally.broken("L4", "malformed", placed, sentence)
-        # A reported batch was checked when it was first proposed; validity traces it there.
+        # A batch that a Promise reported was checked when it was first proposed. The validity
+        # rule traces the batch back to that proposal.
         elif line["origin"] != "reported":
             self._tally.checked["L4"] += len(commands)
             for command in commands:
@@ -144,7 +147,7 @@ def _command_at(line: Line, named: Line) -> tuple[Process, str, int]:
 
 
 def _agrees(reply: Line, result: Line) -> bool:
-    """Return whether each field that a client's reply has is that of the node's result."""
+    """Return whether each field of a client's reply equals that field of the node's result."""
     if any(reply.get(name, result[name]) != result[name] for name in ("revision", "found")):
         return False
     if "value" in reply and (

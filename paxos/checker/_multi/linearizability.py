@@ -34,8 +34,8 @@ class Operation(Generic[_Call]):
         call: whatever the model needs to know about it.
         start: the clock at its start.
         end: the process that replied and the reply's number there. ``None`` if the outcome is
-            unknown: the operation may then take effect at any later time, or never.
-        is_read: whether it cannot change the state.
+            unknown: the operation may then take effect at any time after its start, or never.
+        is_read: whether the operation always leaves the state unchanged.
     """
 
     call: _Call
@@ -57,8 +57,9 @@ class Finding(Generic[_Call]):
     """The result of a search.
 
     Attributes:
-        order: after a violation, the longest valid beginning of an order that was found.
-        blocked: the operations that had to come next and were impossible there.
+        order: after a violation, the longest valid prefix of an order that the search found.
+        blocked: the answered operations that could come next after that prefix, but whose
+            results were impossible there.
     """
 
     outcome: Outcome
@@ -86,7 +87,8 @@ def linearize(
     def moves(state: Hashable) -> Iterator[tuple[int, Hashable]]:
         tried = [(index, model(state, operations[index].call)) for index in remaining.minimal()]
         legal = [move for move in tried if move[1] is not ILLEGAL]
-        # A read that is possible now loses nothing by coming first, so no alternative is needed.
+        # A read does not change the state, so placing a legal read now cannot rule out any
+        # order of the other operations. No other move needs to be tried.
         reads = [move for move in legal if operations[move[0]].is_read and move[1] == state]
         return iter(reads[:1] or legal)
 

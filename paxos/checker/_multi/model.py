@@ -55,7 +55,7 @@ class Model:
     """The store that results from running commands on an empty one.
 
     Attributes:
-        epoch: how many disks have been admitted.
+        epoch: how many replacement disks ``admit`` commands have allowed to vote.
         disks: the admitted disk of each node that has one.
     """
 
@@ -82,7 +82,7 @@ class Model:
                 return earlier or self._first_write(command)
 
     def repeated_result(self, session: str, number: int) -> Line | None:
-        """Return the result of a write that must not run now, or ``None`` if it may run."""
+        """Return the result of a repeated or superseded write, or ``None`` if the write is new."""
         last = self._last_writes.get(session)
         if last is not None and number == last["number"]:
             return {key: last[key] for key in ("status", "revision", "found")} | {"repeated": True}
@@ -151,7 +151,7 @@ class Model:
         return self._result(status, old)
 
     def _set(self, key: str, value: str | None, old: Line | None) -> str:
-        """Store a value, or delete the key if there is none. Return the status."""
+        """Store a value, or delete the key if ``value`` is ``None``. Return the status."""
         if value is None and old is None:
             return "ok"
         growth = 0 if value is None else _size(key, value)

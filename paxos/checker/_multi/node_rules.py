@@ -1,4 +1,4 @@
-"""The checks that follow one node through all slots: the order of L1, and the promise of R6."""
+"""The checks of one node across slots: it applies them in order (L1) and recovers state (R6)."""
 
 from paxos.checker._multi.kinds import EPOCH_SLOT_COUNT
 from paxos.checker._multi.projection import Placed

@@ -14,14 +14,15 @@ from paxos.events import SCHEMA_VERSION, Line, line_id
 def project_slot(lines: Iterable[Line], slot: int) -> tuple[list[Line], dict[str, str]]:
     """Return a slot's events as a log that the single-decree checker and reducer accept.
 
-    Its only instance is the slot's number within its epoch. Besides the projection, the log has
-    the nodes' starts and stops, and a Learn for each value that a node learned from another.
+    The returned log has one instance, whose number is the slot's number within its epoch.
+    Besides the slot's projection, the log has the nodes' starts and stops, and a Learn for each
+    value that a node learned from another node.
 
     Args:
         lines: valid events of a Multi-Paxos log, in any order.
 
     Returns:
-        The events in merged order, numbered anew, and the real ID for each new ID.
+        The events in merged order, renumbered, and a mapping from each new ID to the original ID.
     """
     merged = merge(lines)
     begins = {one["node"]: (one["incarnation"], one["seq"]) for one in reversed(merged)}
@@ -40,7 +41,8 @@ def _with_learns(events: list[Line], by_id: dict[str, Placed]) -> list[Placed]:
     found: list[Placed] = []
     place = 0
     for line in events:
-        # The record of a promise may be older, but in this slot it follows this slot's Prepare.
+        # A promise is written to disk once for all slots, so its record may be older than this
+        # slot's Prepare. The returned log must still have the record after the Prepare.
         place = max(place, line["place"])
         if (source := by_id.get(line.get("learned_from", ""))) is not None:
             known = {name: line[name] for name in ("instance", "ballot", "value", "acceptors")}
@@ -54,9 +56,12 @@ def _with_learns(events: list[Line], by_id: dict[str, Placed]) -> list[Placed]:
 def _lifecycle(merged: list[Line], survey: Survey, slot: int) -> list[Placed]:
     """Return the starts and stops of the nodes, in the terms of a single-decree log.
 
-    There, a node never regains its vote, so it is marked as non-voting only after its last start
-    on the voting disk. And ``node_ready`` means that the node has reported all its votes, so it is
-    left out on another disk, and after a checkpoint that covers the slot.
+    In a single-decree log, a node never regains its vote. A node is therefore marked as
+    non-voting only after its last start on the disk that may vote in this slot.
+
+    In such a log, ``node_ready`` also means that the node has logged all the votes on its disk.
+    That event is therefore left out if the node started on a different disk, or from a checkpoint
+    that covers the slot.
     """
     found: list[Placed] = []
     voters = {one for one in survey.starts if survey.may_vote(one, epoch_of(slot))}
@@ -81,7 +86,7 @@ def _header(line: Line) -> Line:
 
 def _renumbered(lines: list[Line], instance: int) -> tuple[list[Line], dict[str, str]]:
     counts: Counter[Process] = Counter()
-    # One real message can stand for two: an Accept also tells what is chosen.
+    # One real message can become two, because an Accept also says what is chosen, as a Learn does.
     new_ids: dict[tuple[str, str], str] = {}
     events, real_ids = [], {}
     for line in lines:

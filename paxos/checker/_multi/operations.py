@@ -72,7 +72,7 @@ class _Call:
 
     Attributes:
         start: the clock at its earliest arrival, or ``None`` if that is not in the log.
-        seen: the value that the answer says the key held before, if it says so.
+        seen: the key's value before the command, if the answer includes it.
         position: its slot and index in the replicated log, which tells the search what to try first.
     """
 
@@ -133,7 +133,9 @@ class _History:
         self._clocks: dict[int, Clock] = defaultdict(tuple)
         self._sent: dict[str, Clock] = {}
         self._batches: dict[tuple[int, Hashable], list[_Call]] = {}
-        # The way back to the orchestrator: its event, its operation number, the node's answer.
+        # These link a node's answer back to the orchestrator. They map a ``command_invoked`` to
+        # its operation number, a command to the waiting operations, and an operation to the
+        # clock of its answer.
         self._invoked: dict[str, int] = {}
         self._awaited: dict[tuple[str, _Name], list[int]] = defaultdict(list)
         self._replies: dict[int, Clock] = {}
@@ -201,8 +203,8 @@ class _History:
         self._clocks[me] = tuple(clock)
         for result in line["results"]:
             name = result["session"], result["number"]
-            # A retry can share the reply to an earlier call, so only that reply is sure to
-            # precede what its client does next.
+            # A retried call may receive the answer to an earlier call for the same command. So
+            # only the first answer is certain to precede the client's next request.
             first = self._first_answers.get((me, name[0]))
             if first is None or first[0] != name[1]:
                 first = self._first_answers[me, name[0]] = name[1], self._clocks[me]
@@ -212,7 +214,7 @@ class _History:
             if call is None or call.status or result["status"] == "superseded":
                 continue
             if not self._starts_empty and (result.get("repeated") or call.start is None):
-                # It may have taken effect before this log starts, so its result proves nothing.
+                # The command may have run before this log starts, so its result proves nothing.
                 call.start = None
                 continue
             call.end, call.status, call.found = (me, clock[me]), result["status"], result["found"]
@@ -242,7 +244,7 @@ def _hashable(value: object) -> Hashable:
 
 
 def _after(state: Hashable, call: _Call) -> Hashable:
-    """Model one key, whose state is its value or ``None``. Revisions are checked by rule L3."""
+    """Return a key's value after a call, or ``ILLEGAL``. Revisions are left to rule L3."""
     if call.status and state == _ANYTHING:
         state = call.seen if call.seen is not None or not call.found else _ANYTHING
     if state != _ANYTHING:
@@ -268,7 +270,7 @@ def _matches(state: Hashable, call: _Call) -> bool | None:
 def _conflict(key: str, finding: Finding[_Call], operations: list[Operation[_Call]]) -> Conflict:
     blocked = finding.blocked[0].call
     writes = [operation.call for operation in finding.order if not operation.is_read]
-    # The write that the result would fit, and the write that had replaced its value by then.
+    # Show the write of the value that the blocked call found, and the last write before that call.
     sources = [o.call for o in operations if not o.is_read and o.call.value == blocked.seen]
     calls = [call for call in sources[:1] if blocked.seen is not None and call is not blocked]
     calls += [call for call in writes[-1:] if not any(call is one for one in calls)]

@@ -3,7 +3,7 @@
 A slot is an instance of single-decree Paxos whose value is a batch of commands, so the rules for
 single-decree Paxos apply to its projection unchanged. A projected event keeps the ID of the real
 event that it comes from. The happened-before relation and the gaps of the real log therefore
-apply to it too, and a rule's sentence cites real events.
+apply to projected events too, and the description of a violation cites real events.
 """
 
 from bisect import bisect_left, bisect_right
@@ -25,7 +25,7 @@ from paxos.checker.history import order_of
 from paxos.events import Line
 
 Placed = tuple[int, Line]
-"""An event, after its index in the merged log."""
+"""An event's index in the merged log, and the event."""
 
 
 @dataclass(slots=True)
@@ -38,7 +38,7 @@ class Slot:
             log does not show who counted its quorum.
         began_earlier: whether some of the slot's events are from before the log began.
         opened: the real ``slot_opened`` events.
-        proposed: the ballots at which a value was proposed, with that value.
+        proposed: maps each ballot at which a value was proposed to that value.
     """
 
     number: int
@@ -55,7 +55,7 @@ class _Disk:
     Attributes:
         record: the event that shows the current promise, which holds for all slots.
         is_known: whether an event has listed the disk's whole content.
-        slots: the promise and the accepted pair that the projection of each slot has shown.
+        slots: maps each slot to the last promise and accepted pair in its projected disk events.
     """
 
     record: Placed | None = None
@@ -78,8 +78,8 @@ def project(events: Sequence[Placed], numbers: Iterable[int], survey: Survey) ->
     """Return the projections of some slots, in ascending order.
 
     Args:
-        events: in merged order, at least the events of these slots, of phase 1 and of whole
-            disks, and those that change a promise.
+        events: events in merged order. They must include the events of these slots, all events
+            of phase 1, all that list a disk's whole content, and all that change a promise.
     """
     return _Projection(sorted(numbers), survey).run(events)
 
@@ -159,10 +159,11 @@ class _Projection:
     def _covered(self, line: Line, reported: Iterable[int]) -> list[int]:
         """Return the slots in which a Prepare or a Promise matters.
 
-        It applies to all later slots of its epoch, but can affect only those in which its ballot,
-        or a lower one, proposed a value. A ballot that never reached phase 2 affects even fewer:
-        those in which the acceptor voted. That keeps the projection small when an isolated node
-        starts many elections.
+        The message applies to the slot that it names and to all higher slots of the same epoch.
+        But it can affect only the slots in which its ballot, or a lower ballot, proposed a value.
+        If its ballot never reached phase 2, it affects only the named slot and the slots in which
+        the acceptor voted. Leaving out the other slots keeps the projection small when an
+        isolated node starts many elections.
         """
         first, epoch = line["slot"], epoch_of(line["slot"])
         ballot = epoch, line["ballot"]
@@ -232,7 +233,7 @@ class _Projection:
     def _store(
         self, place: int, line: Line, number: int, accepted: Line | None, event: str
     ) -> None:
-        """Show a slot's pair on disk, with as much of the promise as concerns that slot."""
+        """Add a disk event to a slot, with its pair and the highest promise that concerns it."""
         slots = self._disk(line).slots
         promised = slots.get(number, (NO_PROMISE,))[0]
         if accepted is not None:
@@ -242,7 +243,7 @@ class _Projection:
         self._emit(place, line, number, event, _disk_fields(event, promised, accepted))
 
     def _show_promise_on_disk(self, place: int, promise: Line, number: int) -> None:
-        """Add the record that makes a Promise durable. It was written once, for all slots."""
+        """Add the disk record behind a Promise to a slot. The node wrote one for all slots."""
         disk, ballot = self._disk(promise), promise["ballot"]
         promised, accepted = disk.slots.get(number, (NO_PROMISE, None))
         if order_of(promised) >= order_of(ballot):
@@ -262,7 +263,7 @@ class _Projection:
         self._emit(*record, number, event, _disk_fields(event, ballot, accepted))
 
     def _expect_on_disk(self, line: Line, number: int, pair: Line | None) -> None:
-        """Note a pair that a node may have written before the log began."""
+        """Mark a slot as ``began_earlier`` if the node may have stored the pair before the log."""
         disk = self._disk(line)
         if pair and not disk.is_known and pair != disk.slots.get(number, (0, 0))[1]:
             self._slots[number].began_earlier = True
@@ -273,7 +274,7 @@ class _Projection:
         if (slot := self._slots.get(line["slot"])) is None:
             return
         slot.opened.append(line)
-        # A reported value is not a new request: validity traces it to the leader that made it.
+        # A reported value is not a new request: validity traces it to its first proposal.
         if line["origin"] != "reported":
             fields = {"request": line["seq"], "value": line["value"], "timeout_ms": 0}
             self._emit(place, line, slot.number, "propose_received", fields)

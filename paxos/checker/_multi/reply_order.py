@@ -1,8 +1,8 @@
 """A repair of the merged order, which can put a client's reply before the node's answer.
 
 No ``cause`` links those two events, so timestamps order them, and timestamps can be equal or
-skewed. The linearizability check needs the answer first. Otherwise it takes the client's next
-request for a concurrent one, and accepts a stale read.
+skewed. The linearizability check needs the answer first. Otherwise it treats the client's next
+request as concurrent with the answered request, and so accepts a stale read.
 """
 
 from collections.abc import Iterable, Iterator
@@ -15,7 +15,7 @@ _MAX_DELAYED_COUNT: Final = 2000
 
 
 def answers_first(lines: Iterable[Line]) -> Iterator[Line]:
-    """Yield the events, with each early reply and all that follows from it after its answer."""
+    """Yield the events. Delay an early reply, and its consequences, until the node's answer."""
     order = _Reordering()
     for line in lines:
         yield from order.take(line)
@@ -34,7 +34,7 @@ class _Reordering:
         self._last_numbers: dict[tuple[str, str], int] = {}
 
     def take(self, line: Line) -> list[Line]:
-        """Return the events that may follow, now that this one has been read."""
+        """Read one event, and return the events that are now ready to be yielded."""
         ready: list[Line] = []
         self._place(line, ready)
         while self.delayed and not self._is_early(self.delayed[0]):

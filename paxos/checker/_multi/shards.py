@@ -14,11 +14,11 @@ from paxos.events._spool import Spool
 
 SHARD_SLOT_COUNT: Final = 512
 _PAGE_SIZE: Final = 32
-"""Each shard keeps its last page in memory, so the pages are small."""
+"""Events per page of the temporary file. It is small because each shard keeps a page in memory."""
 
 
 class SpooledOrder(ShardedOrder):
-    """The order of a long log. ``of_event`` gives only the events that are not of Multi-Paxos.
+    """The order of a long log. Its ``of_event`` leaves out the events specific to Multi-Paxos.
 
     Attributes:
         merged: all events, in a temporary file.

@@ -44,7 +44,8 @@ class Setting:
     def __init__(self, log: Log, order: Order, gaps: Gaps, survey: Survey) -> None:
         self.log, self.order, self.survey = log, order, survey
         self.gaps = gaps
-        # With these gaps, a rule reports only what the events that are present prove.
+        # This copy adds a gap at the start of every node's log. With it, a rule concludes nothing
+        # from the absence of an event.
         self.gaps_at_start = copy.copy(gaps)
         self.gaps_at_start.nodes = {
             node: replace(own, gaps=[(START, "the log begins later"), *own.gaps])
@@ -109,7 +110,8 @@ class SlotHistory(History):
 
     def reworded(self, sentence: str) -> str:
         """Return a rule's sentence with this slot's batches in their short form."""
-        # A Commit names no acceptors. Those in R5's sentence accepted the ballot, not this value.
+        # A Commit names no acceptors, so R5's sentence lists the quorum that the sender counted.
+        # Those acceptors voted at that ballot, but not necessarily for this value.
         sentence = _ACCEPTED_BY.sub(r"), as if \1 had accepted that value, but ", sentence)
         return with_batch_labels(sentence, self._slot.opened)
 
@@ -152,7 +154,7 @@ def apply_slot_rules(
 
 
 def _supply_quorums(instance: InstanceHistory) -> None:
-    """Give a learned value without a known quorum the first quorum that chose that value."""
+    """Fill in the quorum of each learned value that lacks one: the first quorum to choose it."""
     for line in instance.learned:
         if line["acceptors"]:
             continue

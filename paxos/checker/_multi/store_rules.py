@@ -14,7 +14,7 @@ from paxos.events import Line, line_id
 
 STORES: Final = "store"
 ANSWERS: Final = "answer"
-"""What L2 and L3 count as skipped if the model cannot reach a slot."""
+"""The labels under which L2 and L3 count a check that is skipped for lack of the model's state."""
 
 _STORE_DEEDS: Final = {
     "checkpoint_persisted": "wrote a checkpoint",
@@ -105,12 +105,12 @@ class StoreRules:
         return results
 
     def _is_unreached(self, line: Line) -> bool:
-        """Return whether the log proves that no node has applied the slots up to this event's."""
+        """Return whether the log proves that no node has reached the slot of this event."""
         is_complete = not self.has_lost_track and not self._survey.has_past
         return is_complete and self._tally.shows_all_before(line)
 
     def _check_stores(self, slot: int, claims: list[Placed]) -> None:
-        """Check L2: each checkpoint, snapshot and new epoch is the model's at that slot."""
+        """Check L2: each checkpoint, snapshot and new epoch matches the model at that slot."""
         tally, digest = self._tally, ""
         for placed in claims:
             line, first = placed[1], claims[0][1]
@@ -144,7 +144,7 @@ class StoreRules:
     def _check_answer(
         self, placed: Placed, answer: Line, opened: Line | None, results: _Results | None
     ) -> None:
-        """Check L3: an answer is the result of its slot, or the one that its session holds."""
+        """Check L3: an answer is the command's result in this slot, or its session's saved one."""
         line, tally = placed[1], self._tally
         name = answer["session"], answer["number"]
         given = {key: one for key, one in answer.items() if key not in {"session", "number"}}

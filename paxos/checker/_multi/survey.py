@@ -27,8 +27,8 @@ class Survey:
         starts: the ``node_started`` of each process.
         joined_late: the processes that were already running when the log began.
         has_past: whether a node may have voted or served clients before the log began.
-        begun: the ballots whose phase 1 began in this log, each with its epoch.
-        proposing: the ballots that were used in phase 2, each with its epoch.
+        begun: (epoch, ballot) for each ballot whose phase 1 began in this log.
+        proposing: (epoch, ballot) for each ballot that was used in phase 2.
     """
 
     def __init__(self, begins: dict[str, tuple[int, int]], *, is_later_part: bool = False) -> None:
@@ -85,7 +85,7 @@ class Survey:
 
     @cached_property
     def last_slots(self) -> dict[tuple[int, str], int]:
-        """By epoch and ballot: the last slot in which it, or a lower ballot, proposed a value."""
+        """For each (epoch, ballot), the last slot with a proposal at that ballot or a lower one."""
         found, last = {}, 0
         for key in sorted(self._last_slots, key=lambda key: (key[0], order_of(key[1]))):
             last = found[key] = max(last, self._last_slots[key])
@@ -108,7 +108,7 @@ class Survey:
 
     @cached_property
     def _first_voters(self) -> dict[tuple[str, int], str]:
-        """The first disk of each node to vote in each epoch, for epochs that began earlier."""
+        """Each node's first disk to vote in each epoch. Used if the epoch began before the log."""
         found: dict[tuple[str, int], str] = {}
         for process, epoch in self._votes:
             if (disk := self._named_disk(process)) is not None:

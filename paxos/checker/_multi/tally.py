@@ -40,10 +40,12 @@ class Tally:
     def broken(
         self, rule: str, case: str, at: Placed, sentence: str, *evidence: Line, slot: int = 0
     ) -> None:
-        """Report the first violation of each case by each node. Later ones usually follow from it.
+        """Report a violation, unless this node already has one of the same rule and case.
+
+        Further violations of that kind are usually consequences of the first.
 
         Args:
-            slot: the slot concerned, if it is not that of the event.
+            slot: the slot of the violation, if it differs from the slot of the event ``at``.
         """
         place, line = at
         if (key := (rule, case, line["node"])) in self._reported:

@@ -7,7 +7,7 @@ from paxos.checker.history import Chosen
 
 
 class PackedChoices(Mapping[int, Chosen | None]):
-    """The chosen value of each instance. As bytes, its evidence takes a fifth of the memory."""
+    """The chosen value of each instance. It is stored as bytes, in a fifth of the memory."""
 
     def __init__(self) -> None:
         self._packed: dict[int, bytes | None] = {}

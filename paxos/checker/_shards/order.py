@@ -12,12 +12,12 @@ from paxos.events import Line, cluster
 from paxos.events._spool import SortedSpool, Spool
 
 Placed = tuple[int, Line]
-"""An event, after its index in the merged log."""
+"""An event's index in the merged log, and the event."""
 
 # A shard asks for a node's clock at each of its restarts, so many small pages are cached.
 _CLOCK_PAGES: Final = {"page_size": 64, "cached_pages": 256}
 _OF_CAUSE: Final = ("node", "incarnation", "seq", "cause")
-"""The fields that the clocks and the search for gaps need of an event with a cause."""
+"""The fields that are kept of each event with a cause, to compute clocks and to find gaps."""
 
 
 def plan_shards(event_counts: Counter[int], shard_events: int) -> list[list[int]]:

@@ -59,7 +59,8 @@ def _combined(log: ShardedLog, new: Callable[[], _Result], *, tells: bool) -> _R
         result.add(judged)
     else:
         return result
-    # An incarnation that logged nothing may explain the violation, so start over and allow for it.
+    # An incarnation that logged nothing may explain the violation, so start over and treat that
+    # incarnation as a gap.
     result = new()
     for judged in log.apply_rules(tells=tells, silence_hides=True):
         result.add(judged)

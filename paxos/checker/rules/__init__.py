@@ -6,15 +6,15 @@ any module of this package.
 The numbered rules concern one node at a time, so they need only that node's order of events
 and their causes. Agreement and validity concern the whole cluster. All rules read what nodes
 *did*: replies sent, records on disk and requests received. The absence of an event counts as
-evidence only where the log is complete (:attr:`NodeLog.gaps`). A violation that the present
-events prove is reported whatever else is missing.
+evidence only where the log is complete (:attr:`NodeLog.gaps`). If the events in the log
+prove a violation, it is reported even if other events are missing.
 
 Each rule reports the first violation of each kind per instance and node (or ballot), because
 later ones usually come from the same bug.
 
-For explanations, a rule is given a callback (:mod:`paxos.checker.facts`). It then reports its
-evidence as it goes, and continues after a violation. Verdicts use no callback, and the same
-rules are violated either way.
+For explanations, a rule is given a callback (:mod:`paxos.checker.facts`). The rule then
+reports its evidence as it goes, and continues after a violation. Verdicts use no callback. The
+callback does not change which rules are found to be violated.
 """
 
 import importlib

@@ -1,7 +1,7 @@
 """Safe behaviour that R1 and R4 allow in a user's program or classes, but not in our own nodes.
 
-``docs/explanation/checker.md`` gives the safety argument for each. The model checker has the
-same exceptions in :mod:`paxos.explorer.rules`.
+``docs/explanation/checker.md`` gives the safety argument for each exception. The model checker
+has the same exceptions in :mod:`paxos.explorer.rules`.
 """
 
 from collections.abc import Iterable
@@ -11,10 +11,11 @@ from paxos.events import Line
 
 
 def is_acknowledged_again(history: History, steps: Iterable[Line | Durable], reply: Line) -> bool:
-    """Return whether an Accepted repeats an acceptance from before every higher Promise.
+    """Return whether an Accepted repeats an acceptance that was made before any higher Promise.
 
     Args:
-        steps: the acceptor's steps, in which a higher Promise precedes ``reply``.
+        steps: the acceptor's steps. They must include a Promise of a higher ballot than that of
+            ``reply``, sent before ``reply``.
     """
     pair = pair_of(reply)
     unanswered_count = 0
@@ -29,13 +30,14 @@ def is_acknowledged_again(history: History, steps: Iterable[Line | Durable], rep
         elif step["event"] == "nack_sent" and step["ballot"] == reply["ballot"]:
             unanswered_count -= step.get("request") == "accept"
         elif step["event"] == "promise_sent" and order_of(step["ballot"]) > pair[0]:
-            # Traffic does not show whether an Accept took effect before a kill, and a Promise
-            # that reports a higher pair does not show it either.
+            # If the acceptor was killed before it answered an Accept, the traffic does not show
+            # whether it accepted. This Promise does not show that either if it reports a higher
+            # pair. The acceptor may then have accepted, so the Accepted is allowed.
             report = step["accepted"]
             is_hidden = report is not None and order_of(report["ballot"]) > pair[0]
             if unanswered_count > 0 and is_hidden and reply["node"] in history.witnessed:
                 return True
-            # A missing event may hold the acceptance.
+            # The acceptance may be among the missing events.
             return not history.is_whole_until(step)
     return False
 
@@ -43,10 +45,10 @@ def is_acknowledged_again(history: History, steps: Iterable[Line | Durable], rep
 def earlier_proposal(
     history: History, accept: Line, least: BallotKey, proposals: Iterable[tuple[Line, Line]]
 ) -> tuple[Line, Line] | None:
-    """Find a proposal of an Accept's value at a lower ballot that is not below ``least``.
+    """Find a proposal of the Accept's value with ``least`` <= ballot < the Accept's ballot.
 
     Args:
-        least: the highest ballot that some quorum of the Promises reports.
+        least: the lowest ballot for which a quorum of the Promises reports nothing higher.
         proposals: each proposal's ballot and value, with the event that shows them.
     """
     ballot, value = order_of(accept["ballot"]), value_key(accept["value"])

@@ -37,15 +37,17 @@ _REPLIES: Final = ("promise_sent", "accepted_sent", "nack_sent")
 def promise_kept(history: History, tell: Tell | None = None) -> Findings:
     """Check R1: after promising b, an acceptor sends no Promise and no Accepted below b.
 
-    It has promised b once it has *sent* a Promise or an Accepted at b, in any incarnation. An
-    equal ballot is allowed, because a request whose reply was lost may be repeated. State that
-    a crash destroyed before any reply was sent is not binding. The acceptor must also not
-    accept a new value below b on disk, even if it crashes before it replies.
+    The acceptor has promised ballot b once it has *sent* a Promise or an Accepted at b, in any
+    incarnation. Another reply at b is allowed, because a request whose reply was lost may be
+    repeated. A promise that a crash destroyed before any reply was sent is not binding. The
+    acceptor must also not write a new acceptance below b to its disk, even if it crashes before
+    it replies.
 
     A node that lost its disk may have promised anything, so any vote by it violates R1.
 
-    Another implementation is held only to "Paxos Made Simple": only a Promise binds it. It may
-    also repeat the Accepted for a pair that it had accepted before it promised a higher ballot.
+    Another implementation is held only to "Paxos Made Simple": a Promise binds it, but an
+    Accepted does not. It may also repeat the Accepted for a pair that it had accepted before it
+    promised a higher ballot.
     """
     found = Findings("R1", history, tell)
     for instance, node, steps in acceptors_of(history):
@@ -98,7 +100,7 @@ def promise_kept(history: History, tell: Tell | None = None) -> Findings:
 def _check_non_voter(
     found: Findings, instance: InstanceHistory, node: str, step: Line | Durable
 ) -> bool:
-    """Report a non-voting node's step if it is a vote, on disk or in a reply; return if it is."""
+    """Report a vote by a non-voting node, on disk or in a reply. Return whether there was one."""
     if type(step) is not Durable:
         if step["event"] not in {"promise_sent", "accepted_sent"}:
             return False
@@ -149,7 +151,7 @@ def honest_promise(history: History, tell: Tell | None = None) -> Findings:
             _check_other_implementation(found, instance, node, steps)
             continue
         highest = NO_BALLOT
-        # The values accepted at the highest ballot, with the line that proves each.
+        # The values accepted at the highest ballot, each with the event that proves it.
         accepted: dict[ValueKey, Line] = {}
         for step in steps:
             if type(step) is Durable:
@@ -179,10 +181,10 @@ def _check_other_implementation(
 ) -> None:
     """Check R2 for another implementation.
 
-    A Promise must account for the acceptor's earlier replies. A disk record that was only
-    inferred from traffic can justify a report, but never requires one. The acceptor may omit
-    pairs that are not below the ballot that it promises, because §2.2 asks for "the proposal
-    with the highest number less than n".
+    A Promise must report the highest pair for which the acceptor has sent an Accepted. If a disk
+    record was only inferred from traffic, the Promise may report its pair but need not. The
+    acceptor may omit pairs at or above the ballot that it promises, because §2.2 of the paper
+    asks for "the proposal with the highest number less than n".
     """
     said: dict[Pair, Line] = {}
     guessed: dict[Pair, Line] = {}
@@ -237,7 +239,7 @@ def _check_report(
             evidence,
         )
         return True
-    # Missing events could show that it did accept this pair.
+    # Missing events could show that the acceptor did accept this pair.
     if found.history.is_whole_until(promise):
         found.broken(instance, promise, f"{subject}, which {node} had not accepted", evidence)
         return True

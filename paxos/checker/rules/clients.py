@@ -33,11 +33,12 @@ def honest_answer(history: History, tell: Tell | None = None) -> Findings:
     the sense of R5. The reply must say that the value is the client's own if and only if the
     client proposed it, and all clients of an instance must receive the same value.
 
-    ``failed`` requires that the value is not chosen through this request. It is chosen through
-    the request if the choice traces back, through reported values, to an Accept whose value the
-    node picked freely while none of its other clients proposed that value. A non-voting node
-    may reply ``failed`` only to a request that it never forwards, because it cannot recall a
-    forwarded copy.
+    ``failed`` requires that the value is not chosen through this request. To decide that, the
+    chosen value is traced back through the Promises that reported it, to the Accept whose
+    proposer was free to pick it. The value is chosen through this request if the request's node
+    sent that Accept, and no other client of that node was proposing the same value. A non-voting
+    node may reply ``failed`` only to a request that it never forwards, because it cannot cancel
+    a forwarded copy.
 
     ``unknown`` claims nothing. The reply that the orchestrator's client received must match
     the reply that the node logged.
@@ -68,7 +69,7 @@ class _Answer:
         line: the event that records the reply, from a node or the orchestrator.
         outcome: ``chosen``, ``failed`` or ``unknown``.
         request: the event at which the node received the request, if the log has it.
-        said: for a reply that the orchestrator received, the node's own event.
+        said: if ``line`` is from the orchestrator, the event in which the node sent the reply.
     """
 
     line: Line
@@ -165,7 +166,7 @@ def _check_chosen(found: Findings, instance: InstanceHistory, line: Line) -> _Wr
         trial = Findings(found.rule, history)
         before: list[str] = []
         seen: dict[str, Line] = {}
-        # Try the acceptors that accepted first, because they are usually enough.
+        # Start with the acceptors that have accepted this pair, because they are usually enough.
         for node in sorted(history.members, key=by_node.__contains__, reverse=True):
             if not_accepted_before(trial, instance, line, node, by_node.get(node)) is None:
                 before.append(node)
@@ -192,7 +193,7 @@ def _check_chosen(found: Findings, instance: InstanceHistory, line: Line) -> _Wr
 
 
 def _missing_quorum(history: History, instance: InstanceHistory, reply: Line) -> str:
-    """Describe how the acceptances of a value fall short of a reply that calls it chosen."""
+    """Describe why the acceptances of a value do not justify a reply that calls it chosen."""
     place, wanted = history.order.place, value_key(reply["value"])
     ballots = [by_node for pair, by_node in instance.acceptances.items() if pair[1] == wanted]
     for by_node in ballots:
@@ -231,7 +232,7 @@ def _compare(found: Findings, instance: InstanceHistory, answers: Iterable[_Answ
 
 
 def _check_failed(found: Findings, instance: InstanceHistory, answer: _Answer) -> _Wrong | None:
-    """Check that a failed value was not chosen, and cannot be, through this request."""
+    """Check that a request answered with ``failed`` did not and cannot get its value chosen."""
     request = answer.request
     if request is None:
         return None
@@ -297,7 +298,8 @@ def _is_for(instance: InstanceHistory, accept: Line, failed: Line, request: Line
     """Return whether an Accept can only have been sent for this client request.
 
     The Accept could also be for any other request with the same value, unless that request had
-    already failed. So if several such requests all failed, the last reply is the false one.
+    already failed. So if several requests with that value all failed, only the last ``failed``
+    reply is reported as false.
     """
     failed_before = {
         _request(line)

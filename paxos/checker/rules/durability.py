@@ -138,12 +138,13 @@ def _written_later(steps: Iterable[Line | Durable], reply: Line) -> Line | None:
 
 
 def disk_is_honest(history: History, tell: Tell | None = None) -> Findings:
-    """Check R6 (b): a disk holds only requested state, and a restart recovers it or newer state.
+    """Check R6 (b): requests explain all state on a disk, and a restart loses no synced state.
 
-    Newer state is legal if a received message explains it, because the page cache survives a
-    process kill. An instance that is not recovered by ``node_ready`` had nothing on disk. The
-    orchestrator's ``disk_read`` counts as the recovery of a node that stayed down. A non-voting
-    node may have forgotten everything.
+    A node may recover newer state than it logged as synced, because unsynced writes in the page
+    cache survive a process kill. A received request must still explain that state. If a node logs
+    no recovered state for an instance before ``node_ready``, its disk held nothing for that
+    instance. The orchestrator's ``disk_read`` counts as the recovery of a node that stayed down.
+    A non-voting node may have forgotten everything.
     """
     found = Findings("R6", history, tell)
     for instance, node, steps in acceptors_of(history):

@@ -24,9 +24,9 @@ class Violation:
         rule: the rule's short name.
         part: ``a`` or ``b`` for R6, else empty.
         sentence: what is wrong, with the IDs of the events that show it.
-        lines: the events that prove it. The two that contradict each other come first, in
-            merged order: the witness, if there is one, and ``at``. Further evidence
-            follows, also in merged order.
+        lines: the events that prove it. First come ``at`` and the *witness*, the event that
+            ``at`` contradicts (if there is one), in merged order. Further evidence follows,
+            also in merged order.
         at: the event that violated the rule; one of ``lines``.
         place: the index of that event in the merged log.
     """
@@ -42,8 +42,8 @@ class Violation:
     def tell(self, line: Line) -> str:
         """Describe one event of the evidence.
 
-        An Accept normally includes its node's reason for the value. If the Accept is the
-        violation, that reason is invalid and is omitted.
+        The description of an Accept normally says why its proposer picked the value. If the
+        Accept is the violation, that reason is invalid and is omitted.
         """
         if line["event"] == "accept_sent" and line_id(line) == line_id(self.at):
             line = {name: field for name, field in line.items() if name not in _REASON}
@@ -99,12 +99,13 @@ class Findings:
     ) -> bool:
         """Return whether events that may have led to ``line`` are missing.
 
-        If so, the absence of an event proves no violation here. The rule's result becomes
-        unknown, unless ``line`` lies after the recorded end of its log and is simply ignored.
+        If so, the absence of an event does not prove that ``line`` violates the rule, and this
+        method makes the rule's result unknown. If ``line`` lies after the recorded end of its
+        log, however, it is ignored and the result does not change.
 
         Args:
             line: the event that would violate the rule.
-            unseen_from: nodes whose messages without a cause may have led to it.
+            unseen_from: nodes whose messages without a cause may have led to ``line``.
         """
         history = self.history
         node = history.lost_before(line)

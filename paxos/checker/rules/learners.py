@@ -13,8 +13,8 @@ def justified_learning(history: History, tell: Tell | None = None) -> Findings:
     The acceptors that the learner names must be such a quorum, and each one's own events must
     show that acceptance. *Before* means happened-before: a chain of messages must lead from the
     acceptance to the learner. If some learner in the instance received a message without a
-    cause, such chains are invisible. Then an acceptance that is in the log violates the rule
-    only if it came after the value was learned.
+    cause, such chains are invisible. In that case any acceptance in the log counts, unless the
+    log proves that it happened after the value was learned.
     """
     found = Findings("R5", history, tell)
     if not history.quorum:
@@ -76,7 +76,7 @@ def not_accepted_before(
 
     Args:
         found: receives a doubt if the case cannot be decided.
-        learned: the event that states the value as chosen.
+        learned: the event that claims that the value is chosen.
         acceptance: the first event that shows the acceptor's acceptance, if there is one.
     """
     history = found.history

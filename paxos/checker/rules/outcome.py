@@ -21,8 +21,8 @@ from paxos.events import Line, line_id, show
 def agreement(history: History, tell: Tell | None = None) -> Findings:
     """Check that each instance chooses at most one value, and that nodes learn only that value.
 
-    R7 covers replies to clients. A value that is learned while nothing is chosen violates R5.
-    It violates agreement only once a different value is chosen or learned.
+    R7 covers replies to clients. Learning a value while nothing is chosen violates R5.
+    That also violates agreement only once a different value is chosen or learned.
     """
     found = Findings("agreement", history, tell)
     for instance in history.instances.values():
@@ -89,7 +89,7 @@ def _check_learned(found: Findings, instance: InstanceHistory) -> None:
 
 
 def _stated(line: Line) -> str | Line | None:
-    """Return the value that an event states as chosen, or ``None``."""
+    """Return the value that an event claims to be chosen, or ``None``."""
     value: str | Line | None = None
     if line["event"] == "value_learned":
         value = line["value"]
@@ -107,7 +107,7 @@ def validity(history: History, tell: Tell | None = None) -> Findings:
     """Check that a client proposed each chosen value beforehand.
 
     Client requests are a node's ``propose_received`` and the orchestrator's ``propose_invoked``.
-    A guest proposes without either and keeps no log, so the origin of its value is unknown.
+    A guest proposer keeps no log, so neither event exists and the origin of its value is unknown.
 
     A forwarded request is not a new one: it counts only at the node that the client called.
     """
@@ -158,12 +158,13 @@ def _check_origin(found: Findings, instance: InstanceHistory, key: ValueKey) -> 
             owner,
         )
         return
-    # The request may be among the missing events, or may have taken an invisible route.
+    # The request may be among the missing events, or may have reached the acceptor through
+    # messages that the log cannot trace.
     is_order_known = not history.witnessed and all("cause" in line for line in requests)
     is_after = all(order.before(first, client_request) for client_request in wishes)
     if not history.all_whole or not (is_order_known or is_after):
         return
-    # It may also have reached a node whose log ends earlier than the acceptor's.
+    # The request may also have reached a node whose log ends earlier than the acceptor's.
     if found.lacks_what_led_to(instance, first, () if is_order_known else history.nodes):
         return
     known = f"an acceptor knew of it ({line_id(first)})"

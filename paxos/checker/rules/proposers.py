@@ -155,7 +155,7 @@ def _check_senders(
 ) -> set[BallotKey]:
     """Report ballots that acceptors received from a node other than their owner.
 
-    Cases that the sender's own events show are reported from those events instead.
+    If the sender's own events show the same ballot, ``_check_ballot_starts`` reports it instead.
 
     Returns:
         The reported ballots.
@@ -186,14 +186,16 @@ def justified_accept(history: History, tell: Tell | None = None) -> Findings:
 
     The *first* Accept of a ballot is checked against the Promises of that ballot that the
     proposer had received by then. If there are more than a quorum, it is enough that some
-    quorum among them justifies the value. A Promise counts only if its acceptor sent it: its
-    cause, or without a cause some event of the acceptor, must match it.
+    quorum among them justifies the value. A Promise counts only if its acceptor sent it. The
+    event that the Promise names as its cause must match it. If the Promise names no cause, some
+    ``promise_sent`` of the acceptor must match it.
 
     If the proposer has no event for a ballot (it is a guest, or its log is missing), the ballot
     is checked against the Promises that acceptors sent to it, regardless of order.
 
     Another implementation may also use a value that was proposed at a lower ballot, if a quorum
-    of the Promises reports nothing above that ballot. So it may remember an earlier report.
+    of the Promises reports nothing above that ballot. This allows a proposer to remember a value
+    that was reported to it in an earlier ballot.
     """
     found = Findings("R4", history, tell)
     if not history.quorum:
@@ -238,7 +240,7 @@ def _check_accept(
         if None in wrongs or any(_earlier(history, instance, accept, one) for one in assumed):
             return
         wrong = f"{wrongs[0]} (assuming that it also promised itself)"
-    # A missing event may hold a Promise.
+    # If the proposer's log has a gap, a Promise may be among the missing events.
     if wrong is None or not history.is_whole_until(accept):
         if wrong is None and found.tell is not None:
             found.told(instance, accept, _justified(history, node, "source", genuine))
@@ -273,7 +275,8 @@ def _earlier(
     if node not in history.held_to_the_paper or len(reports) < history.quorum:
         return None
     lowest = sorted(min(map(_ballot_of, answers)) for answers in reports.values())
-    # A report also shows a proposal that a node passed only to its own acceptor, internally.
+    # Include the pairs that Promises report. A node may have passed a proposal only to its own
+    # acceptor, internally, and then no Accept in the log shows that proposal.
     proposals = [
         (line["accepted"], line)
         for line in lines_of(instance.proposers[node], "promise_received")
@@ -286,9 +289,10 @@ def _earlier(
 def _unseen_reports(instance: InstanceHistory, node: str, accept: Line) -> list[Line | None]:
     """List the pairs that a node's own acceptor may have reported to it, unseen by the recorder.
 
-    The first is the node's last known acceptance. At a higher ballot, its acceptor may have
-    accepted any proposed pair. That includes a pair that the node sent only to its own
-    acceptor, at an earlier ballot for which it had received a Promise.
+    The first item is the last pair that the acceptor is known to have accepted. The acceptor may
+    also have accepted any pair that was proposed between that pair's ballot and the Accept's
+    ballot. That includes a pair that the node sent only to its own acceptor, at a ballot for
+    which the node had received a Promise.
     """
     ballot = order_of(accept["ballot"])
     said = lines_of(instance.acceptors.get(node, ()), "accepted_sent")
@@ -308,9 +312,9 @@ def _witness(
 ) -> Iterable[Line]:
     """Return the Promise that is the strongest evidence against an Accept.
 
-    With a quorum, it is the Promise with the highest report, as sent; ties prefer one from
-    another node. Without a quorum, it is the last one received, which shows the acceptors that
-    had promised by then.
+    If a quorum promised, return the Promise with the highest report, starting with its send
+    event. In a tie, prefer a Promise from a node other than the proposer. If no quorum promised,
+    return the last Promise received, because its event lists the acceptors that had promised.
     """
     if len(reports) < history.quorum:
         return promises[-1:]
@@ -340,7 +344,8 @@ def _is_genuine(history: History, instance: InstanceHistory, received: Line) -> 
     sent = history.find(cause)
     if sent is not None:
         return sender == source and _is_same_promise(sent, received)
-    # If the log is complete and reaches this far, an absent event never happened.
+    # The cause is not in the log. If the acceptor's log has no gap and extends to the position
+    # of the cause, then the acceptor never sent this Promise.
     return not own.is_whole or key > own.ends_at
 
 
