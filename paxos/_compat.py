@@ -48,10 +48,10 @@ class _MovedModules:
 
 
 def _forward(module: ModuleType, old: str, package: ModuleType | None = None) -> None:
-    """Give ``module`` a ``__getattr__`` for the names and submodules that have left ``old``.
+    """Give ``module`` a ``__getattr__`` for the names and submodules moved out of ``old``.
 
     Args:
-        package: the new package that has all other names, if ``old`` is a package that moved.
+        package: the new package, if ``old`` is a package that moved. It has all other names.
     """
     names = {key.partition(":")[2]: new for key, new in MOVED.items() if key.startswith(f"{old}:")}
     previous = vars(module).get("__getattr__")
@@ -75,9 +75,9 @@ def _forward(module: ModuleType, old: str, package: ModuleType | None = None) ->
 
 
 def install(package: str) -> None:
-    """Serve the old names. Each package that has lost modules calls this when it is imported."""
+    """Make the old names importable. A package whose modules have moved calls this on import."""
     if not any(isinstance(finder, _MovedModules) for finder in sys.meta_path):
-        # It goes first, because a __pycache__ directory that `git pull` left behind
+        # Our finder goes first, because a __pycache__ directory that `git pull` left behind
         # would otherwise be imported as a namespace package.
         sys.meta_path.insert(0, _MovedModules())
     _forward(sys.modules[package], package)

@@ -13,11 +13,11 @@ from typing import Any, Final
 SETTING: Final = "PAXOS_LAB_LIMIT_FACTOR"
 
 JSON_BYTES: Final = 32 << 20
-"""The size of one event, or of a file such as ``run.json``."""
+"""The maximum size of one event, or of a file such as ``run.json``."""
 JSON_ENTRIES: Final = 2_000_000
 JSON_DEPTH: Final = 200
 SHORT_BYTES: Final = 2 * JSON_DEPTH
-"""Valid JSON of this size cannot exceed a limit, so most events need not be measured."""
+"""Valid JSON up to this size cannot exceed a limit, so most events need not be measured."""
 SKIPPED_LINES: Final = 100_000
 SKIPPED_BYTES: Final = 32 << 20
 
@@ -37,13 +37,13 @@ class LimitError(ValueError):
 
 
 def factor() -> int:
-    """Return the value of the setting, or 1 if it is not a positive whole number."""
+    """Return ``PAXOS_LAB_LIMIT_FACTOR``, or 1 if it is not a positive whole number."""
     text = os.environ.get(SETTING, "").strip()
     return max(1, int(text)) if text.isdecimal() and len(text) < 10 else 1
 
 
 def scaled(limit: int) -> int:
-    """Return a limit multiplied by the setting."""
+    """Return a limit multiplied by :func:`factor`."""
     return limit * factor()
 
 
@@ -64,7 +64,7 @@ def read_bytes(path: Path, most_bytes: int) -> bytes:
     """Read a file, but stop at the limit, because a pipe or a device may never end.
 
     Raises:
-        LimitError: the file is larger than ``most_bytes``, multiplied by the setting.
+        LimitError: the file is larger than ``most_bytes`` times :func:`factor`.
     """
     most, data = scaled(most_bytes), bytearray()
     with path.open("rb") as file:
@@ -146,8 +146,8 @@ class SkippedLines:
         """Count the skipped line with this 1-based number.
 
         Raises:
-            LimitError: there are too many. Each event allows one more line, so that a
-                double-spaced log of any length can be read.
+            LimitError: there are too many. The limit grows by one line for each event, so that
+                a double-spaced log of any length can be read.
         """
         self._count += 1
         self._bytes += len(line)

@@ -1,6 +1,6 @@
-"""The table of released modules and names that have moved. :mod:`paxos._compat` serves it.
+"""The table of released modules and names that have moved. :mod:`paxos._compat` uses it.
 
-It is in this package because the node image contains ``paxos`` but not ``orchestrator``.
+The table is in ``paxos`` because the node image contains that package but not ``orchestrator``.
 Never remove a row, and never reuse an old module name for a new module or package.
 """
 

@@ -4,9 +4,9 @@ The algorithm is SplitMix64 (Steele, Lea, Flood: "Fast Splittable Pseudorandom
 Number Generators", OOPSLA 2014): one 64-bit word of state and no floats. Use it
 for jitter and simulated faults, never for secrets.
 
-Its states are evenly spaced, so each output can be computed independently. For speed,
-32 outputs are computed at once in one big integer. Each has 128 bits of it (a *lane*), which
-is enough for the product of two 64-bit words.
+Each step adds the same constant to the state, so an output can be computed without the
+previous outputs. For speed, 32 outputs are computed at once in one big integer. Each output gets
+128 bits of that integer (a *lane*), which is enough for the product of two 64-bit words.
 """
 
 import struct
@@ -18,7 +18,7 @@ _LANE_COUNT: Final = 32
 _LANES: Final = struct.Struct("<" + "Q8x" * _LANE_COUNT)
 _IN_EACH: Final = sum(1 << 128 * lane for lane in range(_LANE_COUNT))
 _MASKS: Final = _MASK * _IN_EACH
-# The highest lane holds the next word, and the lowest holds the last.
+# The highest lane holds the first of the 32 outputs, and the lowest lane holds the last.
 _STEPS: Final = sum(
     0x9E3779B97F4A7C15 * (_LANE_COUNT - lane) << 128 * lane for lane in range(_LANE_COUNT)
 )
@@ -54,8 +54,9 @@ class Chance:
         assert least <= most, f"no integer lies between {least} and {most}"
         count = most - least + 1
         word = self.word()
-        # Reject words from the last, incomplete multiple of `count`, which would favour
-        # small results. Only the top `count` words can be in it, so most skip the division.
+        # If 2**64 is not a multiple of `count`, the largest words would favour small results,
+        # so they are rejected. Only the top `count` words can be affected, so `limit`, which
+        # costs a division, is computed only for those words.
         if word > _MASK - count:
             limit = _MASK + 1 - (_MASK + 1) % count
             while word >= limit:

@@ -33,7 +33,7 @@ _MIXED: Final = "the log mixes several runs that use the same event IDs"
 _SINGLE_ONLY: Final = "the replay applies only to single-decree Paxos, and this is Multi-Paxos"
 
 _LONG_BYTES: Final = 50_000_000
-"""A larger log is checked in shards. At about this size, both ways need the same memory."""
+"""A larger log is checked in shards. At about this size, sharding starts to save memory."""
 _GZIP_RATIO: Final = 15
 """About how much gzip shrinks a log."""
 _SHARD_EVENTS: Final = 50_000
@@ -102,7 +102,7 @@ def _not_applicable() -> dict[str, Any]:
 
 
 def by_the_rules(log: Log) -> tuple[Verdict, dict[str, Any]]:
-    """Return the verdict and explanations of a log read with ``ALSO``, without a replay."""
+    """Return the verdict and explanations of a log loaded with ``also=ALSO``; do not replay."""
     return judge(log.without(ALSO)), explain_log(log)
 
 

@@ -1,9 +1,9 @@
 """Conversion of protocol steps to log events, shared by the node and the simulator.
 
-A driver calls :func:`record` once per step and writes each event at the right moment:
-the input's before the first effect, a ``Send``'s before the message leaves, and a synced
-``Persist``'s after the sync. No other module converts steps, so the log is complete by
-construction and the same for every driver.
+A driver calls :func:`record` once per step and writes each event at the right moment.
+It writes the event of the input before the first effect, the event of a ``Send`` before the
+message leaves, and the event of a synced ``Persist`` after the sync. No other module converts
+steps, so the log is complete by construction and the same for every driver.
 """
 
 from collections.abc import Callable
@@ -75,7 +75,7 @@ def stored_fields(number: int, stored: protocol.Stored) -> Line:
 
 
 def carried_by(message: protocol.Message) -> dict[str, str]:
-    """Return the fields that the ``deliver`` step matches. A proposal appears as its ballot."""
+    """Return the fields that a scenario's ``deliver`` step matches, with ballots for proposals."""
     fields_by_name = {}
     for name in CARRIED[message_kind(message)]:
         field = getattr(message, name)
