@@ -250,7 +250,7 @@ def _sent_line(
     proposer = after.proposer
     if isinstance(message, protocol.Accept) and proposer.reported is not None:
         report = proposer.reported
-        assert report.accepted is not None, "a report that dictates a value reports one"
+        assert report.accepted is not None, "proposer.reported must hold an accepted proposal"
         line["reported_by"] = protocol.node_name(report.node)
         line["reported_ballot"] = str(report.accepted.ballot)
         if proposer.wishes and proposer.wishes[0].value != message.value:

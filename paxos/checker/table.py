@@ -291,7 +291,7 @@ def _with_ends(node: str, listed: Any) -> tuple[Piece, ...]:
     """Parse pieces, requiring at least one, and a last event in each."""
     pieces = _pieces(node, listed)
     if not pieces or any(piece.last is None for piece in pieces):
-        raise ValueError(f"{node}'s log has no end")
+        raise ValueError(f"the last event of {node}'s log is not specified")
     return pieces
 
 

@@ -232,7 +232,7 @@ class _SlotExplanations:
 
         def as_json(answer: _Explanation) -> dict[str, Any]:
             found, history = _as_json(answer, broadcasts), histories[answer.instance]
-            assert isinstance(history, SlotHistory), "it is that of a slot"
+            assert isinstance(history, SlotHistory), "a Multi-Paxos log must have slot histories"
             return found | {"sentence": history.reworded(found["sentence"])}
 
         self._add(answers, as_json)

@@ -177,7 +177,7 @@ class _Check:
                 self._coverage[fact[0]] += fact[1](line)
         clients.finish()
         if stray is not None:
-            reason = f"{line_id(stray)} is not an event that its writer has in a Multi-Paxos run"
+            reason = f"{line_id(stray)} is not a valid event for its writer in a Multi-Paxos run"
             self._doubts.append(Doubt(ALL_RULES, reason))
         return shards
 
@@ -226,7 +226,7 @@ class _Check:
 
     def _real(self, name: str) -> Line:
         line = _find(self._log, name)
-        assert line is not None, "evidence consists of events of the log"
+        assert line is not None, f"the evidence cites {name}, which is not in the log"
         return line
 
     def _for_real_log(self, violation: Violation, history: SlotHistory) -> Violation:

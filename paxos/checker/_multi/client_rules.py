@@ -105,7 +105,7 @@ class ClientRules:
         line, commands = placed[1], placed[1]["commands"]
         is_listed = value_key(batch_text(commands)) == value_key(line["value"])
         if not is_listed or not all(map(can_run, commands)):
-            wrong = "holds an invalid command" if is_listed else "is not the commands that it lists"
+            wrong = "holds an invalid command" if is_listed else "differs from the listed commands"
             sentence = f"{line['node']} proposed a value that {wrong} ({line_id(line)})"
             self._tally.broken("L4", "malformed", placed, sentence)
         # A batch that a Promise reported was checked when it was first proposed. The validity

@@ -129,7 +129,7 @@ class StoreRules:
             tally.checked["L2"] += 1
             if "disks" in line:
                 if line["disks"] != self._model.disks:
-                    sentence = f"{subject} with other disks than the applied commands admitted"
+                    sentence = f"{subject}, but the applied commands admitted different disks"
                     tally.broken("L2", "disks", placed, sentence)
                 continue
             digest = digest or self._model.digest()

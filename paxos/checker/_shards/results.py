@@ -91,7 +91,7 @@ class _Verdicts:
             self._coverage[fact] = count + (0 if fact in _PER_RUN else self._coverage.get(fact, 0))
 
     def verdict(self, log: Log) -> Verdict:
-        assert self._history is not None, "even an empty log has one shard"
+        assert self._history is not None, "at least one shard must be added, even for an empty log"
         totals = _Totals(self._chosen, self._event_count, self._coverage)
         return _verdict(log, Judged(self._history, self._findings, []), totals)
 

@@ -127,7 +127,7 @@ def _report_unreplied(
     found: Findings, instance: InstanceHistory, node: str, record: Durable, promised: Line
 ) -> None:
     """Report an acceptance below a promised ballot that shows only on disk, not in any reply."""
-    assert record.accepted is not None, "it holds the pair"
+    assert record.accepted is not None, "the record must hold an accepted pair"
     found.broken(
         instance,
         record.line,

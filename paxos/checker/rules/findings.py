@@ -91,7 +91,7 @@ class Findings:
 
     def told(self, instance: InstanceHistory, line: Line, found: Found) -> None:
         """Report evidence for an explanation. Call this only if ``tell`` is set."""
-        assert self.tell is not None, "explanations were requested"
+        assert self.tell is not None, "told() must not be called without a tell callback"
         self.tell(Fact(self.rule, instance.number, line, found))
 
     def lacks_what_led_to(

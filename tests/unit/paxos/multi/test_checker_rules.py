@@ -201,7 +201,7 @@ def test_a_promise_in_pages_passes_unless_it_hides_that_it_is_short():
         ("checkpoint_persisted", {"node": "n2"}, {"digest": "0" * 64}, "L2", "give a store"),
         ("commands_answered", {"slot": 3}, {"slot": 2}, "L3", "is not in that slot"),
         ("commands_answered", {"slot": 3}, {"slot": 4}, "L3", "only reached slot 3"),
-        ("slot_opened", {"slot": 2}, {"commands": []}, "L4", "not the commands that it lists"),
+        ("slot_opened", {"slot": 2}, {"commands": []}, "L4", "differs from the listed commands"),
         ("slot_opened", {"slot": 2}, {"origin": "reported"}, "validity", "no client proposed"),
     ],
 )
