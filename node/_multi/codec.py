@@ -1,7 +1,8 @@
 """Encoding and validation of the messages between Multi-Paxos nodes.
 
 A message is lines of UTF-8. The first is a JSON object with the kind and the small fields. Each
-further line is a batch or a store, which is JSON already and so needs no escaping::
+further line is a batch of commands or a snapshot of the key-value store. Both are JSON already,
+so they need no escaping::
 
     {"kind":"accept","slot":7,"ballot":[2,1],"chosen":6}
     [{"session":"s","number":1,"op":"put","key":"a","value":"1"}]
@@ -25,15 +26,20 @@ from paxos._multi.messages import EPOCH_SLOT_COUNT, KINDS, Message, epoch_of
 from paxos.protocol import Ballot, NodeId, Proposal
 
 MAX_NUMBER: Final = 2**52
-"""The highest slot or round. It leaves room to count on below 2^53, where log readers are exact."""
+"""The highest slot or round that a message may contain.
+
+Log readers may parse numbers as doubles, which are exact only up to 2^53. This limit is lower,
+so that a node can still increment a number that it has received.
+"""
 MAX_VALUE_COUNT: Final[int] = BOUNDS["message_value_count"][1]
 MAX_HEADER_BYTES: Final = 256 * 1024
 """Enough for the slots and ballots of a Promise with ``MAX_VALUE_COUNT`` proposals."""
 MAX_LEAD_SLOT_COUNT: Final = 1_000_000
 """How far a proposal may be ahead of the last applied slot.
 
-A new leader must fill every slot below a reported one, so a far higher slot would exhaust its
-memory. A node that really is this far behind catches up when it gets a Commit.
+If a Promise reports a slot, the new leader must fill every earlier slot. A far higher slot would
+therefore exhaust the leader's memory. A node that really is this far behind catches up when it
+gets a Commit.
 """
 
 _FIELDS: Final = {
@@ -53,7 +59,7 @@ _decode_json: Final = json.JSONDecoder().decode
 
 
 def stream_limit_bytes(member_count: int) -> int:
-    """Return the largest gRPC message on a stream: a nearly full batch, then a snapshot."""
+    """Return the size of the largest gRPC message: a nearly full batch plus a snapshot."""
     return BATCH_LIMIT_BYTES + MAX_HEADER_BYTES + snapshot_limit_bytes(member_count)
 
 
@@ -177,7 +183,8 @@ class Decoder:
             if type(item) is not list or len(item) != 2:
                 raise WireError("bad values", "an accepted proposal must be [slot, ballot]")
             slot = _number(item[0], "the slot of an accepted proposal", least=least)
-            # The distance is from this node's epoch, because a leader fills the slots from there.
+            # Measure from this node's last applied slot, even if the reported slot is in a later
+            # epoch, because a leader must fill all the slots in between.
             _check_lead(slot, applied, across_epochs=True)
             pairs.append((slot, Proposal(self._ballot(item[1]), _batch(value))))
             least = slot + 1

@@ -3,15 +3,15 @@
 It steps the replica with the inputs that are queued, then syncs the records of all these steps at
 once (group commit). No input is handled during the sync. Three rules end such a batch early:
 
-- *A Prepare shares no sync with another step.* Otherwise its Promise could leave after a later
-  proposal is on disk, and not report it.
-- *An Accept shares a sync only with Accepts of the same ballot.* So a crash leaves at most one
-  unlogged change in each slot.
+- *A Prepare shares no sync with another step.* Otherwise a later step could accept a proposal.
+  The Promise would then leave after that proposal is on disk, without reporting the proposal.
+- *An Accept shares a sync only with Accepts of the same ballot.* If the node crashes before it
+  logs the sync, each slot then has at most one change that is on disk but not in the event log.
 - *A step with a checkpoint or two records is the last of its batch.* A checkpoint replaces all
-  earlier records, so it must not be overtaken by a later one.
+  earlier records, so no later record may be written before the checkpoint.
 
-Handlers never step the replica. gRPC cancels a handler whose client has left, and a cancelled step
-would keep its new state but lose its record.
+RPC handlers never step the replica. gRPC cancels a handler whose client has left, and a cancelled
+step would keep its new state but lose its record.
 """
 
 import asyncio
@@ -35,22 +35,23 @@ from paxos.chance import Chance
 from paxos.protocol import AcceptorRecord
 
 BATCH_LIMIT_BYTES: Final = 1024 * 1024
-"""The size of the received values at which a batch ends."""
+"""A batch ends when the values that it has received reach this total size."""
 GATHER_S: Final = 0.001
 GATHER_LIMIT_COUNT: Final = 16
-"""While calls overlap, new commands wait until none has come for ``GATHER_S``, at most this often.
+"""The maximum number of pauses of ``GATHER_S`` during which the driver gathers new commands.
 
+While client calls overlap, the driver holds new commands back until a pause brings no more.
 grpc.aio admits calls one at a time, over several event loop iterations each. If a step ran in
 between, most clients would wait inside gRPC and each slot would hold only one or two commands.
 """
 ADMISSION_ITERATION_COUNT: Final = 4
-"""The event loop iterations that a call gets to come out of gRPC after ``GATHER_S`` has passed.
+"""How many more event loop iterations the driver waits for a call after ``GATHER_S`` has passed.
 
 On a busy machine one iteration can outlast ``GATHER_S``. Time alone would then end the gathering
 while calls still wait, and batches would shrink just when the CPU is scarce.
 """
 CROWDED_CALL_COUNT: Final = 4
-"""How many calls in a row must have the node to themselves before it stops gathering."""
+"""The driver stops gathering after this many calls in a row arrive while no other call is open."""
 
 
 class Driver:
@@ -106,7 +107,7 @@ class Driver:
         self._wake_up()
 
     async def submit(self, request: Command, cause: str | None) -> Result:
-        """Return a command's result once this node has applied it. Cancelling abandons it.
+        """Return a command's result once the command is applied. Cancel to abandon the command.
 
         Args:
             request: the command, with an empty session if the client has none.
@@ -262,7 +263,7 @@ class Driver:
         return not isinstance(message, Prepare)
 
     async def _run_one_step(self) -> None:
-        """Handle one input by itself, so that a failpoint hits an exact point."""
+        """Handle one input by itself, so that a failpoint can fire between any two effects."""
         is_dying = self._executor.is_dying
         arrival = (None if is_dying else self._next_from_clients()) or self._next_from_queue()
         if arrival is None:
@@ -315,7 +316,7 @@ class Driver:
 
 
 def _value_length(arrival: Arrival) -> int:
-    """Return about how much an input can add to the disk or the store."""
+    """Estimate how many bytes an input can add to the disk or the store."""
     given = arrival.given
     if isinstance(given, effects.Received) and isinstance(given.message, Accept):
         return len(given.message.value)

@@ -1,7 +1,8 @@
 """Execution of a replica's effects, in order, with one sync for the records of several steps.
 
-An effect that follows a record waits for that record's sync, even if it belongs to a later step,
-because it may reveal the same state. The ``*_persisted`` events keep their place among the others.
+An effect that follows a record waits until that record is synced. This includes the effects of
+later steps, because they may reveal the state in the record too. Each ``*_persisted`` event is
+logged at the position that its record has among the effects.
 
 Events are buffered and flushed before every await. Messages and answers are only queued here and
 leave in a later event loop iteration, so each event is written before its effect.
@@ -71,7 +72,7 @@ class Executor:
     _waiting: list[tuple[Effect, str | None]] = field(default_factory=list, init=False)
 
     def add(self, effects: list[Effect], cause: str | None) -> None:
-        """Carry out a step's effects up to the batch's first record. The others wait."""
+        """Carry out a step's effects up to the batch's first record, and queue the rest."""
         for effect in effects:
             if isinstance(effect, Persist):
                 self.records.append(effect.record)
@@ -97,7 +98,7 @@ class Executor:
         self.log.flush()
 
     async def _write(self, records: list[Record]) -> list[int]:
-        """Make a checkpoint durable, or else the records up to the next checkpoint.
+        """Write and sync either a leading checkpoint or the records before the next checkpoint.
 
         The order must be kept, because a checkpoint replaces all records that precede it.
         """
@@ -168,7 +169,7 @@ class Executor:
         if armed := self._due(Failpoint.BEFORE_WRITE, slot, kind):
             await self._die(armed, slot)
         if armed := self._due(Failpoint.BEFORE_SYNC, slot, kind):
-            # A checkpoint is atomic, so before its sync nothing of it counts.
+            # A checkpoint is atomic, so a crash before its sync is the same as not writing it.
             if not isinstance(record, Checkpoint):
                 await self.disk.append([record])
             await self._die(armed, slot)

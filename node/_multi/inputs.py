@@ -34,7 +34,7 @@ class Arrival:
     Attributes:
         cause: the ID of the event that sent a message.
         size_bytes: the encoded size of a message from a peer.
-        handled: completes when the step's effects are carried out, if its sender needs to know.
+        handled: completes when the step's effects are carried out, if the sender waits for that.
     """
 
     given: effects.Input
@@ -56,7 +56,10 @@ class Arrival:
 
 
 class InputQueue:
-    """Inputs in order of arrival. Only the peers' streams wait for room; other sources are small."""
+    """Inputs in order of arrival.
+
+    Only the peers' streams wait while the queue is full. The other sources add few inputs.
+    """
 
     def __init__(self, limit_count: int) -> None:
         self._limit_count = limit_count

@@ -58,7 +58,7 @@ class Unsupported(Exception):
 
 
 class PreviousValueLost(Exception):
-    """The response needs the key's previous value, which the result of a repeated write lacks."""
+    """The response needs the key's previous value, but a retried write's result omits it."""
 
 
 # --- requests ---------------------------------------------------------------------
@@ -158,8 +158,9 @@ def _text(what: str, data: bytes) -> str:
 def _first_text_from(bound: bytes) -> str | None:
     """Return the first text whose UTF-8 is not below ``bound``, or ``None`` if there is none.
 
-    A client computes the end of a prefix by adding 1 to its last byte, which need not give UTF-8.
-    Texts sort as their UTF-8 does, so the returned text ends the range at the same key.
+    To read all keys with a prefix, a client computes the end of the range by adding 1 to the
+    prefix's last byte. The result may not be valid UTF-8. Texts sort in the same order as their
+    UTF-8 bytes, so the returned text ends the range at the same key as ``bound``.
     """
     try:
         return bound.decode()

@@ -2,8 +2,9 @@
 
 The status code of an error matters for safety. etcd's Go client, and so ``etcdctl``, sends a call
 again after ``DEADLINE_EXCEEDED`` or ``CANCELLED`` from the server, and some calls after
-``UNAVAILABLE``. It has no session, so a write could then take effect twice. A command that may
-still take effect is therefore always reported as ``UNKNOWN``.
+``UNAVAILABLE``. That client sends no session ID, so the store cannot recognise the repetition,
+and a write could take effect twice. A command that may still take effect is therefore always
+reported as ``UNKNOWN``, which the client does not retry.
 """
 
 import asyncio
@@ -24,7 +25,7 @@ from paxos._multi.replica import Replica
 from paxos._multi.store import MAX_CLIENT_SESSION_COUNT, MAX_STORE_BYTES
 
 DEFAULT_TIMEOUT_S: Final = 30.0
-"""How long a call without a deadline waits. Otherwise such calls would pile up without a quorum."""
+"""The timeout of calls without a deadline, which would otherwise pile up if there is no quorum."""
 VERSION: Final = "3.4.0-paxos-lab"
 """What ``Status`` reports. Clients parse it as the version of etcd's API."""
 

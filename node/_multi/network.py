@@ -44,7 +44,7 @@ def check_event_id(source: NodeId, text: str) -> None:
 
 
 class StreamLinks(Links):
-    """Links that are up only while their stream is open, because there are no unary calls.
+    """Links that are up only while their stream is open, as Multi-Paxos has no unary fallback.
 
     Attributes:
         on_down: called when a link goes down, and when the first connection fails.
@@ -177,11 +177,11 @@ class Network:
         connection.send(self._encoded[1], line, ended)
 
     def _connection(self, peer: NodeId) -> Connection | None:
-        """Return this node's stream to a peer, or else the peer's if it was used just now."""
+        """Return the outgoing stream to a peer, or else its incoming stream if recently active."""
         if outgoing := self.peers[peer].outgoing.connection:
             return outgoing
         incoming = self.incoming.connections.get(peer)
-        # A server does not notice a dead connection, so an idle stream proves nothing.
+        # A server does not notice a dead connection, so an idle incoming stream may be dead.
         since_s = asyncio.get_running_loop().time() - self._config.connect_timeout_ms / 1000
         return incoming if incoming is not None and incoming.heard_s > since_s else None
 

@@ -2,7 +2,7 @@
 
 A client's command passes through ``kv_service`` to the ``driver``, which steps the replica. The
 ``executor`` writes the disk and the event log, answers clients, and passes messages to ``network``
-and ``streams``. A peer's message returns through those two and ``codec``.
+and ``streams``. A peer's message arrives through ``streams``, ``network`` and ``codec``.
 """
 
 from dataclasses import asdict, fields

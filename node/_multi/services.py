@@ -1,4 +1,4 @@
-"""The Control service of a Multi-Paxos node, and the little that it serves of the Paxos service."""
+"""A Multi-Paxos node's Control service, and its Paxos service for handshakes and probes only."""
 
 import heapq
 from collections.abc import Callable

@@ -10,7 +10,7 @@ from paxos._multi.messages import EPOCH_SLOT_COUNT
 from paxos._multi.store import MAX_CLIENT_SESSION_COUNT, MAX_STORE_BYTES
 
 _SESSION_BYTES: Final = 200
-"""More than a session takes in a snapshot, with the longest name and the highest numbers."""
+"""Upper bound on a session's size in a snapshot, with the longest name and the highest numbers."""
 _STORE_FIELDS: Final = {"revision", "entries", "sessions", "epoch", "disks"}
 _ENTRY_FIELDS: Final = set(Entry._fields)
 _SESSION_FIELDS: Final = {"number", "status", "revision", "found"}

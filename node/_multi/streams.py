@@ -1,8 +1,8 @@
 """Both ends of the gRPC streams that carry Multi-Paxos messages.
 
-Each node opens one stream to each peer. Messages travel one way and are never resent here. The
-two ends of a stream are alike: either can send, which lets a node answer a peer that has just
-connected before its own stream to that peer is open.
+Each node opens one stream to each peer. Messages travel one way and this module never resends them.
+Both ends of a stream can send. A node can therefore answer a peer that has just connected, even
+if the node's own stream to that peer is not open yet.
 """
 
 import asyncio
