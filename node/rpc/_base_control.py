@@ -41,9 +41,9 @@ class BaseControl:
     """Fault injection and shutdown. A subclass adds the handlers that need a protocol's state."""
 
     _message_kinds: ClassVar[frozenset[str]]
-    """The kinds that a filter rule or a ``BETWEEN_SENDS`` failpoint can name."""
+    """The message kinds that a filter rule or a ``BETWEEN_SENDS`` failpoint can name."""
     _input_kinds: ClassVar[frozenset[str]]
-    """The kinds that any other failpoint can name."""
+    """The input kinds that any other failpoint can name."""
 
     def __init__(
         self,

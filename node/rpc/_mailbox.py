@@ -65,7 +65,7 @@ class Mailbox(ABC):
             await asyncio.wait([taken for _, taken in self._sent.values()])
 
     async def settle(self, taken: int) -> tuple[list[wire.HandedMessage], bool]:
-        """Wait until there are uncollected messages or the core is idle, and return them.
+        """Wait until there are uncollected messages or the core is idle.
 
         Args:
             taken: number of the last message that the orchestrator has received.

@@ -24,7 +24,10 @@ from paxos.protocol import NodeId, node_name
 PAUSE_MOST_MS: Final = 60_000
 """Maximum backoff between unanswered ``Status`` requests."""
 _TURN_COUNT: Final = 4
-"""How long the other peers wait for a page, in multiples of the initial backoff."""
+"""How long to wait for one peer's page before asking the next peer.
+
+The unit is the initial backoff, ``pause_ms``.
+"""
 
 
 class Catchup:

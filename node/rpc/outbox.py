@@ -15,7 +15,8 @@ from node.wire.peers_pb2 import Batch, Parcel
 BATCH_LIMIT_BYTES: Final = 512 * 1024
 """Size at which a batch ends.
 
-The last message may exceed it, but the batch still fits the lowest gRPC message size limit.
+The last message may take the batch above this size. The batch still fits the lowest value
+that the setting ``message_limit_bytes`` allows.
 """
 OUTBOX_LIMIT_BYTES: Final = 32 * 1024 * 1024
 """Maximum bytes queued for a slow reader."""
@@ -24,7 +25,7 @@ _OUTBOX_LIMIT_COUNT: Final = 8 * BATCH_LIMIT_COUNT
 COMPANY_S: Final = 0.005
 """How long a non-urgent message waits to share a batch with an urgent one."""
 BUSY_S: Final = 0.025
-"""A non-urgent message waits only if the previous one was this recent; else the stream is idle."""
+"""A non-urgent message waits only if it follows another non-urgent message within this time."""
 
 STREAM_ENDED: Final = (grpc.RpcError, grpc.aio.BaseError, asyncio.InvalidStateError)
 """Exceptions that gRPC raises for a read or write on a finished stream."""

@@ -1,9 +1,10 @@
 """Client side of the connections to peers: channels, link state and outgoing messages.
 
 A message from the core is sent on the peer's stream (``node/rpc/stream.py``), or as a
-unary call if no stream is open. The reply becomes an input of the core. Both pass the
-message filter (``node/rpc/message_filter.py``), which costs an extra task only while
-it has rules. A message to the node itself takes the same path without the network.
+unary call if no stream is open. The reply becomes an input of the core. The message and
+its reply both pass the message filter (``node/rpc/message_filter.py``), which costs an
+extra task only while it has rules. A message to the node itself takes the same path
+without the network.
 This layer never resends a message; the core does the retrying.
 """
 
@@ -39,9 +40,9 @@ READY: Final = grpc.ChannelConnectivity.READY
 NEVER_MS: Final = 2**31 - 1
 """The value that gRPC treats as "no limit"."""
 _STATUS_LIMIT_COUNT: Final = 64
-"""The most unanswered ``Status`` calls about single instances to one peer."""
+"""The maximum number of unanswered single-instance ``Status`` calls to each peer."""
 _PING_TIMEOUT_MS: Final = 60_000
-"""How long a peer's process has to answer a ping. It is long, because it may only be slow."""
+"""How long a peer's process has to answer a ping. This is long, as the peer may just be slow."""
 
 
 def channel_options(config: Config) -> list[tuple[str, int]]:
@@ -174,7 +175,8 @@ class Peer:
         """Make a unary call with a timeout of at least ``wait_ms`` that adapts to a slow peer.
 
         gRPC discards a late reply, so each timeout doubles the time that the next call gets.
-        A reply sets it to twice the round trip, but not below ``call_timeout_ms``.
+        After a reply, the next call gets twice the round-trip time, and at least
+        ``call_timeout_ms``.
         """
         adapted_ms, began_s = self._timeout_ms, time.monotonic()
         try:
@@ -195,9 +197,9 @@ class Links:
     """Tracker of which peers are reachable.
 
     A link is up while its channel is connected to a node of this cluster and the
-    message filter does not cut it completely in either direction. A link that the filter
-    has cut does not block sending, but the node does not resend Learn or request
-    ``Status`` over it until it is up again.
+    message filter does not cut it completely in either direction. The node may still send
+    over a link that the filter has cut, but it does not resend Learn or request ``Status``
+    until the link is up again.
 
     Args:
         write: logs an event.

@@ -35,7 +35,8 @@ class _Caller:
 
     Attributes:
         owed_count: number of requests not yet answered.
-        receipts: the peer's awaited confirmations that a reply arrived, by request number.
+        receipts: maps a request's number to a future that completes when the peer confirms
+            that the reply has arrived.
         refused: the error with which the stream will end, if any.
     """
 

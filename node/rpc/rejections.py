@@ -13,7 +13,7 @@ class Refused(Exception):
 
     Attributes:
         rule: short name of the reason, from a small fixed set and never from the request.
-        told: whether to skip logging, because it is already logged or need not be.
+        told: whether to skip logging, because the rejection is already logged or need not be.
     """
 
     def __init__(

@@ -32,7 +32,11 @@ _OVERDUE_LIMIT_COUNT: Final = 4096
 """How many timed-out requests can still get their reply. The oldest is forgotten first."""
 _STALLED_FROM_S: Final = 0.25
 _STALLED_UNTIL_S: Final = 10.0
-"""A stall has an end, because a request that was withdrawn never gets a reply."""
+"""A peer that does not reply counts as stalled from ``_STALLED_FROM_S`` until this time.
+
+The upper limit is needed because a request that times out before it is sent is removed from
+the send queue. It never gets a reply, so the peer would count as stalled forever.
+"""
 _SWEEP_COUNT: Final = 10
 """How often the deadlines are checked within one ``call_timeout_ms``."""
 _STATUS_NAMES: Final = {status.value[0]: status.name for status in grpc.StatusCode}
