@@ -15,11 +15,14 @@ from node.runtime.timers import TimerKey, Timers
 from paxos.protocol import Instance, LinkUp, NodeId, Received, Started, Status, Timer
 
 PORTION_COUNT: Final = 16
-"""How many inputs of one kind of background work enter the driver's queue together."""
+"""The size of a *portion*: a group of background inputs that enter the driver's queue together.
+
+Each kind of background work has its own portions.
+"""
 STEP_PAUSE_S: Final = 0.002
-"""The pause between portions of inputs that cost little more than a step of the core."""
+"""The pause between two portions of cheap inputs. Each such input costs about one core step."""
 QUERY_PAUSE_S: Final = 0.1
-"""The pause between portions of timeouts that each cause a call to every peer."""
+"""The pause between two portions of expensive timeouts. Each such timeout calls every peer."""
 
 
 class Pacing:
@@ -56,12 +59,13 @@ class Pacing:
         self._enabled = enabled
         self._resends = Resends(peers, self._resend, reachable, is_stalled)
         self._steps = Throttle(PORTION_COUNT, STEP_PAUSE_S, self._release_step)
-        # A queue of its own, so that a restart does not delay the node's catch-up.
+        # A restart creates one ``Started`` input for each unsettled instance. They get their own
+        # queue, so that they do not delay the ``Status`` replies with which the node catches up.
         self._starts = Throttle(PORTION_COUNT, STEP_PAUSE_S, self._release_step)
         self._queries = Throttle(PORTION_COUNT, QUERY_PAUSE_S, self._release_query)
 
     def defers(self, arrival: Arrival) -> bool:
-        """Take over an input if it is background work, and return whether it is."""
+        """Return whether an input is background work. If so, schedule it for a paced release."""
         if not self._enabled:
             return False
         match arrival.given:
@@ -75,7 +79,7 @@ class Pacing:
         return True
 
     def postpones(self, key: TimerKey) -> bool:
-        """Take over an expired timer if it starts background work, and return whether it does."""
+        """Return whether an expired timer starts background work. If so, pace its timeout."""
         number, timer, _ = key
         if timer in (Timer.ASK, Timer.OWN_BALLOT):
             self._queries.add(key)
@@ -115,7 +119,11 @@ class Pacing:
         return self._steps.drain() + self._starts.drain()
 
     def _resend(self, number: int, peers: list[NodeId]) -> None:
-        """Resend Learn through the held timeout or, if the timer is off, through ``LinkUp``."""
+        """Make the core resend an instance's Learn to these peers.
+
+        If the instance's resend timeout is being held back, release it. Otherwise queue a
+        ``LinkUp`` input for each peer, which also makes the core resend.
+        """
         others = set(self._instances[number].learner.unanswered) - set(peers)
         if timeout := self._timers.release((number, Timer.RESEND, 0), without=others):
             self._steps.add(timeout)

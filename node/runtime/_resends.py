@@ -16,7 +16,7 @@ from typing import Final
 from paxos.protocol import NodeId
 
 WINDOW_COUNT: Final = 32
-"""The most resent Learns that a peer may leave unacknowledged."""
+"""The maximum number of resent Learns that may await one peer's acknowledgement at a time."""
 BACKOFF_MOST_FACTOR: Final = 4
 """The longest wait for a silent peer, in multiples of ``learn_interval_ms``."""
 STALL_POLL_S: Final = 0.1
@@ -30,8 +30,9 @@ class _Window:
     Attributes:
         waiting: the instances that wait for their turn, in order.
         sent: the instances whose Learn was resent.
-        overdue: those in ``sent`` whose resend timer has expired since.
-        quiet_since_s: when ``sent`` last stopped being empty or got an acknowledgement.
+        overdue: the instances in ``sent`` whose resend timer has expired again since the resend.
+        quiet_since_s: when the peer last acknowledged an instance in ``sent``, or when an instance
+            entered the empty window, whichever is later.
         check: the timer for the next look at ``overdue``.
     """
 
@@ -71,8 +72,8 @@ class Resends:
     Args:
         resend: makes the core resend an instance's Learn to these peers.
         reachable: returns the peers whose link is up.
-        is_stalled: returns whether a connected peer has stopped replying. It gets no resends
-            meanwhile, because the earlier messages still wait in its connection.
+        is_stalled: returns whether a connected peer has stopped replying. Such a peer gets no
+            resends, because the earlier messages still wait in its connection.
     """
 
     def __init__(
@@ -120,7 +121,7 @@ class Resends:
         self._fill(peer)
 
     def _back_off_if_silent(self, peer: NodeId, interval_ms: int) -> None:
-        """Treat the window as lost, unless the peer is still working through it."""
+        """Treat the resent Learns as lost and back off, unless the peer is still replying."""
         window = self._windows[peer]
         if not window.overdue:
             return

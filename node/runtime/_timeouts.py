@@ -1,8 +1,8 @@
 """Longer timeouts for an instance whose replies arrive too late.
 
 The core ignores a Promise that arrives after the phase timeout. On a machine so slow that
-every round trip takes longer, a proposer would send Prepares forever. A timer may always
-fire late, so the driver can lengthen it without changing the core.
+every round trip takes longer, a proposer would send Prepares forever. The core already
+tolerates timers that fire late, so the driver can lengthen a timeout without changing the core.
 """
 
 from typing import Final
@@ -10,7 +10,7 @@ from typing import Final
 from paxos.protocol import Pass, Timer
 
 TIMEOUT_MOST_MS: Final = 30_000
-"""Doubling stops here. A longer timeout from the settings stays as it is."""
+"""The limit for doubling a timeout. A configured timeout above this limit is not shortened."""
 
 
 def doubled_ms(timeout_ms: int) -> int:
@@ -36,7 +36,7 @@ class Timeouts:
         self._replied_late.add(instance)
 
     def next_turn_ms(self, forwarded: Pass) -> int:
-        """Return the time that a voter gets for a forwarded proposal. It doubles each time."""
+        """Return the timeout of a proposal forwarded to a voting node. Each retry doubles it."""
         last_ms = self._turn_ms.get(forwarded.instance, 0)
         turn_ms = self._turn_ms[forwarded.instance] = max(forwarded.timeout_ms, doubled_ms(last_ms))
         self._forwarded.add(forwarded.instance)

@@ -14,8 +14,8 @@ The order enforces two invariants:
 - *A Persist never overlaps the next input of its instance.* Otherwise a repeated Prepare,
   which yields only a ``Send``, would publish a promise whose sync is still running.
   Also, if a Prepare and then an Accept shared a batch, the Promise would leave after the
-  accepted proposal is on disk, yet not report it. That violates the log checker's rule R2
-  (honest promise).
+  accepted proposal is on disk, without reporting that proposal. That violates the log
+  checker's rule R2 (honest promise).
 - *No reply leaves before the sync of its batch.* This includes repeated replies and
   Nacks, because they may reveal state that an earlier input of the batch created.
 
@@ -49,17 +49,21 @@ from paxos.chance import Chance
 from paxos.recorder import record
 
 BATCH_LIMIT_CHARACTERS: Final = 1024 * 1024
-"""Total value length at which a batch ends. A batch must fit one segment, which is read whole."""
+"""Total value length at which a batch ends.
+
+A batch must fit in one segment file on disk, and a segment is read into memory all at once.
+"""
 CALM_COUNT: Final = 3
 """The most unsettled instances that a single sequential client causes.
 
-It is more than one because peers acknowledge Learn a little late.
+An instance stays unsettled until every peer has acknowledged its Learn. By then the client may
+have started further instances, so the number is more than one.
 """
 CROWD_COUNT: Final = 4
 """With this many clients waiting, more calls are probably queued inside gRPC."""
 DOOR_S: Final = 0.001
 DOOR_LIMIT_COUNT: Final = 16
-"""The most pauses of ``DOOR_S`` before a batch, which let those queued calls arrive."""
+"""The maximum number of ``DOOR_S`` pauses before a batch. They let calls queued in gRPC arrive."""
 
 
 class Driver:
@@ -232,7 +236,7 @@ class Driver:
             self._timeouts.on_late_reply(number)
 
     def next_turn_ms(self, forwarded: protocol.Pass) -> int:
-        """Return the time that a voter gets for a proposal that is forwarded now."""
+        """Return the timeout for a proposal that is forwarded to a voting node now."""
         return self._timeouts.next_turn_ms(forwarded)
 
     def configure(

@@ -42,7 +42,7 @@ class Failpoints:
 
     @property
     def armed(self) -> tuple[Armed, ...]:
-        """The armed failpoints, in the order of arming, after any that wait to kill the node."""
+        """The failpoints that have fired and wait to kill the node, then the armed ones."""
         return (*self._fired, *self._armed)
 
     def arm(self, armed: Armed) -> None:
@@ -61,8 +61,8 @@ class Failpoints:
     def strike_after(self, armed: Armed, instance: int, ends: list[asyncio.Future[None]]) -> None:
         """Fire a failpoint now, but kill the process only when these calls have ended.
 
-        The node keeps running meanwhile, because a message may be addressed to itself. The
-        failpoint must not interrupt another step during that time.
+        The node keeps running meanwhile, because one of the messages may be addressed to this
+        node. The failpoint is disarmed first, so that it cannot fire again in another step.
         """
         self._armed.remove(armed)
         self._fired.append(armed)

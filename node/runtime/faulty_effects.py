@@ -132,6 +132,6 @@ def _record_follows(step: OpenStep) -> bool:
 
 
 def _has_replied(step: OpenStep) -> bool:
-    """Return whether the step has messages or client replies and has sent them all."""
+    """Return whether the step has sent at least one message or reply, and has none left."""
     outgoing = [isinstance(effect, Send | Answer) for effect in step.effects]
     return any(outgoing) and not any(outgoing[step.done :])

@@ -1,7 +1,7 @@
 """Memory accounting and the memory limit for a node's instances.
 
 Everything on disk is also in memory, and a start loads each value only once. A node
-that stays within the limit while running therefore also fits it at its next start.
+that stays within the limit while running therefore also stays within it at its next start.
 """
 
 import sys
@@ -13,7 +13,7 @@ from paxos import protocol
 LEARNED_BYTES: Final = 2_048
 """Upper bound on the memory of a learned instance, excluding its values."""
 OPEN_BYTES: Final = 12_288
-"""Upper bound for an undecided instance, which after a restart has timers, a queue and calls."""
+"""The same bound for an undecided instance. After a restart it has timers, a queue and calls."""
 
 _SHARED_FROM_CHARACTERS: Final = 32
 """Minimum length from which equal values are deduplicated. Shorter ones are not worth it."""

@@ -19,7 +19,7 @@ class Timers:
         reachable: returns the reachable peers to include in that input.
         run: whether timers expire on their own, or only through :meth:`fire`.
         timeouts: lengthens timers on a slow machine.
-        postpone: is told of each expired timer. If it returns true, the timeout is held
+        postpone: is called for each expired timer. If it returns true, the timeout is held
             until :meth:`release`.
     """
 
