@@ -47,8 +47,8 @@ class Finding:
         reason: why the node cannot start, or "" for a healthy disk. It is also logged
             in ``node_exited``, so its wording must not change.
         identity: the cluster identity on the disk, if it is readable.
-        votes: whether the disk is healthy and is not the replacement of a lost one. A
-            Multi-Paxos replacement may vote all the same, once the cluster has admitted it.
+        votes: whether the disk is healthy and is not the replacement of a lost one. This stays
+            false for a Multi-Paxos replacement, which votes once the cluster has admitted it.
     """
 
     node_id: NodeId
@@ -126,7 +126,8 @@ def read_steadily(files: RealFiles) -> storage.Recovered:
                 raise
             last_error = str(error)
         except storage.StorageFailed as error:
-            # A Multi-Paxos node has removed a segment since the listing.
+            # Retry only if a file is missing: a running Multi-Paxos node may have removed a
+            # segment after the directory was listed.
             if not isinstance(error.__cause__, FileNotFoundError):
                 raise
         time.sleep(READ_PAUSE_S)

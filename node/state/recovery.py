@@ -4,7 +4,7 @@ A single-decree node then learns values but never votes again. A Multi-Paxos nod
 once the cluster has admitted the new disk by its name.
 
 The old disk held promises, accepted proposals and used rounds, which cannot be
-reconstructed. Its remains are kept in a subdirectory of the state directory, because a
+reconstructed. Its files are kept in a subdirectory of the state directory, because a
 Docker volume offers no other place.
 
 1. Write the new first record to the file :data:`RECOVERING`. No node starts while that
@@ -36,7 +36,7 @@ ASIDE: Final = "aside"
 """Name prefix of a directory that holds an old disk, such as ``aside-1``."""
 
 INCARNATION_LIMIT: Final = 2**31
-"""Half the range of the protobuf field, which leaves room for further restarts."""
+"""The maximum of ``--above``: half the range of a uint32, which leaves room for more restarts."""
 
 _DISK_NAME_BYTES: Final = 8
 
@@ -118,11 +118,11 @@ def replace_disk(
 def need_replacement(found: Survey, node_id: NodeId, *, protocol: str = "single") -> None:
     """Check that a node's disk may be replaced.
 
-    With Multi-Paxos every healthy disk counts as a voter here, because only the replicated
+    With Multi-Paxos every healthy disk counts as a voter in this check, because only the replicated
     store says which replacements have been admitted.
 
     Raises:
-        NotReplaced: it needs no replacement, or too few voting nodes remain for a majority.
+        NotReplaced: the disk needs no replacement, or too few voting nodes remain for a majority.
     """
     name = node_name(node_id)
     refusals = {
