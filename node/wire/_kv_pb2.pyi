@@ -147,7 +147,9 @@ class RangeRequest(_message.Message):
     MAX_CREATE_REVISION_FIELD_NUMBER: _builtins.int
     key: _builtins.bytes
     range_end: _builtins.bytes
-    """The key before which the range stops. Empty: one key. A zero byte: no end."""
+    """The exclusive end of the range. If empty, only `key` is read. If it is a single
+    zero byte, the range has no end.
+    """
     limit: _builtins.int
     revision: _builtins.int
     """Refused."""

@@ -141,7 +141,7 @@ class HeldMessage(_message.Message):
     instance: _builtins.int
     rule: _builtins.str
     number: _builtins.int
-    """numbers this incarnation's held messages, from 1"""
+    """counts from 1 in each incarnation of the node"""
     def __init__(
         self,
         *,
@@ -280,7 +280,7 @@ class SetGateRequest(_message.Message):
     RULES_FIELD_NUMBER: _builtins.int
     IDENTITY_FIELD_NUMBER: _builtins.int
     identity: _builtins.str
-    """If a run starts with this change, its unique identity, which is logged."""
+    """The unique identity of the run that starts with this change, if any. It is logged."""
     @_builtins.property
     def rules(self) -> _containers.RepeatedCompositeFieldContainer[Global___GateRule]: ...
     def __init__(
@@ -361,7 +361,9 @@ class ReleaseRequest(_message.Message):
     rule: _builtins.str
     @_builtins.property
     def numbers(self) -> _containers.RepeatedScalarFieldContainer[_builtins.int]:
-        """Set either the numbers of held messages, or a rule to release all it holds."""
+        """Set either `numbers`, to release those held messages, or `rule`, to release
+        all messages that the rule holds.
+        """
 
     def __init__(
         self,
@@ -439,8 +441,8 @@ class ArmFailpointRequest(_message.Message):
     instance: _builtins.int
     """0 matches every instance."""
     kind: _builtins.str
-    """The kind of input (prepare, accept, propose, ...) that triggers it; for
-    BETWEEN_SENDS, the kind of message being sent. Empty matches every kind.
+    """The kind of input (prepare, accept, propose, ...) that triggers the failpoint.
+    For BETWEEN_SENDS, the kind of message being sent. Empty matches every kind.
     """
     power: _builtins.bool
     """Simulate a power loss: undo unsynced writes before the kill."""
@@ -759,7 +761,9 @@ class ReplicaStateReply(_message.Message):
     session_count: _builtins.int
     @_builtins.property
     def highest(self) -> _paxos_pb2.Ballot:
-        """The highest ballot that the node has heard of. It takes its owner for the leader."""
+        """The highest ballot that the node has heard of. The node treats the owner of
+        this ballot as the leader.
+        """
 
     @_builtins.property
     def promised(self) -> _paxos_pb2.Ballot: ...
@@ -1051,7 +1055,7 @@ class HandedMessage(_message.Message):
     ANSWER_FIELD_NUMBER: _builtins.int
     MULTI_FIELD_NUMBER: _builtins.int
     number: _builtins.int
-    """numbers this incarnation's sent messages, from 1"""
+    """counts from 1 in each incarnation of the sender"""
     source: _builtins.int
     to: _builtins.int
     kind: _builtins.str
@@ -1063,7 +1067,8 @@ class HandedMessage(_message.Message):
     """true for a Learn that answers a Status"""
     multi: _builtins.bytes
     """A Multi-Paxos message, encoded as in OneWay.message of peers.proto. Its
-    kind, slot (as `instance`) and ballot are repeated above; Deliver ignores those.
+    kind, slot (as `instance`) and ballot are repeated in the fields above, but
+    Deliver ignores those copies.
     """
     @_builtins.property
     def ballot(self) -> _paxos_pb2.Ballot: ...
