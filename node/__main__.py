@@ -53,7 +53,11 @@ docs/reference/settings.md lists the settings and the exit codes.
 SWITCH_INTERVAL_S: Final = 0.0005
 """How long a thread keeps the GIL while another thread waits for it."""
 COLLECTION_THRESHOLD_COUNT: Final = 20_000
-"""Allocations between garbage collections. It is high because protocol steps create no cycles."""
+"""Allocations between garbage collections.
+
+The number is high because the collector only frees reference cycles, and protocol steps
+create none.
+"""
 
 
 def main(arguments: list[str]) -> int:
@@ -106,7 +110,7 @@ def _serve(arguments: list[str]) -> int:
     # Libraries log to standard error, because standard output carries the event log.
     logging.basicConfig(level=logging.WARNING, stream=sys.stderr)
     # gRPC wakes the event loop from its own thread, which must first acquire the GIL.
-    # The default switch interval, 5 ms, is as long as a whole decision.
+    # The default switch interval, 5 ms, is as long as it takes to choose a value.
     sys.setswitchinterval(SWITCH_INTERVAL_S)
     gc.freeze()
     gc.set_threshold(COLLECTION_THRESHOLD_COUNT)

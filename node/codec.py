@@ -36,7 +36,7 @@ _OUTCOMES: Final = {
 
 
 def may_be_one_cluster(identity: str, other: str) -> bool:
-    """Return whether two identities match. An empty one, from an older program, matches any."""
+    """Return whether two identities match. An empty identity (older nodes) matches any."""
     return identity == other or not identity or not other
 
 

@@ -25,7 +25,7 @@ _BASES: Final = {
     "config": protocol.Config,
 }
 _MODULE: Final = "_paxos_own_classes"
-"""Module name for the loaded file. Its own name could clash, for example ``node.py``."""
+"""Module name for the loaded file, whose own name (such as ``node.py``) could hide a package."""
 _MESSAGE_LIMIT_COUNT: Final = 300
 _SERVER: Final = re.compile(rb"PAXOS_LISTEN|(import|from) grpc")
 _SUBCLASS: Final = re.compile(rb"class .*\(.*\b(Acceptor|Proposer|Learner)\b")

@@ -94,7 +94,8 @@ async def serve(config: Config, played: NodeParts = CORRECT) -> int:
         # A snapshot is one message, and may be larger than the configured limit.
         limit_bytes = max(config.message_limit_bytes, stream_limit_bytes(len(config.members)))
         peer_config = replace(config, message_limit_bytes=limit_bytes)
-    # Bind first: opening the disk starts a new incarnation, which a busy port would waste.
+    # Bind the ports first. Opening the disk uses up an incarnation number, which would be
+    # wasted if a port then turned out to be in use.
     public = _server(peer_config, config.listen, "PAXOS_LISTEN", stream_count=len(config.peers))
     control = _server(config, (config.control_listen,), "PAXOS_CONTROL_LISTEN")
     files = RealFiles(Path(config.state_dir))
