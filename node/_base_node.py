@@ -104,7 +104,7 @@ class BaseNode(ABC):
         """Finish the current batch, answer waiting callers and log ``node_stopped``."""
         await self._health.enter_graceful_shutdown()
         self._stop_driver()
-        assert self._driving is not None, "what stops has started"
+        assert self._driving is not None, "stop() was called before start()"
         await self._driving
         for peer in self._peers.values():
             peer.stream.hurry()

@@ -536,7 +536,7 @@ def _check_consistency(config: Config) -> None:
         raise BadConfiguration(
             "PAXOS_STATUS_LIMIT_BYTES must be at most half of PAXOS_MESSAGE_LIMIT_BYTES"
         )
-    assert config.core().patience_ms <= NUMBER_LIMIT, "a log reader counts in doubles"
+    assert config.core().patience_ms <= NUMBER_LIMIT, "patience_ms must fit in a double"
 
 
 class SentenceParser(argparse.ArgumentParser):

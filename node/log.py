@@ -111,7 +111,7 @@ class Log:
             LogBroken: the write failed. The process must exit.
         """
         # node_stopped and failpoint_hit are final: the node must not act after them.
-        assert not self._ended, f"a line behind the last one: {line}"
+        assert not self._ended, f"cannot log after the final event: {line}"
         self.flush()
         self._lines.line(line)
         return self.last
@@ -127,7 +127,7 @@ class Log:
         Call :meth:`flush` before the event's effect or ID can reach the disk, a peer
         or a client.
         """
-        assert not self._ended, f"a line behind the last one: {line}"
+        assert not self._ended, f"cannot log after the final event: {line}"
         form = _form(line["event"], *line) if _HAS_ORJSON else {}
         whole = self._head(None, "", form | line)
         if not form:

@@ -114,7 +114,7 @@ class Executor:
 
     def _log_record(self, effect: Persist, number: int) -> None:
         event = effect_event(effect)
-        assert event is not None, "every record has an event"
+        assert event is not None, "every record must have a log event"
         event["number"] = number
         self.log.gather(event)
 

@@ -18,8 +18,8 @@ from paxos._multi.commands import Command, Entry, InvalidCommand, Result, Status
 _NO_END: Final = b"\0"
 _SURROGATES: Final = range(0xD800, 0xE000)
 _TXN_SHAPE: Final = (
-    "a transaction must be a compare-and-swap of one key: one comparison, then one put or "
-    "delete of that key, else nothing or one get of that key"
+    "a transaction must be a compare-and-swap of one key: one comparison, one put or delete of "
+    "that key on success, and at most one get of that key on failure"
 )
 _REFUSED_FIELDS: Final[dict[type[Message], dict[str, str]]] = {
     wire.RangeRequest: {

@@ -131,7 +131,10 @@ class _KvService(grpc.GenericRpcHandler):
         if result.status in _REFUSALS:
             raise _CallError(_Code.RESOURCE_EXHAUSTED, _REFUSALS[result.status], "failed")
         if result.status is Status.SUPERSEDED:
-            raise _unknown("the write's session has moved on, and its result is no longer stored")
+            raise _unknown(
+                "the write's session has a later write or was deleted, "
+                "so the result is no longer stored"
+            )
         return result
 
     async def _submit_without_deadline(self, command: Command, cause: str | None) -> Result:

@@ -32,7 +32,7 @@ class ManualTransport(Mailbox):
 
     @property
     def _the_driver(self) -> Driver:
-        assert self._driver is not None, "the driver is set before any message"
+        assert self._driver is not None, "serve() must be called before any message"
         return self._driver
 
     def send(

@@ -110,7 +110,7 @@ class Network:
 
     @property
     def _served(self) -> Driver:
-        assert self._driver is not None, "the driver is set before any message"
+        assert self._driver is not None, "serve() must be called before any message"
         return self._driver
 
     # --- receiving --------------------------------------------------------------------

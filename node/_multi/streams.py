@@ -234,7 +234,8 @@ class IncomingStreams:
         source = first.source
         if source not in dict(self._config.peers):
             raise WireError(
-                "unknown node", f"source is {source}, but only a peer of this node opens a stream"
+                "unknown node",
+                f"source is {source}, but only a peer of this node may open a stream",
             )
         # After a network cut, a new stream is the only sign that the previous one is dead.
         if older := self.connections.get(source):

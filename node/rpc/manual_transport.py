@@ -74,7 +74,9 @@ class Hand(Mailbox):
         with contextlib.suppress(ValueError):
             if self._the_driver.fire(instance, Timer(timer), token):
                 return
-        raise WireError("no timer", f"no timer {timer!r} {token} of instance {instance} is set")
+        raise WireError(
+            "no timer", f"instance {instance} has no pending timer {timer!r} with the token {token}"
+        )
 
     @property
     def timers(self) -> list[wire.HandedTimer]:
@@ -86,12 +88,12 @@ class Hand(Mailbox):
 
     @property
     def _the_driver(self) -> Driver:
-        assert self._driver is not None, "the driver is there before any message"
+        assert self._driver is not None, "serve() must be called before any message"
         return self._driver
 
     def _keep_reply(self, arrival: Arrival, request: Message, reply: Reply) -> None:
-        assert isinstance(arrival.given, Received), "only messages are answered"
-        assert arrival.left is not None, "who asked waits for the answer to leave"
+        assert isinstance(arrival.given, Received), "only a received message can have a reply"
+        assert arrival.left is not None, "a request must have the future `left`"
         if reply.message is None or reply.line is None:
             arrival.left.set_result(None)
             return

@@ -166,7 +166,7 @@ class Peer:
                     how["timeout"] += request.timeout_ms / 1000
                     reply = await self._stub.Propose(request, **how)
                 case _:
-                    raise AssertionError(f"no request of the protocol: {type(request)}")
+                    raise AssertionError(f"{type(request)} is not a request type of the protocol")
         except grpc.aio.AioRpcError as error:
             raise CallFailed(error.code().name) from error
         return reply
@@ -359,7 +359,7 @@ class Carrier:
         request = self._codec.status_request(line, after=after, skip=skip)
         try:
             reply = await self._peers[to].call_adaptively(request)
-            assert isinstance(reply, wire.StatusReply), "Status is answered by its reply"
+            assert isinstance(reply, wire.StatusReply), "Status must return a StatusReply"
             answers = self._codec.learned_answers(to, reply)
         except (CallFailed, WireError) as error:
             self._failed(passage, error)
@@ -480,7 +480,7 @@ class Carrier:
 
     @property
     def _served(self) -> Driver:
-        assert self._driver is not None, "the driver is there before any message"
+        assert self._driver is not None, "serve() must be called before any message"
         return self._driver
 
 

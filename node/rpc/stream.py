@@ -89,7 +89,7 @@ class Stream:
             on_end: receives the result. After a timeout, it also receives a late reply.
             wait_ms: the timeout, if that is longer than ``call_timeout_ms``.
         """
-        assert self._outbox is not None, "the stream is open"
+        assert self._outbox is not None, "ask() needs an open stream"
         if self._outbox.full:
             self._loop.call_soon(on_end, CallFailed("RESOURCE_EXHAUSTED"))
             return

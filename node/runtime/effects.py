@@ -145,7 +145,7 @@ class Effects:
 
     def _collect(self, step: OpenStep, persist: protocol.Persist) -> Write:
         line = step.lines[step.done]
-        assert line is not None, f"a record without a line: {persist}"
+        assert line is not None, f"this record has no log event: {persist}"
         if not persist.sync:
             self.log.gather(line)
         step.done += 1
@@ -182,7 +182,7 @@ class Effects:
         effect, line = step.effects[step.done], step.lines[step.done]
         step.done += 1
         if line is None:
-            assert isinstance(effect, protocol.Ignore), f"an effect without a line: {effect}"
+            assert isinstance(effect, protocol.Ignore), f"this effect has no log event: {effect}"
             return
         if isinstance(effect, protocol.SetTimer):
             line["after_ms"] = self.chance.between(effect.least_ms, effect.most_ms)
@@ -198,8 +198,8 @@ class Effects:
         elif isinstance(effect, protocol.Answer):
             self.answer(effect)
         else:
-            assert isinstance(effect, protocol.Pass), "records go by way of the disk"
-            assert self.voters is not None, "it goes to a voter that could be reached"
+            assert isinstance(effect, protocol.Pass), "a Persist must go through _to_disk()"
+            assert self.voters is not None, "cannot forward a proposal without `voters`"
             self.voters.pass_on(effect, self.log.last)
 
     def _send(
@@ -213,7 +213,7 @@ class Effects:
             and answers(message, given.message)
         ):
             if reply is None or reply.done():
-                raise AssertionError(f"{message} answers nothing that waits")
+                raise AssertionError(f"{message} is a reply, but no call is waiting for it")
             reply.set_result(Reply(message, line))
             return arrival.left
         return self.transport.send(to, message, line)

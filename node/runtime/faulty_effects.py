@@ -76,7 +76,7 @@ class FailingEffects(Effects):
             sent_count = len(step.leaving)
             self._perform(step)
             if isinstance(effect, Send) and message_kind(effect.message) == kind:
-                assert len(step.leaving) > sent_count, "a message between nodes has an end"
+                assert len(step.leaving) > sent_count, "a Send must add a future to step.leaving"
                 self._die_after(armed, step, [step.leaving[-1][1]])
                 return True
         return False

@@ -61,7 +61,7 @@ class TestLog:
         log, file = _log(tmp_path)
         log.write_last({"event": "node_stopped", "reason": "first"})
         log.write_last({"event": "node_stopped", "reason": "second"})
-        with pytest.raises(AssertionError, match="behind the last one"):
+        with pytest.raises(AssertionError, match="after the final event"):
             log.write({"event": "link_up", "peer": "n2"})
         assert len(file.read_bytes().splitlines()) == 1
 
