@@ -52,6 +52,11 @@ class AliasBudget:
         )
 
 
+def entry_count(text: str) -> int:
+    """Return an upper bound on the number of lines and list entries, without parsing."""
+    return sum(map(text.count, _SEPARATORS))
+
+
 def load(
     text: str, constructor: type | None = None, *, prescan: Callable[[str], None] | None = None
 ) -> Any:
@@ -63,7 +68,7 @@ def load(
         YamlLimitError: the text exceeds a limit.
         YAMLError: it is not valid YAML.
     """
-    if sum(map(text.count, _SEPARATORS)) > (most := scaled(_SEPARATOR_COUNT)):
+    if entry_count(text) > (most := scaled(_SEPARATOR_COUNT)):
         raise YamlLimitError(
             1,
             f"the YAML has more than {most:,} lines and list entries; "
@@ -99,7 +104,7 @@ class _RoundTripScanner(_Scanner, RoundTripScanner):
 
 
 class _Composer(Composer):
-    """A composer that measures what each alias stands for, before anything copies it."""
+    """A composer that measures the data behind each alias before that data is copied."""
 
     def __init__(self, loader: Any = None) -> None:
         super().__init__(loader)

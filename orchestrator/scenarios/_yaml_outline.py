@@ -1,19 +1,31 @@
 """A fast reader of the structure of YAML, which finds exceeded limits before the real parser.
 
 The real parser needs half a minute for the largest scenario. This reader matches one regular
-expression for each entry and does not decode scalars. It must never refuse a valid file, so it
-gives up at syntax that it does not know, such as ``? key``. The real parser applies the same
-limits again, and only its result is used.
+expression for each entry and does not decode scalars. The real parser applies the same limits
+again, and only its result is used.
+
+This reader knows all syntax that YAML libraries write for plain data. It does not know rare forms
+such as tags. Those could hide an exceeded limit, so only a small file may use them.
 """
 
 import re
-from contextlib import suppress
 from functools import cache
 from typing import Any, Final
 
-from orchestrator.scenarios._yaml_limits import DEPTH, TOO_DEEP, AliasBudget, YamlLimitError
+from orchestrator.scenarios._yaml_limits import (
+    DEPTH,
+    TOO_DEEP,
+    AliasBudget,
+    YamlLimitError,
+    entry_count,
+)
+from paxos._limits import how_to_raise, scaled
 from paxos.scenario._size import check_length
 from paxos.scenario.reading import DataNode, ScenarioError
+
+_SMALL_ENTRIES: Final = 5_000
+_SMALL_CHARACTERS: Final = 250_000
+"""The real parser reads a file within these two limits in less than a second."""
 
 
 def _many(pattern: str) -> str:
@@ -26,7 +38,8 @@ _NAME: Final = r"[^ \t\n,\[\]{}]++"
 _FIRST: Final = r"""(?:[^-?:,\[\]{}#&*!|>'"%@` \t\n]|-(?![ \t\n]))"""
 _QUOTED_ROW: Final = '"' + _many(r'[^"\\\n]++|\\.') + "\"|'" + _many(r"[^'\n]++|''") + "'"
 _QUOTED: Final = '"' + _many(r'[^"\\]++|\\[\s\S]') + "\"|'" + _many(r"[^']++|''") + "'"
-_BLOCK_PLAIN: Final = rf"(?:{_FIRST}|[?:](?![ \t\n]))" + _many(r"[^:#\n]++|:(?![ \t\n])|(?<! )#")
+_BLOCK_FIRST: Final = rf"(?:{_FIRST}|[?:](?![ \t\n]))"
+_BLOCK_PLAIN: Final = _BLOCK_FIRST + _many(r"[^:#\n]++|:(?![ \t\n])|(?<! )#")
 _FLOW_PLAIN: Final = _FIRST + _many(r"[^:#,\[\]{}]++|:(?![ \t\n])|(?<![ \t\n])#")
 _SPACE: Final = r"[ \t\n]*+" + _many(r"#.*+[ \t\n]*+")
 _BLOCK_MARKS: Final = _many(rf"&{_NAME} *+|![^ \n]*+ *+")
@@ -42,10 +55,13 @@ _ROW: Final = re.compile(
     + rf"( *+)({_DASHES}){_BLOCK_NODE}(?: *+(:)(?: ++|(?=\n)){_BLOCK_NODE})? *+(?:#.*+)?(.|\n|)"
 )
 _FLOW_ENTRY: Final = re.compile(rf"{_SPACE}{_FLOW_NODE}(?:(:){_SPACE}{_FLOW_NODE})?(.|)")
+_LONG_PLAIN: Final = _BLOCK_FIRST + _many(r"[^:]++|:(?![ \t\n])")
+_EXPLICIT_KEY: Final = re.compile(rf" ++({_QUOTED}|{_LONG_PLAIN})\s*+:(?=[ \n])")
 _QUOTED_ROWS: Final = re.compile(_QUOTED)
 _TEXT_ROW: Final = re.compile(_many(r" *+\n") + r"( *+).*+\n")
 _ROW_END: Final = re.compile(r" *+(?:#.*+)?\n")
 _RARE_LINE_BREAKS: Final = "\r\x85\u2028\u2029"
+_ESCAPED_WORD: Final = re.compile(r'"(?:[a-z]|\\(?:x|u00|U000000)[67].|\\\s++)*+"')
 _ESCAPES: Final = {"\\": 1, "\\x": 2, "\\u": 4, "\\U": 8, "''": 1}
 """The number of characters that decoding removes, at most."""
 
@@ -55,11 +71,23 @@ class _UnknownSyntaxError(Exception):
 
 
 def check_outline(text: str) -> None:
-    """Raise ``YamlLimitError`` if a scenario exceeds the limit on nesting, aliases or steps."""
-    with suppress(_UnknownSyntaxError):
-        outline = _Outline(text)
+    """Raise ``YamlLimitError`` if a large scenario exceeds a limit or uses rare syntax.
+
+    A small scenario is left to the real parser.
+    """
+    most_entries, most_characters = scaled(_SMALL_ENTRIES), scaled(_SMALL_CHARACTERS)
+    if len(text) <= most_characters and entry_count(text) <= most_entries:
+        return
+    outline = _Outline(text)
+    try:
         outline.read()
         outline.check_steps()
+    except _UnknownSyntaxError:
+        raise outline.error(
+            "this is invalid YAML, or rare syntax such as a tag. Rare syntax is allowed only in "
+            f"files of up to {most_entries:,} lines and list entries and {most_characters:,} "
+            f"characters; rewrite this line, or, {how_to_raise()}"
+        ) from None
 
 
 class _Outline:
@@ -80,21 +108,27 @@ class _Outline:
         self._least_length = cache(_least_length)
         self._merging: list[dict[str, Any]] = []
         self._step_positions: list[int] = []
-        self._can_count_steps = True
+        # Unicode line breaks are understood only inside quotes, so each must be found there.
+        self._unquoted_break_count = _rare_break_count(text)
 
     def read(self) -> None:
-        """Read the text row by row."""
-        text, columns, opened = self._text, self._columns, self._open
-        if any(sign in text for sign in _RARE_LINE_BREAKS):
+        """Read the whole text."""
+        self._read_rows()
+        if self._unquoted_break_count:
+            self._at = max(map(self._text.rfind, _RARE_LINE_BREAKS))
             raise _UnknownSyntaxError
+
+    def _read_rows(self) -> None:
+        text, columns, opened = self._text, self._columns, self._open
         position = _match(_HEADER, text, 0).end()
         needs_value = True
         # The position and anchor of the last scalar, if the next row may continue it.
         plain_at, anchor = 0, ""
         while row := _ROW.match(text, position):
-            indent, dashes, marks, scalar, colon, value_marks, value, end = row.groups()
-            column = len(indent)
-            if not end or (not column and scalar.startswith(("---", "..."))):
+            _, dashes, marks, scalar, colon, value_marks, value, end = row.groups()
+            # After an explicit key, the match starts in the middle of a row.
+            column = row.end(1) - text.rfind("\n", 0, row.end(1)) - 1
+            if not end or (not column and scalar[:4].rstrip() in {"---", "..."}):
                 return
             if plain_at and column > columns[-1]:
                 self._anchor = anchor
@@ -106,6 +140,11 @@ class _Outline:
                     self._begin_entry(column, list, needs_value)
                     self._add_item()
                     column, needs_value = column + 1 + len(gap), True
+            if end == "?" and not (marks or scalar or colon):
+                self._begin_entry(column, dict, needs_value)
+                position, needs_value = self._read_explicit_key(row.end(), column), True
+                plain_at = 0
+                continue
             if colon:
                 if column != columns[-1] or type(opened[-1]) is list or self._anchor:
                     self._begin_entry(column, dict, needs_value)
@@ -144,6 +183,16 @@ class _Outline:
         if column != columns[-1]:
             raise _UnknownSyntaxError
 
+    def _read_explicit_key(self, start: int, column: int) -> int:
+        """Read a key after ``?``, as libraries write a long key. Return where its value starts."""
+        found = _match(_EXPLICIT_KEY, self._text, start)
+        _, *rows = found[0].split("\n")
+        is_indented = all(not row[: column + 1].strip() for row in rows[:-1])
+        if not is_indented or rows[-1:] != [" " * column + ":"]:
+            raise _UnknownSyntaxError
+        self._add_key("", found[1])
+        return found.end()
+
     def _read_long_value(self, start: int) -> int:
         """Read a value that may span several rows. Return the position of the next row."""
         text = self._text
@@ -154,7 +203,7 @@ class _Outline:
             end = self._read_flow(start)
         else:
             end = _match(_QUOTED_ROWS, text, start).end()
-            self._put(text[start:end])
+            self._put_scalar(text[start:end])
         return _match(_ROW_END, text, end).end()
 
     def _read_text(self, start: int, end: int) -> int:
@@ -164,7 +213,8 @@ class _Outline:
             end = row.end()
         # A comment may follow the text, so count only what precedes the first `#`.
         self._put(text[start:end].partition("#")[0] + "\n")
-        self._can_count_steps &= self._key != "times"
+        if self._key == "times":
+            raise _UnknownSyntaxError
         return end
 
     def _read_flow(self, start: int) -> int:
@@ -192,7 +242,7 @@ class _Outline:
                     self._put_scalar(scalar or "")
             if is_opening:
                 if len(levels) >= DEPTH:
-                    raise self._error(TOO_DEEP)
+                    raise self.error(TOO_DEEP)
                 levels.append(len(opened))
                 self._push([] if end == "[" else {})
             elif end == ",":
@@ -208,7 +258,7 @@ class _Outline:
     def _add_item(self) -> None:
         opened = self._open
         if len(opened) > DEPTH + 1:
-            raise self._error(TOO_DEEP)
+            raise self.error(TOO_DEEP)
         opened[-1].append("")
         self._key = -1
         if len(opened) == 3 and self._is_in_steps():
@@ -217,16 +267,17 @@ class _Outline:
     def _add_key(self, marks: str, key: str) -> None:
         opened = self._open
         if len(opened) > DEPTH + 1:
-            raise self._error(TOO_DEEP)
+            raise self.error(TOO_DEEP)
         if marks or not key or key[0] == "*":
             raise _UnknownSyntaxError
         mapping, key = opened[-1], key.rstrip(" \t\n")
+        self._count_quoted_breaks(key)
         if key == "<<":
             self._merging.append(mapping)
         elif key in {'"steps"', "'steps'", '"times"', "'times'", '"say"', "'say'"}:
             key = key[1:-1]
-        elif "\\" in key:  # An escape may spell one of those words.
-            self._can_count_steps = False
+        elif "\\" in key and _ESCAPED_WORD.fullmatch(key):  # It may spell one of those words.
+            raise _UnknownSyntaxError
         # An error names the line of a step's action, not of its heading.
         if "say" in mapping and len(mapping) == 1 and len(opened) == 4 and self._is_in_steps():
             self._step_positions[-1:] = [self._at]
@@ -238,12 +289,15 @@ class _Outline:
         return type(top) is dict and top.get("steps") is self._open[2]
 
     def _take_marks(self, marks: str) -> None:
-        """Note the anchor of the next value. A tag may change the type of that value."""
+        """Note the anchor of the next value, and refuse a tag, which could change its type."""
         for mark in marks.split():
-            if mark[0] == "&":
-                self._anchor = mark[1:]
-            else:
-                self._can_count_steps = False
+            if mark[0] != "&":
+                raise _UnknownSyntaxError
+            self._anchor = mark[1:]
+
+    def _count_quoted_breaks(self, scalar: str) -> None:
+        if self._unquoted_break_count and scalar[:1] in {'"', "'"}:
+            self._unquoted_break_count -= _rare_break_count(scalar)
 
     def _put(self, value: Any) -> None:
         self._open[-1][self._key] = value
@@ -257,26 +311,26 @@ class _Outline:
 
     def _put_scalar(self, scalar: str) -> None:
         value: Any = scalar
+        self._count_quoted_breaks(scalar)
         if scalar[:1] == "*":
             if (value := self._anchors.get(scalar[1:])) is None:
                 raise _UnknownSyntaxError
             if any(value is collection for collection in self._open):
-                raise self._error(f"the alias {scalar} refers to itself")
+                raise self.error(f"the alias {scalar} refers to itself")
             self._count_copy(value, len(self._open) - 1)
-        if self._key == "times" and type(value) is str:
-            if re.fullmatch(r"[1-9][0-9]{0,8}\s{0,99}", value):
-                value = int(value)
-            else:
-                self._can_count_steps = False
+        if self._key == "times" and type(value) is str and re.match(r"[-+_0-9]", value):
+            if not re.fullmatch(r"(?:0|[1-9][_0-9]{0,12})\s{0,99}", value):
+                raise _UnknownSyntaxError
+            value = int(value.replace("_", ""))
         self._put(value)
 
     def _count_copy(self, data: Any, depth: int) -> None:
         """Count data and everything in it as copied by an alias."""
         if depth > DEPTH:
-            raise self._error(TOO_DEEP)
+            raise self.error(TOO_DEEP)
         is_collection = isinstance(data, list | dict)
         if not self._budget.take(0 if is_collection else self._least_length(str(data))):
-            raise self._error(self._budget.complaint())
+            raise self.error(self._budget.complaint())
         if is_collection:
             for part in data if type(data) is list else (*data, *data.values()):
                 self._count_copy(part, depth + 1)
@@ -284,7 +338,7 @@ class _Outline:
     def check_steps(self) -> None:
         """Apply the limit on the length of the scenario. Call :meth:`read` first."""
         top = self._document[0]
-        if not self._can_count_steps or type(top) is not dict or type(top.get("steps")) is not list:
+        if type(top) is not dict or type(top.get("steps")) is not list:
             return
         for mapping in self._merging:
             _merge(mapping)
@@ -293,9 +347,10 @@ class _Outline:
         except ScenarioError as error:
             # There are no positions if `steps` is an alias.
             self._at = dict(enumerate(self._step_positions)).get(int(error.path[1]), 0)
-            raise self._error(str(error)) from error
+            raise self.error(str(error)) from error
 
-    def _error(self, reason: str) -> YamlLimitError:
+    def error(self, reason: str) -> YamlLimitError:
+        """Return an error at the entry that was read last."""
         return YamlLimitError(self._text.count("\n", 0, self._at) + 1, reason)
 
 
@@ -303,6 +358,10 @@ def _match(pattern: re.Pattern[str], text: str, position: int) -> re.Match[str]:
     if found := pattern.match(text, position):
         return found
     raise _UnknownSyntaxError
+
+
+def _rare_break_count(text: str) -> int:
+    return sum(map(text.count, _RARE_LINE_BREAKS))
 
 
 def _merge(mapping: dict[str, Any]) -> None:

@@ -20,8 +20,6 @@ from orchestrator.utils.text_io import read_text
 from paxos._limits import shortened
 from paxos.scenario import Path as DataPath
 
-_SHORT_CHARACTERS: Final = 10_000
-"""A file up to this length is parsed so quickly that it needs no pre-scan."""
 _LONGEST_NUMBER: Final = 100
 """Anything longer is read as a string, because Python refuses to print a huge integer."""
 _ADVICE: Final = {
@@ -88,9 +86,8 @@ class Document:
     def __init__(self, path: Path) -> None:
         text = read_text(path, FILE_BYTES)
         self.spellings: dict[DataPath, str] = {}
-        prescan = check_outline if len(text) > _SHORT_CHARACTERS else None
         try:
-            self._data = load(text, _Constructor, prescan=prescan)
+            self._data = load(text, _Constructor, prescan=check_outline)
         except YamlLimitError as error:
             raise LabError(f"{path}:{error.line}: {error}") from error
         except YAMLError as error:

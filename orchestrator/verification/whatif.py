@@ -17,10 +17,9 @@ from orchestrator.utils._protocols import MULTI
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
-from paxos._limits import read_json
 from paxos.checker import LogFormatError, check_lines, log_files, torn_ends, whole_lines
 from paxos.checker.sources import _check_limits
-from paxos.checker.table import Run, _check_instance_count, run_told
+from paxos.checker.table import Run, _check_instance_count, _read_table, run_told
 from paxos.events import Line, line_id, narrate
 from paxos.events.rules import rule_label
 from paxos.parts import accused_of
@@ -97,9 +96,10 @@ def _read(given: str) -> tuple[list[Line], Mapping[str, Any] | None, dict[str, s
         raise LabError(f"there is no run {given!r}; give a run name, run directory or .jsonl file")
     try:
         files = log_files(path)
-        table = _table_beside(files)
+        line_count = _check_limits(files)
+        table = _table_beside(files, line_count)
         run = None if table is None else Run.parse(table)
-        _check_instance_count(run, _check_limits(files))
+        _check_instance_count(run, line_count)
         lines = list(whole_lines(files))
         if run is None:
             _check_instance_count(run_told(lines), len(lines))
@@ -108,12 +108,14 @@ def _read(given: str) -> tuple[list[Line], Mapping[str, Any] | None, dict[str, s
         raise LabError(str(error)) from error
 
 
-def _table_beside(files: list[Path]) -> Mapping[str, Any] | None:
+def _table_beside(files: list[Path], line_count: int | None) -> Mapping[str, Any] | None:
     tables = sorted({file.parent / "run.json" for file in files})
     for table in tables:
         if table.is_file():
             try:
-                content = read_json(table)
+                content = _read_table(table, line_count)
+            except LogFormatError:
+                raise
             except ValueError as error:
                 raise LabError(f"{table} is not a valid run description: {error}") from error
             if not isinstance(content, dict):

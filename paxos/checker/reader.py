@@ -5,7 +5,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
-from paxos._limits import how_to_raise, read_json, scaled
+from paxos._limits import how_to_raise, scaled
 from paxos.checker._multi import kinds as _multi_kinds
 from paxos.checker.collector import Collector
 from paxos.checker.log import ORCHESTRATOR, Log
@@ -13,7 +13,15 @@ from paxos.checker.log import Span as Span  # noqa: PLC0414 - it was released he
 from paxos.checker.parsing import checked_line
 from paxos.checker.sources import GZ, MERGED, NODE_FILE, _check_limits, plain_name, raw_lines
 from paxos.checker.strangers import find_strangers
-from paxos.checker.table import CLOSED, STARTED, TABLE, Run, _check_instance_count, run_told
+from paxos.checker.table import (
+    CLOSED,
+    STARTED,
+    TABLE,
+    Run,
+    _check_instance_count,
+    _read_table,
+    run_told,
+)
 from paxos.events import Line, LogFormatError, decode
 
 # The file of client operations. It is not read, because the orchestrator's log also has
@@ -80,9 +88,8 @@ def load(*paths: str | Path, also: Collection[str] = ()) -> Log:
 
 def _load(paths: Iterable[str | Path], also: Collection[str], new: Callable[..., Collector]) -> Log:
     files = log_files(*paths)
-    run = _run_beside(files)
     line_count = _check_limits(files)
-    run = run or _run_told_in(files)
+    run = _run_beside(files, line_count) or _run_told_in(files)
     _check_instance_count(run, line_count)
     strangers: dict[str, str] = {}
     while True:
@@ -250,7 +257,7 @@ def load_run(files: Sequence[Path]) -> Run | None:
     return _run_beside(files) or _run_told_in(files)
 
 
-def _run_beside(files: Sequence[Path]) -> Run | None:
+def _run_beside(files: Sequence[Path], line_count: int | None = None) -> Run | None:
     tables = {file.parent / TABLE for file in files}
     found = sorted(table for table in tables if table.is_file())
     if len(found) > 1:
@@ -260,7 +267,7 @@ def _run_beside(files: Sequence[Path]) -> Run | None:
         )
     for table in found:
         try:
-            return Run.parse(read_json(table), str(table))
+            return Run.parse(_read_table(table, line_count), str(table))
         except (ValueError, RecursionError) as error:
             if isinstance(error, LogFormatError):
                 raise

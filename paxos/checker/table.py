@@ -8,11 +8,14 @@ only as trustworthy as whoever supplied the log.
 This module parses both forms; :mod:`paxos.checker.manifest` interprets them.
 """
 
+import json
+import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
+from pathlib import Path
 from typing import Any, Final
 
-from paxos._limits import how_to_raise, scaled
+from paxos._limits import JSON_BYTES, check_json, how_to_raise, read_bytes, scaled
 from paxos.checker.order import Key, key_at, name_at
 from paxos.events import Line, LogFormatError, line_id, node_key, problems
 
@@ -255,12 +258,32 @@ def _check_instance_count(run: Run | None, line_count: int | None) -> None:
     """
     if run is None or line_count is None:
         return
-    if len(run.instances) > (most := scaled(_FREE_INSTANCES)) + line_count:
-        raise LogFormatError(
-            f"{run.told.started if run.told else TABLE} lists {len(run.instances):,} instances, "
-            f"but the limit is {most:,} plus one for each line of the log ({line_count:,}): "
-            f"check the complete log, or, {how_to_raise()}"
-        )
+    if len(run.instances) > scaled(_FREE_INSTANCES) + line_count:
+        raise _too_many_instances(run.told.started if run.told else TABLE, line_count)
+
+
+def _read_table(path: Path, line_count: int | None) -> Any:
+    """Parse a ``run.json``. Its instances are counted first, because parsing millions is slow.
+
+    Raises:
+        ValueError: it exceeds a limit or is not JSON.
+    """
+    data = read_bytes(path, JSON_BYTES)
+    check_json(data)
+    if line_count is not None and data.count(b",") >= (
+        most := scaled(_FREE_INSTANCES) + line_count
+    ):
+        entry = rb'\s*+"[^"]*+"\s*+:[\s0-9]++,'
+        if re.search(rb'"instances"\s*+:\s*+\{(?>%b){%d}' % (entry, most), data):
+            raise _too_many_instances(TABLE, line_count)
+    return json.loads(data)
+
+
+def _too_many_instances(where: str, line_count: int) -> LogFormatError:
+    return LogFormatError(
+        f"{where} lists too many instances. The limit is {scaled(_FREE_INSTANCES):,} plus one for "
+        f"each line of the log ({line_count:,}): check the complete log, or, {how_to_raise()}"
+    )
 
 
 def _instances(listed: Any) -> dict[str, int]:

@@ -2,8 +2,11 @@
 
 import gzip
 import json
+import re
 
 import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
 from ruamel.yaml import YAML
 
 from orchestrator.scenarios import _yaml_limits, _yaml_outline, yaml_parser
@@ -20,6 +23,7 @@ from paxos.scenario import _size
 PROPOSE = {"after": 0, "do": {"propose": {"at": "n1", "value": "apple"}}}
 RECIPE = {"v": 1, "seed": 1, "nodes": 3, "commands": [PROPOSE]}
 LOG = answer(json.dumps({"do": "run", "recipe": RECIPE}), {})[1]
+PADDING = "#" * 250_000
 DEEP = "[" * 70 + "]" * 70
 REPEAT = "repeat: {times: 1000, steps: [{repeat: {times: 1000, steps: [{kill: n1}]}}]}"
 # These strings and comments look like excess, and must not hide the excess that follows them.
@@ -80,7 +84,7 @@ def test_scenario_is_refused_before_the_parser_starts(tmp_path, monkeypatch, nam
     """The pre-scan gives the message and line that the parser gives."""
     excess, expected = EXCESS[name]
     path = tmp_path / "s.yaml"
-    path.write_text(f"{START}{excess}\n#{'x' * 10_000}")
+    path.write_text(f"{START}{excess}\n{PADDING}")
     parsers = calls_of(monkeypatch, _yaml_limits, "YAML")
     early = scenario_error(path)
     assert expected in early
@@ -92,14 +96,52 @@ def test_scenario_is_refused_before_the_parser_starts(tmp_path, monkeypatch, nam
 
 def test_strings_and_comments_that_look_like_excess_open(tmp_path):
     """Brackets and steps count only where YAML reads them as structure."""
-    (tmp_path / "s.yaml").write_text(f"{START}#{'x' * 10_000}")
+    (tmp_path / "s.yaml").write_text(f"{START}{PADDING}")
     assert len(read_scenario(tmp_path / "s.yaml").steps) == 3
 
 
-def test_parser_applies_the_limits_after_syntax_that_the_prescan_does_not_know(tmp_path):
-    """An explicit key ends the pre-scan."""
-    (tmp_path / "s.yaml").write_text(f"? title\n: t\nsteps:\n- {DEEP}\n#{'x' * 10_000}")
-    assert "s.yaml:4: the YAML is nested too deeply" in scenario_error(tmp_path / "s.yaml")
+RARE = {
+    "tag": "- kill: !!str n1",
+    "anchor on a key": "- &key kill: n1",
+    "explicit key in brackets": "- {? kill : n1}",
+    "escaped key": '- "ki\\x6cl": n1',
+    "hexadecimal count": "- repeat: {times: 0x2, steps: [{kill: n1}, {start: n1}]}",
+    "line separator": "- kill: n1 # \u2028",
+}
+
+
+@pytest.mark.parametrize("name", RARE)
+def test_rare_syntax_is_allowed_only_in_a_small_file(tmp_path, monkeypatch, name):
+    """A large file is refused unparsed, and opens with the setting that the error names."""
+    path, text = tmp_path / "s.yaml", f"title: t\nsteps:\n{RARE[name]}\n"
+    path.write_text(text)
+    steps = read_scenario(path).steps
+    path.write_text(text + PADDING)
+    parsers = calls_of(monkeypatch, _yaml_limits, "YAML")
+    assert re.search(r"s\.yaml:3: .*rare syntax.*LIMIT_FACTOR=10$", scenario_error(path))
+    assert parsers == []
+    monkeypatch.setenv("PAXOS_LAB_LIMIT_FACTOR", "10")
+    assert read_scenario(path).steps == steps
+
+
+PIECES = [*"ab -?:,[]{}#&*!|>'\"%@`\\\n\t\x85\u2028\xe9\x01", "word " * 30, "steps", ": "]
+TEXTS = st.lists(st.sampled_from(PIECES), max_size=6).map("".join)
+DATA = st.recursive(
+    st.none() | st.booleans() | st.integers() | TEXTS,
+    lambda inner: st.lists(inner, max_size=3) | st.dictionaries(TEXTS, inner, max_size=3),
+    max_leaves=8,
+)
+
+
+@settings(derandomize=True, deadline=None, max_examples=200)
+@given(DATA)
+def test_prescan_reads_all_that_the_project_exports(data):
+    """It reaches the excess at the end, whatever the keys and strings before it contain."""
+    scenario = {"steps": [data, data], "last": json.loads(DEEP)}
+    for text in (as_yaml(scenario), json.dumps(scenario), json.dumps(scenario, indent=1)):
+        with pytest.raises(_yaml_limits.YamlLimitError, match="nested too deeply"):
+            _yaml_outline.check_outline(f"{text}\n{PADDING}")
+    _yaml_outline.check_outline(as_yaml({"steps": [data, data]}) + PADDING)
 
 
 @pytest.mark.parametrize("name", ["intro", "tour"])
@@ -110,10 +152,10 @@ def test_prescan_counts_entries_exactly(monkeypatch, name):
     count = sum(_size._expanded(step)[1] for step in data["steps"])
     for form in (text, as_yaml(data), json.dumps(data), json.dumps(data, indent=2)):
         monkeypatch.setattr(_size, "_MOST_ENTRIES", count)
-        _yaml_outline.check_outline(form)
+        _yaml_outline.check_outline(f"{form}\n{PADDING}")
         monkeypatch.setattr(_size, "_MOST_ENTRIES", count - 1)
         with pytest.raises(_yaml_limits.YamlLimitError, match="entries"):
-            _yaml_outline.check_outline(form)
+            _yaml_outline.check_outline(f"{form}\n{PADDING}")
 
 
 def assert_refused_unparsed(monkeypatch, path, expected):
@@ -187,6 +229,8 @@ def test_instances_are_limited_by_the_length_of_the_log(tmp_path, monkeypatch):
     run = {"members": ["n1", "n2", "n3"], "instances": instances, "pieces": {}}
     (tmp_path / "events.jsonl").write_bytes(LOG)
     (tmp_path / "run.json").write_text(json.dumps(run))
-    assert_refused_unparsed(monkeypatch, tmp_path, r"run\.json lists \d+ instances.*FACTOR=10")
+    descriptions = calls_of(monkeypatch, table.Run, "parse")
+    assert_refused_unparsed(monkeypatch, tmp_path, r"run\.json lists too many inst.*FACTOR=10")
+    assert descriptions == []
     (tmp_path / "events.jsonl").write_bytes(LOG + LOG.splitlines(keepends=True)[-1])
     assert check_path(tmp_path).line_count > 0
