@@ -8,8 +8,9 @@ and after, the reason for ignoring an input, the progress of a quorum, and then 
 message, timer and reply, in order and field by field. A difference is called a *departure*.
 
 A crash can interrupt a step's effects at any point, so effects may be missing at the end of an
-incarnation. Data that only a driver knows is not compared: a record's number in its file, and
-a timer's random duration, provided that it is in range. A long value is represented by its
+incarnation (one life of a node's process). Two things are known only to the code that carries
+out the effects, not to the core: a record's number in its file, which is not compared, and a
+timer's random duration, which only has to be in range. A long value is represented by its
 digest, which is safe because the core never inspects a value.
 
 ``inputs``   converts an event back to the input that it records;

@@ -24,7 +24,7 @@ from paxos.events import Line, line_id, node_key
 from paxos.events._spool import Spool
 
 _Entry = tuple[Place, Line]
-"""An event, after the position of the node's previous event."""
+"""A pair: the position of the node's previous event, and the event itself."""
 
 
 def conform_in_shards(
@@ -55,7 +55,7 @@ class _Shard:
 
 
 class _NodeShards:
-    """One node's events: those that concern all instances, and the others in shards."""
+    """One node's events, split into shards. Events that concern all instances are stored once."""
 
     def __init__(self, node: str, table: RunSetup | None, file: IO[bytes], size: int) -> None:
         self._node = node
@@ -123,11 +123,11 @@ class _NodeShards:
         replay = replay_of(self._node, self._table)
         replay._judged = frozenset(number for shard in shards for number in shard.instances)
         for previous, line in self._entries(shards):
-            # Skip the events of other shards, which are not a gap.
+            # Act as if the events of other shards had been seen, so that no gap is reported.
             replay._last = previous
             replay.take(line)
         replay.finish()
-        # Free the states on disk, which only a further incarnation would need.
+        # Free the memory that tracks the disk. Only a further incarnation would need it.
         replay._left = replay._judged = None
         return replay
 

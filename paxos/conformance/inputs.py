@@ -30,7 +30,7 @@ _DIGEST: Final = re.compile("\0([0-9a-f]{64})/([0-9]+)")
 
 
 def body_of(line: Line) -> Line:
-    """Return an event without its header, in comparable form."""
+    """Return an event without its header, converted by :func:`comparable`."""
     return {name: comparable(part) for name, part in line.items() if name not in _HEADER}
 
 
@@ -74,7 +74,7 @@ def stored_of(body: Line) -> protocol.Stored:
 
 
 def settings_of(named: Mapping[str, Any]) -> dict[str, Any]:
-    """Extract the core's settings from those in a log, ignoring the others.
+    """Return the logged settings that the protocol core has, and ignore all other settings.
 
     Raises:
         ValueError: a setting has an invalid value.
@@ -135,8 +135,9 @@ _FROM_LOG: Final[dict[str, Callable[[Any], Any]]] = {
 def comparable(part: Any) -> Any:
     """Replace every digest with a short string that the core can use as a value.
 
-    The tallies of a ballot are sorted by value, and a digest sorts differently from its value,
-    so tallies are re-sorted into a canonical order.
+    A log lists the tallies (vote counts) of a ballot sorted by value. The replay has only the
+    digest of a long value, and may therefore sort the same tallies differently. To make the two
+    lists comparable, this function sorts tallies into a canonical order.
     """
     if isinstance(part, dict):
         if part.keys() == {"bytes", "sha256"}:

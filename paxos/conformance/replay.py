@@ -50,8 +50,8 @@ class Present:
     """A node's state in one instance, after the events replayed so far.
 
     Attributes:
-        awaited: the effects of its last step that are not yet carried out.
-        departure: set if the node's events differ from the core's, so the state is unreliable.
+        awaited: the effects of the node's last step that are not yet carried out.
+        departure: set if the node's events differ from the core's. The state is then unreliable.
     """
 
     instance: protocol.Instance
@@ -73,10 +73,11 @@ class _Incarnation:
 
     Attributes:
         settings: the settings of instances without an override.
-        own_settings: the overrides, as (first, last, changes), in the order received.
-        awaited: by instance, the pending effects of its last step.
-        cut: for an instance that handled another input before finishing its last step, the
-            departure to report unless a failpoint explains the missing effects.
+        own_settings: the overrides, as (first instance, last instance, changes), oldest first.
+        awaited: maps each instance to the pending effects of its last step.
+        cut: maps an instance to a provisional departure: the instance handled another input
+            before finishing its last step. The departure is reported unless a failpoint turns
+            out to explain the missing effects.
         disk: the state that the log shows as written, including an unsynced
             ``value_learned``.
         recovered: the instances that were found on the disk.
@@ -84,7 +85,7 @@ class _Incarnation:
         is_armed: whether a failpoint may have interrupted a step.
         between_sends: the events that armed a ``between_sends`` failpoint not yet fired.
         spent: the events that armed a ``between_sends`` failpoint that has fired.
-        last_effect: by instance, the type of event of its last step's last effect.
+        last_effect: maps each instance to the event type of the latest effect of its last step.
         departed: the instances that are no longer replayed, each with its departure.
     """
 
@@ -164,8 +165,8 @@ class NodeReplay:
     Args:
         members: the cluster's acceptors; empty to take them from ``node_started``.
         judged: the instances to replay; ``None`` for all.
-        begin: the first event, if the run begins in the middle of an incarnation. The
-            node must not have seen any of the replayed instances before it.
+        begin: the position of the first event, if the run begins in the middle of an
+            incarnation. The node must not have seen any replayed instance before that event.
         settings: the node's settings at ``begin``; ``None`` if unknown.
         roles: the role classes. Pass a broken variant's to replay that variant's log.
         any_disk: do not compare recovered state, because the storage is a broken variant.
@@ -204,8 +205,9 @@ class NodeReplay:
         # The states that the disk may hold at the next start; None if unknown.
         self._left: dict[int, list[Stored]] | None = {} if begin is not None else None
         self._departures: list[Departure] = []
-        # The events through which one instance may affect the result of another: a failpoint
-        # that an instance used up, and a stop at which effects were pending.
+        # The positions of the events through which one instance may affect the result of another.
+        # Such an event either arms a failpoint that one instance then used up, or reports that
+        # the node stopped while effects were pending.
         self._couplings: set[Place] = set()
 
     def take(self, line: Line) -> None:
@@ -298,7 +300,7 @@ class NodeReplay:
     def _end_incarnation(self) -> None:
         if self._now is None:
             return
-        # Effects still pending are no departure, no matter how the incarnation ended.
+        # Effects that are still pending do not count as a departure, however the incarnation ended.
         for number, departure in self._now.cut.items():
             known = self._now.departed.get(number)
             if known is None or departure.place < known.place:
@@ -309,7 +311,8 @@ class NodeReplay:
         if self._now.is_ready:
             self._left = left
         elif self._left is not None:
-            # Instances that it had not yet listed are unchanged on the disk.
+            # The node exited during recovery. Instances that it had not yet logged as recovered
+            # are unchanged on the disk.
             self._left |= left
         self._now = None
 
@@ -379,8 +382,8 @@ class NodeReplay:
     def _look_for_undone(self, now: _Incarnation, line: Line) -> None:
         """Check that a node finished its batch of effects before a clean stop.
 
-        The exception is a disk failure. Then a record is pending, along with everything that
-        the batch holds back until the sync.
+        A node that stops because its disk failed is exempt. It could not write its record, so
+        it must not carry out the effects that wait for that record's sync either.
         """
         awaited = {number: steps[0].line for number, steps in now.awaited.items() if steps}
         failed = any(first["event"] == "state_persisted" for first in awaited.values())
@@ -468,7 +471,10 @@ def _as_old_as(body: Line, expected: Line) -> Line:
 
 
 def _may_be(found: Stored, state: Stored) -> bool:
-    """Return whether ``state`` can be recovered as ``found``. Learned values are not synced."""
+    """Return whether ``state`` can be recovered as ``found``.
+
+    A learned value is not synced, so ``found`` may lack it.
+    """
     return found == state or found == replace(state, learned=None)
 
 

@@ -101,7 +101,7 @@ def conform(lines: Iterable[Line], table: RunSetup | None = None) -> Conformance
 
     Args:
         lines: the events of all nodes, each node's in order. The orchestrator's are skipped.
-        table: the run's setup. Without it, each node's log must begin with event 1.
+        table: the run's setup. If it is omitted, each node's log must begin with event 1.
 
     Raises:
         OutOfOrder: a node's events are out of order.
@@ -135,7 +135,7 @@ def _result(ordered: list[NodeReplay], table: RunSetup | None) -> Conformance:
 
 
 def conform_in_any_order(lines: Iterable[Line], table: RunSetup | None = None) -> Conformance:
-    """Replay events given in any order. Unlike :func:`conform`, this holds all in memory."""
+    """Replay events in any order. Unlike :func:`conform`, this keeps every event in memory."""
     return conform(sorted(lines, key=lambda line: (line["incarnation"], line["seq"])), table)
 
 
