@@ -1,9 +1,10 @@
 """The sandbox: runs a recipe on the simulator, in a browser tab or in CPython.
 
 A *recipe* is a seed, a cluster size, an optional scenario or broken variant, and a list of
-commands, each given once the log has a certain number of events. It is small enough for a link,
-and it gives the same log on every Python. A *fork* is a recipe with the same commands up to some
-event and then a new one, so both logs have the same prefix, byte for byte.
+commands. Each command runs once the log has a certain number of events. A recipe is small enough
+to fit in a URL, and produces the same log on every Python version. A *fork* of a recipe keeps the
+commands up to some event and then adds a new command. Up to that event, the logs of the recipe
+and of its fork are the same, byte for byte.
 
 In reading order:
 
@@ -18,7 +19,7 @@ In reading order:
 ``running``   the full result of a run, as the web UI shows it;
 ``whatif``    model checking from a point in a run;
 ``ways``      a counterexample as a recipe;
-``repair``    checking of a user's fix for a broken variant, which ``handler`` loads;
+``repair``    checking of a user's fix for a broken variant (``handler`` loads the fix);
 ``border``    the JSON interface for the web worker and the server.
 """
 

@@ -1,6 +1,6 @@
-"""The sandbox's JSON interface, which is all that the web worker and the server call.
+"""The sandbox's JSON interface. The web worker and the server use the sandbox only through it.
 
-A request is an object with ``do`` and named arguments. A response is
+A request is an object whose ``do`` names the operation. Its other keys are arguments. A response is
 ``{"ok": true, "result": ...}`` or ``{"ok": false, "error": message}``. A run's log can be large,
 so it is returned separately as bytes, which avoids copying it.
 """

@@ -1,7 +1,7 @@
 """Export of a recipe's run as a scenario for ``paxos-lab scenario``.
 
-Each command is preceded by a wait for the exact event that it followed. So the scenario gives the
-same log on the simulator, with the recipe's seed.
+Before each command, the scenario waits for the event that preceded the command in the recipe's
+run. On the simulator and with the recipe's seed, the scenario therefore produces the same log.
 """
 
 from collections.abc import Iterator, Mapping
@@ -15,15 +15,16 @@ from paxos.scenario.parse import NODE_COUNTS
 from paxos.variants import load
 
 _LINES_ONLY: Final = (do.Wait, do.Await, do.Learned, do.Exits)
-"""Steps that only wait. If one was interrupted, a wait for the last event replaces it."""
+"""Steps that only wait. If interrupted, such a step is exported as a wait for the last event."""
 
 
 def as_scenario(play: Play, stories: Stories) -> tuple[dict[str, Any] | None, str]:
     """Convert a finished run's recipe to a scenario.
 
     Returns:
-        The scenario as plain data, or ``None`` if a scenario cannot express the recipe. Also
-        the reason why there is none or why it is inexact, or an empty string.
+        A pair. The first item is the scenario as plain data, or ``None`` if no scenario can
+        express the recipe. The second says why there is no scenario, or why the scenario
+        produces a different log. It is empty if the scenario produces the same log.
     """
     recipe, told = play.recipe, play.told
     if recipe.node_count not in NODE_COUNTS:

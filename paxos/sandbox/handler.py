@@ -1,8 +1,9 @@
 """Loading of a broken variant with the user's edits applied.
 
-The variant's module is loaded again, and the edit is executed in that copy, where its definitions
-replace those with the same names. The edit is parsed only to give helpful errors, not to restrict
-it. It runs in the user's own tab, on code that the user typed; a link never contains a handler.
+The variant's module is loaded again, and the user's code is executed in that copy. The user's
+definitions replace the variant's definitions of the same names. The code is parsed first, but only
+to give helpful errors, not to restrict what it can do. No restriction is needed, because the user
+typed the code and it runs in the user's own browser tab. A shared link never contains code.
 """
 
 import __future__
@@ -31,14 +32,15 @@ MOST_SOURCE: Final = 50_000
 
 
 def repaired_parts(variant: Variant, source: str) -> Parts:
-    """Return a variant's parts, with the edited functions in place of its own.
+    """Return a variant's parts, with the edited functions in place of the original ones.
 
     Args:
         source: functions or a whole class, as in the variant's file. For a variant that only
             changes settings, assignments such as ``backoff = True``.
 
     Raises:
-        SandboxError: the source does not compile or replaces nothing. The message has the line.
+        SandboxError: the source does not compile or replaces nothing. The message gives the
+            line number.
     """
     if not _pieces(variant):
         return replace(parts_of(variant.name), settings=_edited_settings(variant, source))
@@ -54,7 +56,8 @@ def repaired_parts(variant: Variant, source: str) -> Parts:
         # Exceptions such as SystemExit must not stop the tab's Python.
         raise SandboxError(told(error)) from error
     for node in tree.body:
-        # A module-level function stays one. Any other function becomes a method of the class.
+        # A function that the variant has at module level stays there. Any other function
+        # becomes a method of the variant's class.
         if home and isinstance(node, ast.FunctionDef) and node.name not in _own(module):
             setattr(home, node.name, names[node.name])
     pieces = {name: names.get(piece.__name__, piece) for name, piece in _pieces(variant).items()}
@@ -114,8 +117,8 @@ def _own(module: ModuleType) -> set[str]:
 def _loaded_again(module: ModuleType, owner: str | None) -> dict[str, Any]:
     """Return the namespace of a fresh copy of a variant's module.
 
-    It also has the other names that an edit may use: those of the protocol package, of the
-    correct class's module, and of the sibling modules.
+    The namespace also has the other names that an edit may use. They come from the protocol
+    package, from the modules of the class's base classes, and from the other variants' modules.
     """
     above = [] if owner is None else [base.__module__ for base in getattr(module, owner).__mro__]
     beside = [name for name in list(sys.modules) if name.startswith(f"{module.__package__}.")]
@@ -129,7 +132,7 @@ def _loaded_again(module: ModuleType, owner: str | None) -> dict[str, Any]:
 
 
 def _super_within(owner: type) -> Callable[..., object]:
-    """Return a ``super`` for methods written outside their class, where the built-in fails."""
+    """Return a replacement for ``super()``, which fails in a method defined outside its class."""
 
     def above(*given: Any) -> object:
         if not given:
@@ -186,7 +189,7 @@ def _edited_settings(variant: Variant, source: str) -> dict[str, Any]:
 
 
 def _setting(name: str, value: object, line: int) -> object:
-    """Validate a setting's value. An enumeration member is given by its text."""
+    """Validate a setting's value. A member of an enumeration is written as its string value."""
     kind = type(getattr(Settings(), name))
     if issubclass(kind, StrEnum):
         if value in list(kind):

@@ -15,8 +15,8 @@ def waiting(play: Play) -> list[dict[str, Any]]:
     """List what is waiting at the end of a run: messages, oldest first, and then timers.
 
     With manual delivery, these are all undelivered messages and all pending timers. Otherwise
-    they are the messages that filters hold, each with a ``release`` step. That step releases
-    the oldest matching message, which may not be the one that it is listed with.
+    they are the messages that filters hold, each with a ``release`` step. If several held
+    messages match a step, the step releases the oldest, even if it is listed with a newer one.
     """
     names = {number: name for name, number in play.instances.items()}
     nodes = play.world.nodes.values()

@@ -1,7 +1,7 @@
-"""Execution of a recipe: its scenario, then its commands, then time until the cluster is idle.
+"""Execution of a recipe: run its scenario, run its commands, and wait until the cluster is idle.
 
-The clock ticks in the same order as for a scenario, so the exported scenario
-(:mod:`paxos.sandbox.export`) gives the same log.
+A command advances the clock exactly as the same step in a scenario would. A run that is exported
+as a scenario (:mod:`paxos.sandbox.export`) therefore produces the same log.
 """
 
 from collections.abc import Mapping
@@ -32,7 +32,7 @@ TIME: Final = "time"
 
 @dataclass(frozen=True, slots=True)
 class Refused:
-    """A command that was not possible in the state that it met.
+    """A command that was skipped, because it was not possible when its turn came.
 
     Attributes:
         command: the command's index, from 0.
@@ -51,12 +51,13 @@ class Transcript:
     Attributes:
         step_count: the number of scenario steps that completed.
         cut_step: the index of the interrupted step, from 0, or ``None``.
-        cut_wait: a wait for the event at which that step was interrupted, if it had waited.
+        cut_wait: if the interrupted step was waiting, a ``wait`` step for the last event before
+            the interruption.
         cut_nodes: the nodes that the interrupted step had already been applied to.
-        said: the ``say`` of a step that was announced but never started, or empty.
+        said: the ``say`` text of a step that was announced but never started, or empty.
         is_closed: whether the scenario finished and undid its faults.
         done: the waits and steps that followed the scenario, as plain data.
-        inexact: why running those steps gives a different log, or empty.
+        inexact: why the exported scenario produces a different log; empty if the log is the same.
         link_only: why no scenario can express this run, or empty.
     """
 
@@ -80,13 +81,15 @@ class Play(Player):
     Attributes:
         stage: carries out steps, and tracks the active faults.
         instances: the instance numbers, by name.
-        stopped: why the run ended: ``rest``, ``lines`` or ``time``.
+        stopped: why the run ended: ``rest`` (the cluster is idle), ``lines`` (the log reached its
+            size limit) or ``time`` (the time limit was reached).
         refused: the commands that were not possible.
-        given: for each command, the number of events when it was given.
-        acted: for each command, the number of events when it first had an effect. Work that
-            was already due runs between the two.
+        given: for each command, the number of events in the log when the command was issued.
+        acted: for each command, the number of events in the log when the command first had an
+            effect. This can exceed ``given``, because work that was already due runs first.
         closing: the number of events at the end that only close the log.
-        is_early: whether a command was given before the log reached its ``after``.
+        is_early: whether any command was issued while the log had fewer events than the
+            command's ``after``.
         failure: why the scenario stopped early, if it did.
         told: the record of what was done.
     """
@@ -142,9 +145,9 @@ class Play(Player):
         """Run the recipe. Call this only once.
 
         Args:
-            is_last: whether this run will be shown even if a command was given early. If
-                not, such a run stops after its commands, because the rest is the most
-                expensive part and would be discarded.
+            is_last: whether this is the caller's last attempt. If it is not, and ``is_early``
+                is set, the caller will discard this run and try again. The run then stops right
+                after its commands, because waiting for an idle cluster is the most expensive part.
         """
         self._log_start()
         try:
@@ -169,8 +172,8 @@ class Play(Player):
     def _play_scenario(self) -> None:
         """Run the scenario, up to the first command if there is one.
 
-        The scenario is interrupted after the timestamp of the event that the command waits for.
-        Other events with that timestamp still happen, but no later step starts.
+        The first command waits for an event. All events with the same timestamp as that event
+        still happen. The scenario is then interrupted, and none of its remaining steps starts.
         """
         world, scenario = self.world, self.recipe.scenario
         assert scenario is not None, "there is one to be played"
@@ -236,13 +239,13 @@ class Play(Player):
             self.acted[number] = self.world.log_count
 
     def _note_link_only(self, lack: str) -> None:
-        """Record the first feature used that a scenario cannot express."""
+        """Record why this run cannot be exported as a scenario. Only the first reason is kept."""
         if not self.told.link_only:
             self.told.link_only = f"A scenario {lack}, so this run can only be shared as a link."
 
     def _take_over(self, number: int) -> None:
         if self.world.manual:
-            # The scenario already used manual delivery, so this command only ends it.
+            # The scenario already used manual delivery, so this command only ends the scenario.
             return
         self.world.tick()
         self._look()
@@ -258,7 +261,8 @@ class Play(Player):
         try:
             self.world.on_message(on_message)
         except NotPossible:
-            # The exported scenario needs the same clock, and a wait step takes the same time.
+            # The refused command advanced the clock. Export a wait step, which advances the
+            # clock of the exported scenario by the same amount.
             self._note_wait()
             raise
         self._note_link_only("cannot refer to a single message in flight")
@@ -268,7 +272,7 @@ class Play(Player):
         if isinstance(action, do.Command):
             data = {action.verb: list(action.nodes)}
             if action.verb == "start" and len(action.nodes) > 1:
-                # Start them one by one, because one of them may refuse its disk.
+                # Start the nodes one by one, because a node with a damaged disk refuses to start.
                 for name in action.nodes:
                     one = do.Command("start", (name,))
                     self._do(number, replace(step, action=one), data)
@@ -280,7 +284,8 @@ class Play(Player):
         self._note_act(number)
         try:
             action = self._possible.checked(action)
-            # A delivery does not wait: a message that has not been sent yet never will be.
+            # A delivery does not wait for its message. With manual delivery, a message that has
+            # not been sent yet will not be sent without another command.
             limit_s = 0.0 if isinstance(action, do.Deliver) else step.limit_s
             self.stage.carry_out(number + 1, replace(step, action=action, limit_s=limit_s))
         except (NotPossible, StepFailed) as failed:
@@ -302,7 +307,7 @@ class Play(Player):
             self._do(number, Step(do.Heal((PARTITION,))), {"heal": [PARTITION]})
 
     def _note_failure(self, action: do.Action, failed: Exception) -> None:
-        """Record a step that advances the exported scenario's clock as the failure did."""
+        """Record a step for the exported scenario that takes as long as the failed command did."""
         if isinstance(failed, StepFailed) and isinstance(action, do.Command):
             node = self._node(action.nodes[0])
             if action.verb == "start" and node.exit and node.exit[0] == EXIT_STATE_REFUSED:

@@ -1,7 +1,8 @@
 """Precondition checks for sandbox commands.
 
-A user may click on an outdated state, and a fork may remove something that a later command relied
-on. So a command that is not possible is not an error: it is skipped, and logs no event.
+A command can be impossible through no fault of the user: the web UI may have shown an outdated
+state, or a fork may have removed something that the command relied on. An impossible command is
+therefore not an error. It is skipped, and logs no event.
 """
 
 from dataclasses import replace
@@ -27,7 +28,7 @@ class Possible:
         """Expand a command for ``all`` to the nodes that it can apply to.
 
         Raises:
-            NotPossible: it applies to no node.
+            NotPossible: the command applies to no node.
         """
         if not isinstance(action, do.Command) or action.nodes:
             return action
@@ -37,7 +38,7 @@ class Possible:
         return replace(action, nodes=able)
 
     def checked(self, action: do.Action) -> do.Action:
-        """Check an action's preconditions and return it, with a unique name if it is a cut.
+        """Check an action's preconditions, and return the action. A cut gets a unique name.
 
         Raises:
             NotPossible: a precondition does not hold.
@@ -60,7 +61,7 @@ class Possible:
         return self._beside_others(action) if isinstance(action, do.Cut) else action
 
     def _beside_others(self, cut: do.Cut) -> do.Cut:
-        """Give a cut a unique name, because it would replace an active cut of the same name."""
+        """Give a cut a unique name, so that it does not replace an active cut of the same name."""
         if cut.name not in self._faults.in_force:
             return cut
         count = self._cut_counts.get(cut.name, 1) + 1

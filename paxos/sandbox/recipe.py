@@ -40,7 +40,7 @@ INSTANCE: Final = "fruit"
 WAITS: Final = verbs.WAITS
 """Steps that wait. A recipe cannot use them, because its time advances automatically."""
 MESSAGE_VERBS: Final = tuple(verb.name for verb in verbs.IN_FLIGHT)
-"""Sandbox-only commands for one message in flight, named by the ID of its send event."""
+"""Sandbox-only commands for one message in flight. They identify the message by its send event."""
 RESTART: Final = "restart"
 """The command that stops nodes and starts them again. Kept for compatibility."""
 BY_HAND: Final = "by_hand"
@@ -84,10 +84,11 @@ class OnMessage:
 
 @dataclass(frozen=True, slots=True)
 class RecipeCommand:
-    """A command to give once the log has ``after`` events.
+    """A command to run once the log has ``after`` events.
 
     Attributes:
-        steps: its steps, each with its plain data. There is one step, or two for a restart.
+        steps: pairs of a parsed step and the same step as plain data. There is one pair, or two
+            for a restart.
         on_message: a command for one message, instead of steps.
         takes_over: switch to manual delivery, instead of steps.
     """
@@ -133,7 +134,7 @@ class Recipe:
 
     @property
     def rows(self) -> dict[str, list[str]]:
-        """The instance names of each of the scenario's ``measure`` rows."""
+        """The instance names of each ``measure`` step, keyed by its row in the results table."""
         return rows_of(self.scenario)
 
     def script(self) -> list[Cue[RecipeCommand]]:
@@ -145,7 +146,8 @@ def read_recipe(data: object, stories: Stories) -> Recipe:
     """Parse and validate a recipe. ``docs/reference/recipes.md`` describes the format.
 
     Raises:
-        SandboxError: the recipe is invalid. The message has the first problem and its path.
+        SandboxError: the recipe is invalid. The message names the first problem, and where in
+            the recipe it is.
     """
     _measure(data)
     try:
@@ -160,12 +162,15 @@ def kept(recipe: Mapping[str, Any], told: RunReport, at: int) -> list[dict[str, 
 
     Args:
         recipe: the run's recipe, as plain data.
-        told: the run's result, of which ``given`` and ``stood`` are used.
+        told: the run's result. Only its keys ``given`` and ``stood`` are used; see
+            :func:`paxos.sandbox.running.commanded`.
         at: the length of the prefix, in events.
 
     Returns:
-        The commands, each with ``after`` lowered to where it was actually given. They
-        reproduce the same prefix, whichever commands follow them.
+        The commands. A command runs early if the log stops growing before it has ``after``
+        events. In that case, ``after`` is replaced by the number of events that the log had when
+        the command ran. The returned commands reproduce the first ``at`` events, no matter which
+        commands are added after them.
     """
     commands = zip(recipe.get("commands", ()), told["given"], told["stood"], strict=False)
     return [
@@ -186,13 +191,15 @@ def forked(
 def rewound(
     recipe: Mapping[str, Any], told: RunReport, at: int, *, is_manual: bool
 ) -> dict[str, Any]:
-    """Return the recipe :func:`kept` up to an event, with manual delivery from there on.
+    """Return a recipe that repeats the first ``at`` events and then uses manual delivery.
 
     Args:
         is_manual: whether the run uses manual delivery from the start.
     """
     commands = kept(recipe, told, at)
-    # With manual delivery, only a scenario could still run on, and any command ends it.
+    # The run must stop at event `at` and wait for the user. A `by_hand` command makes it do so.
+    # If delivery is already manual, that command is needed only when the recipe has a scenario
+    # and no commands: a scenario continues until the first command interrupts it.
     goes_on = recipe.get("scenario") is not None and not commands
     waits = is_manual or any(command["do"].get(BY_HAND) is True for command in commands)
     if goes_on or not waits:

@@ -2,7 +2,8 @@
 
 There are three checks: the variant's recorded counterexample is run again, the model checker
 searches the small model that exposes the variant, and the fuzzer runs the seeds that expose it.
-A handler that rejects everything violates no rule, so a value must also still be chosen.
+A handler that rejects everything would pass all three, because it violates no rule. The fix is
+therefore accepted only if values are still chosen.
 """
 
 from collections.abc import Mapping
@@ -27,9 +28,9 @@ from paxos.storage import KEEPING
 from paxos.variants import VARIANTS, UnknownVariant, Variant, load
 
 STATES: Final = 100_000
-"""The state limit. The search finishes the depth at which it passes this many states."""
+"""The state limit. Once past it, the model checker finishes its current depth and stops."""
 SEED: Final = 7
-"""The seed of the recorded counterexamples, which is the same as for every story."""
+"""The seed with which the counterexamples, like all other stories, were recorded."""
 _SUFFIXES: Final = ("-shortest", "-by-hand", "")
 _CHOSEN: Final = "a value was chosen"
 

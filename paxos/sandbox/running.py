@@ -83,10 +83,11 @@ def fork(
 
 
 def played(recipe: Recipe) -> Play:
-    """Run a recipe. A command whose ``after`` is never reached is given after the last event.
+    """Run a recipe, correcting any command whose ``after`` the log never reaches.
 
-    That is known only once the cluster is idle and the clock has moved on, so such a recipe is
-    run again from the start with the corrected ``after``.
+    Such a command should run right after the last event. But the run finds out that no more events
+    will come only by waiting, and by then the clock has moved on. The recipe is therefore run again
+    from the start, with ``after`` set to the number of events that the log did reach.
     """
     for count in range(1, _MOST_PLAYS + 1):
         play = Play(recipe)
@@ -108,11 +109,13 @@ def commanded(play: Play, merged: Sequence[Line]) -> dict[str, list[int]]:
         merged: the merged log, in the order that the web UI shows.
 
     Returns:
-        ``given``: for each command, the number of events when it was given.
-        ``stood``: for each command, the number of events before the first it may have changed.
+        ``given``: for each command, the number of events in the log when the command was issued.
+        ``stood``: for each command, the number of events at the start of the merged log that the
+        command cannot have changed.
     """
     places = {line_id(line): place for place, line in enumerate(merged)}
-    # For each suffix of the events as logged, find its lowest position in the merged log.
+    # Merging reorders events. `firsts[n]` is the earliest position in the merged log of any event
+    # that was logged after the first n events.
     first = len(merged) - play.closing
     firsts = [first]
     for line in reversed(play.lines):
@@ -123,7 +126,7 @@ def commanded(play: Play, merged: Sequence[Line]) -> dict[str, list[int]]:
 
 
 def _faults(play: Play) -> list[Mapping[str, str]]:
-    """List the network faults that are active at the end. ``heal`` takes the ``name``."""
+    """List the network faults still active after the run, under the names that ``heal`` takes."""
     faults = play.stage.faults
     cuts = [
         {"name": name, "verb": cut.fault, "text": _shape(cut)} for name, cut in faults.cuts.items()

@@ -43,7 +43,7 @@ def take_over(world: World, network: RememberingNetwork, faults: Faults) -> None
     """Switch to manual delivery of every message and timer.
 
     Any message that was ever sent can then be delivered, whether it is in flight, was lost, or
-    has already arrived. Cuts and filter rules are healed, because they no longer have any effect.
+    has already arrived. Cuts and filter rules are healed, because manual delivery bypasses them.
 
     Raises:
         NotPossible: the run already uses manual delivery.
@@ -72,7 +72,8 @@ def take_over(world: World, network: RememberingNetwork, faults: Faults) -> None
 
 def _put_back(node: Node) -> None:
     """Remove the unprocessed messages and timeouts from a node's inbox."""
-    # Messages can be delivered again and timers are set again. Client requests stay queued.
+    # Nothing is lost: the user can deliver a removed message again, and a removed timeout becomes
+    # a pending timer again. Client requests stay in the inbox.
     kept: deque[tuple[Given, str | None]] = deque()
     for given, cause in node._inbox:
         match given.input:

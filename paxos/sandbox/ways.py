@@ -1,8 +1,8 @@
 """Conversion of a model checker counterexample to a recipe, which is verified by running it.
 
 A run with automatic delivery switches to manual delivery at the event that the search started
-from, so the log up to there is unchanged. A log without a recipe is replayed from its start with
-manual delivery, and so becomes a recipe.
+from, so the log up to that event is unchanged. If the original run has no recipe (for example, the
+user opened a log file), the new recipe first repeats that run from its start with manual delivery.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
@@ -60,8 +60,8 @@ class Way:
     """A counterexample that was run as a recipe.
 
     Attributes:
-        after: the number of events that it shares with the original run.
-        breaks: whether every step ran and the predicted violation occurred after those events.
+        after: the number of initial events that this run shares with the original run.
+        breaks: whether every step ran and the predicted violation came after the shared events.
         refused: why a step was not possible, or ``None``.
     """
 
@@ -138,7 +138,7 @@ def _extended_recipe(
 
 
 def _commands(steps: Sequence[Mapping[str, Any]], instance: str | None) -> Iterator[dict[str, Any]]:
-    """Convert steps to commands, each given after the previous one has had all its effects."""
+    """Convert steps to commands. Each command waits until the previous one has had all effects."""
     for step in steps:
         verb, content = next(iter(step.items()))
         if verb in recipes.WAITS:
@@ -151,12 +151,12 @@ def _commands(steps: Sequence[Mapping[str, Any]], instance: str | None) -> Itera
 def _run_counterexample(
     asked: dict[str, Any], first: int, after: int, rule: str, instance: int, stories: Stories
 ) -> Way:
-    """Run a counterexample, and set each command's ``after`` to where it was actually given.
+    """Run a counterexample, and set each command's ``after`` to the event count at which it ran.
 
     Args:
         first: the index of the counterexample's first command.
-        after: the number of events that it shares with the original run.
-        instance: the number of the instance in which it should violate ``rule``.
+        after: the number of initial events that the counterexample shares with the original run.
+        instance: the number of the instance in which ``rule`` should be violated.
     """
     play = played(read_recipe(asked, stories))
     commands = [
@@ -165,7 +165,7 @@ def _run_counterexample(
     ]
     recipe = {**asked, "commands": [*commands, *asked["commands"][len(commands) :]]}
     verdict = check_lines(play.lines, table_of(play), trusted=True)
-    # Ignore the original run's commands: they were refused in that run too.
+    # If a command of the original run is refused, ignore that: it was refused in that run too.
     refused = next((one.sentence for one in play.refused if one.command >= first), None)
     # Violations in the shared prefix were not caused by the counterexample.
     behind = {line_id(line) for line in play.lines[after:]}

@@ -18,7 +18,7 @@ from paxos.whatif import whatif as explore_from
 from paxos.whatif.bounds import ALREADY, WRONG
 
 _BOUNDS: Final = {**MOST, "limit": 500_000}
-"""The largest bounds that a request may use. In the browser, states are limited too."""
+"""The largest bounds that a request may use. The sandbox also caps ``limit``, the state count."""
 SETTLES: Final = "the step in progress finishes"
 
 
@@ -100,8 +100,8 @@ def _branch(
     way, why = as_branch(found, begun, count, stories)
     if way is not None or found["not_playable"] is not None:
         return _branch_fields(way, why)
-    # Manual delivery can start only between two steps of a node, and the event may be inside
-    # one. In that case, search again from the end of that step.
+    # The counterexample did not reproduce. The starting event may be in the middle of a node's
+    # step, and manual delivery can start only after that step. Search again from the step's end.
     there = played(read_recipe(begun, stories))
     later = _explored(there.lines, table_of(there), "end", bounds)
     if later["verdict"] != WRONG:

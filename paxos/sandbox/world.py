@@ -1,15 +1,18 @@
 """The simulated cluster behind the sandbox, in which a user can take over a running scenario.
 
 The user picks an event, say the 50th, in the log of an earlier run. The sandbox runs the scenario
-again until the new log has 50 events, interrupts it, and continues with the user's commands.
-Those commands can also act on messages in flight.
+again until the new log has 50 events. It then interrupts the scenario and runs the user's commands
+instead. The user's commands can also act on messages in flight.
 
-The log is sorted by timestamp, and within one timestamp the orchestrator's events come first. So
-the 50th event in the log is not always the 50th to happen. To be sure that the picked event has
-happened, the sandbox normally finishes all events of the current timestamp before it interrupts.
+Events with the same timestamp need care. The log that the user sees is sorted by timestamp, and
+within one timestamp it lists the events of the orchestrator (which injects the faults) before the
+events of the nodes. The 50th event in that log is therefore not always the 50th to happen. To be
+sure that the picked event has happened, the sandbox lets all events of the current timestamp happen
+before it interrupts the scenario. :attr:`SandboxWorld.is_cut_between` describes the exception.
 
-Two kinds of step occur here. A *scenario step* is an entry of the scenario, such as ``kill``.
-A *simulator step* delivers one message or fires one timer.
+This module has two kinds of step. A *scenario step* is an entry of the scenario, such as ``kill``.
+A *simulator step* runs one scheduled action, such as delivering a message or firing a timer.
+In this module's names, *cut* means an interruption of the scenario, not a network cut.
 """
 
 import heapq
@@ -40,7 +43,7 @@ The limit stops a run that keeps taking steps without logging anything.
 _SETTLE_S: Final = 15.0
 
 BY_HAND: Final = "by hand"
-"""The name that is logged as the fault's name when the user drops or delays one message."""
+"""The fault name in the log when the user drops, delays or duplicates a single message."""
 
 
 class ScenarioCut(Exception):
@@ -55,9 +58,10 @@ class SandboxWorld(World):
     """A simulated cluster that limits the size of its log and can interrupt its scenario.
 
     Attributes:
-        first: the number of start-up events, which do not count as events of the run.
+        first: the index in ``lines`` of the run's first event. The earlier events were logged
+            while the nodes started, and are not part of the run.
         cut_at: the scenario is interrupted once the run has logged this many events.
-        remembering: the same object as ``network``, declared with its more specific type.
+        remembering: the same object as ``network``, but typed as a ``RememberingNetwork``.
         wait_count: the number of simulator steps taken while the scenario was waiting for
             something, such as a reply. Steps taken to inject a fault are not counted.
         end_count: the number of process exits.
@@ -84,7 +88,7 @@ class SandboxWorld(World):
         self._owed_ns: int | None = None
         self._left = recipe.most_lines * _STEPS_PER_EVENT
         self._most_lines = recipe.most_lines
-        # As in every world, the run starts once all nodes and links are ready.
+        # Let the nodes start and connect. As on a real cluster, the run begins only after that.
         self.run()
         self.first = len(self.lines)
 
@@ -126,9 +130,10 @@ class SandboxWorld(World):
         """
         if not self.is_cut:
             return False
-        # Suppose that the user picked a node's event with the same timestamp as `kill n1 n2`. The
-        # log lists both kills before that event, so the user expects both nodes to be down. The
-        # step is therefore not interrupted if any node has logged an event at this timestamp.
+        # Suppose that a node logged an event at the same timestamp as `kill n1 n2`, and the user
+        # picked that event. The sorted log lists both kills before the picked event, so the user
+        # expects both nodes to be down. To meet that expectation, finish the scenario step if any
+        # node has logged an event at the current timestamp.
         now = takewhile(lambda line: line["at_ns"] == self.now_ns, reversed(self.lines))
         return all(line["node"] == "orchestrator" for line in now)
 
@@ -138,7 +143,8 @@ class SandboxWorld(World):
         Raises:
             ScenarioCut: the scenario was interrupted.
         """
-        # Save the target time. If the loop is interrupted, the next tick() advances to it.
+        # Save the target time. If the scenario is interrupted in the loop below, the next tick()
+        # completes this microsecond instead of adding another.
         until_ns = self._owed_ns = self.now_ns + _TICK_NS
         waited = self.wait_count
         while self.advance(until_ns):
@@ -147,14 +153,14 @@ class SandboxWorld(World):
         self.wait_count = waited
 
     def tick(self) -> None:
-        """Advance the clock by one microsecond as part of a user's command, without interruption."""
+        """Advance one microsecond for a user's command. This never raises ``ScenarioCut``."""
         until_ns = self.now_ns + _TICK_NS if self._owed_ns is None else self._owed_ns
         self._owed_ns = None
         while self.uncut(self.advance, until_ns):
             pass
 
     def uncut(self, action: Callable[..., Any], *args: object) -> Any:
-        """Call a function with interruption disabled."""
+        """Call a function, and do not interrupt the scenario while that function runs."""
         self._uncut += 1
         try:
             return action(*args)
@@ -194,7 +200,7 @@ class SandboxWorld(World):
                 self.push(self.now_ns, first[2], first[3])
 
     def _note(self, event: str, node: Node, given: Given, name: str, **more: Any) -> None:
-        """Log what happened to a message, as an event of its recipient."""
+        """Log what the user did to a message. The event goes into the recipient's log."""
         if not node.up:
             raise NotPossible(f"{node.name} is down, so message {name} will be lost anyway")
         passage = Passage(given.source, node.node_id, given.kind, given.instance, name)
@@ -213,7 +219,7 @@ def _carries(entry: Entry, name: str) -> bool:
 class CutWorld(VirtualWorld):
     """A ``VirtualWorld`` whose scenario can be interrupted.
 
-    That can happen while the scenario waits, or part-way through a scenario step (in
+    The interruption can come while the scenario waits, or part-way through a scenario step (in
     ``kill n1 n2``, after n1 and before n2). An operation on a single node always finishes.
 
     Attributes:
@@ -245,8 +251,8 @@ class CutWorld(VirtualWorld):
     def settle(self, node: str, limit_s: float) -> None:
         """Wait, without interruption, until a node has finished handling a delivered message.
 
-        The timeout is at least ``_SETTLE_S``, because ``limit_s`` may be zero, which would end the
-        wait before the node had handled the message.
+        A user's ``deliver`` command has a ``limit_s`` of zero, which would end this wait before
+        the node had handled the message. The timeout is therefore raised to at least ``_SETTLE_S``.
         """
         self._sandbox.uncut(super().settle, node, max(limit_s, _SETTLE_S))
 
