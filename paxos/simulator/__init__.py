@@ -11,7 +11,7 @@ bytes on every Python version.
     print(world.transcript())
 
 A node can be killed during a sync. Its write then survives, because the page cache outlives the
-process, but its reply is never sent. A power loss also discards the write.
+process, but its reply is never sent. If the node loses power instead, the write is lost as well.
 
 - ``world``: the clock and the commands.
 - ``node``, ``disk``: a process and its storage.

@@ -1,7 +1,8 @@
 """Checks of the arguments of :class:`paxos.simulator.World`'s commands.
 
-A command runs later than it is called, so a mistake must be reported at the call. Calls that
-earlier releases accepted, and that merely have no effect, get a warning instead of an error.
+Calling a command only schedules it. Its arguments are checked at the call, so that an error points
+at the caller's line. Calls that earlier releases accepted, and that merely have no effect, get a
+warning instead of an error.
 """
 
 import warnings
@@ -29,7 +30,7 @@ def no_such_node(node: object, members: Sequence[NodeId]) -> str:
 
 
 def check_some_nodes(command: str, at_ms: int, nodes: Sequence[NodeId]) -> None:
-    """Warn if a command names no node, as in ``kill(2)``, where 2 is taken for the time."""
+    """Warn if a command names no node, as in ``kill(2)``, where 2 is read as the time."""
     check_time(at_ms)
     if not nodes:
         _warn(

@@ -1,4 +1,4 @@
-"""Adapters for the simulator's calls of release 0.1.0. See docs/reference/compatibility.md."""
+"""Adapters that keep the simulator's 0.1.0 API working. See docs/reference/compatibility.md."""
 
 from collections.abc import Mapping
 from dataclasses import fields
@@ -32,7 +32,7 @@ class Armed(failpoints.Armed, metaclass=Adapter):
         return self.failpoint.point
 
     def fits(self, point: str, instance: int, kind: str) -> bool:
-        """Return whether the failpoint fires here. ``point`` is a name or a ``Failpoint``."""
+        """Return whether the failpoint fires at ``point``, which is a name or a ``Failpoint``."""
         failpoint = point if isinstance(point, Failpoint) else Failpoint[point.upper()]
         return super().fits(failpoint, instance, kind)
 

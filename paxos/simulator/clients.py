@@ -1,4 +1,4 @@
-"""The 0.1.0 names and signatures of :mod:`paxos.lab.operations`."""
+"""Wrappers that keep the 0.1.0 names and signatures of :mod:`paxos.lab.operations` working."""
 
 from paxos.lab import operations
 from paxos.lab._legacy import Adapter, NumberedOperations

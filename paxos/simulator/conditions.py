@@ -34,7 +34,7 @@ CALM: Final = Conditions()
 
 
 def shown(settings: Settings) -> dict[str, Any]:
-    """Return ``settings.shown()``. This function was released under this name."""
+    """Return ``settings.shown()``. This function is kept for compatibility."""
     return settings.shown()
 
 

@@ -52,7 +52,7 @@ def _formatted(
 
 
 _ENCODED: Final[dict[tuple[int, Entry, int | None], bytes]] = {}
-"""Encoded records, keyed by all that determines their bytes: number, entry and ``synced``."""
+"""Encoded records, keyed by the three inputs of the encoding: number, entry and ``synced``."""
 _ENCODED_LIMIT_COUNT: Final = 20_000
 _ENCODED_LINE_LIMIT_BYTES: Final = 512
 
@@ -92,8 +92,8 @@ class SimulatedDisk:
         keeping: the functions that format and open storage, possibly from a broken variant.
         members: the cluster members for which the disk is formatted.
         chance: the random source that decides how much of a torn write survives.
-        protocol: ``"single"`` or ``"multi"``. A ``keeping`` with its own ``format`` or ``open``
-            must pass the protocol on itself.
+        protocol: ``"single"`` or ``"multi"``. It is passed only to the standard ``format`` and
+            ``open``. A replacement for either function must set the protocol itself.
 
     Attributes:
         tears: whether the next power loss keeps a prefix of the unsynced data.
@@ -148,7 +148,7 @@ class SimulatedDisk:
         return storage, recovered
 
     def _open_first(self) -> tuple[Storage, Recovered]:
-        """Perform the first start from the cache shared by all simulations in this process."""
+        """Open the storage for the first time, using a cache that all simulations share."""
         contents, opened, recovered = _first_open(self._node_id, self._members)
         self._files = VirtualFiles(dict(contents), self._name)
         return _CachingStorage(self._files, opened), recovered

@@ -1,4 +1,4 @@
-"""Released aliases for names in :mod:`paxos.faults.failpoints`."""
+"""Aliases for names in :mod:`paxos.faults.failpoints`, kept for compatibility."""
 
 from paxos.events.failpoints import SIMULATED_WORDS
 from paxos.simulator import _legacy

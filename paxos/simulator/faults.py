@@ -1,4 +1,4 @@
-"""The released names and signatures of :mod:`paxos.lab.faults`."""
+"""Wrappers that keep the old names and signatures of :mod:`paxos.lab.faults` working."""
 
 from collections.abc import Mapping, Sequence
 from functools import partial

@@ -41,7 +41,7 @@ rest of the limit is for the final proposals.
 """
 
 LIVENESS_LINES: Final = 8_000
-"""The event limit for the same phase, so that endlessly duelling proposers fail quickly."""
+"""The event limit after healing, so that endlessly duelling proposers fail quickly."""
 
 LIVENESS: Final = "liveness"
 """The name of the failure in which a run is safe but does not decide."""
@@ -86,7 +86,7 @@ class Outcome:
     Attributes:
         rule: the first violated rule, :data:`LIVENESS`, or ``None``.
         seen: the goals in :data:`SOMETIMES` that the run reached.
-        steps: the commands that ran, with a wait for the event that preceded each.
+        steps: the commands that ran. Before each is a step that waits for the preceding event.
         settled_s: the time to decide after healing. ``None`` if the run never decided or too
             few nodes were left to do so.
     """
@@ -174,7 +174,11 @@ def find(
 
 
 class _Garbage:
-    """The count of runs for garbage collection, kept per process because a batch has few seeds."""
+    """A counter of runs that triggers garbage collections.
+
+    There is one counter per process, because a single batch has too few seeds to trigger a full
+    collection.
+    """
 
     def __init__(self) -> None:
         self._run_count = self._cleared_count = 0
@@ -196,8 +200,9 @@ _GARBAGE: Final = _Garbage()
 def rare_collections() -> Iterator[Callable[[], None]]:
     """Collect garbage only once per several runs, because collecting can take half the time.
 
-    A simulation's objects all die together. Only young generations are scanned until the
-    transition cache is cleared, because the cached transitions are long-lived.
+    A simulation's objects all become garbage together, when its run ends. The old generation
+    consists mostly of cached transitions, which stay alive until their cache is cleared. Until
+    then, a full collection would free little, so nearly all collections scan only young objects.
 
     Yields:
         A function to call after each run.
@@ -297,7 +302,7 @@ class _Run(Player):
                 self._do(do.Command("resume", (node.name,)))
         for node in self.world.nodes.values():
             if node.dying:
-                # Its failpoint awaits one last message, which now arrives or is lost.
+                # A failpoint ends this node once its last message arrives or is lost.
                 self._do(do.Exits(node.name))
             if node.up and (node.armed or node.disk.sync_fails):
                 self._do(do.Command("kill", (node.name,)))
@@ -333,7 +338,7 @@ class _Run(Player):
             if all(_knows(node, numbers) for node in up):
                 settled_s = (world.now_ns - began_ns) / SECOND
                 break
-        # Replay a livelock only for as long as it was observed.
+        # If the run never decided, the saved scenario waits only as long as this run did.
         limit_s = LIVENESS_S if settled_s is not None else (world.now_ns - began_ns) // SECOND + 1
         members = tuple(node.name for node in up)
         self.steps += [Step(do.Learned(members, name), limit_s=limit_s) for name in names]
@@ -354,7 +359,7 @@ class _Run(Player):
         )
 
     def _last_asked(self, up: Sequence[Node]) -> list[Node]:
-        """Return the nodes for the final proposals: two, or the one that always progresses."""
+        """Return the nodes for the final proposals: any two, or the highest under ``ranges``."""
         if self._in_ranges:
             return [self.world.nodes[self.plan.node_count]]
         chance = Chance(~self.plan.seed)

@@ -1,7 +1,8 @@
 """A simulated node's message filter, which applies the decisions of ``paxos/faults/gate.py``.
 
 A request is filtered at its sender before it travels, and a reply at its receiver on arrival.
-The filtering node logs the decision, and its held messages are lost when it exits.
+The node that filters a message logs the decision. If that node exits, the messages that its filter
+holds are lost.
 """
 
 from collections.abc import Callable, Sequence

@@ -54,8 +54,8 @@ class Network:
         cuts: the blocked directions, by the name of the cut. Cuts may overlap.
         rules: the message filter rules, by the name of the scenario's rule.
         sent: with manual delivery, every message ever sent.
-        awaited: by message ID, the receiver and a callback for when the message has been
-            handled or lost.
+        awaited: maps a message ID to the message's receiver and a callback. The callback runs
+            when the message has been handled or lost.
         last_lost: the ID of the most recently lost message.
     """
 
@@ -171,7 +171,7 @@ class Network:
         return tuple(peer for peer in peers if self.linked(node, peer))
 
     def voters(self, node: NodeId) -> tuple[NodeId, ...]:
-        """Return the reachable voters. Manual delivery cannot forward requests, so it has none."""
+        """Return the reachable voters; none with manual delivery, which cannot forward requests."""
         world = self._world
         peers = () if world.manual else self.reachable(node)
         return tuple(peer for peer in peers if world.nodes[peer].votes)

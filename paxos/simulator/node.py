@@ -154,7 +154,7 @@ class Node:
     # --- effects --------------------------------------------------------------
 
     def _carry_out(self, step: steps.CachedStep, at: int, cause: str | None) -> None:
-        """Carry out the effects from index ``at``. Effects after a sync wait until it is done."""
+        """Carry out the effects from index ``at``. At a sync, pause until the sync is done."""
         for act in step.acts[at:] if at else step.acts:
             if type(act) is steps.SendAct or type(act) is steps.PassAct:
                 self._stamp(act.line)
@@ -454,5 +454,8 @@ class Node:
 
 @cache
 def _about(event: str, name: str, peer: protocol.NodeId) -> Line:
-    """Return a cached event template that only names a peer. Each start logs six per peer."""
+    """Return an event template whose only field names a peer.
+
+    Templates are cached, because every start of a node logs six such events per peer.
+    """
     return steps.BLANK | {"event": event, name: protocol.node_name(peer)}

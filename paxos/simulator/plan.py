@@ -5,8 +5,10 @@ every message and releases them in random order, which reaches interleavings tha
 alone would rarely produce. *Rivals* runs several clients at once on a slow network that loses
 Accepts and duplicates messages, so that old replies meet new ballots.
 
-Each command runs a given number of events after the previous one. It can therefore land in the
-middle of any exchange, and it can be saved as a scenario that waits for that event. The ranges:
+Commands are timed by counting events: a command runs once a random number of events have been
+logged since the previous command. A command can therefore land in the middle of any message
+exchange. A plan can also be saved as a scenario, in which each command waits for the event that
+preceded it. The random choices are:
 
 =====================  =========================================================
 nodes                  as requested, or 3, 4 or 5
@@ -83,8 +85,8 @@ class Plan:
         instances: the instance names.
         settings: the protocol settings, by name.
         commands: the commands in order. All faults are healed after the last one.
-        fresh: whether new clients propose after healing. If not, only instances in which a
-            proposer still pursues an earlier value must decide.
+        fresh: whether new clients propose after healing. If not, an instance must decide only if
+            a proposer has sent a client's value in an Accept and is still trying.
     """
 
     seed: int
@@ -118,7 +120,7 @@ def make_plan(
         node_counts: the cluster sizes to choose from.
         settings: fixed settings, which the plan does not override.
     """
-    # Use a separate stream, because the simulation uses the seed itself.
+    # Use a separate random stream (`~seed`), because the simulation draws from `seed`.
     chance = Chance(~seed)
     node_count = chance.among(node_counts)
     instances = INSTANCES[: chance.among((1, 1, 1, 2))]
@@ -159,7 +161,7 @@ def with_recoveries(plan: Plan) -> Plan:
     Together with the plan's own disk faults this may leave too few voters. The recovery is then
     skipped.
     """
-    # Use a third stream, so that existing seeds keep their plans and simulations.
+    # Use a third random stream, so that each seed's basic plan and simulation stay the same.
     chance = Chance(plan.seed ^ _RECOVERIES)
     maker = _PlanGenerator(chance, plan.node_count, plan.instances)
     commands = list(plan.commands)
@@ -453,7 +455,7 @@ class _PlanGenerator:
         if fault in {"tear", "fail_sync"}:
             # Only a power loss discards data that never reached the disk.
             return [do.DiskFault(node, fault), do.Command("power_loss", (node,)), start]
-        # Damage no more disks than the cluster tolerates, so that it must still choose a value.
+        # Damage only a minority of the disks, so that the cluster must still choose a value.
         if node not in self.hurt:
             if len(self.hurt) >= tolerated(self.node_count):
                 return []

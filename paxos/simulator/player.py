@@ -28,7 +28,7 @@ class SimulatedRun:
         starts: for each node, the incarnation and sequence number of its first event.
         settings: each node's settings at the start of the run.
         lines: the run's events, in the order in which they were logged.
-        rows: the client requests of each measured row.
+        rows: the client requests of each ``measure`` step, keyed by its row in the results table.
         failure: why the run stopped early; ``None`` if every step completed.
         record: the backend-independent record from which the run directory is written.
     """
@@ -65,7 +65,7 @@ def play(
     """Run a scenario in the simulator.
 
     Args:
-        parts: the implementation to run. It must be the scenario's variant, if it has one.
+        parts: the implementation to run. If the scenario names a variant, pass that variant.
     """
     assert parts.name == scenario.variant, f"{scenario.name} is for {scenario.variant}"
     instances = script.number_instances(scenario, 1)

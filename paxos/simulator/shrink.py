@@ -28,7 +28,8 @@ class Shrunk:
     """The smallest failing plan that was found.
 
     Attributes:
-        complete: whether removing any single element would make the failure disappear.
+        complete: whether shrinking finished within the run limit. If so, removing any one more
+            command would make the failure disappear.
     """
 
     outcome: Outcome
@@ -76,8 +77,9 @@ def replayed(outcome: Outcome, parts: Parts) -> SimulatedRun:
 def reproduces(outcome: Outcome, parts: Parts) -> bool:
     """Return whether the scenario saved from a run fails in the same way.
 
-    It nearly always does. The exception is a command that came while the cluster was idle but a
-    paused node still had work to do: the saved scenario gives that command earlier.
+    The scenario nearly always does. The exception is a run in which a command came while the
+    cluster was idle but a paused node still had work to do. The saved scenario runs such a command
+    earlier than the original run did.
     """
     played = replayed(outcome, parts)
     if outcome.rule == LIVENESS:

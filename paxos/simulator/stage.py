@@ -1,4 +1,4 @@
-"""The released names and signatures of :mod:`paxos.lab.stage`."""
+"""Wrappers that keep the old names and signatures of :mod:`paxos.lab.stage` working."""
 
 from collections.abc import Mapping
 

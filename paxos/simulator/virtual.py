@@ -1,6 +1,7 @@
 """The simulator's implementation of :class:`paxos.lab.world.World`.
 
-Stored seeds and shared links count events, so the order of actions and clock ticks must not change.
+Fuzz plans and shared sandbox links time their commands by counting events. Changing the order of
+actions or clock ticks in this module would make stored seeds and links produce different runs.
 """
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -29,7 +30,10 @@ _GRACE_MS: Final = 1_000
 
 
 class VirtualWorld(lab.World):
-    """A simulated cluster from the current moment on. It implements all optional parts itself.
+    """One run on a simulated cluster. The run begins when this object is created.
+
+    The object also implements the optional interfaces of a world: ``links``, ``control``,
+    ``disks`` and ``hand`` (manual delivery).
 
     Attributes:
         starts: for each node, the incarnation and sequence number of its first event.
@@ -52,7 +56,10 @@ class VirtualWorld(lab.World):
         self._waiting: dict[tuple[str, int], tuple[str, Callable[[ClientAnswer], None]]] = {}
 
     def begin(self, settings: Sequence[tuple[str, Any]]) -> None:
-        """Log one event per node, so that even a node killed at once has a log. Apply settings."""
+        """Log one event per node, and then apply the settings.
+
+        The event ensures that every node has a log, even a node that the first step kills.
+        """
         for node in self._world.running():
             node.write({"event": "gate_changed", "rules": []})
         if settings:

@@ -183,7 +183,7 @@ class World:
         return True
 
     def tick(self) -> None:
-        """Advance by one microsecond, so that the runner's next event follows what it observed."""
+        """Advance one microsecond, so that the next event sorts after all events logged so far."""
         until_ns = self.now_ns + 1_000
         while self.advance(until_ns):
             pass
@@ -195,7 +195,8 @@ class World:
     def run_until(self, seen: Callable[[Line], bool], until_ms: int = 60_000) -> Line:
         """Advance the clock until an event satisfies ``seen``, and return that event.
 
-        Later commands whose time has already passed run immediately.
+        If you then schedule a command for a time that has already passed, the command runs as soon
+        as the simulation continues.
 
         Raises:
             TimeoutError: no such event was logged in time.
@@ -263,8 +264,8 @@ class World:
     def verdict(self) -> Verdict:
         """Check the run so far, including the disks of nodes that are down.
 
-        This leaves the log unchanged, so calling it does not affect the run. A user's own role
-        classes get the same rules as in ``paxos-lab try``.
+        This leaves the log unchanged, so calling it does not affect the run. If the nodes run a
+        user's own role classes, the run is checked against the same rules as in ``paxos-lab try``.
         """
         if not self.keeps_log:
             raise ValueError("there is no log to check: create the World with keeps_log=True")
@@ -279,7 +280,7 @@ class World:
             self._seq = seq
 
     def _marked_lines(self) -> list[Line]:
-        """Return the log, marked as a run of a user's classes if a role is defined elsewhere."""
+        """Return the log, marked as a run of user classes if a role class is not from ``paxos``."""
         classes = self.roles.acceptor, self.roles.proposer, self.roles.learner
         if self.variant or all(one.__module__.startswith("paxos.") for one in classes):
             return self.lines
@@ -501,7 +502,7 @@ class World:
         )
 
     def tell(self, fields: Line) -> str:
-        """Log a runner event and return its ID."""
+        """Log an event of the orchestrator (not of a node), and return its ID."""
         self._seq += 1
         if self.keeps_log:
             self.lines.append(

@@ -38,7 +38,7 @@ class Clients:
         self._call_count = 0
 
     def send(self, request: Request, node: NodeId) -> Operation:
-        """Start a request at a node, or repeat an earlier one there."""
+        """Send a request to a node, or resend an unanswered write if ``may_repeat`` is set."""
         unanswered = [one for one in self._writes.values() if one.result is None]
         if request.may_repeat and unanswered:
             self._call(unanswered[0], node)
@@ -104,7 +104,7 @@ class Clients:
             self._writes.pop(operation.command.session, None)
 
     def _remember(self, command: Command, result: Result) -> None:
-        """Note what a reply says about a key, so that some later comparisons succeed."""
+        """Remember what a reply says about a key, so that a later ``cas`` can succeed."""
         before = result.entry
         if command.value is not None and result.status == "ok":
             created, version = (before.created, before.version) if before else (result.revision, 0)

@@ -1,7 +1,8 @@
 """The Multi-Paxos fuzzer: for each seed, run a random plan, heal all faults, and check the log.
 
-Safety is decided by the log checker alone, also for broken variants. The correct protocol must
-also keep its invariants, answer at every node after healing, and then become idle.
+Only the log checker decides whether a run is safe, for the correct protocol and for broken variants
+alike. The correct protocol has three more requirements: its invariants must hold, every node must
+answer a client after the faults are healed, and the cluster must then become idle.
 """
 
 from collections import Counter
@@ -56,7 +57,7 @@ class MultiOutcome:
 
     Attributes:
         rule: the first violated rule, ``invariant``, ``liveness``, or ``None``.
-        problem: what went wrong besides the checker's rules, or an empty string.
+        problem: a description of the invariant or liveness failure, or an empty string.
         counts: how often each thing in :data:`COUNTED` happened.
         steps: one sentence for each command that ran.
         settled_s: the time from healing until every running node had answered, if all did.
@@ -179,7 +180,8 @@ def shrink(
         return best is outcome
 
     with rare_collections() as run_done:
-        # Any removal changes the timing of all that follows, so first cut off the end.
+        # Removing a command changes the timing of all later commands, which may hide the failure.
+        # Commands at the end of the plan have no such effect, so remove those first.
         size = len(best.plan.commands) // 2
         while size:
             if size > len(best.plan.commands) or not still_fails(best.plan.commands[:-size]):

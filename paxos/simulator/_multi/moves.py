@@ -12,7 +12,7 @@ from paxos.scenario import model as do
 
 
 class Role(StrEnum):
-    """A set of running nodes. If it is empty, any node is selected."""
+    """A role by which a command selects a running node. If no node has the role, any is used."""
 
     ANY = "any node"
     LEADER = "the leader"
@@ -28,7 +28,7 @@ class Role(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Target:
-    """One node of a role. ``pick`` selects it if there are several."""
+    """One node with a role. If several nodes have the role, ``pick`` selects one of them."""
 
     role: Role
     pick: int = 0
@@ -39,12 +39,12 @@ class Request:
     """A client's command.
 
     Attributes:
-        value: the value to write. No two requests of a plan have the same.
+        value: the value to write. Each request of a plan writes a different value.
         compare: the field that ``cas`` compares with what a client last saw.
         retry_count: how often a client with a session tries another node if it gets no result.
         is_external: the client logs no events, like ``etcdctl``. Only the nodes log its calls.
-        may_repeat: if a write with a session is still unanswered, send that again instead, as an
-            impatient client would.
+        may_repeat: if a write with a session is still unanswered, resend that write instead of
+            this request, as an impatient client would.
     """
 
     at: Target
@@ -61,14 +61,14 @@ class Request:
 
 @dataclass(frozen=True, slots=True)
 class EarlyTimeout:
-    """The early expiry of a node's election timer, if it is running."""
+    """The early expiry of a node's election timer. It has no effect if the timer is not set."""
 
     at: Target
 
 
 @dataclass(frozen=True, slots=True)
 class Crash:
-    """A ``kill``, ``stop`` or ``power_loss`` of a node, and with ``restarts`` its next start."""
+    """A ``kill``, ``stop`` or ``power_loss`` of a node. With ``restarts``, a start follows."""
 
     verb: str
     at: Target
@@ -84,7 +84,8 @@ class StartAll:
 class Stall:
     """A rule that keeps messages in the network until a :class:`Deliver`.
 
-    Unlike the messages that a node's filter holds, these survive restarts at both ends.
+    Unlike a message that a node's filter holds, a stalled message survives a restart of its sender
+    or its receiver.
 
     Attributes:
         kinds, source, to: the messages to match. Empty or ``None`` matches all.
@@ -106,7 +107,10 @@ class Stall:
 
 @dataclass(frozen=True, slots=True)
 class Deliver:
-    """The delivery of one stalled message, which ``pick`` selects, or the end of the stall."""
+    """The delivery of stalled messages.
+
+    ``pick`` selects one message. If it is ``None``, all messages are delivered and the stall ends.
+    """
 
     name: str
     pick: int | None = None

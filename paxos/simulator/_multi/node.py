@@ -40,9 +40,10 @@ class MultiSurroundings(Surroundings, Protocol):
 
 
 class Packet(Given):
-    """A message in the form that the network and its filter read, with the slot as the instance.
+    """A Multi-Paxos message, wrapped for the simulated network. ``instance`` holds its slot.
 
-    Multi-Paxos messages travel one way, so all of them pass the filter of their sender.
+    The network filters a request at its sender and a reply at its receiver. Multi-Paxos sends
+    every message, even a Promise, as a one-way request, so all are filtered at their sender.
     """
 
     __slots__ = ("received",)
@@ -71,8 +72,8 @@ class Call:
     """A client's call to one node.
 
     Attributes:
-        cause: the ID of its ``command_invoked`` event. An external client has none.
-        name: the command's name in the replicated log, once the node has taken it.
+        cause: the ID of the call's ``command_invoked`` event; ``None`` for an external client.
+        name: the command's name in the replicated log, once the node has admitted the call.
     """
 
     request: Command
@@ -93,7 +94,8 @@ class _Step:
     """An input whose effects are being carried out.
 
     Attributes:
-        kind, slot: what failpoints select it by. The slot is 0 if the input has none.
+        kind, slot: the input's kind and slot, which failpoints match against. ``slot`` is 0 if
+            the input has no slot.
         left: the effects that are not carried out yet.
     """
 
@@ -212,7 +214,7 @@ class MultiNode(Node):
     # --- effects ----------------------------------------------------------------------
 
     def _continue(self, step: _Step) -> None:
-        """Carry out a step's remaining effects. Those after a write wait until it is durable."""
+        """Carry out a step's remaining effects. After a write, pause until the write is durable."""
         while step.left:
             effect = step.left.popleft()
             event = recorder.effect_event(effect, step.cause)
@@ -290,7 +292,7 @@ class MultiNode(Node):
 
     def _start_timer(self, effect: effects.SetTimer) -> int:
         after_ms = self.world.chance.between(effect.least_ms, effect.most_ms)
-        # As on a real node, a restarted timer's earlier expiry no longer counts.
+        # As on a real node, restarting a timer discards any expiry of it that is still queued.
         for entry in list(self._inputs):
             if isinstance(entry[0], effects.TimerFired) and entry[0].timer is effect.timer:
                 self._inputs.remove(entry)
@@ -305,7 +307,7 @@ class MultiNode(Node):
             self.fire_timer(timer)
 
     def fire_timer(self, timer: effects.Timer) -> bool:
-        """Fire a timer now, and return whether it was running."""
+        """Fire a timer now if it is running, and return whether it was."""
         if self._timer_numbers.pop(timer, None) is None:
             return False
         self._queue(effects.TimerFired(timer, self.world.network.reachable(self.node_id)))

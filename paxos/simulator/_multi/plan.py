@@ -12,8 +12,8 @@ rivals      nodes start elections in quick succession. Random phases of each bal
             end in random order, between restarts and further requests.
 ==========  ================================================================================
 
-Throughout a plan, a few percent of the messages may be kept back and delivered one at a time,
-long after the election or the process that they belong to.
+Throughout a plan, a few percent of the messages may be held back and delivered one at a time,
+long after their election has ended or their sender has exited.
 
 Each seed enables only some features and has its own settings, because a mix of everything makes
 every particular combination rare (Groce et al., "Swarm Testing", ISSTA 2012).
@@ -61,7 +61,7 @@ _SETTINGS: Final = {
 
 def make_plan(seed: int, node_counts: Sequence[int] = NODE_COUNTS) -> MultiPlan:
     """Generate the plan for a seed, on a cluster of one of these sizes."""
-    # Use a separate stream, because the simulation uses the seed itself.
+    # Use a separate random stream (`~seed`), because the simulation draws from `seed`.
     chance = Chance(~seed)
     node_count = chance.among(node_counts)
     settings: dict[str, Any] = {name: chance.among(values) for name, values in _SETTINGS.items()}
@@ -133,7 +133,8 @@ class _Generator:
         chance = self._chance
         self._add(StartAll())
         if chance.percent(70):
-            # After a checkpoint, a restart takes a node back to the first contested slot.
+            # Force a checkpoint now. A node that restarts later resumes from this checkpoint,
+            # just before the first slot that the rivals compete for.
             self._add(_checkpoint_every(1))
             self._requests(1, 1, within_ms=5)
         self._add(_checkpoint_every(chance.among((1, 2, 5, 500, 500))), 100, 60)
@@ -154,8 +155,9 @@ class _Generator:
             self._wait(20, 10)
 
     def _challenge(self) -> None:
-        """Let a follower start an election, for a new write or for one that is overdue."""
-        # End the timer of earlier commands, so that the next timeout is that of this write.
+        """Make a follower start an election by sending it a write and firing its election timer."""
+        # Earlier commands may have started the election timer. Fire it first, so that the second
+        # timeout below belongs to this write.
         self._add(EarlyTimeout(self._target(Role.FOLLOWER)), 15, 6)
         request, repeats = self._request(_SAME, "put"), self._chance.percent(80)
         self._add(replace(request, has_session=True, may_repeat=repeats, timeout_ms=2_000))
@@ -165,7 +167,7 @@ class _Generator:
         """Stall a phase of the last candidate's ballot, and return the name of the stall."""
         chance = self._chance
         if chance.percent(70):
-            # A slow election, in which the candidate's own Prepare may be late too.
+            # Delay the Promises to the candidate, and sometimes also the Prepares sent to it.
             kinds = chance.among((("promise",), ("promise", "prepare"), ("promise", "prepare")))
             return self._stall(Stall(self._name("election"), kinds, to=_SAME))
         kind = chance.among(("prepare", "accept", "accept", "commit"))
@@ -173,7 +175,7 @@ class _Generator:
         return self._stall(Stall(self._name(f"{kind}s"), (kind,), _SAME, percent=percent))
 
     def _restart(self) -> list[str]:
-        """Restart a node, which forgets what it applied. Its catch-up may be stalled."""
+        """Restart a node, which must then catch up. Return the stalls that delay its catch-up."""
         chance = self._chance
         role = chance.among((*[Role.OLD_LEADER] * 3, Role.ANY))
         self._add(self._crash(role, restarts=True), 20, 5)
@@ -217,7 +219,7 @@ class _Generator:
             compare=chance.among(("value", *COMPARED)) if op == "cas" else None,
             has_session=has_session,
             retry_count=chance.between(0, 3) if has_session else 0,
-            # The step runner's events have no ranges.
+            # A `command_invoked` event cannot describe a range, so only external clients send one.
             is_external=op == "range" or chance.percent(self._external_percent),
             timeout_ms=chance.among((20, 200, 2_000, 2_000)),
         )
@@ -229,7 +231,7 @@ class _Generator:
         return self._chance.among(("kill", "kill", "power_loss", "power_loss", "stop"))
 
     def _for_multi(self, action: do.Action) -> do.Action:
-        """Let a single-decree fault select among the messages of Multi-Paxos."""
+        """Adapt a single-decree fault, so that it names a Multi-Paxos message kind."""
         if isinstance(action, do.GateRule) and action.kinds:
             return replace(action, kinds=(self._chance.among(_KINDS),))
         if isinstance(action, do.Failpoint) and action.point != "between_sends":

@@ -19,10 +19,13 @@ from paxos.simulator._multi.world import MultiWorld
 from paxos.simulator.parts import Parts
 
 LIVENESS_S: Final = 60
-"""The limit for every node to answer after all faults are healed, and then for becoming idle."""
+"""The time limit for every node to answer after all faults are healed.
+
+The cluster then has the same amount of time to become idle.
+"""
 
 LIVENESS_EVENT_COUNT: Final = 10_000
-"""The event limit for the same phases, so that a cluster which never rests fails quickly."""
+"""The event limit after healing, so that a cluster that never becomes idle fails quickly."""
 
 
 class PlanRun:
@@ -151,7 +154,7 @@ class PlanRun:
             if node.up and (node.armed or node.disk.sync_fails):
                 self._fault(do.Command("kill", (node.name,)))
             if node.dying:
-                # Its failpoint awaits one last message, which now arrives or is lost.
+                # A failpoint ends this node once its last message arrives or is lost.
                 self._fault(do.Exits(node.name))
             if not node.up:
                 self._fault(do.Command("start", (node.name,)))

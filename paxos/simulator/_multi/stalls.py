@@ -55,7 +55,11 @@ class Stalls:
         self._active[stall.name] = _ActiveStall(stall, source, to)
 
     def deliver(self, name: str, pick: int | None) -> bool:
-        """Deliver one message, or all and end the stall. Return whether there was any to do."""
+        """Deliver one stalled message. If ``pick`` is ``None``, deliver all and end the stall.
+
+        Returns:
+            Whether a message was delivered or the stall was ended.
+        """
         if name not in self._active:
             return False
         kept = self._active[name].kept

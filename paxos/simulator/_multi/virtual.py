@@ -21,7 +21,7 @@ _ALL_SLOTS: Final = {"first_instance": 1, "last_instance": 2**53 - 1}
 
 
 class MultiVirtualWorld(VirtualWorld):
-    """A simulated Multi-Paxos cluster from the current moment on."""
+    """One run on a simulated Multi-Paxos cluster. The run begins when this object is created."""
 
     _world: MultiWorld  # type: ignore[mutable-override]
 
@@ -34,7 +34,10 @@ class MultiVirtualWorld(VirtualWorld):
         return self
 
     def call(self, request: KvRequest, cause: str, answer: Callable[[KvReply], None]) -> None:
-        """Send the request logged as event ``cause``. ``answer`` is called once, by its timeout."""
+        """Send the request that was logged as event ``cause``.
+
+        ``answer`` is called once, at the latest when the request times out.
+        """
         command = Command(
             request.session,
             request.number,
@@ -90,7 +93,7 @@ class MultiVirtualWorld(VirtualWorld):
 
 
 def reply_of(result: Result | NoResult) -> KvReply:
-    """Return what a client learns from the end of its call."""
+    """Convert the outcome of a call to the reply that the client sees."""
     if isinstance(result, NoResult):
         return KvReply(result.outcome, reason=result.reason)
     match result.status:

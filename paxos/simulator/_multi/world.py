@@ -29,11 +29,11 @@ class MultiParts(Parts):
 
 
 Intercept = Callable[[MultiNode, Packet, str], bool]
-"""A function of a message's receiver, the message and its ID that may take it from the network."""
+"""A hook called with (receiver, message, message ID). Returning ``True`` withholds the message."""
 
 
 class _MultiNetwork(Network):
-    """The simulated network without the status exchange, because a replica asks by itself."""
+    """The simulated network without the status exchange: a replica itself asks what it missed."""
 
     _world: "MultiWorld"  # type: ignore[mutable-override]
 
@@ -56,7 +56,8 @@ class MultiWorld(World):
 
     Attributes:
         processes: the same nodes as ``nodes``, with their Multi-Paxos type.
-        intercept: if set, it sees each message on arrival, and returns whether it took it.
+        intercept: an optional hook that is called for each arriving message. If the hook returns
+            ``True``, the message is not delivered.
     """
 
     def __init__(
@@ -107,7 +108,7 @@ class MultiWorld(World):
             self.after(timeout_ms * _MS, process.cancel, call)
 
     def change_settings(self, changes: Mapping[str, Any]) -> None:
-        """Change the settings of every node, also for its later starts."""
+        """Change the settings of every node. The change survives restarts."""
         self.replica_settings = replace(self.replica_settings, **changes)
         for node in self.processes.values():
             if node.replica is not None:
