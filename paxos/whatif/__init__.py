@@ -3,7 +3,7 @@
 The log up to that event is turned into the state of every node. The model checker then reports
 whether a rule can still be violated and which values can still be chosen. The package connects
 log replay (:mod:`paxos.conformance`) and the search (:mod:`paxos.explorer`), which do not import
-each other. Like them it does no I/O: it takes events and returns JSON.
+each other. Like those two packages, this one does no I/O: it takes events and returns JSON.
 
 ``moment``  selection of the event and the instance;
 ``missing`` detection of earlier events that are missing from the log;
@@ -11,7 +11,7 @@ each other. Like them it does no I/O: it takes events and returns JSON.
 ``bounds``  the bounds of the search;
 ``correct`` the search for the correct protocol;
 ``whole``   the search for broken protocols and disk faults;
-``by_hand`` conversion of the run and a counterexample to one scenario;
+``by_hand`` export of the run, followed by a counterexample, as one scenario;
 ``answer``  the entry point and its JSON result.
 """
 

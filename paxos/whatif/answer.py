@@ -45,18 +45,20 @@ def whatif(
         lines: the events of all nodes and the orchestrator, in any order.
         at: an event ID, a position in the merged log (from 1), ``chosen`` or ``end``.
         run: the content of ``run.json``, if there is one.
-        instance: its number or name; needed only if it is ambiguous.
-        accused: the protocol that ran and continues; the correct one by default.
+        instance: the instance's number or name. It is needed only if the run has several
+            instances and the event belongs to none.
+        accused: the protocol that the nodes ran, which the search also uses. Defaults to the
+            correct protocol.
         ballots: the total number of further ballots.
         crashes: the total number of kills and power losses; by default 0, or 1 for a broken
             protocol whose bug needs a crash.
         disk_faults: the number of disk faults; by default 0, or 1 for a broken storage whose bug
             needs one.
         limit: the maximum number of states. The defaults take a few seconds:
-            :data:`LIMIT_OF_CHOICES` for the correct protocol, where each state represents many,
-            and :data:`LIMIT_OF_NODES` otherwise.
-        torn: the names of files that end in a partial line, which is not in ``lines``. The key is
-            the node that owns the file, or ``""``.
+            :data:`LIMIT_OF_CHOICES` for the correct protocol, whose search merges many cluster
+            states into one, and :data:`LIMIT_OF_NODES` otherwise.
+        torn: the log files that end in a partial line, which is not in ``lines``. Maps a node to
+            the name of its file. The key is ``""`` for a file that belongs to no single node.
 
     Returns:
         A JSON object with ``v``, ``at``, ``instance``, ``variant`` and these keys:
@@ -68,13 +70,16 @@ def whatif(
         - ``any_other``: whether a new client's value can be chosen. If so, ``can_choose`` includes
           every value proposed so far, because clients may retry.
         - ``states``, ``depth``; ``complete``: whether everything within ``bounds`` was searched.
-        - ``ballots_searched``: for the correct protocol, the most further ballots with which the
-          search completed, which is what ``safe within bounds`` refers to; null if none did.
+        - ``ballots_searched``: for the correct protocol, the search is repeated with 0, 1, 2, ...
+          further ballots. This is the largest number for which it completed, or null if it never
+          did. ``safe within bounds`` holds for that many further ballots.
         - ``properties``: ``holds``, ``broken``, ``seen``, ``never`` or ``unknown``, by name.
         - ``way``: the shortest counterexample, in sentences.
-        - ``steps``: the same as scenario steps; ``not_playable``: why there are none, or null.
-        - ``scenario``: the run up to the event plus the counterexample, for new nodes with manual
-          delivery; ``no_scenario``: why there is none, or null.
+        - ``steps``: the same counterexample, as scenario steps.
+        - ``not_playable``: why the counterexample cannot be written as steps, or null.
+        - ``scenario``: a scenario with manual delivery that repeats the run up to the event on
+          new nodes, and then runs the counterexample.
+        - ``no_scenario``: why there is no such scenario, or null.
         - ``nodes``: the reconstructed state of each node.
         - ``abstracts``: the search's abstractions; ``assumed``: facts that the log does not give.
 
@@ -118,7 +123,11 @@ def whatif(
 
 
 def _assumed_of(torn: Mapping[str, str], moment: Moment) -> list[str]:
-    """Describe truncated files. Nodes log before they act, so lost events had not happened yet."""
+    """Return the assumption that is made about each truncated log file.
+
+    A node logs an action before it acts. If the log line is incomplete, the action is therefore
+    assumed not to have happened yet.
+    """
     goes_on = {line["node"] for line in moment.after}
     return [
         f"{file} ends in a partial line, and the lost events had not happened yet"

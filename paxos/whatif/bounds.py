@@ -56,7 +56,7 @@ class Bounds:
 
 
 def fresh_values(known: tuple[str, ...]) -> tuple[str, ...]:
-    """Return values that no client has proposed: at least one, and two if none is known."""
+    """Return values that no client has proposed: two if ``known`` is empty, otherwise one."""
     unused = [value for value in VALUES if value not in known]
     unused += [f"value {number}" for number in range(1, 3)]
     return tuple(unused[: max(1, 2 - len(known))])
@@ -83,7 +83,7 @@ def can_begin(node: NodeNow) -> bool:
 
 
 def beginners(now: Now) -> tuple[NodeId, ...]:
-    """Select the nodes that may start ballots: all active proposers, plus idle ones to make two."""
+    """Select the nodes that may start ballots: all active proposers, and perhaps idle nodes."""
     able = [node for node in now.nodes if can_begin(node)]
     busy = [
         node_key(node.name)
@@ -92,7 +92,8 @@ def beginners(now: Now) -> tuple[NodeId, ...]:
         and node.start.local.memory.proposer.phase not in {Phase.IDLE, Phase.DONE}
     ]
     idle = [node_key(node.name) for node in able if node_key(node.name) not in busy]
-    # Take the lowest and the highest, because ballots of the same round are ordered by node.
+    # If fewer than two proposers are active, add idle nodes. Prefer the lowest and the highest
+    # node number, because ballots of the same round are ordered by node number.
     others = dict.fromkeys((*([] if busy else idle[:1]), *reversed(idle)))
     more = max(_BEGINNERS - len(busy), 0)
     return tuple(sorted({*busy, *list(others)[:more]}))

@@ -1,9 +1,9 @@
-"""Conversion of a run's beginning and a counterexample to one scenario with manual delivery.
+"""Export of a run's beginning, followed by a counterexample, as a scenario with manual delivery.
 
-In every world, nodes are driven by inputs: client requests, messages, timers, starts and crashes.
+Real and simulated nodes are driven by inputs: client requests, messages, timers, starts, crashes.
 The same inputs in the same order bring new nodes to the same states, from which the counterexample
-continues. If an input cannot be replayed (a guest's message, a long value), the result is a reason
-instead of a scenario.
+continues. Some inputs cannot be replayed: a message from a guest (a proposer that is not a cluster
+member), or a long value of which the log has only the digest. :class:`NotByHand` is then raised.
 """
 
 from collections.abc import Iterator

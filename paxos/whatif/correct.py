@@ -25,8 +25,9 @@ def search_choices(moment: Moment, now: Now, bounds: Bounds, watch: Watch | None
     """Search for the values that can be chosen, and return the keys to add to the result.
 
     The search runs with no further ballot, then with one, and so on. Smaller searches finish
-    quickly and provide the answer if a larger one reaches the limit. With one ballot, an idle node
-    may also start it, which shows whether a new client's value can be chosen.
+    quickly and provide the answer if a larger one reaches the limit. In the search with one further
+    ballot, one extra idle node may start that ballot. This shows whether a new client's value can
+    be chosen.
     """
     acceptors = [_acceptor(node, now) for node in now.nodes]
     idle = [
@@ -48,7 +49,8 @@ def search_choices(moment: Moment, now: Now, bounds: Bounds, watch: Watch | None
     values = dict.fromkeys(value for one in (*done, found) for value in one.values)
     two = any(one.two for one in (*done, found))
     known, any_other = bounds.choosable(values, now)
-    # A search with no further ballot says too little, unless that is what was requested.
+    # If only the search with no further ballot completed, that is too little for a verdict,
+    # unless the caller asked for no further ballots.
     is_known = found.complete or len(done) > 1
     sentence = _describe_choices(
         moment, known, any_other=any_other, two=two, complete=found.complete
@@ -73,7 +75,7 @@ def search_choices(moment: Moment, now: Now, bounds: Bounds, watch: Watch | None
 
 
 def _describe_limit(searched: int, found: Choices, bounds: Bounds) -> str:
-    """Describe how far the search got; it completed with fewer than ``searched`` ballots."""
+    """Describe how far the search got. ``searched`` is the first ballot bound left incomplete."""
     why = "reached the state limit" if found.states > bounds.limit else "was stopped"
     after = f"{why} after {found.states:,} states"
     if not searched:

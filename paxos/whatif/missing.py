@@ -60,7 +60,8 @@ def missing_lines(
         for key, reason in own.gaps:
             # A gap just before the node's next event may precede the starting point, so it counts.
             is_past = node not in ahead or key < ahead[node]
-            # If one log ends early, it is truncated. If all do, the run is still in progress.
+            # A log that ends early has a gap only if the run has finished, or if another event
+            # cites an event past that end. Otherwise the log may still be being written.
             is_end = key > own.ends_at
             goes_on = is_finished or (node in quoted and quoted[node][0] > own.ends_at)
             if is_past and (goes_on or not is_end):
@@ -85,7 +86,7 @@ def _last_quoted(merged: Sequence[Line]) -> dict[str, tuple[Key, Line]]:
 def _gaps_of_silent_node(
     node: str, own: NodeLog, merged: Sequence[Line], manifest: Manifest
 ) -> Iterator[str]:
-    """Report a node without events if there is evidence that it ran; otherwise it is new."""
+    """Report a gap if a node without events evidently ran. Otherwise the node counts as new."""
     if node in manifest.begins:
         # ``run.json`` lists a log for this node from the start of the run, so it cannot be empty.
         yield own.gaps[0][1]
@@ -97,7 +98,7 @@ def _gaps_of_silent_node(
 
 
 def _shows_that_it_ran(line: Line, node: str) -> bool:
-    """Return whether an event from elsewhere shows that a node ran."""
+    """Return whether an event of another node, or of the orchestrator, shows that a node ran."""
     if line["event"] == "fault_applied":
         return line["fault"] in _NEEDS_A_PROCESS and node in line["targets"]
     if line["event"] in _ENDED:

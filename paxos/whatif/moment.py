@@ -22,7 +22,7 @@ class Moment:
     """An event of a run, with everything that happened before it.
 
     Attributes:
-        before: the merged events up to and including this one.
+        before: the merged events up to and including ``at``.
         after: the later events, used only for what they reveal about the past.
         run: the content of ``run.json``, or the equivalent from the log, if there is one.
         instance: the number of the instance to analyse.
@@ -58,8 +58,8 @@ def find_moment(
         at: an event ID, a position in the merged log (from 1), ``chosen`` for the event at which
             a value is first chosen, or ``end``.
         run: the content of ``run.json``, if there is one.
-        instance: its number, or its name in the scenario; needed only if the run has several
-            instances and the event belongs to none.
+        instance: the instance's number, or its name in the scenario. It is needed only if the run
+            has several instances and the event belongs to none.
 
     Raises:
         WhatIfError: there is no such event.

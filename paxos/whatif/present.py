@@ -86,7 +86,7 @@ class _Past:
 
     replay: NodeReplay
     disk: DiskState = field(default_factory=DiskState)
-    # A sync for another instance also makes this instance's learned value durable.
+    # The messages that the node has sent.
     told: list[Envelope] = field(default_factory=list)
     received: set[Envelope] = field(default_factory=set)
     ever_durable: set[Pair] = field(default_factory=set)
@@ -104,12 +104,12 @@ class _Past:
         self.disk = replace(self.disk, cached=cached)
 
     def remember(self) -> None:
-        """Record the durable pair as accepted, whatever happens to the disk later."""
+        """Record the (ballot, value) on disk as accepted, whatever happens to the disk later."""
         self.ever_durable |= nodes.pairs_of(self.disk.durable.accepted)
 
 
 def accepted_in(told: Iterable[Envelope]) -> frozenset[Pair]:
-    """Return the pairs in the Accepted messages among these."""
+    """Return the (ballot, value) pair of each Accepted message in ``told``."""
     said = (envelope.message for envelope in told)
     return frozenset((one.ballot, one.value) for one in said if isinstance(one, protocol.Accepted))
 
@@ -146,7 +146,8 @@ class _Reconstruction:
         self._world = cluster.everybody_up(moment.members)
         self._values: dict[str, None] = {}
         self._assumed: list[str] = []
-        # This includes nodes that are down, because their messages and disks come from the log.
+        # A gap matters even in the log of a node that is down, because the node's sent messages
+        # and its disk are reconstructed from that log.
         self._doubts = list(moment.missing)
 
     def run(self) -> Now:
@@ -222,7 +223,7 @@ class _Reconstruction:
         return Envelope(node_key(source), node_key(to), message_of(body_of(line)))
 
     def _take_members(self, line: Line) -> None:
-        """Mark the state as unreliable if an event lists other members: the quorum is unclear."""
+        """Mark the state as unreliable if events disagree on the members, and so on the quorum."""
         named = tuple(line["members"])
         if named != self._moment.members:
             self._doubts.append(
@@ -265,7 +266,8 @@ class _Reconstruction:
                 # Another implementation's log may omit ``promised`` if nothing was promised.
                 found = self._stored({**body, "learned": None})
                 cached = replace(cached, promised=found.promised, accepted=found.accepted)
-        # A sync also flushes everything that was written before it.
+        # A sync flushes all earlier writes. So even a sync for another instance makes this
+        # instance's learned value durable.
         durable = cached if is_durable else disk.durable
         older = disk.older
         if older is not None and durable != disk.durable:

@@ -31,7 +31,7 @@ def search_nodes(now: Now, bounds: Bounds, watch: Watch | None) -> dict[str, Any
     search = search_from(starts, model, now.accused)
 
     def goes_on(at: Progress) -> bool:
-        # The first violation has minimal depth, because all earlier levels are complete.
+        # Stop at the first violation. The search is breadth-first, so no counterexample is shorter.
         found = any(name in search.traces for name in ALWAYS)
         return not found and at.distinct <= bounds.limit and (watch is None or watch(at.distinct))
 
@@ -86,8 +86,9 @@ def _wrong(now: Now, model: Onward, searched: Explored, broken: str) -> dict[str
     played: list[dict[str, Any]] = []
     reason = None
     try:
-        # Allow the step for a copied promise, although a real node may copy a different promise.
-        # That is safe, because the steps are run before they are reported.
+        # `copies` allows a step in which a node with a broken storage copies a peer's promise. A
+        # real node may copy a different promise than the model did, so the steps may not reproduce
+        # the violation. That is acceptable, because the steps are run before they are reported.
         played = steps(
             trace,
             model,
