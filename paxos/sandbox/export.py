@@ -29,7 +29,7 @@ def as_scenario(play: Play, stories: Stories) -> tuple[dict[str, Any] | None, st
     recipe, told = play.recipe, play.told
     if recipe.node_count not in NODE_COUNTS:
         sizes = ", ".join(map(str, NODE_COUNTS))
-        return None, f"A scenario has {sizes} nodes, not {recipe.node_count}."
+        return None, f"A scenario's node count must be one of {sizes}, not {recipe.node_count}."
     if told.link_only:
         return None, told.link_only
     begun: Mapping[str, Any] = {}
@@ -82,7 +82,7 @@ def _written(
     data["steps"] = [dict(step) for step in steps]
     data["expectations"] = []
     data["must_happen"] = [{"fact": "the nodes started", "lines": {"event": "gate_changed"}}]
-    exact = why or "each command waits for one specific event."
+    exact = why or "each command then follows the same event as in the sandbox."
     data["notice"] = f"Run it with --world sim --seed {recipe.seed}: {exact}"
     return data
 
@@ -106,7 +106,7 @@ def _cut_step(play: Play, begun: Mapping[str, Any]) -> list[Mapping[str, Any]] |
     if number is None:
         return []
     scenario = play.recipe.scenario
-    assert scenario is not None, "only a scenario's step is cut"
+    assert scenario is not None, "a step was interrupted, but the recipe has no scenario"
     action = scenario.steps[number].action
     data = list(_flat(begun["steps"]))[number]
     wait = play.told.cut_wait

@@ -28,7 +28,7 @@ def waiting(play: Play) -> list[dict[str, Any]]:
 
 def _message(sent: Sent, names: dict[int, str]) -> dict[str, Any]:
     given = sent.given.input
-    assert isinstance(given, Received), "only a message is sent"
+    assert isinstance(given, Received), "the network holds an input that is not a message"
     message = given.message
     carried = carried_by(message)
     fields = dict.fromkeys(MARKS) | carried

@@ -176,7 +176,7 @@ class Play(Player):
         still happen. The scenario is then interrupted, and none of its remaining steps starts.
         """
         world, scenario = self.world, self.recipe.scenario
-        assert scenario is not None, "there is one to be played"
+        assert scenario is not None, "the recipe has no scenario to run"
         if self.recipe.commands:
             world.cut_at = self.recipe.commands[0].after
         try:
@@ -340,7 +340,7 @@ class Play(Player):
         self._noticed = self.world.end_count
         for name in sorted(self._down() - self._known_down):
             node = self._node(name)
-            assert node.exit is not None, f"{name} has ended"
+            assert node.exit is not None, f"{name} is down, but has no exit code"
             exits = {"node": name, "code": node.exit[0]}
             self.stage.faults.await_exit(name, 0.0)
             self.told.done.append({"exits": exits, "limit_s": LONGEST_WAIT_S})
@@ -351,7 +351,7 @@ class Play(Player):
         line = self.world.lines[-1]
         if began_ns is not None and line["at_ns"] - began_ns > LONGEST_WAIT_S * SECOND:
             self.told.inexact = self.told.inexact or (
-                f"A scenario waits for at most {LONGEST_WAIT_S} seconds; this run waited longer."
+                f"This run waited longer than the {LONGEST_WAIT_S} seconds that a scenario allows."
             )
         self.told.done.append(self._wait_for_last())
 

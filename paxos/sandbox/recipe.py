@@ -254,7 +254,7 @@ def _read(node: DataNode, stories: Stories) -> Recipe:
     if story is None:
         instances = fields.texts("instances") or (INSTANCE,)
         if len(set(instances)) != len(instances) or len(instances) > MOST_NODES:
-            raise fields["instances"].error(f"give up to {MOST_NODES} different names")
+            raise fields["instances"].error(f"list at most {MOST_NODES} names, all different")
     else:
         scenario = _story(fields["scenario"], story, stories)
         if node_count not in scenario.node_counts:
@@ -323,7 +323,7 @@ def _commands(fields: Fields, names: Names, scenario: Scenario | None) -> tuple[
     entries = list(fields["commands"].items())
     if len(entries) > MOST_COMMANDS:
         raise fields["commands"].error(
-            f"a recipe has at most {MOST_COMMANDS} commands, not {len(entries)}"
+            f"a recipe may have at most {MOST_COMMANDS} commands, not {len(entries)}"
         )
     found: list[RecipeCommand] = []
     steps = () if scenario is None else scenario.steps

@@ -99,7 +99,7 @@ def played(recipe: Recipe) -> Play:
             for command, given in zip(recipe.commands, play.given, strict=False)
         )
         recipe = replace(recipe, commands=(*commands, *recipe.commands[len(commands) :]))
-    raise AssertionError("the last play is always shown")
+    raise AssertionError("unreachable: the last attempt always returns")
 
 
 def commanded(play: Play, merged: Sequence[Line]) -> dict[str, list[int]]:

@@ -27,11 +27,11 @@ _UNPLAYABLE: Final = (
     "Explore from a later event, or allow other crashes and disk faults"
 )
 _NOT_REPLAYABLE: Final = (
-    "a log without a recipe must be replayed message by message from its start, and this one "
-    "cannot be: {}. Run the story in the sandbox, and explore from there"
+    "a log without a recipe must be replayed message by message from its start, which is not "
+    "possible for this log: {}. Run the story in the sandbox, and explore from there"
 )
 _TOO_LONG: Final = (
-    "a recipe has at most {} commands, but this counterexample needs {}. "
+    "a recipe may have at most {} commands, but this counterexample needs {}. "
     "Explore from an earlier event"
 )
 _NO_RECIPE: Final = "this counterexample exceeds the size limits of a recipe: {}"

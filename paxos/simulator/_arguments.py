@@ -68,7 +68,7 @@ def check_cut(at_ms: int, name: object, ways: Sequence[object], members: Sequenc
     if problem := _stray_node(nodes, members):
         _warn(problem)
     if not isinstance(name, str):
-        _warn(f"{name!r} is taken for the cut's name: give a string first, {example}")
+        _warn(f"{name!r} is read as the cut's name: give a string first, {example}")
     elif not ways:
         _warn(f"this cut blocks nothing: give (sender, receiver) pairs, {example}")
 

@@ -278,7 +278,7 @@ class _Run(Player):
             self.stage.carry_out(0, step)
         except StepFailed as failed:
             if not (isinstance(action, do.Command) and action.verb == "start"):
-                raise AssertionError(f"it was possible, and failed: {failed}") from failed
+                raise AssertionError(f"a step passed its checks but failed: {failed}") from failed
             # Only a start can fail here, when the node rejects its disk.
             step = Step(do.Refuses(action.nodes[0]))
         self.steps.append(step)

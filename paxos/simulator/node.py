@@ -182,9 +182,9 @@ class Node:
     def _persist(self, step: steps.CachedStep, place: int, cause: str | None) -> bool:
         """Write a record. Return whether the remaining effects are postponed or cancelled."""
         act = step.acts[place]
-        assert isinstance(act, steps.PersistAct), "only a record is written"
+        assert isinstance(act, steps.PersistAct), "the effect to persist must be a PersistAct"
         storage = self._storage
-        assert storage is not None, "only a node that is up carries out effects"
+        assert storage is not None, "cannot write a record: the node is down"
         if not act.sync:
             self._stamp(act.line)
             try:
@@ -206,7 +206,7 @@ class Node:
 
     def _synced(self, step: steps.CachedStep, place: int, number: int, cause: str | None) -> None:
         storage = self._storage
-        assert storage is not None, "a node that is down syncs nothing"
+        assert storage is not None, "cannot sync: the node is down"
         try:
             storage.sync()
         except StorageError as error:
@@ -335,7 +335,7 @@ class Node:
     def _dies_sending(self, step: steps.CachedStep, place: int) -> bool:
         """Return whether a failpoint ends the process after this message is sent or arrives."""
         act = step.acts[place]
-        assert isinstance(act, steps.SendAct), "only a message is sent"
+        assert isinstance(act, steps.SendAct), "the effect to send must be a SendAct"
         instance, kind = step.given.instance, act.given.kind
         if act.is_last and self._dies_at(Failpoint.AFTER_REPLY, step):
             return True

@@ -67,7 +67,7 @@ def play(
     Args:
         parts: the implementation to run. If the scenario names a variant, pass that variant.
     """
-    assert parts.name == scenario.variant, f"{scenario.name} is for {scenario.variant}"
+    assert parts.name == scenario.variant, f"{scenario.name} needs variant {scenario.variant}"
     instances = script.number_instances(scenario, 1)
     world, virtual = _ready_cluster(scenario, node_count, seed, parts, conditions, instances)
     first = len(world.lines)

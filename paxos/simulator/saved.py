@@ -16,7 +16,7 @@ def as_scenario(outcome: Outcome, parts: Parts) -> dict[str, Any]:
     as in the original run.
     """
     plan, rule = outcome.plan, rule_label(str(outcome.rule))
-    what = "decides too late" if outcome.rule == LIVENESS else f"violates {rule}"
+    what = "does not decide in time" if outcome.rule == LIVENESS else f"violates {rule}"
     who = "The protocol" if parts.name is None else parts.name
     data: dict[str, Any] = {
         "version": VERSION,
@@ -37,6 +37,7 @@ def as_scenario(outcome: Outcome, parts: Parts) -> dict[str, Any]:
         {"fact": "a client proposed a value", "lines": {"event": "propose_invoked"}},
     ]
     data["notice"] = (
-        f"Run it with --world sim --seed {plan.seed}: each command waits for an exact event."
+        f"Run it with --world sim --seed {plan.seed}. Each command waits for a particular event "
+        "of the original run, and that event may never occur with another seed or world."
     )
     return data

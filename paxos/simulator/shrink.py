@@ -54,7 +54,7 @@ def shrink(
         progress: called with the number of plans tried and of commands left.
         run_limit: the maximum number of plans to try.
     """
-    assert found.rule is not None, "there is something to shrink"
+    assert found.rule is not None, "cannot shrink a run that did not fail"
     with rare_collections() as run_done:
         shrinker = _Shrinker(found, parts, progress, run_limit, run_done)
         try:

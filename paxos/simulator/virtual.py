@@ -221,7 +221,7 @@ class VirtualWorld(lab.World):
             return
         proposed, tell = self._waiting.pop((node.name, answer.request))
         if answer.outcome is Outcome.CHOSEN:
-            assert answer.learned is not None, "a chosen value is told"
+            assert answer.learned is not None, "a reply of CHOSEN must include the value"
             value = answer.learned.value
             tell(ClientAnswer("ok", value, value == proposed, answer.reason))
         else:
@@ -243,7 +243,9 @@ class VirtualWorld(lab.World):
 
     def probe(self, ways: Sequence[Way], *, answered: bool) -> int:
         asked = [(a, b) for a, b in ways if self._nodes[a].up and self._nodes[b].up]
-        assert all(self._passes(*way) is answered for way in asked), f"{asked} are not as told"
+        assert all(self._passes(*way) is answered for way in asked), (
+            f"each of the directions {asked} must be {'open' if answered else 'blocked'}"
+        )
         return len(asked)
 
     def set_rule(self, rule: do.GateRule) -> int:
@@ -317,7 +319,7 @@ class VirtualWorld(lab.World):
                     raise NotPossible(f"{node.name} is not recovered: {refusal}")
                 node.disk.replace(node.incarnation)
             case unknown:
-                raise AssertionError(f"no disk can {unknown}")
+                raise AssertionError(f"unknown disk fault: {unknown}")
         return ""
 
     def _against_recovery(self, node: Node) -> str:
@@ -355,13 +357,13 @@ class VirtualWorld(lab.World):
         for sent in self._world.network.sent:
             given = sent.given
             if (sent.delivered, given.kind, given.source, sent.to, given.instance) == wanted:
-                assert isinstance(given.input, Received), "only a message is sent"
+                assert isinstance(given.input, Received), "the sent input must be a message"
                 if deliver.fits(carried_by(given.input.message)):
                     return sent
         return None
 
 
 def _exit_of(node: Node) -> Exit:
-    assert node.exit is not None, f"{node.name} has ended"
+    assert node.exit is not None, f"{node.name} has no exit code"
     code, reason = node.exit
     return Exit(code, reason, lost_power=reason == "power loss")

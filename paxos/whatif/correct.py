@@ -45,7 +45,7 @@ def search_choices(moment: Moment, now: Now, bounds: Bounds, watch: Watch | None
         if not found.complete:
             break
         done.append(found)
-    assert found is not None, "with no further ballot at all it was searched"
+    assert found is not None, "the loop must have run at least one search"
     values = dict.fromkeys(value for one in (*done, found) for value in one.values)
     two = any(one.two for one in (*done, found))
     known, any_other = bounds.choosable(values, now)

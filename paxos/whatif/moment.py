@@ -91,7 +91,7 @@ def find_moment(
         number = merged[place].get("instance", 0)
         if number not in known.chosen:
             raise WhatIfError(f"specify an instance: the run has {_listed(known)}")
-    assert number is not None, "it was given, or the line is of one"
+    assert number is not None, "the instance must come from the argument or from the event"
     before = tuple(merged[: place + 1])
     return Moment(
         at=merged[place],

@@ -70,7 +70,9 @@ class MultiWorld(World):
         conditions: Conditions = CALM,
         manual: bool = False,
     ) -> None:
-        assert isinstance(parts, MultiParts) or parts.name is None, f"{parts.name} is single-decree"
+        assert isinstance(parts, MultiParts) or parts.name is None, (
+            f"{parts.name} is a single-decree variant, so it cannot run in a Multi-Paxos cluster"
+        )
         self.replica_class = parts.replica if isinstance(parts, MultiParts) else Replica
         self.replica_settings = Settings(**{**parts.settings, **(settings or {})})
         self.processes: dict[NodeId, MultiNode] = {}

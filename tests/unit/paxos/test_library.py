@@ -99,7 +99,7 @@ def test_unknown_node_is_rejected_when_the_command_is_scheduled(wrong):
         ("power_loss", [2], "first argument is the time"),
         ("partition", [0, [1, 2]], "at least two sides"),
         ("partition", [0, [1], [4]], "there is no node 4"),
-        ("cut", [0, (1, 2)], "taken for the cut's name"),
+        ("cut", [0, (1, 2)], "read as the cut's name"),
         ("cut", [0, "name"], "blocks nothing"),
         ("cut", [0, "name", (1, 4)], "there is no node 4"),
     ],

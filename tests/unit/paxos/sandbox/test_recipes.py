@@ -366,7 +366,7 @@ BAD: list[tuple[Any, str]] = [
     (recipe(scenario="partition", manual=True), "manual: must be false, as in partition"),
     (recipe(scenario="partition", settings={"backoff": False}), "settings: partition has its own"),
     (recipe(settings={"lies": True}), "there is no field 'lies' here"),
-    (recipe(instances=["a", "a"]), "give up to 9 different names"),
+    (recipe(instances=["a", "a"]), "list at most 9 names, all different"),
     (recipe(limits={"lines": 10**9}), "limits.lines: 1000000000 is out of range (1 to 200000)"),
     (recipe(extra=1), "there is no field 'extra' here"),
     (recipe((9, PEAR), (6, PEAR)), "commands[1]: its `after` is 6"),
