@@ -157,8 +157,7 @@ class Codec:
         elif request.timeout_ms > most_ms:
             raise WireError(
                 "timeout too long",
-                f"timeout_ms is {request.timeout_ms}, above the maximum of {most_ms}; "
-                "use a shorter timeout",
+                f"timeout_ms is {request.timeout_ms}; a client waits {most_ms} at most",
             )
         return ProposeCall(_instance(request.instance), _value(request.value), timeout_ms, cause)
 
@@ -172,8 +171,8 @@ class Codec:
         if source and (source not in self._members or source == self._node_id):
             raise WireError(
                 "unknown node",
-                f"source is {source}: it must be a peer of this node ({self._peers()}), "
-                "or be omitted if the caller is a client",
+                f"source is {source}: a node that asks is a peer of this one, "
+                f"{self._peers()}; a client leaves source out",
             )
         if request.instance:
             _instance(request.instance)
@@ -182,14 +181,14 @@ class Codec:
         if len(request.skip) > SKIP_LIMIT_COUNT:
             raise WireError(
                 "too many ranges",
-                f"skip has {len(request.skip)} ranges; the limit is {SKIP_LIMIT_COUNT}",
+                f"skip names {len(request.skip)} ranges; {SKIP_LIMIT_COUNT} are allowed",
             )
         for skipped in request.skip:
             if not 1 <= skipped.first <= skipped.last <= NUMBER_LIMIT:
                 raise WireError(
                     "impossible range",
-                    f"skip has the invalid range {skipped.first} to {skipped.last}: "
-                    "a range must satisfy 1 <= first <= last <= 2^53 - 1",
+                    f"skip names {skipped.first} to {skipped.last}: a range begins at 1 or "
+                    "later and doesn't end before it begins",
                 )
         skip = _merged((skipped.first, skipped.last) for skipped in request.skip)
         cause = _line(request, source) if source else None
@@ -393,8 +392,8 @@ class Codec:
         if source not in self._members and source not in protocol.GUESTS:
             raise WireError(
                 "unknown node",
-                f"source is {source}: it must be a peer of this node ({self._peers()}) "
-                f"or a guest ({protocol.GUESTS[0]} to {protocol.GUESTS[-1]})",
+                f"source is {source}: it must be a peer of this node, {self._peers()}, "
+                f"or a guest, {protocol.GUESTS[0]} to {protocol.GUESTS[-1]}",
             )
         return source
 
@@ -419,7 +418,7 @@ class Codec:
         if ballot.node_id not in self._members and ballot.node_id not in protocol.GUESTS:
             raise WireError(
                 "impossible ballot",
-                f"ballot.node_id is {ballot.node_id}: it must be a cluster member or a guest",
+                f"ballot.node_id is {ballot.node_id}: neither a member of this cluster nor a guest",
             )
         return protocol.Ballot(ballot.round, ballot.node_id)
 
@@ -430,14 +429,14 @@ class Codec:
         if ballot.node_id != source:
             raise WireError(
                 "another's ballot",
-                f"ballot {ballot} belongs to {protocol.node_name(ballot.node_id)}, but the sender "
-                f"is {protocol.node_name(source)}; a proposer must use its own ballots",
+                f"ballot {ballot} belongs to {protocol.node_name(ballot.node_id)}, and "
+                f"{protocol.node_name(source)} asks: a proposer uses ballots of its own only",
             )
         return ballot
 
     def _nack(self, instance: int, reply: wire.PrepareReply | wire.AcceptReply) -> protocol.Nack:
         if reply.WhichOneof("reply") != "nack":
-            raise WireError("empty reply", "the reply has no Promise, Accepted or Nack")
+            raise WireError("empty reply", "the reply holds no answer")
         ballot = self._ballot(reply.nack)
         return protocol.Nack(instance, ballot, self._checked_ballot(reply.nack.promised))
 
@@ -448,19 +447,19 @@ class Codec:
         value = _value(learned.value)
         acceptors = tuple(sorted(set(learned.acceptors)))
         if len(acceptors) != len(learned.acceptors):
-            raise WireError("no quorum", "acceptors lists the same node twice")
+            raise WireError("no quorum", "acceptors names one acceptor twice")
         non_members = [node for node in acceptors if node not in self._members]
         if non_members:
             raise WireError(
                 "no quorum",
-                f"acceptors lists {non_members[0]}, which is not an acceptor of this cluster",
+                f"acceptors names {non_members[0]}, which is no acceptor of this cluster",
             )
         quorum = protocol.majority(len(self._members))
         if len(acceptors) < quorum:
             raise WireError(
                 "no quorum",
-                f"acceptors lists only {len(acceptors)} of {len(self._members)} nodes; "
-                f"a Learn must list a quorum of {quorum} that accepted the value",
+                f"acceptors names {len(acceptors)} of {len(self._members)}; "
+                f"a quorum of {quorum} must have accepted the value",
             )
         return protocol.Learn(instance, ballot, value, acceptors)
 
@@ -469,7 +468,7 @@ def _instance(number: int) -> int:
     if not 1 <= number <= NUMBER_LIMIT:
         raise WireError(
             "instance out of range",
-            f"instance is {number}: it must be from 1 to 2^53 - 1",
+            f"instance is {number}: instances count from 1 to 2^53 - 1",
         )
     return number
 
@@ -488,7 +487,7 @@ def _value(data: bytes) -> str:
     if len(data) > VALUE_LIMIT_BYTES:
         raise WireError(
             "value too long",
-            f"value has {len(data)} bytes; the limit is {VALUE_LIMIT_BYTES} (64 KiB)",
+            f"value has {len(data)} bytes; the most is {VALUE_LIMIT_BYTES} (64 KiB)",
         )
     try:
         return data.decode("utf-8")
@@ -520,8 +519,7 @@ def _line(
     if incarnation < 1 or not 1 <= seq <= NUMBER_LIMIT:
         raise WireError(
             "impossible line",
-            f"line is {incarnation}/{seq}: line.incarnation must be at least 1, "
-            "and line.seq must be from 1 to 2^53 - 1",
+            f"line is {incarnation}/{seq}: incarnations and lines count from 1",
         )
     return LineName(protocol.node_name(source) if source else "orchestrator", incarnation, seq)
 

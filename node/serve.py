@@ -286,8 +286,8 @@ def _open(files: RealFiles, config: Config, keeping: Keeping) -> tuple[Storage, 
         files.lock()
     except FileNotFoundError as error:
         raise NotFormatted(
-            f"{files}: there is no such directory. For a new cluster, format all nodes together "
-            "(node format). If this node has run before, its state is lost: keep the node stopped"
+            f"{files}: there is no such directory. A new cluster is formatted once, all nodes "
+            "together (node format); if this node had a state, it is lost: leave it down"
         ) from error
     except OSError as error:
         raise StorageFailed(f"{files} can't be used: {error.strerror}") from error

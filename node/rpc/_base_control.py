@@ -96,7 +96,7 @@ class BaseControl:
         if len(request.rules) > limit_count:
             raise WireError(
                 "too many rules",
-                f"the request has {len(request.rules)} rules; the limit is {limit_count}",
+                f"{len(request.rules)} rules are given; {limit_count} are allowed",
             )
         rules = [self._rule(rule) for rule in request.rules]
         names = [rule.name for rule in rules]
@@ -104,9 +104,7 @@ class BaseControl:
             if names.count(name) > 1:
                 raise WireError("bad rule", f"two rules are named {name!r}")
         if len(request.identity) > IDENTITY_LIMIT_COUNT:
-            raise WireError(
-                "bad identity", f"identity has more than {IDENTITY_LIMIT_COUNT} characters"
-            )
+            raise WireError("bad identity", f"it has more than {IDENTITY_LIMIT_COUNT} characters")
         self._gate.set_rules(rules, request.identity)
         seq = self._log.seq
         self._links.look_again()
@@ -132,19 +130,19 @@ class BaseControl:
     async def release(self, request: wire.ReleaseRequest, _context: Context) -> wire.ReleaseReply:
         """Release held messages."""
         if bool(request.numbers) == bool(request.rule):
-            raise WireError("bad release", "set exactly one of the fields numbers and rule")
+            raise WireError("bad release", "name either the numbers of held messages or one rule")
         held = {message.number: message for message in self._gate.held()}
         numbers = list(request.numbers) or [
             number for number, message in held.items() if message.rule == request.rule
         ]
         if len(set(numbers)) != len(numbers):
-            raise WireError("bad release", "numbers lists the same message twice")
+            raise WireError("bad release", "a message is named twice")
         for number in numbers:
             if number not in held:
                 raise Refused(
                     grpc.StatusCode.NOT_FOUND,
                     "not held",
-                    f"message {number} is not held, so no message was released",
+                    f"no message {number} is held: nothing was released",
                 )
         self._gate.release(numbers)
         return wire.ReleaseReply(released=len(numbers))
@@ -155,12 +153,12 @@ class BaseControl:
         """Arm a failpoint, which fires once."""
         failpoint = _FAILPOINTS.get(request.failpoint)
         if failpoint is None:
-            raise WireError("bad failpoint", f"unknown failpoint {request.failpoint}")
+            raise WireError("bad failpoint", f"no failpoint is {request.failpoint}")
         kinds = self._message_kinds if failpoint is Failpoint.BETWEEN_SENDS else self._input_kinds
         if request.kind and request.kind not in kinds:
             raise WireError(
                 "bad failpoint",
-                f"unknown kind {request.kind!r}; choose from {', '.join(sorted(kinds))}",
+                f"kind is {request.kind!r}; known are {', '.join(sorted(kinds))}",
             )
         if request.instance > NUMBER_LIMIT:
             raise WireError("bad failpoint", "instance is above 2^53 - 1")
@@ -184,7 +182,7 @@ class BaseControl:
         """Call a peer once, applying the message filter to the request and the reply."""
         peer = self._peers.get(request.to)
         if peer is None:
-            raise WireError("unknown node", f"to is {request.to}, which is not a peer of this node")
+            raise WireError("unknown node", f"to is {request.to}, which is no peer")
         if not 1 <= request.timeout_ms <= DURATION_LIMIT_MS:
             raise WireError(
                 "bad timeout",
@@ -215,8 +213,8 @@ class BaseControl:
             raise Refused(
                 grpc.StatusCode.FAILED_PRECONDITION,
                 "not unsafe",
-                "this node was not started with PAXOS_UNSAFE_FAULTS, so disk faults cannot be "
-                "injected",
+                "this node was not started with PAXOS_UNSAFE_FAULTS: its disk doesn't fail "
+                "on command",
             )
         match request.fault:
             case wire.FailDiskRequest.FAIL_SYNC:
@@ -224,7 +222,7 @@ class BaseControl:
             case wire.FailDiskRequest.TEAR:
                 self._files.tear()
             case fault:
-                raise WireError("bad fault", f"unknown disk fault {fault}")
+                raise WireError("bad fault", f"no fault of a disk is {fault}")
         return wire.FailDiskReply()
 
     async def settle(self, request: wire.SettleRequest, _context: Context) -> wire.SettleReply:
@@ -253,7 +251,8 @@ class BaseControl:
             raise Refused(
                 grpc.StatusCode.FAILED_PRECONDITION,
                 "not unsafe",
-                "this node was not started with PAXOS_UNSAFE_MANUAL, so manual delivery is off",
+                "this node was not started with PAXOS_UNSAFE_MANUAL: it sends and receives "
+                "by itself",
             )
         return self._manual_transport
 
@@ -291,15 +290,15 @@ class BaseControl:
         if not name or not name.isprintable() or len(name) > 64:
             raise WireError("bad rule", "a rule needs a printable name of 1 to 64 characters")
         if action is None:
-            raise WireError("bad rule", f"rule {name!r} has a missing or unknown action")
+            raise WireError("bad rule", f"rule {name!r} has no action that is known")
         for node in (rule.source, rule.to):
             if node and node not in self._config.members and node not in GUESTS:
-                raise WireError("bad rule", f"rule {name!r} names the unknown node {node}")
+                raise WireError("bad rule", f"rule {name!r} names {node}, no node")
         unknown = sorted(set(rule.kinds) - self._message_kinds)
         if unknown:
             raise WireError(
                 "bad rule",
-                f"rule {name!r} names the unknown kind {unknown[0]!r}; choose from "
+                f"rule {name!r} names the kind {unknown[0]!r}; known are "
                 f"{', '.join(sorted(self._message_kinds))}",
             )
         if rule.first_instance or rule.last_instance:
@@ -324,14 +323,14 @@ def _check_rule_numbers(rule: wire.GateRule, action: Action) -> None:
     if action is Action.DELAY and not rule.delay_ms <= rule.delay_most_ms <= DURATION_LIMIT_MS:
         raise WireError(
             "bad rule",
-            f"rule {name!r} delays by {rule.delay_ms} to {rule.delay_most_ms} ms: "
-            f"delay_most_ms must be at least delay_ms and at most {DURATION_LIMIT_MS}",
+            f"rule {name!r} delays by {rule.delay_ms} to {rule.delay_most_ms} ms: the "
+            f"second must not be less than the first, nor more than {DURATION_LIMIT_MS}",
         )
     if action is Action.REORDER and not 1 <= rule.delay_most_ms <= DURATION_LIMIT_MS:
         raise WireError(
             "bad rule",
             f"rule {name!r} lets messages wait {rule.delay_most_ms} ms to be overtaken: "
-            f"delay_most_ms must be 1 to {DURATION_LIMIT_MS}",
+            f"it must be 1 to {DURATION_LIMIT_MS}",
         )
     if action is Action.DUPLICATE and not 1 <= rule.copies <= COPIES_LIMIT_COUNT:
         raise WireError(
@@ -345,6 +344,6 @@ def check_range(first: int, last: int, first_name: str, last_name: str) -> None:
     if not 1 <= first <= last <= NUMBER_LIMIT:
         raise WireError(
             "impossible range",
-            f"{first_name} is {first} and {last_name} is {last}: "
-            "a range must satisfy 1 <= first <= last <= 2^53 - 1",
+            f"{first_name} is {first} and {last_name} {last}: a range begins at 1 or later "
+            "and doesn't end before it begins",
         )

@@ -15,6 +15,6 @@ def check_identity(context: grpc.aio.ServicerContext[Any, Any], name: str, ident
             raise Refused(
                 grpc.StatusCode.FAILED_PRECONDITION,
                 "another cluster",
-                f"the caller belongs to another cluster: {name} has the cluster identity "
-                f"{identity}, but the caller sent {theirs!r:.40}",
+                f"the cluster of {name} has the identity {identity}, and the "
+                f"caller's has {theirs!r:.40}",
             )

@@ -95,7 +95,7 @@ class Mailbox(ABC):
         if handed.to != self._node_id:
             raise WireError("not ours", f"the message is for {handed.to}, not for this node")
         if handed.source not in self._members:
-            raise WireError("unknown node", f"source is {handed.source}, which is not a member")
+            raise WireError("unknown node", f"source is {handed.source}, which is no member")
 
     def _store(
         self, handed: wire.HandedMessage, to: NodeId, line: str, taken: asyncio.Future[None]
@@ -111,7 +111,5 @@ def parse_event_id(text: str) -> LineName:
     """Parse the ID of the send event, which every manually delivered message must have."""
     match = _LINE.fullmatch(text)
     if match is None:
-        raise WireError(
-            "impossible line", f"line is {text!r}: it must be an event ID such as n1/2/417"
-        )
+        raise WireError("impossible line", f"line is {text!r}: it must be as n1/2/417")
     return LineName(match[1], int(match[2]), int(match[3]))

@@ -94,8 +94,7 @@ class ControlService(BaseControl):
             raise Refused(
                 grpc.StatusCode.RESOURCE_EXHAUSTED,
                 "too many ranges",
-                f"the limit of {self._config.settings_limit_count} instance ranges with their own "
-                "settings is reached; restore some ranges first",
+                f"{self._config.settings_limit_count} ranges have settings already",
             )
         changes = _changes(request.settings)
         changed = dataclasses.replace(self._driver.settings_of(first), **changes)
@@ -109,7 +108,7 @@ class ControlService(BaseControl):
 
     def _restore(self, request: wire.ConfigureRequest) -> None:
         if request.settings.ListFields():
-            raise WireError("bad settings", "settings must be empty if restore is set")
+            raise WireError("bad settings", "restore takes settings back, and these give some")
         first, last = request.first_instance, request.last_instance
         if self._driver.restore(first, last):
             self._log_settings(first, last, dataclasses.asdict(self._driver.settings))
@@ -149,7 +148,7 @@ def _changes(settings: wire.Settings) -> dict[str, Any]:
         name = CORE_NAMES[field.name]
         if name == "scheme" and value not in list(NumberScheme):
             known = ", ".join(NumberScheme)
-            raise WireError("bad settings", f"{field.name} is {value!r}; choose from {known}")
+            raise WireError("bad settings", f"{field.name} is {value!r}; known are {known}")
         least, most = BOUNDS[field.name] or (value, value)
         if not least <= value <= most:
             raise WireError(

@@ -36,11 +36,9 @@ def message_in(handed: wire.HandedMessage) -> Message:
     _ballot_in(handed.ballot)
     _text(handed.value)
     if not 1 <= handed.instance <= NUMBER_LIMIT:
-        raise WireError(
-            "instance out of range", f"instance is {handed.instance}: it must be from 1 to 2^53 - 1"
-        )
+        raise WireError("instance out of range", f"instance is {handed.instance}")
     if handed.kind not in kinds.KINDS:
-        raise WireError("no message", f"unknown message kind {handed.kind!r}")
+        raise WireError("no message", f"no message is of the kind {handed.kind!r}")
     given = {field.name for field, _ in handed.ListFields()}
     fields: dict[str, Any] = {}
     for name, type_ in kinds.FIELDS[handed.kind].items():

@@ -74,9 +74,7 @@ class Hand(Mailbox):
         with contextlib.suppress(ValueError):
             if self._the_driver.fire(instance, Timer(timer), token):
                 return
-        raise WireError(
-            "no timer", f"instance {instance} has no pending timer {timer!r} with the token {token}"
-        )
+        raise WireError("no timer", f"no timer {timer!r} {token} of instance {instance} is set")
 
     @property
     def timers(self) -> list[wire.HandedTimer]:

@@ -184,7 +184,7 @@ class PaxosService:
         if self._driver.waiting_client_count >= self._config.propose_limit_count:
             raise self._exhausted(
                 "too many clients",
-                f"{self._config.propose_limit_count} clients are already waiting; try again later",
+                f"{self._config.propose_limit_count} clients wait already: try again later",
             )
         try:
             async with stall_timeout(call.timeout_ms / 1000, self._is_stalled):
@@ -260,7 +260,7 @@ class PaxosService:
         if self._driver.full:
             raise self._exhausted(
                 "queue full",
-                f"{self._config.queue_limit_count} requests are already queued; try again later",
+                f"{self._config.queue_limit_count} requests wait already: try again later",
             )
 
     def _check_limits(self, instance: int) -> None:
@@ -329,18 +329,18 @@ class PaxosService:
     def unanswered(self, reply: Reply) -> Refused:
         """Build the rejection for a request that the core did not answer."""
         if reply.stopping:
-            return self._stops("try again after it has restarted")
+            return self._stops("ask again when it is back")
         if reply.no_room:
             return self._exhausted("no room", f"{self._name} {reply.reason}")
         return Refused(
             grpc.StatusCode.FAILED_PRECONDITION,
             "ignored",
-            f"{self._name} ignored the request: {reply.reason}",
+            f"{self._name} ignores the request: {reply.reason}",
             told=True,
         )
 
     def _stops(self, rest: str) -> Refused:
-        sentence = f"{self._name} is stopping; {rest}"
+        sentence = f"{self._name} stops; {rest}"
         return Refused(grpc.StatusCode.UNAVAILABLE, "node stops", sentence, told=True)
 
     def _exhausted(self, rule: str, sentence: str) -> Refused:

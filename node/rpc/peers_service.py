@@ -110,8 +110,8 @@ class PeersService:
         if first.source not in dict(self.config.peers):
             raise WireError(
                 "unknown node",
-                f"source is {first.source}: only a peer of this node may open a stream; "
-                f"other callers must use {paxos_service.PAXOS.full_name}",
+                f"source is {first.source}: only a peer of this node opens a stream; "
+                f"all others call {paxos_service.PAXOS.full_name}",
             )
         # After a network cut, a new stream is the only sign that the previous one is dead.
         if older := self._callers.get(first.source):
@@ -214,6 +214,6 @@ def _request(source: NodeId, kind: str, parcel: Parcel) -> Any:
     if request.source != source:
         raise WireError(
             "another source",
-            f"source is {request.source}, but {node_name(source)} opened this stream",
+            f"source is {request.source}: this stream carries those of {node_name(source)} only",
         )
     return request

@@ -46,11 +46,10 @@ class Room:
         )
         most = self._limit_bytes + (self._limit_bytes // 4 if is_open else 0)
         if growth > 0 and self._taken_bytes + growth > most:
-            refused = "store another value" if is_open else "start another instance"
+            refused = "takes no further value" if is_open else "begins no further instance"
             return (
-                f"holds {self._taken_bytes} bytes and refuses to {refused}, because it could run "
-                "out of memory at its next start; give the node more memory and raise "
-                f"PAXOS_STATE_LIMIT_BYTES ({self._limit_bytes})"
+                f"holds {self._taken_bytes} bytes and {refused}, so that its next start fits its "
+                f"memory: give it more, and raise PAXOS_STATE_LIMIT_BYTES ({self._limit_bytes})"
             )
         self._taken_bytes += growth
         return ""

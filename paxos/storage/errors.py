@@ -33,6 +33,21 @@ _DISPLAYED: Final = {
     "No crash does this": "A crash cannot cause this",
     "No crash shortens a segment": "A crash cannot shorten a segment",
     "something stands behind": "there is data after",
+    "Another directory, or another volume, will do. Should this be the state of a node, then "
+    "start that: it needs no format": (
+        "Use another directory or volume. If this is a node's state, start that node without "
+        "formatting it"
+    ),
+    "it is prepared, and the format of its cluster was not finished. Format all nodes together "
+    "once more (format-all): that finishes it": (
+        "formatting its cluster was interrupted. Run format-all again to finish it"
+    ),
+    "its recovery was begun and not finished": "its recovery was interrupted",
+    "its mark is no number below its own": "its sync mark is not a lower record number",
+    "it is not of the form of a record": "it does not have the form of a record",
+    "it is no JSON object": "it is not a JSON object",
+    "it is no JSON": "it is not JSON",
+    "is no seal": "is not a seal",
 }
 
 

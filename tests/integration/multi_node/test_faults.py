@@ -87,7 +87,7 @@ def test_cut_leader_is_replaced_and_catches_up(made):
     for node in made.nodes.values():
         node.gate()
     assert get(made["n1"], "a") == "2"
-    with pytest.raises(grpc.RpcError, match="names the unknown kind 'learn'"):
+    with pytest.raises(grpc.RpcError, match="names the kind 'learn'"):
         made["n1"].gate(Rule(name="r", action=Rule.CUT, kinds=["learn"]))
     assert_safe(made)
 

@@ -75,7 +75,7 @@ def test_guest_may_omit_the_identity_but_not_send_a_wrong_one(mixed):
     """Programs written before cluster identities keep working."""
     n1 = mixed["n1"].start()
     assert prepare(n1, 1, 1).HasField("promise")
-    with pytest.raises(grpc.RpcError, match="the caller sent 'f00'"):
+    with pytest.raises(grpc.RpcError, match="the caller's has 'f00'"):
         n1.paxos.Status(paxos_pb2.StatusRequest(), metadata=[(IDENTITY_KEY, "f00")])
 
 

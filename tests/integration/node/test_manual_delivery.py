@@ -184,7 +184,7 @@ def test_timer_fires_on_command(three: Cluster) -> None:
         assert fired["reachable"] == ["n2", "n3"]
         with pytest.raises(grpc.RpcError) as again:
             n1.control.Fire(fire, timeout=PATIENCE_S)
-        assert "no pending timer 'patience' with the token 1" in (again.value.details() or "")
+        assert "no timer 'patience' 1 of instance 1 is set" in (again.value.details() or "")
         retry = next(t for t in ask_to_settle(n1, 3).timers if t.timer == "retry")
         n1.control.Fire(control_pb2.FireRequest(timer=retry), timeout=PATIENCE_S)
         again_asked = hand.settle("n1")
@@ -230,8 +230,8 @@ def test_manual_node_rejects_direct_protocol_calls(three: Cluster) -> None:
     ("changed", "sentence"),
     [
         ({"to": 2}, "the message is for 2, not for this node"),
-        ({"source": 9}, "source is 9, which is not a member"),
-        ({"kind": "probe"}, "unknown message kind 'probe'"),
+        ({"source": 9}, "source is 9, which is no member"),
+        ({"kind": "probe"}, "no message is of the kind 'probe'"),
         ({"line": "n2/0/1"}, "line is 'n2/0/1'"),
         ({"instance": 0}, "instance is 0"),
     ],

@@ -87,7 +87,7 @@ def test_stream_request_is_rejected_like_a_unary_call(n1, parcel):
 @pytest.mark.parametrize(
     ("parcel", "said"),
     [
-        (prepare(1, 3), "n2 opened this stream"),
+        (prepare(1, 3), "of n2 only"),
         (Parcel(), "holds nothing"),
         (Parcel(learn_reply={}), "no request"),
     ],
