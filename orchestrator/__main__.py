@@ -1,4 +1,4 @@
-"""The entry point. It makes Ctrl-C exit silently first, and only then does the slow imports."""
+"""The entry point. Before it imports the slow modules, it arranges for Ctrl-C to exit silently."""
 
 from orchestrator.utils.startup import Loading
 

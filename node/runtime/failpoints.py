@@ -42,7 +42,7 @@ class Failpoints:
 
     @property
     def armed(self) -> tuple[Armed, ...]:
-        """The failpoints that have fired and wait to kill the node, then the armed ones."""
+        """All pending failpoints. Those that have fired but not yet killed the node come first."""
         return (*self._fired, *self._armed)
 
     def arm(self, armed: Armed) -> None:
@@ -59,10 +59,10 @@ class Failpoints:
         return due(self._armed, failpoint, instance, kind)
 
     def strike_after(self, armed: Armed, instance: int, ends: list[asyncio.Future[None]]) -> None:
-        """Fire a failpoint now, but kill the process only when these calls have ended.
+        """Mark a failpoint as fired, and kill the process when the RPCs in ``ends`` have ended.
 
-        The node keeps running meanwhile, because one of the messages may be addressed to this
-        node. The failpoint is disarmed first, so that it cannot fire again in another step.
+        The node keeps running until then, because it may have to answer an RPC from itself. The
+        failpoint is disarmed first, so that it cannot fire again in another step.
         """
         self._armed.remove(armed)
         self._fired.append(armed)

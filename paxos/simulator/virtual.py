@@ -1,7 +1,8 @@
 """The simulator's implementation of :class:`paxos.lab.world.World`.
 
-Fuzz plans and shared sandbox links time their commands by counting events. Changing the order of
-actions or clock ticks in this module would make stored seeds and links produce different runs.
+In a fuzz plan or a shared sandbox URL, each command runs after a given number of events. Changing
+the order of actions or clock ticks in this module would make stored seeds and URLs produce
+different runs.
 """
 
 from collections.abc import Callable, Iterable, Mapping, Sequence

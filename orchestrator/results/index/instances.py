@@ -130,7 +130,7 @@ class Notes:
         notes.acceptors[node] = [True, *disk, *disk]
         if pair is not None:
             self._accepted(notes, node, pair["ballot"], pair["value"], at)
-        # The node learned the value before it restarted, so this is not a turning point.
+        # The node learned the value before it restarted, so the index gets no new entry for it.
         if line["learned"] is not None and node not in notes.learned:
             self._open_learned(notes, node, line["learned"]["value"], at)
 

@@ -9,7 +9,8 @@ A call is reported in up to four stages, each *before* its bytes are forwarded::
 
 The caller must obey three rules, or the checker may report a violation in a correct program:
 
-1. Only one request per instance enters a node at a time, because replies can overtake each other.
+1. Wait for a node's reply before forwarding it another request for the same instance. Otherwise the
+   replies could be logged in the wrong order.
 2. If a stage returns ``None``, the process has exited, and the message must not be forwarded.
 3. Once ``started`` is called for a node's new process, no message of the old process is reported.
 
@@ -62,7 +63,7 @@ class _InstanceView:
 
     Attributes:
         stated: the highest promise and the highest accepted proposal in its replies.
-        accepted: every proposal that the log records it as accepting.
+        accepted: every proposal that the node has accepted, according to the log.
         offered: proposals that it may have accepted without saying so.
         have: maps each of the node's own ballots to the acceptors that promised it, and each of
             the node's own proposals to the acceptors that accepted it.
@@ -99,7 +100,8 @@ class TrafficRecorder:
     Args:
         sink: receives each event in order, while the recorder's lock is held.
         played: the members that Paxos Lab simulates, as opposed to those under test.
-        acceptors_only: check only the replies, because guests send arbitrary requests.
+        acceptors_only: the nodes are tested only as acceptors. Only their replies are checked,
+            because the requests come from outside the cluster and need not follow Paxos.
     """
 
     def __init__(
@@ -344,7 +346,7 @@ class TrafficRecorder:
         self.write(flight.to, event, source=flight.source, **_fields(flight.message), **more)
 
     def _grant(self, entered: Flight, reply: protocol.Promise | protocol.Accepted) -> None:
-        """Write the receipt of a granted request, and the storage record that it implies."""
+        """Log that a node received and granted a request, and the disk write that this implies."""
         node, instance = entered.to, reply.instance
         known = self._nodes[node].instances[instance]
         pair = None
@@ -429,7 +431,7 @@ def _acceptor(stated: protocol.Stored) -> Line:
 
 
 def _reason(known: _InstanceView, accept: protocol.Accept) -> Line:
-    """Return the fields that name the highest reported proposal, if the Accept has its value."""
+    """If the Accept carries the value of the highest reported proposal, identify that proposal."""
     reports = known.reports.get(accept.ballot, {})
     highest = max(reports, key=lambda pair: pair.ballot, default=None)
     if highest is None or highest.value != accept.value:

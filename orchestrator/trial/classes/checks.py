@@ -1,8 +1,8 @@
 """Tests of the user's classes with the model checker, the fuzzer and real processes.
 
-The model checker alone never fails a class, because its model leaves out behaviour that the
-built-in roles do not need. Each counterexample is replayed in the simulator, and the checker
-decides from that log.
+A counterexample from the model checker is not enough to fail a class. The model omits behaviour
+that the built-in roles do not need, but a user's class may depend on it. So each counterexample is
+replayed in the simulator, and the class fails only if the log checker finds a violation there.
 """
 
 import contextlib
@@ -50,7 +50,7 @@ _MODELS: Final = (
 _LATE: Final = explorer.Model(3, proposing=1, values=1, ballots=3, whole_steps=True)
 """For this model, only the orders in which requests reach n3 are searched."""
 _STATE_LIMIT_COUNT: Final = 100_000
-"""No new search level starts above this many states.
+"""After visiting this many states, the search finishes its current depth and stops.
 
 A limit is needed because a class that counts its calls has infinitely many states.
 """
@@ -90,7 +90,7 @@ _ON_PROCESSES: Final = {
 
 
 class Judges:
-    """The parts of a test of a user's role classes.
+    """The checks that are run on a user's role classes.
 
     Their work is limited by counts and not by time, so machine load does not change a verdict.
 
@@ -208,8 +208,8 @@ class Judges:
         """Run the cases with five members. ``fuzzed`` describes the runs that passed before."""
         complete_count, node_count = 0, len(_five_members.MEMBERS)
         for scenario in _five_members.scenarios():
-            # A class may not send a message that the script tries to deliver. The case then ends
-            # early, which is not a failure.
+            # The script might try to deliver a message that the user's class never sent. The case
+            # then ends early, which is not a failure.
             played = play(scenario, node_count, 1, self._parts)
             if check_lines(played.world.lines).violations:
                 run = self._saved(simulation.Place(played.members), played.record)
