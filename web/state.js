@@ -22,6 +22,7 @@ import { SCALE_LEAST, SCALE_MOST, fitScale, laneWidth, layout } from "./view/lay
  * @property {string} name
  * @property {string} title
  * @property {"scenario" | "counterexample" | "exhibit"} kind
+ * @property {"single" | "multi"} [protocol]
  * @property {string | null} [variant]
  * @property {string} [scenario]
  * @property {number} [seed]

@@ -70,6 +70,7 @@ export const words = {
   chooseHow: "To open a log, drop a run's folder or a .jsonl file anywhere on this page, or",
   runsTitle: "Your runs",
   storiesTitle: "Built-in scenarios (simulated)",
+  multiStoriesTitle: "Multi-Paxos: scenarios and broken variants",
   counterexamplesTitle: "Counterexamples for the known bugs",
   pickFiles: "Pick files…",
   noRuns: "There are no recorded runs yet. Run “make demo” in a clone of the project to record some.",

@@ -19,6 +19,7 @@ _MULTI: Final = FOLDER / "multi"
 _BROKEN_MULTI: Final = FOLDER / "broken-multi"
 _MULTI_PREFIX: Final = "multi-"
 _MULTI_ORDER: Final = (
+    "log",
     "steady-leader",
     "leader-crash",
     "old-leader",

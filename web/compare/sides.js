@@ -28,7 +28,7 @@ export function choicesOf(app) {
     { kind: /** @type {const} */ ("own"), choices: app.timeline === null ? [] : [{ value: "shown:", text: shownBranch(app)?.name ?? titleOf(app) }] },
     { kind: /** @type {const} */ ("branch"), choices: app.sandbox.branches.map((one) => ({ value: `branch:${one.id}`, text: one.name })) },
     { kind: /** @type {const} */ ("run"), choices: (app.runs ?? []).map((one) => ({ value: `run:${one.run}`, text: one.title === "" ? one.run : `${one.title} (${one.run})` })) },
-    { kind: /** @type {const} */ ("story"), choices: (app.stories ?? []).map((one) => ({ value: `story:${one.name}`, text: one.title === "" ? one.name : `${one.title} (${one.name})` })) },
+    { kind: /** @type {const} */ ("story"), choices: (app.stories ?? []).filter((one) => one.protocol !== "multi").map((one) => ({ value: `story:${one.name}`, text: one.title === "" ? one.name : `${one.title} (${one.name})` })) },
   ].filter(({ choices }) => choices.length > 0);
 }
 

@@ -121,7 +121,7 @@ function form(app, act) {
  * @param {App} app @returns {[string, string][]}
  */
 function variants(app) {
-  const names = new Set((app.stories ?? []).map((story) => story.variant).filter((name) => typeof name === "string"));
+  const names = new Set((app.stories ?? []).filter((story) => story.protocol !== "multi").map((story) => story.variant).filter((name) => typeof name === "string"));
   const titled = [...names].map((name) => /** @type {[string, string]} */ ([name, describeVariant(app, /** @type {string} */ (name)) || name]));
   return titled.sort((one, other) => (one[1] < other[1] ? -1 : 1));
 }

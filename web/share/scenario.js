@@ -27,7 +27,7 @@ export async function scenarioFile({ source, timeline, sandbox }, load = jsonOrN
   const name = timeline?.run?.scenario;
   const all = name === undefined ? null : ((await load("scenarios.json"))?.scenarios ?? null);
   // The name comes from an untrusted log, so look only at the table's own keys.
-  const found = [name, `broken/${name}`].find((one) => all !== null && Object.hasOwn(all, one));
+  const found = [name, `broken/${name}`, String(name).replace(/^multi-/, "multi/"), `broken-multi/${name}`].find((one) => all !== null && Object.hasOwn(all, one));
   if (found === undefined) throw new ShareError(words.noScenario);
   return toYaml(all[found]);
 }

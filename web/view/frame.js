@@ -97,8 +97,8 @@ function instances(app, narrow) {
 
 /** The lists of runs and stories. @param {App} app @param {ChooserActs} act */
 export function chooser(app, act) {
-  const stories = (app.stories ?? []).filter((story) => story.kind !== "counterexample");
-  const found = (app.stories ?? []).filter((story) => story.kind === "counterexample");
+  const single = (app.stories ?? []).filter((story) => story.protocol !== "multi");
+  const multi = (app.stories ?? []).filter((story) => story.protocol === "multi");
   return html`
     <div class="chooser stack">
       ${files(act)}
@@ -108,8 +108,9 @@ export function chooser(app, act) {
         : html`<ul class="plain runs columns">
             ${app.runs.map((entry) => html`<li>${runCard(entry, act)}</li>`)}
           </ul>`}
-      ${stories.length === 0 ? nothing : storyList(words.storiesTitle, stories, act)}
-      ${found.length === 0 ? nothing : storyList(words.counterexamplesTitle, found, act)}
+      ${storyList(words.storiesTitle, single.filter((story) => story.kind !== "counterexample"), act)}
+      ${storyList(words.multiStoriesTitle, multi, act)}
+      ${storyList(words.counterexamplesTitle, single.filter((story) => story.kind === "counterexample"), act)}
     </div>
   `;
 }
@@ -154,6 +155,7 @@ function runCard(entry, act) {
 
 /** @param {string} title @param {StoryEntry[]} stories @param {ChooserActs} act */
 function storyList(title, stories, act) {
+  if (stories.length === 0) return nothing;
   return html`
     <h3>${title}</h3>
     <ul class="plain stories columns">

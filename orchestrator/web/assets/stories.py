@@ -1,8 +1,8 @@
 """Stories: reproducible simulator runs of the shipped scenarios, for playback in the web UI.
 
-There is a story for every scenario, for every recorded counterexample, and for some scenarios
-combined with a broken variant. The server generates them on demand and caches them, and a
-static site contains them as files. Generating all of them takes a few seconds.
+There is a story for every scenario of both protocols, for every recorded counterexample, and for
+some scenarios combined with a broken variant. The server generates them on demand and caches
+them, and a static site contains them as files. Generating all of them takes a few seconds.
 """
 
 import inspect
@@ -16,7 +16,15 @@ from typing import Any, Final
 
 from orchestrator.harness.simulation import play_sim
 from orchestrator.results.writer import collect
-from orchestrator.scenarios.catalog import BROKEN, FOLDER, broken_names, scenario_names
+from orchestrator.scenarios.catalog import (
+    _BROKEN_MULTI,
+    BROKEN,
+    FOLDER,
+    _broken_multi_names,
+    _multi_paths,
+    broken_names,
+    scenario_names,
+)
 from orchestrator.scenarios.files import read_with_data
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
@@ -33,6 +41,8 @@ from paxos.events.rules import rule_label
 from paxos.protocol import ROLES, Roles
 from paxos.scenario import Scenario
 from paxos.variants import GROUPS, LIVENESS, VARIANTS, Insight, Variant
+from paxos.variants._multi import VARIANTS as _MULTI_VARIANTS
+from paxos.variants._multi.variant import MultiVariant as _MultiVariant
 
 SEED: Final = 7
 """The seed of every story. A test checks that each story shows its lesson with this seed."""
@@ -68,6 +78,14 @@ _LESSONS: Final = {
     Insight.RETRIES: "retries",
 }
 """The lesson in ``web/learn/exhibits.js`` that teaches each principle."""
+
+_MULTI_LESSONS: Final = {
+    "promise-one-slot": "log",
+    "commit-any-ballot": "gaps",
+    "applied-slot-reused": "gaps",
+    "leader-reads-alone": "reads",
+}
+"""The lesson in ``web/learn/multi/lessons.js`` for each Multi-Paxos variant that has one."""
 
 
 class UnknownStory(KeyError):
@@ -110,7 +128,7 @@ def stories_json() -> dict[str, Any]:
 
 def list_stories() -> list[dict[str, Any]]:
     """List all stories in teaching order; see ``docs/tutorial/experiments.md``."""
-    return [_entry(story) for story in _names().values()]
+    return [_entry(story) for story in _all_stories().values()]
 
 
 def story_files(name: str) -> dict[str, bytes]:
@@ -119,7 +137,7 @@ def story_files(name: str) -> dict[str, bytes]:
     Raises:
         UnknownStory: there is no story with this name.
     """
-    if name not in _names():
+    if name not in _all_stories():
         raise UnknownStory(f"there is no story {name!r}")
     # Concurrent callers wait for the first one, so that no story runs twice.
     with _PLAYING:
@@ -127,7 +145,19 @@ def story_files(name: str) -> dict[str, bytes]:
 
 
 @cache
+def _all_stories() -> dict[str, _Story]:
+    multi = [_Story(name, "scenario", path) for name, path in _multi_paths().items()]
+    multi += [_broken_multi_story(name) for name in _broken_multi_names()]
+    return _names() | {story.name: story for story in multi}
+
+
+def _broken_multi_story(variant: str) -> _Story:
+    return _Story(f"broken-multi--{variant}", "counterexample", _BROKEN_MULTI / f"{variant}.yaml")
+
+
+@cache
 def _names() -> dict[str, _Story]:
+    """Return the stories of single-decree Paxos, by name."""
     found = [_Story(name, "scenario", FOLDER / f"{name}.yaml") for name in scenario_names()]
     found += [
         _Story(f"broken--{name}", "counterexample", BROKEN / f"{name}.yaml")
@@ -142,7 +172,7 @@ def _names() -> dict[str, _Story]:
 
 @cache
 def _played(name: str) -> dict[str, bytes]:
-    story = _names()[name]
+    story = _all_stories()[name]
     scenario = _scenario(story)
     data = _read(story.path)[1]
     if story.variant is not None:
@@ -198,6 +228,7 @@ def _entry(story: _Story) -> dict[str, Any]:
         "name": story.name,
         "title": scenario.title,
         "kind": story.kind,
+        "protocol": scenario.protocol,
         "variant": scenario.variant,
         "breaks": scenario.breaks,
         "scenario": story.scenario,
@@ -218,9 +249,10 @@ def _entry(story: _Story) -> dict[str, Any]:
 def scenarios_json() -> dict[str, Any]:
     """Return every scenario as the plain data that ``paxos.scenario.parse`` takes.
 
-    Scenarios that break the protocol on purpose are named ``broken/…``.
+    Scenarios that break the protocol on purpose are named ``broken/…``. Those of Multi-Paxos
+    are named ``multi/…`` and ``broken-multi/…``.
     """
-    plain = [story for story in _names().values() if story.variant is None]
+    plain = [story for story in _all_stories().values() if story.variant is None]
     return {"v": 1, "scenarios": {story.scenario: _read(story.path)[1] for story in plain}}
 
 
@@ -231,7 +263,33 @@ def variants_json() -> dict[str, Any]:
     """Return the content of ``variants.json``: every variant, with its changed source code."""
     # Older Python versions fail if two threads parse source code at the same time.
     with _PARSING:
-        return {"v": 1, "variants": [*_variants()]}
+        return {"v": 1, "variants": [*_variants()], "multi_variants": [*_multi_entries()]}
+
+
+@cache
+def _multi_entries() -> tuple[dict[str, Any], ...]:
+    return tuple(map(_multi_entry, _MULTI_VARIANTS.values()))
+
+
+def _multi_entry(variant: _MultiVariant) -> dict[str, Any]:
+    # This module imports the fuzzer, which the first story of a page load should not wait for.
+    from orchestrator.verification import _multi_variants  # noqa: PLC0415
+
+    story = _broken_multi_story(variant.name)
+    scenario = _scenario(story)
+    assert scenario.breaks is not None, "a variant's scenario must name the rule that it violates"
+    return {
+        "name": variant.name,
+        "protocol": scenario.protocol,
+        "change": f"{variant.title}.",
+        "consequence": variant.consequence,
+        "breaks": scenario.breaks,
+        "rule_label": rule_label(scenario.breaks),
+        "lesson": _MULTI_LESSONS.get(variant.name),
+        "story": f"{scenario.predict} {scenario.notice}",
+        "diff": [_row(row) for row in _multi_variants.diff(variant.name)],
+        "stories": [story.name],
+    }
 
 
 @cache

@@ -9,7 +9,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from orchestrator.utils.paths import HOME_VARIABLE
-from orchestrator.web.assets.stories import list_stories
+from tests.support.multi.stories import single_decree_stories
 from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible, assert_clean
 from tests.support.web.lessons import EXHIBITS
@@ -29,7 +29,7 @@ from tests.support.web.stage import (
     walk,
 )
 
-STORIES = [story["name"] for story in list_stories()] if THOROUGH else ["tour"]
+STORIES = [story["name"] for story in single_decree_stories()] if THOROUGH else ["tour"]
 """CI steps through every story; a local run only through the longest."""
 SHARES = min(len(STORIES), 19)
 """The stories are split over this many tests, to keep each test short."""

@@ -52,7 +52,7 @@ def test_list_has_a_heading_for_them():
     multi = [one for one in entries if one.get("protocol") == "multi"]
     assert [one["name"] for one in multi if one["variant"] is None] == NAMES
     assert [one["name"] for one in multi if one["variant"]] == _broken_multi_names()
-    assert len(NAMES) == 6
+    assert len(NAMES) >= 7
     assert not set(NAMES) & set(scenario_names())
 
 

@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from orchestrator.scenarios.catalog import _BROKEN_MULTI, _broken_multi_names, _multi_paths
 from orchestrator.scenarios.files import BROKEN, FOLDER, broken_names, read_scenario, scenario_names
 from orchestrator.utils.paths import PROJECT
 from orchestrator.verification.variant_docs import diff
@@ -22,6 +23,7 @@ from paxos.checker import check_lines
 from paxos.events import decode
 from paxos.scenario import parse
 from paxos.variants import LIVENESS, VARIANTS
+from paxos.variants._multi import VARIANTS as MULTI_VARIANTS
 
 _NAME = re.compile(r"[a-z0-9][a-z0-9-]*")
 
@@ -67,6 +69,15 @@ def test_story_of_the_correct_protocol_meets_its_expectations(
         assert verdict["conformance"]["verdict"] == "ok", name
 
 
+def test_multi_paxos_stories_meet_their_expectations(stories: dict[str, dict[str, Any]]) -> None:
+    """Every scenario and every broken variant has a story, which is marked with its protocol."""
+    names = [*_multi_paths(), *(f"broken-multi--{name}" for name in sorted(MULTI_VARIANTS))]
+    assert [name for name, entry in stories.items() if entry["protocol"] == "multi"] == names
+    for name in names:
+        expectations = json.loads(story_files(name)["verdict.json"])["expectations"]
+        assert {found["met"] for found in expectations} == {True}, name
+
+
 def test_broken_story_first_violates_its_declared_rule(stories: dict[str, dict[str, Any]]) -> None:
     """A liveness bug violates no rule, but a client request fails or stays pending."""
     broken = [entry for entry in stories.values() if entry["variant"] is not None]
@@ -106,10 +117,12 @@ def test_scenarios_as_plain_data_are_those_of_the_files() -> None:
     plain = scenarios_json()["scenarios"]
     paths = {name: FOLDER / f"{name}.yaml" for name in scenario_names()}
     paths |= {f"broken/{name}": BROKEN / f"{name}.yaml" for name in broken_names()}
+    paths |= {f"multi/{path.stem}": path for path in _multi_paths().values()}
+    paths |= {f"broken-multi/{one}": _BROKEN_MULTI / f"{one}.yaml" for one in _broken_multi_names()}
     assert list(plain) == list(paths)
     for name, path in paths.items():
         data = json.loads(json.dumps(plain[name]))
-        assert parse(path.stem, data) == read_scenario(path), name
+        assert parse(read_scenario(path).name, data) == read_scenario(path), name
 
 
 class TestVariants:
@@ -118,6 +131,17 @@ class TestVariants:
         found = variants_json()
         assert [one["name"] for one in found["variants"]] == list(VARIANTS)
         assert json.loads(json.dumps(found)) == found
+
+    def test_multi_paxos_variants_are_listed_separately(
+        self, stories: dict[str, dict[str, Any]]
+    ) -> None:
+        """Each has a diff, and a story that runs it and violates the listed rule."""
+        found = variants_json()["multi_variants"]
+        assert [one["name"] for one in found] == list(MULTI_VARIANTS)
+        for one in found:
+            (story,) = (stories[name] for name in one["stories"])
+            assert (story["variant"], story["breaks"]) == (one["name"], one["breaks"])
+            assert any(kind != "same" for kind, _ in one["diff"]), one["name"]
 
     def test_diff_matches_the_command_line(self) -> None:
         """Line by line."""

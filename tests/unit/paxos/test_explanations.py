@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 
-from orchestrator.web.assets.stories import list_stories, story_files
+from orchestrator.web.assets.stories import story_files
 from paxos.checker import RULES, Run, check_lines, explain, explain_path
 from paxos.checker.facts import Fact
 from paxos.checker.history import History
@@ -23,6 +23,7 @@ from paxos.events import Line, LogFormatError, decode, line_id
 from paxos.simulator import World
 from tests.support.core.checker_cases import LOGS, head
 from tests.support.core.log_builder import build
+from tests.support.multi.stories import single_decree_stories
 from tests.support.paths import DATA
 from tests.support.thorough import THOROUGH
 
@@ -120,7 +121,7 @@ class TestEveryLog:
     def test_why_json_of_every_story_matches_explain(self) -> None:
         """Together the stories cover every kind of explanation."""
         kinds: set[tuple[str, bool]] = set()
-        for entry in list_stories():
+        for entry in single_decree_stories():
             if entry["name"] == "degrade" and not THOROUGH:
                 # As long as a third of all others, and of the kinds that they are of.
                 continue

@@ -7,8 +7,8 @@ from typing import Any, Final
 import pytest
 
 from orchestrator.web.assets._algorithm import algorithm_json
-from orchestrator.web.assets.stories import list_stories
 from paxos.variants import VARIANTS
+from tests.support.multi.stories import single_decree_stories
 from tests.support.paths import ROOT
 from tests.support.web.lessons import write_story
 from tests.support.web.nodejs import ask_node
@@ -33,7 +33,7 @@ CHANGED: Final = {
 def stories(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Any]:
     """What the panel shows at every event of every story."""
     folder = tmp_path_factory.mktemp("stories")
-    names = [story["name"] for story in list_stories()]
+    names = [story["name"] for story in single_decree_stories()]
     for name in names:
         write_story(folder, name)
     shown: dict[str, Any] = ask_node("algorithm.mjs", {"folder": str(folder), "names": names})
@@ -51,7 +51,7 @@ def test_every_variant_marks_the_rules_that_it_changes(name: str) -> None:
 
 def test_every_story_is_recognised_as_its_variant(stories: dict[str, Any]) -> None:
     """The log names the variant, so a dropped file is marked too."""
-    expected = {story["name"]: story["variant"] for story in list_stories()}
+    expected = {story["name"]: story["variant"] for story in single_decree_stories()}
     assert {name: story["variant"] for name, story in stories.items()} == expected
 
 

@@ -19,11 +19,12 @@ from ruamel.yaml import YAML
 from orchestrator.scenarios.files import BROKEN as BROKEN_FOLDER
 from orchestrator.scenarios.files import FOLDER, read_scenario, read_with_data
 from orchestrator.web.assets.core_archive import scenario_data
-from orchestrator.web.assets.stories import stories_json, story_files
+from orchestrator.web.assets.stories import story_files
 from paxos.events import Line, line_id, narrate
 from paxos.sandbox import run as play
 from paxos.scenario import parse
 from tests.support.core.big_log import log_lines
+from tests.support.multi.stories import single_decree_stories
 from tests.support.thorough import THOROUGH
 from tests.support.web.export_rules import (
     causes_are_below,
@@ -44,7 +45,7 @@ def stories() -> dict[str, list[Line]]:
 
     One of them is a third of all lines, and its measurements are those of `sizes`.
     """
-    names = [story["name"] for story in stories_json()["stories"]]
+    names = [story["name"] for story in single_decree_stories()]
     if not THOROUGH:
         names.remove("degrade")
     texts = {name: story_files(name)["events.jsonl"].splitlines() for name in names}

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from orchestrator.web.assets.stories import stories_json
+from tests.support.multi.stories import single_decree_stories
 from tests.support.thorough import THOROUGH
 from tests.support.web.log_gaps import Row, named, story, text, without
 from tests.support.web.nodejs import ask_node
@@ -16,7 +16,7 @@ def notices(*logs: list[Row]) -> list[str | None]:
 
 def test_a_whole_log_is_said_nothing_about() -> None:
     """Also one whose nodes were killed, restarted, or never began at their first line."""
-    names = [one["name"] for one in stories_json()["stories"]]
+    names = [one["name"] for one in single_decree_stories()]
     if not THOROUGH:
         # A third of all lines; its nodes are killed and restarted as others are.
         names.remove("degrade")

@@ -6,8 +6,8 @@ from typing import Any, Final
 
 import pytest
 
-from orchestrator.web.assets.stories import list_stories
 from paxos.events import CATALOGUE
+from tests.support.multi.stories import single_decree_stories
 from tests.support.web.lessons import write_story
 from tests.support.web.nodejs import ask_node
 
@@ -20,7 +20,7 @@ NUMBERS: Final = CATALOGUE["turns"]["numbers"]
 def stories(tmp_path_factory: pytest.TempPathFactory) -> list[dict[str, Any]]:
     """What is told of each story."""
     folder = tmp_path_factory.mktemp("stories")
-    names = [story["name"] for story in list_stories()]
+    names = [story["name"] for story in single_decree_stories()]
     for name in names:
         write_story(folder, name)
     told: list[dict[str, Any]] = ask_node("stage.mjs", {"folder": str(folder), "names": names})

@@ -8,7 +8,7 @@ import zipfile
 import pytest
 
 from orchestrator.trial.capture.recording import Recording
-from orchestrator.web.assets.stories import list_stories, story_files
+from orchestrator.web.assets.stories import story_files
 from paxos.checker import explain, explain_path
 from paxos.events import decode
 from paxos.events.rules import OWN_CLASSES
@@ -29,6 +29,7 @@ from tests.support.core.checker_cases import GOOD, LOGS
 from tests.support.core.log_builder import build
 from tests.support.core.random_faults import rough_world
 from tests.support.core.sentence_audit import false_sentences
+from tests.support.multi.stories import single_decree_stories
 from tests.support.paths import DATA
 from tests.support.thorough import THOROUGH
 from tests.support.trial import traffic
@@ -74,7 +75,7 @@ def test_broken_variant_under_random_faults(name):
 
 def test_stories():
     """They have the faults that random runs lack, and a counterexample for each variant."""
-    for entry in list_stories()[:: 1 if THOROUGH else 4]:
+    for entry in single_decree_stories()[:: 1 if THOROUGH else 4]:
         files = story_files(entry["name"])
         lines = [decode(raw) for raw in files["events.jsonl"].splitlines()]
         assert false_sentences(lines, json.loads(files["why.json"])["whys"]) == [], entry["name"]

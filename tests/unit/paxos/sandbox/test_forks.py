@@ -41,9 +41,11 @@ OF_A_STORY: Final = frozenset({"step_started", "propose_invoked", "run_finished"
 
 
 def story_recipes() -> dict[str, dict[str, Any]]:
-    """A recipe of each scenario that the sandbox plays."""
+    """A recipe of each single-decree scenario that the sandbox plays."""
     found: dict[str, dict[str, Any]] = {}
     for name, data in scenario_data().items():
+        if data.get("protocol") == "multi":
+            continue
         counts = data["nodes"] if isinstance(data["nodes"], list) else [data["nodes"]]
         made = recipe(scenario=name, nodes=counts[0])
         try:
