@@ -34,10 +34,10 @@ class Call:
 
 @dataclass(slots=True, eq=False)
 class KvOperation(Operation):
-    """A request or a workload. ``number`` and ``node`` are those of its latest call.
+    """A request, workload or replacement. ``number`` and ``node`` are those of its latest call.
 
     Attributes:
-        request: what the client sends; ``None`` for a workload.
+        request: what the client sends; ``None`` unless the operation is a request.
         reply: the result of a request, once it has ended.
         calls: the calls made for the request, or by all clients of the workload.
         outcomes: for a workload, how many of its requests ended with each outcome.
@@ -81,6 +81,17 @@ class KvOperations(Operations):
         self._last_node = ""
         self._is_over = False
         self._due: deque[Callable[[], None]] = deque()
+        self._tracked: dict[KvOperation, Callable[[str, str], None]] = {}
+
+    def track(self, operation: KvOperation, end: Callable[[str, str], None]) -> None:
+        """Add an operation that makes its own calls, so that a step can wait for it by name.
+
+        If it is still in progress when the run ends, ``end`` gets an outcome and a reason.
+        """
+        with self._world.answering:
+            self._tracked = {one: own for one, own in self._tracked.items() if not one.outcome}
+            self._tracked[operation] = end
+            self.all.append(operation)
 
     def send(self, action: ClientAction) -> KvOperation:
         """Start a request or a workload without waiting for it.
@@ -108,6 +119,8 @@ class KvOperations(Operations):
             self._is_over = True
             for call in list(self._open_calls.values()):
                 self._complete(call, reply)
+            for end in self._tracked.values():
+                end("unknown", "the run ended first")
             for operation in self.all:
                 if isinstance(operation, KvOperation) and not operation.outcome:
                     self._finish(operation, reply)

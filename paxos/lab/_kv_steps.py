@@ -2,9 +2,12 @@
 
 from typing import Final
 
+from paxos._multi.messages import epoch_of
 from paxos.events import Line, line_id, node_key
 from paxos.lab._kv_operations import KvOperations
+from paxos.lab._replacement import Replacement
 from paxos.lab._timeouts import StepTimedOut
+from paxos.lab.errors import StepFailed
 from paxos.lab.world import SECOND, World
 from paxos.scenario import Lines
 from paxos.scenario._multi.actions import Applied, ClientAction
@@ -32,6 +35,21 @@ def run_client(world: World, clients: KvOperations, action: ClientAction, limit_
         clients.wait([operation], world.now_ns() + round(limit_s * SECOND))
         if operation.ended_ns is None and len(operation.calls) == call_count:
             raise StepTimedOut(f"the client had no reply from {operation.node} after {limit_s:g} s")
+
+
+def await_replacement(replacement: Replacement) -> None:
+    """Wait for a replacement to end, and raise ``StepFailed`` unless it succeeded."""
+    replacement.wait()
+    operation = replacement.operation
+    if operation.outcome != "ok":
+        raise (StepTimedOut if operation.outcome == "unknown" else StepFailed)(operation.reason)
+
+
+def logged_epoch(world: World) -> int:
+    """Return the highest epoch that the run's events show. The cluster may be in a later one."""
+    progress = _Progress()
+    progress.read(world.lines())
+    return epoch_of(progress.last_slot)
 
 
 class _Progress:

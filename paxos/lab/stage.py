@@ -4,7 +4,8 @@ from collections.abc import Mapping
 
 from paxos.events import node_key
 from paxos.lab._kv_operations import KvOperations
-from paxos.lab._kv_steps import run_client, wait_until_applied
+from paxos.lab._kv_steps import await_replacement, logged_epoch, run_client, wait_until_applied
+from paxos.lab._replacement import Replacement, restore_disk, start_on_new_disk
 from paxos.lab._timeouts import StepTimedOut
 from paxos.lab.errors import NotPossible, StepFailed
 from paxos.lab.faults import Faults
@@ -12,7 +13,15 @@ from paxos.lab.operations import Operation, Operations
 from paxos.lab.world import MS, SECOND, World
 from paxos.scenario import Lines, learners, sentence
 from paxos.scenario import model as do
-from paxos.scenario._multi.actions import Applied, Request, Retry, Workload
+from paxos.scenario._multi.actions import (
+    Applied,
+    NewDisk,
+    Replace,
+    Request,
+    RestoreDisk,
+    Retry,
+    Workload,
+)
 
 
 class Stage:
@@ -62,6 +71,10 @@ class Stage:
                 if not isinstance(self.operations, KvOperations):
                     raise NotPossible("the nodes run single-decree Paxos, which has no store")
                 run_client(self.world, self.operations, action, limit_s)
+            case Replace():
+                replacement = self._begin_replacement(action)
+                if not action.background:
+                    await_replacement(replacement)
             case Applied():
                 wait_until_applied(self.world, action, limit_s)
             case do.Await(names):
@@ -102,6 +115,10 @@ class Stage:
                 faults.failpoint(action)
             case do.DiskFault():
                 faults.disk_fault(action)
+            case NewDisk(node):
+                start_on_new_disk(self.world, faults, node, logged_epoch(self.world))
+            case RestoreDisk(node):
+                restore_disk(self.world, node)
             case do.Refuses(node):
                 if faults.refuses(node, limit_s) is None:
                     raise StepFailed(f"{node} was to refuse its disk, and serves")
@@ -109,6 +126,13 @@ class Stage:
                 self.world.control.configure(dict(settings))
             case _:
                 raise AssertionError(f"Stage.command has no case for {action}")
+
+    def _begin_replacement(self, action: Replace) -> Replacement:
+        replacement = Replacement(self.world, self.faults, action)
+        assert isinstance(self.operations, KvOperations), "only Multi-Paxos replaces disks"
+        self.operations.track(replacement.operation, replacement.end)
+        replacement.begin()
+        return replacement
 
     def _wait(self, wait: do.Wait, limit_s: float) -> None:
         start = self._commanded_at if wait.new else 0

@@ -14,10 +14,19 @@ from typing import Any, Final, Protocol
 
 from paxos.events import Line
 from paxos.lab._kv import KvClient
+from paxos.lab._replacing import Replacing
 from paxos.lab.errors import NotPossible
 from paxos.scenario import Lines
 from paxos.scenario import model as do
-from paxos.scenario._multi.actions import Applied, Request, Retry, Workload
+from paxos.scenario._multi.actions import (
+    Applied,
+    NewDisk,
+    Replace,
+    Request,
+    RestoreDisk,
+    Retry,
+    Workload,
+)
 
 MS: Final = 1_000_000
 SECOND: Final = 1_000_000_000
@@ -276,6 +285,11 @@ class World(ABC):
         return None
 
     @property
+    def _replacing(self) -> Replacing | None:
+        """The interface for replacing a node's disk, if the nodes run Multi-Paxos."""
+        return None
+
+    @property
     def _first_command_number(self) -> int:
         """The number of the clients' first write. Earlier runs on these disks used lower ones."""
         return 1
@@ -286,6 +300,8 @@ class World(ABC):
         match action:
             case Request() | Retry() | Workload() | Applied() if self._kv is None:
                 raise NotPossible("this step needs Multi-Paxos; the nodes run single-decree Paxos")
+            case Replace() | NewDisk() | RestoreDisk() if self._replacing is None:
+                raise self._lacks("replace a disk in this cluster")
             case do.Cut() | do.GateRule() | do.Release():
                 _part = self.links
             case do.Configure() | do.Failpoint():

@@ -386,6 +386,7 @@ Action = (
     | Measure
     | _multi.ClientAction
     | _multi.Applied
+    | _multi.DiskAction
 )
 
 

@@ -5,7 +5,7 @@ from typing import Final
 
 from paxos.scenario import model as do
 from paxos.scenario import shapes
-from paxos.scenario._multi.actions import MULTI, Request, Retry, Workload
+from paxos.scenario._multi.actions import MULTI, Replace, Request, Retry, Workload
 from paxos.scenario.reading import DataNode, Errors, Names, hint
 
 
@@ -39,7 +39,7 @@ class FileNames(Names):
                 if name in self.operations:
                     raise step.error(f"duplicate proposal name {name!r}: give each its own `name`")
                 self.operations.add(name)
-            case Request() | Retry() | Workload():
+            case Request() | Retry() | Workload() | Replace():
                 self._take_client(step, action)
             case do.GateRule(name=name) | do.Cut(name=name):
                 self.faults.add(name)
@@ -55,7 +55,7 @@ class FileNames(Names):
             case _:
                 pass
 
-    def _take_client(self, step: DataNode, action: Request | Retry | Workload) -> None:
+    def _take_client(self, step: DataNode, action: Request | Retry | Workload | Replace) -> None:
         if isinstance(action, Retry):
             self.need(step, self._writes, "earlier put, delete or cas", action.of)
         if action.name in self.operations:
@@ -63,7 +63,7 @@ class FileNames(Names):
         if not action.name:
             return
         self.operations.add(action.name)
-        if not isinstance(action, Workload):
+        if isinstance(action, Request | Retry):
             self._requests.add(action.name)
             if isinstance(action, Retry) or action.op != "get":
                 self._writes.add(action.name)

@@ -17,6 +17,7 @@ MAX_KEY_BYTES: Final = 1024
 MAX_VALUE_BYTES: Final = 32 * 1024
 
 TIMEOUT_MS: Final = 30_000
+REPLACE_TIMEOUT_MS: Final = 60_000
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,6 +86,35 @@ class Applied:
 
 
 @dataclass(frozen=True, slots=True)
+class Replace:
+    """The replacement of a node's disk, up to the point where the new disk's vote is durable.
+
+    Attributes:
+        background: go on once the node runs on its new disk, while the disk is being admitted.
+        timeout_ms: how long the admission and the catch-up may take.
+    """
+
+    node: str
+    name: str = ""
+    background: bool = False
+    timeout_ms: int = REPLACE_TIMEOUT_MS
+
+
+@dataclass(frozen=True, slots=True)
+class NewDisk:
+    """The first half of a replacement: a node starts on a new disk that is not admitted yet."""
+
+    node: str
+
+
+@dataclass(frozen=True, slots=True)
+class RestoreDisk:
+    """The return of the disk that a node had before its current one."""
+
+    node: str
+
+
+@dataclass(frozen=True, slots=True)
 class Reply:
     """The expected reply to the request named ``of``. A field that is ``None`` is not checked."""
 
@@ -98,3 +128,4 @@ class Reply:
 
 
 ClientAction = Request | Retry | Workload
+DiskAction = Replace | NewDisk | RestoreDisk

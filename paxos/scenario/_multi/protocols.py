@@ -33,7 +33,7 @@ def _for_multi(verb: Verb) -> Verb:
     own = [_field_for_multi(one) for one in verb.fields]
     match verb.name:
         case "await":
-            return replace(verb, help="Wait for background requests and workloads to finish.")
+            return replace(verb, help="Wait for background requests, workloads and replacements.")
         case "configure":
             return replace(verb, content=replace(own[0], shape=fields.SETTINGS))
         case "deliver":

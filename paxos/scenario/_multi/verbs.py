@@ -5,10 +5,11 @@ from typing import Final
 from paxos.scenario._multi import actions
 from paxos.scenario._multi.fields import KEY, SLOT, VALUE, VALUE_OR_NULL, or_only
 from paxos.scenario.shapes import MS, NODE, NODES, TEXT, TRUTH, Field, Shape, record, whole
-from paxos.scenario.verb import Place, Role, Verb
+from paxos.scenario.verb import DOWN, Place, Role, Verb
 
 _PLACES: Final = (Place.FILE, Place.LIVE)
 _KEY: Final = Field("key", KEY, "The key.")
+_NODE: Final = Field("node", NODE, "The target node.")
 _NAME: Final = Field("name", TEXT, "A name by which other steps and expectations refer to it.", "")
 _CLIENT: Final = (
     Field(
@@ -101,6 +102,45 @@ _TABLE: Final = (
             ),
         ),
         actions.Applied,
+    ),
+    Verb(
+        "replace",
+        Role.REPAIR,
+        "Give a node a new disk, and wait until it votes again (Multi-Paxos).",
+        or_only(
+            _NODE,
+            _NAME,
+            Field("background", TRUTH, "Do not wait for the new disk to be admitted.", False),
+            Field(
+                "timeout_ms",
+                MS,
+                "How long the admission and the catch-up may take.",
+                actions.REPLACE_TIMEOUT_MS,
+            ),
+        ),
+        actions.Replace,
+        told="replace {node}",
+        manual=False,
+        only=_PLACES,
+    ),
+    Verb(
+        "new_disk",
+        Role.FAULT,
+        "Restart a node on a new disk that is not admitted (Multi-Paxos).",
+        _NODE,
+        actions.NewDisk,
+        told="restart {node} on a new disk",
+        only=_PLACES,
+    ),
+    Verb(
+        "restore_disk",
+        Role.FAULT,
+        "Put back the previous disk of a node that is down (Multi-Paxos).",
+        _NODE,
+        actions.RestoreDisk,
+        told="put back the previous disk of {node}",
+        needs=(DOWN,),
+        only=_PLACES,
     ),
 )
 

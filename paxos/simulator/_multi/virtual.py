@@ -13,6 +13,7 @@ from paxos.lab.errors import NotPossible
 from paxos.lab.world import ClientAnswer
 from paxos.scenario import model as do
 from paxos.simulator._multi.node import NoResult, Packet
+from paxos.simulator._multi.replacing import SimulatedReplacing
 from paxos.simulator._multi.world import MultiWorld
 from paxos.simulator.network import Sent
 from paxos.simulator.virtual import VirtualWorld
@@ -32,6 +33,10 @@ class MultiVirtualWorld(VirtualWorld):
     @property
     def _kv(self) -> Self:
         return self
+
+    @property
+    def _replacing(self) -> SimulatedReplacing:
+        return SimulatedReplacing(self._world)
 
     def call(self, request: KvRequest, cause: str, answer: Callable[[KvReply], None]) -> None:
         """Send the request that was logged as event ``cause``.

@@ -1,0 +1,83 @@
+"""The interface through which the step runner replaces the disk of a Multi-Paxos node."""
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from typing import Final, Protocol
+
+READ_KEY: Final = "paxos-lab/replace"
+"""The key that :meth:`Replacing.read_through` reads. Its value does not matter."""
+
+
+@dataclass(frozen=True, slots=True)
+class DiskState:
+    """What a sound disk holds.
+
+    Attributes:
+        epoch: the epoch that was recorded when the disk was formatted.
+        has_vote: whether the store in the disk's checkpoint names it as its node's voting disk.
+            This is true of an original disk without a checkpoint.
+    """
+
+    name: str
+    epoch: int
+    has_vote: bool
+
+
+@dataclass(frozen=True, slots=True)
+class NodeState:
+    """A running node's disk, and what its store says about the cluster.
+
+    Attributes:
+        voting_disks: the name of the voting disk of every member.
+    """
+
+    disk: str
+    epoch: int
+    voting_disks: Mapping[str, str]
+
+
+class Replacing(Protocol):
+    """The actions of which a replacement consists, in a world whose nodes run Multi-Paxos.
+
+    The first three methods block, and are called only for a node that is down. The others return
+    at once, and call their callback exactly once, from any thread. They may be called from a
+    callback. Their requests are those of an external client: only the nodes log them.
+    """
+
+    def inspect_disk(self, node: str) -> DiskState | None:
+        """Return what the node's disk holds, or ``None`` if it is lost, damaged or half replaced."""
+
+    def install_new_disk(self, node: str, epoch: int) -> str:
+        """Set the node's disk aside, even a sound one. Format a new one and return its name.
+
+        The node's next incarnation must be above all earlier ones.
+        """
+
+    def restore_old_disk(self, node: str) -> str:
+        """Exchange the node's disk with the one that was set aside last.
+
+        Return the name of the restored disk, or an empty string if it is unreadable. The node's
+        next incarnation must be above all earlier ones, because event IDs contain it.
+
+        Raises:
+            NotPossible: no disk was set aside.
+        """
+
+    def read_through(
+        self, node: str, timeout_s: float, answer: Callable[[NodeState | None], None]
+    ) -> None:
+        """Get ``READ_KEY`` at a node, and then fetch its state. Answer ``None`` if either fails."""
+
+    def admit(
+        self,
+        via: str,
+        node: str,
+        disk: str,
+        epoch: int,
+        timeout_s: float,
+        answer: Callable[[bool], None],
+    ) -> None:
+        """Send ``admit`` to the node ``via``. Answer whether it replied that the disk now votes."""
+
+    def call_later(self, delay_s: float, callback: Callable[[], None]) -> None:
+        """Call a function after a delay."""

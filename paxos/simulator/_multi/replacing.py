@@ -1,0 +1,104 @@
+"""The actions of a replacement, on a simulated Multi-Paxos cluster."""
+
+from collections.abc import Callable
+
+from paxos._multi.commands import Command, Result, Status
+from paxos._multi.store import Store
+from paxos.events import node_key
+from paxos.lab._replacing import READ_KEY, DiskState, NodeState
+from paxos.lab.errors import NotPossible
+from paxos.lab.world import SECOND
+from paxos.protocol import node_name
+from paxos.simulator._multi.node import MultiNode, NoResult
+from paxos.simulator._multi.world import MultiWorld
+from paxos.storage import StorageError
+
+
+class SimulatedReplacing:
+    """The simulator's implementation of :class:`paxos.lab._replacing.Replacing`."""
+
+    def __init__(self, world: MultiWorld) -> None:
+        self._world = world
+
+    def _process(self, node: str) -> MultiNode:
+        return self._world.processes[node_key(node)]
+
+    def inspect_disk(self, node: str) -> DiskState | None:
+        """Return what the node's disk holds, or ``None`` if it is unreadable."""
+        try:
+            found = self._process(node).disk.read()
+        except StorageError:
+            return None
+        store = Store.load(found.checkpoint.store if found.checkpoint else "")
+        return DiskState(found.disk, found.epoch, store.voting_disk(node) == found.disk)
+
+    def install_new_disk(self, node: str, epoch: int) -> str:
+        """Set the node's disk aside, format a new one, and return its name."""
+        process = self._process(node)
+        self._world.read_disk(process)
+        process.disk._set_aside()
+        process.disk.replace(process.incarnation, epoch=epoch)
+        return process.disk.read().disk
+
+    def restore_old_disk(self, node: str) -> str:
+        """Exchange the node's disk with the one that was set aside last, and return its name."""
+        process = self._process(node)
+        if process.disk._aside is None:
+            raise NotPossible(f"{node} has no old disk to restore: its disk was never replaced")
+        self._world.read_disk(process)
+        process.disk._restore(process.incarnation)
+        found = self.inspect_disk(node)
+        return "" if found is None else found.name
+
+    def read_through(
+        self, node: str, timeout_s: float, answer: Callable[[NodeState | None], None]
+    ) -> None:
+        """Read a key at a node, and answer with the node's state."""
+        process = self._process(node)
+
+        def on_end(result: Result | NoResult) -> None:
+            if isinstance(result, NoResult) or process.replica is None:
+                answer(None)
+                return
+            store = process.replica.learner.store
+            disks = {name: store.voting_disk(name) for name in map(node_name, self._world.members)}
+            answer(NodeState(process.replica.context.disk, store.epoch, disks))
+
+        self._call(node, Command("", 0, "get", READ_KEY), timeout_s, on_end)
+
+    def admit(
+        self,
+        via: str,
+        node: str,
+        disk: str,
+        epoch: int,
+        timeout_s: float,
+        answer: Callable[[bool], None],
+    ) -> None:
+        """Send ``admit`` to the node ``via``, and answer whether the disk now votes."""
+        self._call(
+            via,
+            Command("", 0, "admit", node, disk, expected=epoch),
+            timeout_s,
+            lambda result: answer(isinstance(result, Result) and result.status is Status.OK),
+        )
+
+    def call_later(self, delay_s: float, callback: Callable[[], None]) -> None:
+        """Call a function after a delay in virtual time."""
+        self._world.after(round(delay_s * SECOND), callback)
+
+    def _call(
+        self,
+        node: str,
+        command: Command,
+        timeout_s: float,
+        on_end: Callable[[Result | NoResult], None],
+    ) -> None:
+        world = self._world
+        world.call(
+            node_key(node),
+            command,
+            # The reply travels, so that the caller does not run in the middle of the node's step.
+            lambda result: world.after(world.latency_ns(), on_end, result),
+            timeout_ms=round(timeout_s * 1_000),
+        )
