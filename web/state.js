@@ -87,6 +87,12 @@ export const FIRST = {
   share: SHARE_FIRST,
   compare: COMPARE_FIRST,
   find: FIND_FIRST,
+  // The clients' operations and the store of a Multi-Paxos run.
+  operations: {
+    showsAll: false, // whether other operations are shown beside conflicting ones
+    /** @type {string | null} */ storeNode: null, // whose store is shown; null for the node that has applied the most
+    keyFilter: "", // the text that the store's listed keys contain
+  },
 };
 /** @typedef {typeof FIRST} App */
 

@@ -7,6 +7,8 @@
 import { NO_BALLOT, lineId, rowOf } from "../log/lines.js";
 import { countWhile } from "../log/lists.js";
 import { Names } from "../log/names.js";
+import { History } from "./operations/history.js";
+import { Stores } from "./operations/stores.js";
 
 /** The events that concern the cluster as a whole, and mean the same under both protocols. */
 export const CLUSTER_EVENTS = new Set([
@@ -25,6 +27,10 @@ export class MultiLog {
     this.length = 0;
     /** The position of each event ID. */
     this.names = new Names();
+    /** The clients' operations. */
+    this.history = new History((id) => this.names.get(id));
+    /** Each node's key-value store over time. */
+    this.stores = new Stores();
     /** The slots that have events, in ascending order. @type {number[]} */
     this.slots = [];
     /** The positions of each slot's own events, in no particular order. @type {Map<number, number[]>} */
@@ -58,6 +64,8 @@ export class MultiLog {
     const at = this.length;
     this.length += 1;
     this.#name(line, at);
+    this.history.add(line, at);
+    this.stores.add(line, at);
     const isShared = this.#isShared(line);
     if (isShared) this.shared.push(at);
     if (this.file !== null) this.offsets.push(end);

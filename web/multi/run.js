@@ -14,6 +14,7 @@ import { buildTimeline, extended, withVerdict, withWhy } from "../log/timeline.j
 import { turnsOf } from "../stage/turns.js";
 import { batchNamer } from "./batches.js";
 import { inOrder } from "./log.js";
+import { clientViews } from "./operations/index.js";
 import { slotPicker } from "./picker.js";
 import { NOTE, noteOf, project } from "./project.js";
 import { instanceOfSlot, parseSlot, slotName } from "./slots.js";
@@ -52,6 +53,10 @@ export class MultiRun {
     this.findings = [];
     /** The data of the latency chart. @type {Timeline["core"]["latency"]} */
     this.latency = null;
+    /** The client operation that the user selected last. @type {import("./operations/history.js").Operation | null} */
+    this.operation = null;
+    /** The positions of that operation's events, which a slot's timeline includes so that the cursor can go there. @type {number[]} */
+    this.pinned = [];
   }
 
   /** Set the checker's results, which are untrusted. @param {any} verdict @param {any} why */
@@ -79,7 +84,7 @@ export class MultiRun {
   /** @param {number} slot */
   #positions(slot) {
     // The first event is always included, because a timeline cannot be empty.
-    return inOrder([0, ...this.log.positionsOf(slot), ...this.findingsFor(slot).flatMap(({ evidence }) => evidence)]);
+    return inOrder([0, ...this.pinned, ...this.log.positionsOf(slot), ...this.findingsFor(slot).flatMap(({ evidence }) => evidence)]);
   }
 
   /** Build the timeline of a slot. @param {number} slot */
@@ -101,7 +106,7 @@ export class MultiRun {
   /** @param {number} slot @param {number[]} positions @param {Line[]} real @param {Timeline | null} shown @returns {Timeline} */
   #timeline(slot, positions, real, shown) {
     const findings = this.findingsFor(slot);
-    const cited = new Set([0, ...findings.flatMap(({ evidence }) => evidence)]);
+    const cited = new Set([0, ...this.pinned, ...findings.flatMap(({ evidence }) => evidence)]);
     const events = project(real, slot, batchNamer(real)).flatMap((projected, index) => {
       const line = projected ?? (cited.has(positions[index]) ? noteOf(real[index]) : null);
       if (line?.event === NOTE) line.text = narrate(this.catalogue, line.real);
@@ -144,6 +149,7 @@ export class MultiRun {
 export class SlotView {
   words = words;
   picker = slotPicker;
+  clients = clientViews;
 
   /**
    * @param {MultiRun} run @param {number} slot

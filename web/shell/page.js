@@ -98,6 +98,7 @@ function depth(app, act) {
   return html`
     <div class="depth stack">
       ${spacetime(app, act)}
+      ${timeline.multi?.clients.card(app, acts)}
       <div class="card middle stack">
         ${acceptors(app, state, instance, act.node)}
         ${happening(app, {

@@ -150,6 +150,7 @@ function broke(app, timeline, violations, acts) {
               </li>`,
             )}
           </ol>
+          ${timeline.multi?.clients.conflictLink(app, acts, violation)}
         </li>`,
       )}
     </ul>

@@ -1,0 +1,127 @@
+// The clients' operations as bars over time, with a row for each client.
+
+/** @import {App} from "../../state.js" */
+/** @import {Acts} from "../../shell/acts.js" */
+/** @import {Conflict} from "./conflicts.js" */
+/** @import {Operation} from "./history.js" */
+
+import { html, nothing } from "../../vendor/lit-html/lit-html.js";
+import { selectSlot } from "../picker.js";
+import { conflictAt } from "./conflicts.js";
+import { NEVER } from "./history.js";
+import { operationsAround, placed } from "./layout.js";
+import { momentOf, viewOf } from "./moment.js";
+import { operationWords as words } from "./words.js";
+
+/** The estimated width of a character, and the padding of a bar, in em. */
+const CHAR_EM = 0.58;
+const PADDING_EM = 1.3;
+
+/** Return the position of the last event of an operation. @param {Operation} operation */
+export const lastEventOf = ({ start, arrived, answered, end }) => Math.max(start, arrived, answered, end === NEVER ? -1 : end);
+
+/** Go to an operation's last event, in its slot. @param {Acts} acts @param {Operation} operation */
+export function goToOperation(acts, operation) {
+  const { run } = viewOf(acts.get());
+  const position = lastEventOf(operation);
+  run.operation = operation;
+  run.pinned = [operation.start, operation.arrived, operation.answered, position].filter((one) => one >= 0);
+  return selectSlot(acts, run.log.bySlot.has(operation.slot) ? operation.slot : run.log.slotAt(position), position);
+}
+
+/** Return the operation that the user selected, as long as the current moment is within it. @param {App} app */
+export function selectedIn(app) {
+  const view = viewOf(app);
+  const { operation } = view.run;
+  const position = view.positionAt(app.cursor);
+  return operation !== null && operation.start <= position && position <= lastEventOf(operation) ? operation : null;
+}
+
+/**
+ * Render the bars as of the current moment.
+ * @param {App} app @param {Acts} acts
+ * @param {{operations?: Operation[], showsFuture?: boolean}} [options] `operations` are by default those around the moment; `showsFuture` adds later calls, without their results
+ */
+export function bars(app, acts, { operations, showsFuture = false } = {}) {
+  const { run } = viewOf(app);
+  const moment = momentOf(app);
+  const conflict = conflictAt(run, moment);
+  const candidates = operations ?? operationsAround(run.log.history, moment);
+  const visible = candidates.filter(({ start }) => showsFuture || start <= moment);
+  if (visible.length === 0) return html`<p class="muted">${words.none}</p>`;
+  // Hidden operations take part in the layout, so that the bars stay in place when they appear.
+  const { width, x, now } = placed(candidates, moment, widthOf);
+  const percent = (/** @type {number} */ em) => `${((100 * em) / width).toFixed(3)}%`;
+  const rows = [...new Set(visible.map(({ row }) => row))].sort((one, other) => one.index - other.index);
+  const selected = selectedIn(app);
+  const tabStop = visible.find((one) => one === selected) ?? visible.findLast(({ start }) => start <= moment) ?? visible[0];
+  queueMicrotask(revealMoment);
+
+  /** @param {Operation} operation */
+  const bar = (operation) => {
+    const { start, end, node } = operation;
+    const state = start > moment ? "future" : end > moment ? "pending" : operation.outcome;
+    // Letters, because the events of a proof have numbers.
+    const letter = "ABCDEFGH".charAt(conflict?.operations.indexOf(operation) ?? -1);
+    const text = `${letter ? `${words.conflicting(letter)} ` : ""}${words.described(operation, end <= moment)}`;
+    const result = state === "future" ? "" : words.result(state === "pending" ? { ...operation, outcome: state } : operation);
+    return html`<button
+      class="operation ${state} ${letter ? "conflicting" : ""}"
+      data-start=${visible.indexOf(operation)}
+      .style=${`left: ${percent(x(start))}; width: ${percent(x(end) - x(start))}`}
+      title=${text}
+      aria-label=${text}
+      aria-current=${operation === selected}
+      tabindex=${operation === tabStop ? 0 : -1}
+      @click=${() => void goToOperation(acts, operation)}
+    >
+      ${letter ? html`<span class="operation-letter">${letter}</span>` : nothing}
+      <span class="operation-label"><b>${words.call(operation)}</b> <span>${result} <i>${words.at(node)}</i></span></span>
+    </button>`;
+  };
+  return html`
+    <div class="bars" role="group" aria-label=${words.title} data-moment="${moment} ${visible.length}" @keydown=${moveFocus}>
+      <div class="bars-clients" aria-hidden="true">${rows.map((row) => html`<div><span title=${words.client(row)}>${words.client(row)}</span></div>`)}</div>
+      <div class="bars-rows" .style=${`min-width: ${width.toFixed(1)}em`}>
+        ${rows.map((row) => html`<div class="bars-row" role="group" aria-label=${words.client(row)}>${visible.filter((one) => one.row === row).map(bar)}</div>`)}
+        <div class="bars-now" aria-hidden="true" .style=${`left: ${percent(now)}`}><span>${words.now}</span></div>
+      </div>
+    </div>
+  `;
+}
+
+/** Render the sentence that explains a conflict. @param {Conflict | null} conflict */
+export const explanation = (conflict) => (conflict === null ? nothing : html`<p class="conflict-sentence">${conflict.sentence}</p>`);
+
+/** @param {Operation} operation */
+function widthOf(operation) {
+  const result = Math.max(words.result(operation).length, words.result({ ...operation, outcome: "pending" }).length);
+  return PADDING_EM + CHAR_EM * Math.max(words.call(operation).length, 0.85 * (result + 1 + words.at(operation.node).length));
+}
+
+/** Move the focus between the bars with the arrow keys, in the order of their calls. @param {KeyboardEvent} event */
+function moveFocus(event) {
+  const by = { ArrowRight: 1, ArrowLeft: -1 }[event.key];
+  if (by === undefined || event.shiftKey) return;
+  event.preventDefault();
+  event.stopPropagation();
+  const index = Number(/** @type {HTMLElement} */ (event.target).dataset.start) + by;
+  /** @type {HTMLElement | null} */ (/** @type {HTMLElement} */ (event.currentTarget).querySelector(`[data-start="${index}"]`))?.focus();
+}
+
+/** The moment that each chart was last scrolled to. Until it changes, the user's own scrolling is kept. @type {WeakMap<Element, string | null>} */
+const revealed = new WeakMap();
+
+/** Scroll each chart so that the current moment is visible. Runs after rendering. */
+function revealMoment() {
+  for (const chart of document.querySelectorAll(".bars")) {
+    const moment = chart.getAttribute("data-moment");
+    if (revealed.get(chart) === moment) continue;
+    revealed.set(chart, moment);
+    const boxOf = (/** @type {string} */ selector) => (chart.querySelector(selector) ?? chart).getBoundingClientRect();
+    const [frame, names, marker, current] = [chart.getBoundingClientRect(), boxOf(".bars-clients"), boxOf(".bars-now"), boxOf('[tabindex="0"]')];
+    const room = frame.right - names.right;
+    if (marker.left < names.right + 0.3 * room || marker.left > frame.right - 8) chart.scrollLeft += marker.left - (names.right + 0.8 * room);
+    if (current.top < frame.top || current.bottom > frame.bottom) chart.scrollTop += current.top - (frame.top + frame.height / 2);
+  }
+}

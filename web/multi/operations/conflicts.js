@@ -1,0 +1,87 @@
+// Finds the operations behind a violation of linearizability or of rule L3 (honest result).
+// The verdict cites events. One event can hold many operations, so the verdict's text selects among them.
+
+/** @import {Finding, MultiRun} from "../run.js" */
+/** @import {Operation} from "./history.js" */
+
+import { operationWords as words } from "./words.js";
+
+/** @typedef {{at: number, operations: Operation[], sentence: string}} Conflict `at` is the violation's position; the last operation has the wrong result */
+
+const MAX_MARKED_COUNT = 8;
+
+/** @param {any} value @returns {any[]} */
+const list = (value) => (Array.isArray(value) ? value : []);
+/** @param {Finding} finding */
+const concernsClients = ({ entry, at }) => at >= 0 && (entry?.rule === "linearizable" || entry?.rule === "L3");
+
+/** @type {WeakMap<Finding, Conflict | null>} */
+const cache = new WeakMap();
+
+/**
+ * Return the conflict to show at a position: the latest one up to there.
+ * @param {MultiRun} run @param {number} position @returns {Conflict | null}
+ */
+export function conflictAt(run, position) {
+  const last = run.findings.findLast((one) => one.at <= position && concernsClients(one));
+  if (last === undefined) return null;
+  // If an answer violates both rules, linearizability says more about it.
+  const finding = run.findings.find(({ at, entry }) => at === last.at && entry?.rule === "linearizable") ?? last;
+  if (!cache.has(finding)) {
+    const found = finding.entry.rule === "L3" ? wrongAnswer(run, finding) : notLinearizable(run, finding);
+    cache.set(finding, found.operations.length === 0 ? null : { at: finding.at, ...found });
+  }
+  return cache.get(finding) ?? null;
+}
+
+/** Return the candidate with the highest score. @param {Operation[]} candidates @param {(operation: Operation) => boolean[]} tests @returns {Operation[]} it, or nothing */
+function best(candidates, tests) {
+  const scored = candidates.map((operation) => ({ operation, score: tests(operation).filter(Boolean).length }));
+  return scored.sort((one, other) => other.score - one.score).slice(0, 1).map(({ operation }) => operation);
+}
+
+/** @param {MultiRun} run @param {Finding} finding */
+function notLinearizable({ log, verdict }, { entry }) {
+  const sentence = words.asSentence(String(entry.sentence));
+  const conflict = list(verdict.conflicts).find((one) => one?.sentence === sentence && list(one.operations).some((cited) => list(cited?.lines).includes(entry.at)));
+  const operations = list(conflict?.operations).slice(-MAX_MARKED_COUNT).flatMap((cited) => {
+    const [positions, text] = [list(cited?.lines).map((id) => log.positionOf(id)).filter((at) => at >= 0), String(cited?.text)];
+    const candidates = log.history.operations.filter(({ arrived, answered }) => positions.includes(arrived) || positions.includes(answered));
+    return best(candidates, ({ op, key, value, seen, arrived, answered }) => [
+      key === conflict.key,
+      text.startsWith(`the ${op}`),
+      positions.includes(arrived),
+      positions.includes(answered),
+      answered === positions.at(-1),
+      text.includes(` of '${value}'`),
+      text.endsWith(seen === null ? " value" : `found '${seen}'`),
+    ]);
+  });
+  return { operations: [...new Set(operations)], sentence: staleRead(operations) ?? sentence };
+}
+
+/** Explain the most common conflict in simple terms, or return null for any other. @param {Operation[]} operations */
+function staleRead(operations) {
+  if (operations.length !== 3) return null;
+  const [old, newer, read] = operations;
+  const isWrite = (/** @type {Operation} */ one) => one.outcome === "ok" && one.status !== "mismatch";
+  const isInOrder = old.end < newer.start && newer.end < read.start;
+  const isStale = read.op === "get" && read.seen !== null && read.seen === old.value && newer.value !== old.value;
+  return isInOrder && isStale && isWrite(old) && isWrite(newer) ? words.staleRead(read, newer) : null;
+}
+
+/** @param {MultiRun} run @param {Finding} finding */
+function wrongAnswer({ log }, { entry, at }) {
+  const text = String(entry.sentence);
+  const all = log.history.operations;
+  const [wrong] = best(all.filter(({ answered, end }) => answered === at || end === at), ({ op, key, value, session, number }) => [
+    text.includes(`command ${number} of session '${session}'`),
+    text.includes(`answered ${op} '${key}'`),
+    text.includes(`answered ${op} '${key}' = '${value}'`),
+  ]);
+  if (wrong === undefined) return { operations: [], sentence: "" };
+  const earlier = all.filter((one) => one.start < wrong.start && one.number === wrong.number && one.session === wrong.session).slice(1 - MAX_MARKED_COUNT);
+  const isLocalRead = !wrong.isProposed && (wrong.op === "get" || wrong.op === "range") && wrong.answered === at;
+  const sentence = isLocalRead ? words.localRead(wrong) : words.asSentence(text);
+  return { operations: [...earlier, wrong], sentence: earlier.length === 0 ? sentence : `${words.retried} ${sentence}` };
+}

@@ -1,0 +1,75 @@
+// The views of a Multi-Paxos run's clients. The page reaches them as `timeline.multi.clients`.
+
+/** @import {App} from "../../state.js" */
+/** @import {Acts} from "../../shell/acts.js" */
+
+import { drawn } from "../../field.js";
+import { html, nothing } from "../../vendor/lit-html/lit-html.js";
+import { bars, explanation, goToOperation, selectedIn } from "./bars.js";
+import { conflictAt } from "./conflicts.js";
+import { operationsAround } from "./layout.js";
+import { momentOf, viewOf } from "./moment.js";
+import { storeLine, storeTable } from "./store.js";
+import { operationWords as words } from "./words.js";
+
+/** The card in Details: the bars, and below them the store. @param {App} app @param {Acts} acts */
+function card(app, acts) {
+  const { run } = viewOf(app);
+  const { history } = run.log;
+  const moment = momentOf(app);
+  const around = operationsAround(history, moment);
+  const latest = conflictAt(run, moment);
+  const conflict = latest?.operations.some((one) => around.includes(one)) ? latest : null;
+  const canNarrow = conflict !== null && conflict.operations.length < history.operations.length;
+  // Conflicting operations can be far apart, so they are shown by themselves while the cursor is at one of them.
+  const selected = selectedIn(app);
+  const isAtConflict = conflict !== null && (conflict.at === moment || conflict.operations.some((one) => one === selected));
+  const isNarrowed = canNarrow && isAtConflict && !app.operations.showsAll;
+  const operations = isNarrowed ? conflict.operations.toSorted((one, other) => one.start - other.start) : around;
+  const toggle = () => acts.update((now) => ({ ...now, operations: { ...now.operations, showsAll: isNarrowed } }));
+  /** @param {1 | -1} by @param {string} label @param {string} sign */
+  const stepper = (by, label, sign) => {
+    const index = selected === null ? history.calledBy(moment) - (by > 0 ? 0 : 1) : history.operations.indexOf(selected) + by;
+    const target = history.operations[index];
+    return html`<button aria-label=${label} title=${label} aria-disabled=${target === undefined} @click=${() => target && void goToOperation(acts, target)}>${sign}</button>`;
+  };
+  return html`
+    <section class="card operations" id="operations" aria-labelledby="operations-title" tabindex="-1">
+      <div class="operations-head">
+        <h2 id="operations-title">${words.title} <span class="muted">${words.shownOf(operations.length, history.operations.length)}</span></h2>
+        ${canNarrow && isAtConflict ? html`<label><input type="checkbox" .checked=${isNarrowed} @change=${toggle} /> ${words.onlyConflict}</label>` : nothing}
+        <span class="operations-steps">${stepper(-1, words.previous, "‹")} ${stepper(1, words.next, "›")}</span>
+      </div>
+      ${bars(app, acts, { operations, showsFuture: app.future })} ${explanation(conflict)}
+      <p class="small operation-text ${selected === null ? "muted" : ""}">${selected === null ? words.legend : words.described(selected, selected.end <= moment)}</p>
+      ${storeTable(app, acts)}
+    </section>
+  `;
+}
+
+/** The bars up to the current moment and the explanation of a conflict, for use on the stage. @param {App} app @param {Acts} acts */
+function figure(app, acts) {
+  return html`<div class="operations-figure">${bars(app, acts)} ${explanation(conflictAt(viewOf(app).run, momentOf(app)))}</div>`;
+}
+
+/**
+ * A link from a violation to its operations, or nothing if it concerns none.
+ * @param {App} app @param {Acts} acts @param {{rule: string, at: number} | null} violation `at` is a cursor
+ */
+function conflictLink(app, acts, violation) {
+  const view = viewOf(app);
+  if (violation?.rule !== "linearizable" && violation?.rule !== "L3") return nothing;
+  const position = view.positionAt(violation.at);
+  if (conflictAt(view.run, position)?.at !== position) return nothing;
+  const show = async () => {
+    acts.go(violation.at);
+    acts.update((now) => ({ ...now, details: true, operations: { ...now.operations, showsAll: false } }));
+    await drawn();
+    const section = document.getElementById("operations");
+    section?.scrollIntoView({ block: "center" });
+    section?.focus({ preventScroll: true });
+  };
+  return html`<p><button class="link conflict-link" @click=${show}>${words.showConflict}</button></p>`;
+}
+
+export const clientViews = { card, figure, conflictLink, storeLine };

@@ -1,0 +1,91 @@
+// The key-value store of one node as of the current moment: a table, and a summary in one line.
+
+/** @import {App} from "../../state.js" */
+/** @import {Acts} from "../../shell/acts.js" */
+/** @import {Timeline} from "../../log/timeline.js" */
+
+import { typed } from "../../field.js";
+import { html, nothing } from "../../vendor/lit-html/lit-html.js";
+import { selectSlot } from "../picker.js";
+import { slotName } from "../slots.js";
+import { momentOf, viewOf } from "./moment.js";
+import { operationWords as words } from "./words.js";
+
+const MAX_ROW_COUNT = 8;
+const MAX_PAIR_COUNT = 2;
+
+/** Return the node whose store is shown: the user's choice, or else the node that has applied the most slots. @param {App} app */
+function nodeOf(app) {
+  const { members } = /** @type {Timeline} */ (app.timeline);
+  const { stores } = viewOf(app).run.log;
+  const slotOf = (/** @type {string} */ node) => stores.versionOf(node, momentOf(app))?.slot ?? 0;
+  const chosen = [app.node, app.operations.storeNode].find((node) => node !== null && members.includes(node));
+  return chosen ?? members.toSorted((one, other) => slotOf(other) - slotOf(one))[0] ?? "";
+}
+
+/** Render a line such as `store at n2: x = 2`, which begins with the key that was written last. @param {App} app */
+export function storeLine(app) {
+  const node = nodeOf(app);
+  const model = viewOf(app).run.log.stores.at(node, momentOf(app))?.model;
+  if (model === undefined || (model.isPartial && model.entries.size === 0)) return nothing;
+  const { entries, lastKey } = model;
+  const keys = new Set(entries.size > MAX_PAIR_COUNT && lastKey !== null && entries.has(lastKey) ? [lastKey] : []);
+  for (const key of entries.keys()) {
+    if (keys.size === MAX_PAIR_COUNT) break;
+    keys.add(key);
+  }
+  const pairs = [...keys].map((key) => words.pair(key, entries.get(key)?.value ?? null));
+  return html`<span class="store-line">${words.storeLine(node, pairs, entries.size - keys.size)}</span>`;
+}
+
+/** @param {App} app @param {Acts} acts */
+export function storeTable(app, acts) {
+  const { run } = viewOf(app);
+  const [node, moment] = [nodeOf(app), momentOf(app)];
+  const store = run.log.stores.at(node, moment);
+  const size = store?.model.entries.size ?? 0;
+  const isSearchable = size > MAX_ROW_COUNT;
+  const filter = isSearchable ? app.operations.keyFilter : "";
+  const matches = [...(store?.model.entries ?? [])].filter(([key]) => key.includes(filter));
+  const rows = matches.sort(([, one], [, other]) => other.slot - one.slot).slice(0, MAX_ROW_COUNT);
+  const mayDiffer = run.findings.some(({ at, entry }) => at <= moment && (entry?.rule === "L2" || entry?.rule === "L3"));
+  /** @param {Partial<App["operations"]>} part */
+  const set = (part) => acts.update((now) => ({ ...now, operations: { ...now.operations, ...part } }));
+  const choose = (/** @type {Event} */ event) => {
+    set({ storeNode: typed(event) });
+    // A node that is selected on the ring would override the choice.
+    acts.update((now) => (now.node === null ? now : { ...now, node: null, filter: { ...now.filter, node: "" } }));
+  };
+  return html`
+    <div class="store">
+      <div class="operations-head">
+        <h3><label for="store-node">${words.store}</label></h3>
+        <select id="store-node" @change=${choose}>
+          ${app.timeline?.members.map((one) => html`<option .selected=${one === node}>${one}</option>`)}
+        </select>
+        <span class="muted">${store === null || store.slot === 0 ? words.nothingApplied(node) : words.storeSize(store.slot, size)}</span>
+        ${isSearchable ? html`<input type="search" maxlength="80" placeholder=${words.findKey} aria-label=${words.findKey} .value=${filter} @input=${(/** @type {Event} */ event) => set({ keyFilter: typed(event) })} />` : nothing}
+      </div>
+      ${rows.length === 0
+        ? nothing
+        : html`<table aria-label="${words.store} ${node}">
+            <thead><tr><th scope="col">${words.key}</th><th scope="col">${words.value}</th><th scope="col">${words.writtenIn}</th></tr></thead>
+            <tbody>
+              ${rows.map(
+                ([key, { value, slot }]) => html`<tr>
+                  <th scope="row">${words.whole(key)}</th>
+                  <td>${value === null ? html`<i class="muted">${words.unknownValue}</i>` : words.whole(value)}</td>
+                  <td><button class="link" @click=${() => void selectSlot(acts, slot)}>${slotName(slot)}</button></td>
+                </tr>`,
+              )}
+            </tbody>
+          </table>`}
+      ${[
+        isSearchable && rows.length === 0 && words.noMatch,
+        matches.length > rows.length && words.moreKeys(matches.length - rows.length),
+        store?.model.isPartial && words.partial,
+        mayDiffer && words.computed,
+      ].map((note) => (note ? html`<p class="small muted">${note}</p>` : nothing))}
+    </div>
+  `;
+}

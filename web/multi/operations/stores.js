@@ -1,0 +1,120 @@
+// Which slots each node had applied at each moment, and the store that results from them.
+//
+// A *version* of the store is an applied batch with a link to the version before it. Nodes that apply the
+// same batches share their versions. The contents are computed only for the version that is shown.
+
+/** @import {Line} from "../../log/types.d.ts" */
+/** @import {Write} from "./model.js" */
+
+import { parsed } from "../../log/files.js";
+import { isOfKind, valueKey } from "../../log/lines.js";
+import { countWhile } from "../../log/lists.js";
+import { instanceOfSlot } from "../slots.js";
+import { Model, writesOf } from "./model.js";
+import { hashOf } from "./text.js";
+
+/**
+ * @typedef {object} Version
+ * @property {number} slot the last applied slot
+ * @property {Version | null} parent null if the log does not show how the store got here
+ * @property {number} batch the hash of the slot's value
+ * @property {Write[]} writes
+ * @property {Version | null} other another version at this slot, which only a broken variant or an incomplete log produces
+ */
+
+/** @type {Write[]} */
+const NO_WRITES = [];
+/** @param {number} slot @returns {Version} */
+const rootAt = (slot) => ({ slot, parent: null, batch: 0, writes: NO_WRITES, other: null });
+
+export class Stores {
+  constructor() {
+    /** @type {Map<number, Version>} */
+    this.bySlot = new Map([[0, rootAt(0)]]);
+    /** The writes of the batches that are proposed and not yet applied, by slot and hash. @type {Map<string, Write[]>} */
+    this.proposed = new Map();
+    /** The versions that each node went through, and the position at which it reached each. @type {Map<string, {positions: number[], versions: Version[]}>} */
+    this.nodes = new Map();
+    /** The contents that were computed last. @type {{version: Version, model: Model} | null} */
+    this.computed = null;
+  }
+
+  /** Take the next event. @param {Line} line @param {number} at its position */
+  add(line, at) {
+    const { event, node, slot } = line;
+    if (event === "slot_opened") this.proposed.set(`${slot} ${hashOf(valueKey(line.value))}`, writesOf(line.commands));
+    else if (event === "slot_applied") this.#reach(node, at, this.#applied(line));
+    else if (event === "multi_recovered") this.#reach(node, at, this.#versionAt(slot, node));
+    else if (event === "snapshot_installed") this.#reach(node, at, this.#versionAt(slot, String(line.learned_from).split("/")[0]));
+    else if (event === "epoch_started" && !this.bySlot.has(slot)) {
+      // A new epoch skips slots, and keeps the store.
+      this.bySlot.set(slot, { ...rootAt(slot), parent: this.#latest(node) ?? null });
+    }
+  }
+
+  /** Return the version of a node's store at a position. @param {string} node @param {number} position @returns {Version | undefined} */
+  versionOf(node, position) {
+    const { positions = [], versions = [] } = this.nodes.get(node) ?? {};
+    return versions[countWhile(positions.length, (index) => positions[index] <= position) - 1];
+  }
+
+  /** Return a node's store at a position, or null if the log shows none yet. The model is valid until the next call. @param {string} node @param {number} position */
+  at(node, position) {
+    const version = this.versionOf(node, position);
+    return version === undefined ? null : { slot: version.slot, model: this.#contents(version) };
+  }
+
+  /** @param {Version} version */
+  #contents(version) {
+    const path = [];
+    let base = version;
+    for (; base !== this.computed?.version && base.parent !== null; base = base.parent) path.push(base);
+    const model = base === this.computed?.version ? this.computed.model : new Model(base.slot > 0);
+    for (const { writes, slot } of path.reverse()) for (const write of writes) model.run(write, slot);
+    this.computed = { version, model };
+    return model;
+  }
+
+  /** @param {string} node */
+  #latest(node) {
+    return this.nodes.get(node)?.versions.at(-1);
+  }
+
+  /** @param {string} node @param {number} at @param {Version} version */
+  #reach(node, at, version) {
+    const own = this.nodes.get(node) ?? { positions: [], versions: [] };
+    this.nodes.set(node, own);
+    own.positions.push(at);
+    own.versions.push(version);
+  }
+
+  /** Return the version at a slot. If there are several, prefer the one that a node went through. @param {number} slot @param {string} node */
+  #versionAt(slot, node) {
+    const first = this.bySlot.get(slot) ?? rootAt(slot);
+    this.bySlot.set(slot, first);
+    let own = first.other === null && instanceOfSlot(slot) > 0 ? null : this.#latest(node);
+    while (own && own.slot > slot) own = own.parent;
+    return own?.slot === slot ? own : first;
+  }
+
+  /** Return the version that results from a `slot_applied` event. @param {Line} line @returns {Version} */
+  #applied({ node, slot, value }) {
+    const parent = this.#versionAt(slot - 1, node);
+    const batch = hashOf(valueKey(value));
+    const first = this.bySlot.get(slot) ?? null;
+    let writes = this.proposed.get(`${slot} ${batch}`);
+    this.proposed.delete(`${slot} ${batch}`);
+    for (let known = first; known !== null; known = known.other) {
+      if (known.batch !== batch) continue;
+      if (known.parent === parent) return known;
+      writes = known.writes;
+    }
+    const commands = writes === undefined && typeof value === "string" ? parsed(value) : null;
+    if (isOfKind("commands", commands)) writes = writesOf(commands);
+    // Without the batch's commands, nothing is known about the store any more.
+    const version = writes === undefined ? rootAt(slot) : { slot, parent, batch, writes: writes.length === 0 ? NO_WRITES : writes, other: null };
+    if (first === null) this.bySlot.set(slot, version);
+    else [version.other, first.other] = [first.other, version];
+    return version;
+  }
+}
