@@ -22,7 +22,10 @@ def parts_of(variant: str | None, *, protocol: str = "single") -> Parts:
         if variant not in _MULTI_VARIANTS:
             names = ", ".join(_MULTI_VARIANTS)
             raise UnknownVariant(f"Multi-Paxos has no variant {variant!r}; choose from: {names}")
-        return MultiParts(name=variant, replica=_MULTI_VARIANTS[variant].replica)
+        found = _MULTI_VARIANTS[variant]
+        return MultiParts(
+            name=variant, replica=found.replica, needs_replacement=found.needs_replacement
+        )
     if variant in _MULTI_VARIANTS:
         raise UnknownVariant(
             f"{variant} is a variant of Multi-Paxos, not of single-decree Paxos; "

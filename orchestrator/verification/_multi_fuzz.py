@@ -19,10 +19,11 @@ from orchestrator.verification.fuzz_batches import FuzzOrder, FuzzResult, fuzz
 from paxos.events import Line
 from paxos.events.rules import rule_label
 from paxos.simulator._multi.fuzz import (
-    COUNTED,
+    COUNTED_WITH_REPLACEMENTS,
     INVARIANT,
     MultiOutcome,
     MultiTally,
+    needs_replacement,
     run_seed,
     shrink,
 )
@@ -39,21 +40,24 @@ def run_multi_fuzz(order: FuzzOrder, places: Places, *, as_json: bool) -> int:
         LabError: there is no such variant.
     """
     parts = parts_of(order.variant, protocol=order.protocol)
+    order = replace(order, replaces=order.replaces or needs_replacement(parts))
     # With --json, progress goes to stderr and the report is suppressed.
     console, output = make_console(stderr=as_json), make_console(quiet=as_json)
     last = "" if order.seconds is not None else f" to {order.first + order.count - 1}"
-    paragraph(output, f"Multi-Paxos, seeds {order.first}{last}.")
+    faults = " with disk replacements" if order.replaces else ""
+    paragraph(output, f"Multi-Paxos{faults}, seeds {order.first}{last}.")
     with single._progress_bar(console, order) as progress:
         result = fuzz(order, progress)
     tally, saved = result.tally, None
     assert isinstance(tally, MultiTally), "a Multi-Paxos fuzzing run must produce a MultiTally"
     if result.seed is not None:
-        outcome = run_seed(result.seed, parts, order.node_counts or NODE_COUNTS)
+        node_counts = order.node_counts or NODE_COUNTS
+        outcome = run_seed(result.seed, parts, node_counts, replaces=order.replaces)
         paragraph(output, f"Seed {result.seed} {_describe_failure(outcome)}.", "bold red")
         saved = _save(console, places, outcome, parts)
     is_inconclusive = bool(tally.unknown_count or tally.stalled_count or not tally.seen["slots"])
     if as_json:
-        totals = {name: tally.totals[name] for name in COUNTED}
+        totals = {name: tally.totals[name] for name in tally.facts}
         more = {"protocol": order.protocol, "totals": totals, "stalled": tally.stalled_count}
         more |= {"liveness_s": LIVENESS_S, "found": saved}
         click.echo(indented(single._as_json(result) | more))
@@ -116,7 +120,8 @@ def _print_tally(console: Console, result: FuzzResult, tally: MultiTally) -> Non
         f"{tally.seed_count:,} seeds, {tally.line_count:,} events checked in {seconds:.1f} s: "
         f"{tally.seed_count / seconds:,.0f} seeds/s, {tally.line_count / seconds:,.0f} events/s.",
     )
-    for name, label in COUNTED.items():
+    for name in tally.facts:
+        label = COUNTED_WITH_REPLACEMENTS[name]
         row = f"  {label:<32} {tally.totals[name]:>11,} in {tally.seen[name]:>7,} seeds"
         console.print(row, style="dim")
     if tally.slowest_s:
@@ -126,7 +131,7 @@ def _print_tally(console: Console, result: FuzzResult, tally: MultiTally) -> Non
             f"virtual time to answer; the limit is {LIVENESS_S} s.",
         )
     if tally.unseen and result.seed is None:
-        unseen = "; ".join(COUNTED[name] for name in tally.unseen)
+        unseen = "; ".join(COUNTED_WITH_REPLACEMENTS[name] for name in tally.unseen)
         paragraph(console, f"Not seen in any seed: {unseen}. Run more seeds.", "yellow")
     if tally.stalled_count:
         paragraph(console, f"Safe, but not live: {tally.stalled_count:,} seeds.", "yellow")

@@ -56,6 +56,7 @@ class FuzzOrder:
         recovers: whether nodes lose their disks and are recovered.
         scheduler: the address of a Dask cluster to use instead of local processes.
         protocol: ``single`` or ``multi``.
+        replaces: whether the disks of Multi-Paxos nodes are replaced.
     """
 
     first: int
@@ -67,6 +68,7 @@ class FuzzOrder:
     recovers: bool = False
     scheduler: str | None = None
     protocol: str = field(default="single", kw_only=True)
+    replaces: bool = field(default=False, kw_only=True)
 
 
 def fuzz(wish: FuzzOrder, progress: Callable[[FuzzResult], None]) -> FuzzResult:
@@ -76,7 +78,8 @@ def fuzz(wish: FuzzOrder, progress: Callable[[FuzzResult], None]) -> FuzzResult:
     """
     found = FuzzResult(wish.first, Tally(facts=SOMETIMES_RECOVERED if wish.recovers else SOMETIMES))
     if wish.protocol == "multi":
-        found.tally = multi_fuzz.MultiTally()
+        counted = multi_fuzz.COUNTED_WITH_REPLACEMENTS if wish.replaces else multi_fuzz.COUNTED
+        found.tally = multi_fuzz.MultiTally(facts=tuple(counted))
     began = time.monotonic()
     with closing(
         parallel.results(_blocks(wish), wish.jobs, wish.scheduler, wish.seconds)
@@ -111,7 +114,7 @@ def _run_block(order: FuzzOrder, seeds: range) -> tuple[Tally, int | None]:
     tally, parts = Tally(), _parts_of(order.variant, protocol=order.protocol)
     if order.protocol == "multi":
         tally, sizes = multi_fuzz.MultiTally(), tuple(order.node_counts) or multi_plan.NODE_COUNTS
-        failed = multi_fuzz.find(filter(go_on, seeds), parts, sizes, tally)
+        failed = multi_fuzz.find(filter(go_on, seeds), parts, sizes, tally, replaces=order.replaces)
         return tally, None if failed is None else failed.plan.seed
     node_counts = tuple(order.node_counts) or NODE_COUNTS
     outcome = find(filter(go_on, seeds), parts, node_counts, tally, recovers=order.recovers)

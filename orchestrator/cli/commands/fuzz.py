@@ -40,6 +40,9 @@ from orchestrator.utils.errors import LabError
     default="single",
     help="Fuzz single-decree Paxos (the default), or Multi-Paxos.",
 )
+@click.option(
+    "--replace", is_flag=True, help="With --protocol multi: also lose and replace nodes' disks."
+)
 @JSON
 def fuzz_command(
     seeds: str | None,
@@ -56,6 +59,7 @@ def fuzz_command(
     rate: float | None = None,
     clients: int | None = None,
     protocol: str = "single",
+    replace: bool = False,
 ) -> None:
     """Fuzz Paxos with random clients and faults, simulated or on real nodes.
 
@@ -79,12 +83,15 @@ def fuzz_command(
         raise LabError(f"--time must be a finite number of seconds, not {seconds}")
     if protocol == "multi":
         _refuse({"recover": recover or None}, "single-decree Paxos", "leave out one of the two")
+    else:
+        _refuse({"replace": replace or None}, "Multi-Paxos", "add --protocol multi")
     if world in {"local", "docker"}:
         _refuse(
             {"seeds": seeds, "jobs": jobs, "scheduler": scheduler, "recover": recover or None},
             f"the simulator, not to --world {world}",
             "for the seed of real nodes, use --seed" if seeds else "leave out one of the two",
         )
+        _refuse({"replace": replace or None}, "the simulator", "leave out one of the two")
         from orchestrator.harness.variants import new_seed  # noqa: PLC0415
         from orchestrator.verification._real_fuzz import command, options  # noqa: PLC0415
 
@@ -110,7 +117,16 @@ def fuzz_command(
     node_counts = () if nodes is None else (int(nodes),)
     jobs = jobs or core_count()
     order = FuzzOrder(
-        first, count, node_counts, variant, seconds, jobs, recover, scheduler, protocol=protocol
+        first,
+        count,
+        node_counts,
+        variant,
+        seconds,
+        jobs,
+        recover,
+        scheduler,
+        protocol=protocol,
+        replaces=replace,
     )
     if protocol == "multi":
         from orchestrator.verification._multi_fuzz import run_multi_fuzz  # noqa: PLC0415

@@ -16,6 +16,7 @@ from paxos.events import Line
 from paxos.simulator._multi.moves import Move, MultiPlan
 from paxos.simulator._multi.plan import NODE_COUNTS, make_plan
 from paxos.simulator._multi.run import PlanRun
+from paxos.simulator._multi.world import MultiParts
 from paxos.simulator.fuzz import LIVENESS, Tally, rare_collections
 from paxos.simulator.parts import CORRECT, Parts
 from paxos.simulator.shrink import _ddmin
@@ -43,6 +44,20 @@ COUNTED: Final = {
 }
 """The display text of each count, by its JSON key. Each must be above 0 in some seed."""
 
+COUNTED_WITH_REPLACEMENTS: Final = COUNTED | {
+    "replacements": "replacements finished",
+    "unfinished_replacements": "replacements left unfinished",
+    "failed_replacements": "replacements refused or failed",
+    "kept_disks": "new disks kept by a rerun",
+    "restored_disks": "previous disks put back",
+    "epochs": "epochs started",
+}
+
+_REPLACEMENT_COUNTS: Final = {
+    "ok": "replacements",
+    "unknown": "unfinished_replacements",
+    "failed": "failed_replacements",
+}
 _COUNTED_EVENTS: Final = {
     "multi_round_persisted": "ballots",
     "checkpoint_persisted": "checkpoints",
@@ -104,11 +119,21 @@ class MultiTally(Tally):
         self.stalled_count += other.stalled_count
 
 
+def needs_replacement(parts: Parts) -> bool:
+    """Return whether this is a variant whose plans always replace disks."""
+    return isinstance(parts, MultiParts) and parts.needs_replacement
+
+
 def run_seed(
-    seed: int, parts: Parts = CORRECT, node_counts: Sequence[int] = NODE_COUNTS
+    seed: int,
+    parts: Parts = CORRECT,
+    node_counts: Sequence[int] = NODE_COUNTS,
+    *,
+    replaces: bool = False,
 ) -> MultiOutcome:
-    """Run and check one seed's plan."""
-    return run_plan(make_plan(seed, node_counts), parts)
+    """Run and check one seed's plan. With ``replaces``, the plan also replaces disks."""
+    plan = make_plan(seed, node_counts, replaces=replaces or needs_replacement(parts))
+    return run_plan(plan, parts)
 
 
 def run_plan(plan: MultiPlan, parts: Parts = CORRECT) -> MultiOutcome:
@@ -126,7 +151,7 @@ def run_plan(plan: MultiPlan, parts: Parts = CORRECT) -> MultiOutcome:
     verdict = check_lines(lines, trusted=True)
     if verdict.violations:
         rule = verdict.violations[0].rule
-    counts = _count(lines)
+    counts = _count(lines) + _count_replacements(lines)
     counts["late_messages"] = run.stalls.late_count
     counts["operations"] = verdict.rules["linearizable"].judged
     return MultiOutcome(plan, rule, problem, verdict, +counts, lines, run.steps, run.settled_s)
@@ -137,6 +162,8 @@ def find(
     parts: Parts = CORRECT,
     node_counts: Sequence[int] = NODE_COUNTS,
     tally: MultiTally | None = None,
+    *,
+    replaces: bool = False,
 ) -> MultiOutcome | None:
     """Return the outcome of the first failing seed, if any.
 
@@ -145,7 +172,7 @@ def find(
     """
     with rare_collections() as run_done:
         for seed in seeds:
-            outcome = run_seed(seed, parts, node_counts)
+            outcome = run_seed(seed, parts, node_counts, replaces=replaces)
             if tally is not None:
                 tally.count(outcome)
             if outcome.rule is not None and (outcome.rule != LIVENESS or parts.name is None):
@@ -188,6 +215,18 @@ def shrink(
                 size //= 2
         _ddmin(best.plan.commands, still_fails)
     return best, run_count
+
+
+def _count_replacements(lines: Iterable[Line]) -> Counter[str]:
+    counts: Counter[str] = Counter()
+    for line in lines:
+        if line["event"] == "replacement_finished":
+            counts[_REPLACEMENT_COUNTS[line["outcome"]]] += 1
+        elif line["event"] == "disk_changed" and line["change"] != "new":
+            counts[f"{line['change']}_disks"] += 1
+        elif line["event"] == "epoch_started":
+            counts["epochs"] = max(counts["epochs"], line["epoch"])
+    return counts
 
 
 def _count(lines: Iterable[Line]) -> Counter[str]:

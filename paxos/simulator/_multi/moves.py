@@ -116,7 +116,45 @@ class Deliver:
     pick: int | None = None
 
 
-Action = Request | EarlyTimeout | Crash | StartAll | Stall | Deliver | do.Action
+@dataclass(frozen=True, slots=True)
+class ChangeDisk:
+    """A kill, followed by ``lose``, ``corrupt``, ``new_disk`` or ``restore_disk``, and a start."""
+
+    verb: str
+    at: Target
+
+
+@dataclass(frozen=True, slots=True)
+class BeginReplacement:
+    """The start of a replacement. The plan goes on while the new disk is being admitted."""
+
+    at: Target
+    timeout_ms: int
+
+
+@dataclass(frozen=True, slots=True)
+class AwaitReplacements:
+    """A wait until no replacement is in progress, for at most ``limit_ms``."""
+
+    limit_ms: int
+
+
+@dataclass(frozen=True, slots=True)
+class InterruptReplacements:
+    """The end of all replacements in progress, as if their commands were killed."""
+
+
+@dataclass(frozen=True, slots=True)
+class ArmFailpoint:
+    """A power loss when a node next reaches a point in the handling of this kind of input."""
+
+    at: Target
+    point: str
+    kind: str
+
+
+DiskMove = ChangeDisk | BeginReplacement | AwaitReplacements | InterruptReplacements | ArmFailpoint
+Action = Request | EarlyTimeout | Crash | StartAll | Stall | Deliver | DiskMove | do.Action
 
 
 @dataclass(frozen=True, slots=True)
@@ -129,9 +167,14 @@ class Move:
 
 @dataclass(frozen=True, slots=True)
 class MultiPlan:
-    """The settings and commands of one fuzzer run. ``seed`` also seeds the simulation."""
+    """The settings and commands of one fuzzer run. ``seed`` also seeds the simulation.
+
+    Attributes:
+        replaces: whether disks are replaced. Every node must then vote at the end.
+    """
 
     seed: int
     node_count: int
     settings: tuple[tuple[str, Any], ...]
     commands: tuple[Move, ...]
+    replaces: bool = False

@@ -10,6 +10,10 @@ absence     a node is down or gets no messages while the log grows, then starts 
 rivals      nodes start elections in quick succession. Random phases of each ballot are
             stalled, and deposed leaders do not hear of their successors. The stalls then
             end in random order, between restarts and further requests.
+disk        only on request: a node's disk is replaced, often after it was lost. The attempt
+            meets crashes, stalls and interruptions, and is repeated. Old disks return.
+amnesia     only on request: a node misses some writes, and one of the nodes that accepted
+            them gets a new disk. The two then hear only from each other.
 ==========  ================================================================================
 
 Throughout a plan, a few percent of the messages may be held back and delivered one at a time,
@@ -29,9 +33,14 @@ from paxos.chance import Chance
 from paxos.scenario import model as do
 from paxos.simulator._multi.moves import (
     Action,
+    ArmFailpoint,
+    AwaitReplacements,
+    BeginReplacement,
+    ChangeDisk,
     Crash,
     Deliver,
     EarlyTimeout,
+    InterruptReplacements,
     Move,
     MultiPlan,
     Request,
@@ -59,14 +68,16 @@ _SETTINGS: Final = {
 }
 
 
-def make_plan(seed: int, node_counts: Sequence[int] = NODE_COUNTS) -> MultiPlan:
+def make_plan(
+    seed: int, node_counts: Sequence[int] = NODE_COUNTS, *, replaces: bool = False
+) -> MultiPlan:
     """Generate the plan for a seed, on a cluster of one of these sizes."""
     # Use a separate random stream (`~seed`), because the simulation draws from `seed`.
     chance = Chance(~seed)
     node_count = chance.among(node_counts)
     settings: dict[str, Any] = {name: chance.among(values) for name, values in _SETTINGS.items()}
-    moves = _Generator(chance, node_count).plan()
-    return MultiPlan(seed, node_count, tuple(settings.items()), tuple(moves))
+    moves = _Generator(chance, node_count).plan(replaces=replaces)
+    return MultiPlan(seed, node_count, tuple(settings.items()), tuple(moves), replaces)
 
 
 class _Generator:
@@ -82,7 +93,7 @@ class _Generator:
         self._external_percent = chance.among((0, 30, 30, 100))
         self._has_stragglers = chance.percent(40)
 
-    def plan(self) -> list[Move]:
+    def plan(self, *, replaces: bool) -> list[Move]:
         chance = self._chance
         if self._has_stragglers:
             self._add(Stall(_STRAGGLERS, percent=chance.between(1, 8)))
@@ -91,7 +102,10 @@ class _Generator:
             episodes = [self._rivals]
         for _ in range(chance.between(3, 5)):
             self._requests(1, 2, within_ms=10)
-            chance.among(episodes)()
+            if replaces and chance.percent(60):
+                chance.among((*[self._replacement] * 4, self._amnesia))()
+            else:
+                chance.among(episodes)()
         return self._moves
 
     # --- episodes ---------------------------------------------------------------------
@@ -182,6 +196,77 @@ class _Generator:
         if chance.percent(20):
             return []
         return [self._stall(Stall(self._name("catch-up"), ("entries", "snapshot"), to=_SAME))]
+
+    def _replacement(self) -> None:
+        chance, node = self._chance, self._target(Role.ANY)
+        if chance.percent(70):
+            self._add(do.Heal())
+            self._add(StartAll())
+        if chance.percent(60):
+            self._add(ChangeDisk(chance.among(("lose", "lose", "corrupt", "new_disk")), node), 10)
+            self._requests(0, 3, within_ms=5)
+        for _ in range(chance.among((1, 1, 2, 3))):
+            stalls = [self._hinder_replacement(node)] if chance.percent(40) else []
+            self._add(BeginReplacement(node, chance.among((300, 5_000, 5_000))), 10)
+            for _ in range(chance.between(0, 4)):
+                self._disturb_replacement(node)
+            if chance.percent(60):
+                self._add(AwaitReplacements(chance.among((100, 2_000))))
+            if chance.percent(30):
+                # The new disk's vote must survive this, even if it was admitted a moment ago.
+                self._add(Crash("power_loss", node, restarts=True))
+            for name in stalls:
+                self._add(Deliver(name), 30)
+            self._add(StartAll(), 20)
+        if chance.percent(40):
+            self._add(ChangeDisk("restore_disk", node), 10)
+            self._add(self._request(node), 5)
+            self._add(EarlyTimeout(node))
+            self._requests(1, 3, within_ms=10)
+            self._add(ChangeDisk("restore_disk", node) if chance.percent(50) else StartAll(), 50)
+            self._add(BeginReplacement(node, 5_000), 10)
+            self._add(AwaitReplacements(2_000))
+
+    def _hinder_replacement(self, node: Target) -> str:
+        """Stall messages that a replacement needs, and return the name of the stall."""
+        chance, name = self._chance, self._name("replacement")
+        if chance.percent(50):
+            return self._stall(Stall(name, ("entries", "snapshot"), to=node))
+        kind = chance.among(("forward", "accept", "accepted", "commit"))
+        return self._stall(Stall(name, (kind,), percent=chance.among((20, 40, 70))))
+
+    def _disturb_replacement(self, node: Target) -> None:
+        """Add one move shortly after the last, so that it falls between a replacement's steps."""
+        chance, other = self._chance, self._target(Role.ANY)
+        victim = chance.among((node, node, other, self._target(Role.LEADER)))
+        point = chance.among(("before_write", "before_sync", "after_sync"))
+        kind = chance.among(("", "snapshot", "entries", "commit", "accepted"))
+        actions: tuple[Action, ...] = (
+            Crash("power_loss", victim, restarts=chance.percent(80)),
+            ArmFailpoint(victim, point, kind),
+            InterruptReplacements(),
+            chance.among((BeginReplacement(other, 5_000), ChangeDisk("restore_disk", node))),
+            *(self._request(at) for at in (node, other, other)),
+        )
+        self._add(chance.among(actions), chance.among((1, 5, 20)))
+
+    def _amnesia(self) -> None:
+        first = self._chance.word() % 1_000
+        absent, forgetful, witness = (Target(Role.ANY, first + offset) for offset in range(3))
+        self._add(do.Heal())
+        self._add(StartAll())
+        missed = self._stall(Stall(self._name("missed"), to=absent, drops=True))
+        self._add(self._request(witness, "put"), 5)
+        self._requests(0, 2, within_ms=5)
+        self._wait(100, 40)
+        silence = self._stall(Stall(self._name("silence"), source=witness, drops=True))
+        self._add(ChangeDisk("new_disk", forgetful))
+        self._add(Deliver(missed))
+        self._add(self._request(absent, "put"), 5)
+        self._add(EarlyTimeout(absent))
+        self._add(Deliver(silence), 100, 40)
+        self._add(BeginReplacement(forgetful, 5_000), 20)
+        self._add(AwaitReplacements(2_000))
 
     # --- single moves -----------------------------------------------------------------
 

@@ -9,8 +9,10 @@ from paxos.lab.run import Player
 from paxos.lab.world import MS, SECOND
 from paxos.protocol import Ballot, NodeId, majority, node_name
 from paxos.scenario import model as do
+from paxos.scenario._multi.actions import NewDisk, RestoreDisk
 from paxos.simulator._multi import moves
 from paxos.simulator._multi.clients import Clients
+from paxos.simulator._multi.disk_changes import DiskChanges
 from paxos.simulator._multi.moves import MultiPlan, Role, Target
 from paxos.simulator._multi.sentences import describe_fault, describe_request, describe_stall
 from paxos.simulator._multi.stalls import Stalls
@@ -26,6 +28,9 @@ The cluster then has the same amount of time to become idle.
 
 LIVENESS_EVENT_COUNT: Final = 10_000
 """The event limit after healing, so that a cluster that never becomes idle fails quickly."""
+
+_FINAL_ROUND_COUNT: Final = 4
+"""How often a replacement is tried after healing. It may have to wait for that of another node."""
 
 
 class PlanRun:
@@ -45,6 +50,7 @@ class PlanRun:
         self._virtual = MultiVirtualWorld(self.world)
         self._player = Player(self._virtual)
         self._clients = Clients(self.world)
+        self._disks = DiskChanges(self._virtual, self._player.stage.faults)
         self._last_node: NodeId = 1
         self._starts = dict.fromkeys(self._virtual.members, (1, 1))
         name = f"fuzz-multi-{parts.name or 'correct'}-seed-{plan.seed}"
@@ -61,6 +67,8 @@ class PlanRun:
                 pass
             self._perform(move.action)
         self._heal_all()
+        if problem := self._finish_replacements():
+            return problem
         self._note("all faults are healed, and every running node gets a request")
         return self._settle()
 
@@ -101,8 +109,52 @@ class PlanRun:
             case moves.Deliver(name, pick):
                 if self.stalls.deliver(name, pick):
                     self._note(f"end {name}" if pick is None else f"deliver one message of {name}")
+            case _ if isinstance(action, moves.DiskMove):
+                self._perform_disk_move(action)
+            case do.DiskFault(name, "lose" | "corrupt") if self.plan.replaces:
+                self._change_disk(name, action)
             case _:
                 self._fault(action)
+
+    def _perform_disk_move(self, action: moves.DiskMove) -> None:
+        match action:
+            case moves.ChangeDisk(verb, at):
+                number = self._select(at)
+                name = node_name(number)
+                if verb == "restore_disk" and self.world.nodes[number].disk._aside is None:
+                    return
+                changes = {"new_disk": NewDisk(name), "restore_disk": RestoreDisk(name)}
+                if self._disks.can_spare(name):
+                    self._fault(do.Command("kill", (name,)))
+                    self._change_disk(name, changes.get(verb) or do.DiskFault(name, verb))
+                    self._fault(do.Command("start", (name,)))
+            case moves.BeginReplacement(at, timeout_ms):
+                self._replace(node_name(self._select(at)), timeout_ms)
+            case moves.AwaitReplacements(limit_ms):
+                self._await_replacements(self.world.now_ns + limit_ms * MS)
+            case moves.InterruptReplacements():
+                if self._disks.interrupt():
+                    self._note("interrupt the replacements in progress")
+            case moves.ArmFailpoint(at, point, kind):
+                name = node_name(self._select(at))
+                self._fault(do.Failpoint(name, point, kind=kind, instance="", power=True))
+
+    def _change_disk(self, name: str, change: do.Action) -> None:
+        if self._disks.can_spare(name) and self._fault(change):
+            self._disks.note_change(name, is_restored=isinstance(change, RestoreDisk))
+
+    def _replace(self, name: str, timeout_ms: int) -> None:
+        self.world.tick()
+        if self._disks.may_replace(name):
+            self._note(f"replace {name}")
+            if not self._disks.replace(name, timeout_ms):
+                self._note(f"the replacement of {name} is refused: no quorum")
+
+    def _await_replacements(self, until_ns: int) -> None:
+        most_count = self.world.line_count + LIVENESS_EVENT_COUNT
+        while self._disks.is_replacing and self.world.line_count < most_count:
+            if not self._virtual.go_on(until_ns):
+                return
 
     def _fault(self, action: do.Action) -> bool:
         """Inject or undo a fault as a scenario would, and return whether that was possible."""
@@ -159,6 +211,18 @@ class PlanRun:
             if not node.up:
                 self._fault(do.Command("start", (node.name,)))
 
+    def _finish_replacements(self) -> str:
+        """Replace every disk that may lack a vote. Return what is left undone, if anything."""
+        disks = self._disks
+        disks.interrupt()
+        for _ in range(_FINAL_ROUND_COUNT):
+            for name in disks.unsettled:
+                self._replace(name, LIVENESS_S * 1_000)
+                self._await_replacements(self.world.now_ns + LIVENESS_S * SECOND)
+                if disks.interrupt():
+                    return f"the replacement of {name} did not finish"
+        return f"{', '.join(disks.unsettled)} could not be replaced" if disks.unsettled else ""
+
     def _settle(self) -> str:
         world = self.world
         up = {number: node.replica for number, node in world.processes.items() if node.replica}
@@ -185,4 +249,7 @@ class PlanRun:
         applied = {node_name(number): replica.learner.applied for number, replica in up.items()}
         if behind := [name for name, slot in applied.items() if slot < max(applied.values())]:
             return f"the cluster is idle, but {', '.join(behind)} did not apply the last slot"
+        voters = [number for number, replica in up.items() if replica.clients.votes]
+        if self.plan.replaces and (left := [one for one in world.members if one not in voters]):
+            return f"{', '.join(map(node_name, left))} did not get a vote back"
         return ""

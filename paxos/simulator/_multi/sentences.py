@@ -6,6 +6,7 @@ from dataclasses import fields
 from paxos._multi.commands import Command
 from paxos.protocol import NodeId, node_name
 from paxos.scenario import model as do
+from paxos.scenario._multi.actions import NewDisk, RestoreDisk
 from paxos.simulator._multi.moves import Stall
 
 
@@ -51,6 +52,10 @@ def describe_fault(action: do.Action) -> str:
             return "set " + ", ".join(f"{name} to {value}" for name, value in settings)
         case do.DiskFault(node, fault):
             return f"disk fault at {node}: {fault}"
+        case NewDisk(node):
+            return f"start {node} on a new disk that is not admitted"
+        case RestoreDisk(node):
+            return f"put back the previous disk of {node}"
         case _:
             given = {
                 one.name: getattr(action, one.name)

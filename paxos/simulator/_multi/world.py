@@ -23,9 +23,14 @@ _MS: Final = 1_000_000
 
 @dataclass(frozen=True, slots=True)
 class MultiParts(Parts):
-    """A Multi-Paxos implementation: the correct replica, or that of a broken variant."""
+    """A Multi-Paxos implementation: the correct replica, or that of a broken variant.
+
+    Attributes:
+        needs_replacement: whether the fuzzer must replace disks to expose the variant's mistake.
+    """
 
     replica: type[Replica] = Replica
+    needs_replacement: bool = False
 
 
 Intercept = Callable[[MultiNode, Packet, str], bool]

@@ -13,9 +13,12 @@ class MultiVariant:
         title: the mistake, in one line.
         consequence: what goes wrong because of it.
         replica: the class that a driver runs instead of :class:`Replica`.
+        needs_replacement: whether the mistake shows only when a disk is replaced. The fuzzer then
+            replaces disks without being asked to.
     """
 
     name: str
     title: str
     consequence: str
     replica: type[Replica]
+    needs_replacement: bool = False
