@@ -31,9 +31,10 @@ def whatif(request: Mapping[str, Any], stories: Stories | None = None) -> dict[s
             ``crashes``, ``disk_faults`` and ``limit`` are optional.
 
     Returns:
-        The result of ``paxos.whatif.whatif``. If a violation is reachable, ``branch`` has a
-        verified ``recipe`` that reaches it and shares its first ``after`` events with the
-        original run. If there is no such recipe, ``branch`` is null and ``no_branch`` says why.
+        The result of ``paxos.whatif.whatif``. If a violation is reachable, ``branch.recipe`` is a
+        verified recipe that reproduces the violation, and ``branch.after`` is the number of initial
+        events that the new run shares with the original. If there is no such recipe, ``branch`` is
+        null and ``no_branch`` says why.
 
     Raises:
         SandboxError: the request is invalid, or the run cannot be explored.
@@ -87,8 +88,8 @@ def _branch(
     """Convert the counterexample to a verified recipe, or explain why that is not possible.
 
     Returns:
-        ``branch`` and ``no_branch``, and also ``way`` and ``steps`` if the branch follows a
-        different counterexample.
+        The fields ``branch`` and ``no_branch``. If the first counterexample did not reproduce and a
+        second search found another, also the ``way`` and ``steps`` of the second one.
     """
     if play is None:
         return _branch_fields(*as_branch(found, None, 0, stories))
