@@ -33,12 +33,13 @@ def multi_account_of(
     """Describe a run. The arguments are those of ``account_of`` for single-decree Paxos."""
     events = merge(events)
     required = {line_id(one) for found in required_events(scenario, events) for one in found or ()}
-    required |= set(map(line_id, evidence))
+    cited = set(map(line_id, evidence))
+    required |= cited
     facts = Facts(events)
     rows = _shortened(list(MultiFlow(events, facts, required).rows()), row_limit, required)
     text = [
         *(line for row in rows for line in _text(row, facts.members, width, ascii_only=ascii_only)),
-        *closing_table(events, facts, width),
+        *closing_table(events, facts, width, is_safe=not cited),
     ]
     hidden_count = len(facts.sent.keys() - {name for row in rows for name in row.messages})
     return Account(text, {name for row in rows for name in row.events}, hidden_count)

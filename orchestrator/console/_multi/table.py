@@ -64,8 +64,13 @@ class _Node:
         return "-"
 
 
-def closing_table(events: Sequence[Line], facts: Facts, width: int) -> Iterator[Text]:
-    """Yield the table of slots and nodes, then the store that the applied slots produce."""
+def closing_table(
+    events: Sequence[Line], facts: Facts, width: int, *, is_safe: bool
+) -> Iterator[Text]:
+    """Yield the table of slots and nodes, then the store that the applied slots produce.
+
+    After a safety violation the store is left out, because the nodes may hold a different one.
+    """
     nodes = {name: _Node() for name in facts.members}
     for event in events:
         if event["node"] in nodes:
@@ -81,7 +86,7 @@ def closing_table(events: Sequence[Line], facts: Facts, width: int) -> Iterator[
     yield Text("Replicated log at the end", "bold cyan")
     yield from _aligned(_slot_rows(nodes, values, facts), list(nodes), width)
     up = {name: node for name, node in nodes.items() if not node.is_down}
-    sentences = list(_stores(up, applied, facts))
+    sentences = list(_stores(up, applied, facts)) if is_safe else []
     if down := nodes.keys() - up.keys():
         sentences.append(f"Down, and shown as before the crash: {names(down)}")
     for sentence in sentences:

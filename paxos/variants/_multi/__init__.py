@@ -2,7 +2,7 @@
 
 from typing import Final
 
-from paxos.variants._multi import store, voting
+from paxos.variants._multi import disks, store, voting
 from paxos.variants._multi.variant import MultiVariant
 
 VARIANTS: Final[dict[str, MultiVariant]] = {
@@ -14,5 +14,9 @@ VARIANTS: Final[dict[str, MultiVariant]] = {
         voting.COMMIT_ANY_BALLOT,
         voting.VOTES_AFTER_COMPACTION,
         voting.APPLIED_SLOT_REUSED,
+        disks.SNAPSHOT_WITHOUT_SESSIONS,
+        disks.CHECKPOINT_DROPS_TAIL,
+        disks.NEW_DISK_VOTES,
+        disks.PAST_THE_STOP,
     )
 }

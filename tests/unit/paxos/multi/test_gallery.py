@@ -73,6 +73,12 @@ def test_variant_shows_the_code_and_runs_the_scenario(lab):
     assert "Caught: R5 (justified learning) was violated first, as expected." in result.output
 
 
+def test_no_store_is_shown_after_a_violation(lab):
+    """The table replays the slots on a correct store, which broken nodes do not have."""
+    assert "Store on" in lab("scenario multi-retried-write --world sim").output
+    assert "Store on" not in lab("variant snapshot-without-sessions").output
+
+
 def test_variants_reports_the_rules_of_scenario_and_fuzzer(lab):
     """Both are computed by running them."""
     result = lab("variants --protocol multi no-sessions --json")

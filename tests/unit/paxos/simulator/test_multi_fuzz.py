@@ -22,6 +22,10 @@ CATCHES = [
     ("commit-any-ballot", 5, {"R5", "agreement", "L1"}),
     ("votes-after-compaction", 1, {"R2"}),
     ("applied-slot-reused", 30, {"R5", "agreement", "L1"}),
+    ("snapshot-without-sessions", 1, {"L2"}),
+    ("checkpoint-drops-tail", 1, {"R6"}),
+    ("new-disk-votes", 1, {"R1", "R2"}),
+    ("past-the-stop", 1, {"L1", "R1"}),
 ]
 
 

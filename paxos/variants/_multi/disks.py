@@ -1,0 +1,85 @@
+"""Mistakes in checkpoints and in replacing a disk, each of which loses part of a node's state."""
+
+import json
+from dataclasses import replace
+from typing import ClassVar, Final
+
+from paxos._multi.clients import Clients
+from paxos._multi.commands import to_json
+from paxos._multi.learner import Learner
+from paxos._multi.messages import Snapshot
+from paxos._multi.records import Checkpoint
+from paxos._multi.replica import Replica
+from paxos._multi.store import Store
+from paxos.variants._multi.variant import MultiVariant
+
+
+class _StoreWithoutSavedSessions(Store):
+    def dump(self) -> str:
+        # The bug: the sessions are treated as a cache, and are not saved with the keys.
+        return to_json(json.loads(super().dump()) | {"sessions": {}})
+
+
+class _LearnerWithoutSavedSessions(Learner):
+    store_class: ClassVar[type[Store]] = _StoreWithoutSavedSessions
+
+
+class _SnapshotWithoutSessions(Replica):
+    learner_class: ClassVar[type[Learner]] = _LearnerWithoutSavedSessions
+
+
+SNAPSHOT_WITHOUT_SESSIONS: Final = MultiVariant(
+    "snapshot-without-sessions",
+    "A snapshot holds the keys, but not the clients' sessions",
+    "A node that starts from the snapshot does not recognise a retried write, and runs it again.",
+    _SnapshotWithoutSessions,
+)
+
+
+class _CheckpointDropsTail(Replica):
+    def checkpoint(self, snapshot: Snapshot) -> Checkpoint:
+        # The bug: the votes in slots that are not applied yet are left out.
+        return replace(super().checkpoint(snapshot), accepted=())
+
+
+CHECKPOINT_DROPS_TAIL: Final = MultiVariant(
+    "checkpoint-drops-tail",
+    "A checkpoint omits the proposals accepted in later slots",
+    "After a restart the node has forgotten those votes, so a second value can be chosen.",
+    _CheckpointDropsTail,
+)
+
+
+class _AnyDiskVotes(Clients):
+    @property
+    def votes(self) -> bool:
+        # The bug: the node does not check that the log has admitted its disk.
+        return True
+
+
+class _NewDiskVotes(Replica):
+    clients_class: ClassVar[type[Clients]] = _AnyDiskVotes
+
+
+NEW_DISK_VOTES: Final = MultiVariant(
+    "new-disk-votes",
+    "A node with a new disk votes at once",
+    "It has forgotten the votes of its old disk, so a second value can be chosen in a slot.",
+    _NewDiskVotes,
+    needs_replacement=True,
+)
+
+
+class _PastTheStop(Replica):
+    def start_next_epoch(self) -> None:
+        # The bug: the new disk is recorded, but the node continues with the next slot.
+        self._write_checkpoint()
+
+
+PAST_THE_STOP: Final = MultiVariant(
+    "past-the-stop",
+    "Admitting a new disk does not end the epoch",
+    "The old and the new disk can both vote in the following slots, and for different values.",
+    _PastTheStop,
+    needs_replacement=True,
+)
