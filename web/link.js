@@ -18,7 +18,7 @@ export function hashOf(app) {
 
 /** Return the hash for the event at the cursor and the instance. @param {App} app @param {string} what is shown, as it stands in a link */
 export function momentHash({ timeline, cursor, instance }, what) {
-  if (timeline?.multi) return `#${what}&slot=${timeline.multi.name}&at=${timeline.nameOf(Math.max(cursor, 0))}`;
+  if (timeline?.multi) return `#${what}&slot=${timeline.multi.name}&at=${timeline.multi.linkedAt(Math.max(cursor, 0))}`;
   const at = timeline !== null && cursor > 0 ? `&at=${timeline.nameOf(cursor)}` : "";
   return `#${what}${at}${instance === 0 ? "" : `&instance=${instance}`}`;
 }

@@ -59,6 +59,9 @@ export const FIRST = {
   /** @type {Timeline | null} */ timeline: null,
   cursor: -1, // index of the current event; -1 before the first
   instance: 0, // what is shown; 0 for all
+  // The Multi-Paxos slot and position to which playback is about to switch; `by` is the direction of Next or Back.
+  /** @type {{slot: number, at: number, by?: 1 | -1} | null} */ slotWanted: null,
+  staysInSlot: false, // whether playback keeps the selected Multi-Paxos slot
   playing: false,
   playTo: Infinity, // where playback stops; Infinity for the end
   speed: 1,
@@ -118,7 +121,7 @@ export function tabOf(mode) {
 }
 
 /** Resets the interactions that were in progress on the previous run. @type {Partial<App>} */
-const STILL = { playing: false, hover: -1, selected: -1, node: null, picked: [], causes: false, busy: null, trouble: null };
+const STILL = { playing: false, slotWanted: null, staysInSlot: false, hover: -1, selected: -1, node: null, picked: [], causes: false, busy: null, trouble: null };
 
 /**
  * Switch to another mode and restore its saved state.
@@ -185,8 +188,15 @@ export function regrown(app, timeline, cursor, following) {
 /** Play or pause. At the end, playing starts from the beginning. @param {App} app @returns {App} */
 export function playToggled(app) {
   if (app.timeline === null) return app;
-  const atEnd = app.cursor >= app.timeline.length - 1;
-  return { ...(atEnd && !app.playing ? moved(app, 0) : app), playing: !app.playing, playTo: Infinity };
+  const atEnd = app.cursor >= app.timeline.length - 1 && slotExit(app) === null;
+  if (!atEnd || app.playing) return { ...app, playing: !app.playing, playTo: Infinity };
+  const first = app.staysInSlot ? undefined : app.timeline.multi?.run.log.route.slotAt(0);
+  return { ...moved(app, 0), playing: true, playTo: Infinity, slotWanted: first === undefined ? null : { slot: first, at: 0 } };
+}
+
+/** Return where playback leaves the selected Multi-Paxos slot, or null if it does not. @param {App} app */
+export function slotExit({ timeline, cursor, staysInSlot }) {
+  return staysInSlot ? null : (timeline?.multi?.exitAfter(cursor) ?? null);
 }
 
 /** Jump to an event, but stop at the first violation on the way. @param {App} app @param {number} to @returns {App} */
@@ -246,7 +256,7 @@ export function nodeMarked(app, node) {
 export function moved(app, cursor) {
   if (app.timeline === null) return app;
   const last = app.timeline.length - 1;
-  return followed({ ...app, proof: -1, cursor: Math.min(Math.max(cursor, 0), last) });
+  return followed({ ...app, proof: -1, slotWanted: null, cursor: Math.min(Math.max(cursor, 0), last) });
 }
 
 /**
@@ -306,8 +316,15 @@ export function played(app, jump) {
  * @param {App} app @param {number} at @returns {App}
  */
 export function reached(app, at) {
-  if (app.timeline === null) return app;
+  if (app.timeline === null || app.slotWanted !== null) return app;
   const end = Math.min(app.timeline.length - 1, app.playTo);
+  // Playback to the end of a Multi-Paxos run changes slots on the way.
+  const exit = end === app.timeline.length - 1 ? slotExit(app) : null;
+  if (exit !== null && (at > exit.cursor || app.cursor === end)) {
+    const last = rushed(app, exit.cursor);
+    return last.cursor === exit.cursor && last.playing === app.playing ? { ...last, slotWanted: { slot: exit.slot, at: exit.at } } : last;
+  }
+  if (exit !== null) return rushed(app, at);
   const next = rushed(app, Math.min(at, end));
   return at >= end ? { ...next, playing: false } : next;
 }

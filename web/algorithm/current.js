@@ -52,7 +52,7 @@ const MATCHERS = {
   accept_received: () => ["2b", now.gotAccept],
   accepted_sent: () => ["2b", now.accepted],
   accepted_received: ({ ignored, have }) => ["learn", ignored !== undefined ? now.ignored : have === undefined ? now.gotAccept : now.counting],
-  value_learned: () => ["learn", now.learned],
+  value_learned: ({ informed }, { multi }) => ["learn", informed && multi ? multi.words.informed : now.learned],
   learn_sent: () => ["learn", now.learned],
   learn_received: () => ["learn", now.learned],
   propose_answered: ({ outcome }) => (outcome === "chosen" ? ["learn", now.answered] : null),

@@ -9,6 +9,7 @@
 import { keep, kept } from "../kept.js";
 import { sceneOf } from "../learn/state.js";
 import { getJson } from "../log/source.js";
+import { MAX_BATCH_CHARS } from "../log/values.js";
 import { showsWelcome } from "../shell/welcome.js";
 import { styledValue } from "../stage/parts.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
@@ -19,7 +20,6 @@ import { algorithmWords as words } from "./words.js";
 
 const phone = matchMedia("(max-width: 760px)");
 const MAX_VALUE_CHARS = 12;
-const MAX_BATCH_CHARS = 16;
 
 /** Whether the stage has the panel at all, open or folded. @param {App} app */
 function isOffered(app) {
@@ -105,8 +105,8 @@ function panel(app, bug, act) {
 
 /** @param {App} app @param {Rule} rule @param {Current | null} current @param {Bug | null} bug */
 function row(app, rule, current, bug) {
-  const { phase, role, text } = words.rules[rule];
   const timeline = /** @type {Timeline} */ (app.timeline);
+  const { phase, role, text } = (timeline.multi?.words ?? words).rules[rule];
   const styled = (/** @type {Current["parts"][number]} */ part) => (typeof part === "string" ? part : styledValue(timeline, part.value, timeline.multi ? MAX_BATCH_CHARS : MAX_VALUE_CHARS));
   return html`
     <b>${phase}</b> <b>${role}</b>

@@ -13,6 +13,8 @@ import { words } from "../words.js";
 
 /** The Okabe-Ito colours on which black text is readable, in both themes. */
 export const VALUE_COLOURS = ["#E69F00", "#56B4E9", "#CC79A7", "#F0E442", "#009E73", "#D55E00"];
+/** The name of a Multi-Paxos batch is shortened when it is made, and fits in this many characters. */
+export const MAX_BATCH_CHARS = 52;
 /** Stop searching for an unused letter once this many labels are taken. */
 const LETTERS = 200;
 

@@ -1,10 +1,11 @@
-// Short names for batches of commands, such as `fruit=apple +3` and `no-op`.
+// Short names and colours for batches of commands, such as `fruit=apple +3` and `no-op`.
 
-/** @import {Line, Value} from "../log/types.d.ts" */
+/** @import {Value} from "../log/types.d.ts" */
+/** @import {ValueStyles} from "../log/values.js" */
 
 import { parsed } from "../log/files.js";
 import { isOfKind, valueKey } from "../log/lines.js";
-import { shortText, valueText } from "../log/values.js";
+import { VALUE_COLOURS, ValueColours, shortText, valueText } from "../log/values.js";
 import { multiWords as words } from "./words.js";
 
 const MAX_KEY_CHARS = 16;
@@ -19,26 +20,45 @@ export function batchName(commands) {
   return commands.length === 1 ? first : `${first} +${commands.length - 1}`;
 }
 
+/** @typedef {{key: string, name: string, isDecoded: boolean}} Batch `isDecoded`: whether its commands are known */
+
 /**
- * Return a function that names the batches of one slot. Different batches get different names,
- * because the web UI compares values by their text.
- * @param {Line[]} lines the slot's events @returns {(value: Value) => string}
+ * Return the index of a value among the batches of one slot, and add the value if it is new.
+ * Different batches get different names, because the web UI compares values by their text.
+ * @param {Batch[]} batches @param {Value} value
+ * @param {unknown} [listed] the commands of a `slot_opened` event; other events log a long batch as a digest
  */
-export function batchNamer(lines) {
-  // A long batch is logged as a digest. Only `slot_opened` has its commands.
-  const opened = new Map(lines.filter(({ event }) => event === "slot_opened").map(({ value, commands }) => [valueKey(value), commands]));
-  /** @type {Map<string, string>} */
-  const names = new Map();
-  return (value) => {
-    const known = names.get(valueKey(value));
-    if (known !== undefined) return known;
-    const commands = opened.get(valueKey(value)) ?? (typeof value === "string" ? parsed(value) : null);
-    const base = isOfKind("commands", commands) ? batchName(commands) : valueText(value);
-    const taken = new Set(names.values());
-    let name = base;
-    // The number comes first, because the ring cuts a long name off at the end.
-    for (let number = 2; taken.has(name); number += 1) name = `(${number}) ${base}`;
-    names.set(valueKey(value), name);
-    return name;
-  };
+export function batchIndex(batches, value, listed) {
+  const key = valueKey(value);
+  const known = batches.findIndex((batch) => batch.key === key);
+  if (known >= 0 && (batches[known].isDecoded || listed === undefined)) return known;
+  const commands = /** @type {any} */ (listed ?? (typeof value === "string" ? parsed(value) : null));
+  const isDecoded = isOfKind("commands", commands);
+  const base = isDecoded ? batchName(commands) : valueText(value);
+  let name = base;
+  // The number comes first, because the grid cuts a long name off at the end.
+  for (let number = 2; batches.some((batch) => batch.name === name && batch.key !== key); number += 1) name = `(${number}) ${base}`;
+  const index = known >= 0 ? known : batches.length;
+  batches[index] = { key, name, isDecoded };
+  return index;
+}
+
+/** The index of the grey that a no-op has. Higher indexes are for slots with more batches than the palette has colours. */
+export const NO_OP_COLOUR = VALUE_COLOURS.length;
+
+/** Return the colour with this index. Beyond the palette, the golden angle keeps the hues apart. @param {number} index */
+export function colourAt(index) {
+  return VALUE_COLOURS[index] ?? (index === NO_OP_COLOUR ? "#B4BCC8" : `hsl(${((index * 137.508 + 20) % 360).toFixed(1)} 65% 76%)`);
+}
+
+/** Return the style of each batch of one slot, by the key of its name. No two get the same colour. @param {Batch[]} batches @returns {ValueStyles} */
+export function batchStyles(batches) {
+  const colours = new ValueColours();
+  colours.add([...batches.map(({ name }) => name).filter((name) => name !== words.noOp), words.noOp]);
+  return new Map(
+    [...colours.styles].map(([key, style], rank) => {
+      const index = style.text === words.noOp ? NO_OP_COLOUR : rank < NO_OP_COLOUR ? style.index : rank + 1;
+      return [key, { ...style, index, colour: colourAt(index) }];
+    }),
+  );
 }

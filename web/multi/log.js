@@ -9,6 +9,8 @@ import { countWhile } from "../log/lists.js";
 import { Names } from "../log/names.js";
 import { History } from "./operations/history.js";
 import { Stores } from "./operations/stores.js";
+import { Replicas } from "./replicas.js";
+import { Route } from "./route.js";
 
 /** The events that concern the cluster as a whole, and mean the same under both protocols. */
 export const CLUSTER_EVENTS = new Set([
@@ -41,8 +43,10 @@ export class MultiLog {
     this.ballots = new Map();
     /** The events that concern every slot: faults, restarts, snapshots and new promises on disk. @type {number[]} */
     this.shared = [];
-    /** The positions of the `step_started` events. @type {number[]} */
-    this.steps = [];
+    /** What the nodes hold at each position, for the grid. */
+    this.replicas = new Replicas();
+    /** The slot that playback shows at each position. */
+    this.route = new Route();
     /** The events that drop, hold or release a message, by the position of its send. @type {Map<number, number[]>} */
     this.fates = new Map();
     /** The events that are always in memory, by position. @type {Map<number, Line>} */
@@ -71,6 +75,7 @@ export class MultiLog {
     if (this.file !== null) this.offsets.push(end);
     if (this.file === null || isShared || PHASE_ONE.test(line.event)) this.kept.set(at, line);
     this.#index(line, at);
+    this.route.add(line, at, this.replicas.add(line, at));
   }
 
   /** @param {Line} line @param {number} at */
@@ -87,7 +92,7 @@ export class MultiLog {
   #isShared({ event, node, promised }) {
     if (event === "multi_recovered") this.promised.set(node, promised);
     if (event !== "multi_persisted" && event !== "checkpoint_persisted") {
-      return CLUSTER_EVENTS.has(event) || event === "multi_recovered" || event === "snapshot_installed";
+      return CLUSTER_EVENTS.has(event) || event === "multi_recovered" || event === "snapshot_installed" || event === "epoch_started";
     }
     const before = this.promised.get(node) ?? NO_BALLOT;
     this.promised.set(node, promised);
@@ -100,7 +105,6 @@ export class MultiLog {
     if (event.endsWith("_received")) this.received.set(node, { at, cause: line.cause });
     if (OF_ONE_SLOT.test(event) || (event === "multi_persisted" && line.accepted !== null)) this.#own(slot, at);
     else if (event === "checkpoint_persisted") for (const pair of line.accepted) this.#own(pair.slot, at);
-    else if (event === "step_started") this.steps.push(at);
     else if (PHASE_ONE.test(event) || event === "leader_elected") {
       const ballot = this.ballots.get(line.ballot) ?? { slot, positions: /** @type {number[]} */ ([]) };
       ballot.slot = Math.min(ballot.slot, slot);
@@ -125,6 +129,11 @@ export class MultiLog {
     this.bySlot.set(slot, [at]);
     this.slots.splice(this.rankOf(slot), 0, slot);
     this.openings.push({ at, slot });
+  }
+
+  /** Return whether a slot can be selected: it has events, or a Prepare starts at it. @param {number} slot */
+  hasSlot(slot) {
+    return this.bySlot.has(slot) || this.route.prepared.has(slot);
   }
 
   /** Count the slots below a slot, which is its index in `slots`. @param {number} slot */
@@ -156,10 +165,7 @@ export class MultiLog {
 
   /** Return the positions of all events that may concern a slot, in log order. @param {number} slot */
   positionsOf(slot) {
-    const { previous, opened, next } = this.spanOf(slot);
-    const stepsBy = (/** @type {number} */ at) => countWhile(this.steps.length, (index) => this.steps[index] <= at);
-    // A scenario's step belongs to the next slot that is opened. The last slot gets the remaining steps.
-    const steps = this.steps.slice(stepsBy(previous), stepsBy(next === Infinity ? next : opened));
+    const steps = this.route.stepsOf(slot);
     const phaseOne = [...this.ballots.values()].filter((ballot) => ballot.slot <= slot).flatMap(({ positions }) => positions);
     const messages = [...(this.bySlot.get(slot) ?? []), ...phaseOne];
     return inOrder([...this.shared, ...steps, ...messages, ...messages.flatMap((at) => this.fates.get(at) ?? [])]);

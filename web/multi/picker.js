@@ -16,7 +16,7 @@ let pending = null;
 
 /** Show another timeline of the same run. @param {App} app @param {Timeline} timeline @param {number} cursor @returns {App} */
 export function slotShown(app, timeline, cursor) {
-  return change.moved(change.narrowed({ ...app, timeline, cursor, playing: false }, 0), cursor);
+  return change.moved(change.narrowed({ ...app, timeline, cursor, playing: false, slotWanted: null }, 0), cursor);
 }
 
 /**
@@ -30,7 +30,7 @@ export async function selectSlot({ get, update, trouble }, slot, position) {
   const request = { slot };
   pending = request;
   try {
-    const timeline = await run.open(slot);
+    const timeline = await run.open(slot, position);
     const view = /** @type {SlotView} */ (timeline.multi);
     const cursor = position === undefined ? view.firstCursor(timeline) : view.cursorAt(position);
     if (pending !== request || get().timeline?.multi?.run !== run) return;
@@ -43,6 +43,31 @@ export async function selectSlot({ get, update, trouble }, slot, position) {
   }
 }
 
+/** The `slotWanted` that is being loaded. @type {App["slotWanted"]} */
+let followed = null;
+
+/**
+ * Load the slot that playback has asked for, and continue there. Call after each render.
+ * @param {Pick<Acts, "get" | "update" | "trouble">} acts @param {(direction: 1 | -1, from: number) => void} settle goes on to a key moment, after Next or Back
+ */
+export async function followRoute({ get, update, trouble }, settle) {
+  const { slotWanted: wanted, timeline: before } = get();
+  const run = before?.multi?.run;
+  if (wanted === null || wanted === followed || run === undefined) return;
+  followed = wanted;
+  try {
+    const timeline = await run.open(wanted.slot, wanted.at);
+    if (get().slotWanted !== wanted || get().timeline?.multi?.run !== run) return;
+    const cursor = /** @type {SlotView} */ (timeline.multi).cursorAt(wanted.at);
+    update((now) => ({ ...slotShown(now, timeline, cursor), playing: now.playing, playTo: now.playTo === Infinity ? Infinity : timeline.length - 1 }));
+    if (wanted.by !== undefined) settle(wanted.by, cursor);
+  } catch (error) {
+    if (!(error instanceof LogError)) throw error;
+    update((now) => ({ ...now, playing: false, slotWanted: null }));
+    trouble(error.message);
+  }
+}
+
 /** @param {SlotView} view @param {Acts} acts */
 export function slotPicker(view, acts) {
   const { log, findings } = view.run;
@@ -51,13 +76,14 @@ export function slotPicker(view, acts) {
   const rank = log.rankOf(view.slot);
   // The page may be drawn less often than it is clicked, so start from the current state.
   const step = (/** @type {number} */ by) => {
-    const slot = slots[log.rankOf(pending?.slot ?? acts.get().timeline?.multi?.slot ?? view.slot) + by];
+    const from = pending?.slot ?? acts.get().timeline?.multi?.slot ?? view.slot;
+    const slot = slots[by > 0 ? log.rankOf(from + 1) : log.rankOf(from) - 1];
     if (slot !== undefined) void selectSlot(acts, slot);
   };
   const entered = (/** @type {Event} */ event) => {
     const field = /** @type {HTMLInputElement} */ (event.target);
     const [name, slot] = [field.value, parseSlot(field.value)];
-    if (slot !== null && log.bySlot.has(slot)) return void selectSlot(acts, slot);
+    if (slot !== null && log.hasSlot(slot)) return void selectSlot(acts, slot);
     field.value = view.name;
     acts.announce(words.noSuchSlot(name));
   };
@@ -72,6 +98,9 @@ export function slotPicker(view, acts) {
         <span class="muted">${words.of(last)}</span>
         <button aria-label=${words.next} title=${words.next} aria-disabled=${rank >= slots.length - 1} @click=${() => step(1)}>›</button>
       </div>
+      <label class="slot-stay muted" title=${words.stayHow}>
+        <input type="checkbox" .checked=${acts.get().staysInSlot} @change=${() => acts.update((now) => ({ ...now, staysInSlot: !now.staysInSlot }))} /> ${words.stay}
+      </label>
       ${first === undefined || first.slot === view.slot
         ? nothing
         : html`<button class="link slot-violation" @click=${() => void selectSlot(acts, first.slot)}>${words.violationIn(slotName(first.slot))}</button>`}

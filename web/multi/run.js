@@ -4,6 +4,7 @@
 /** @import {Catalogue, Line} from "../log/types.d.ts" */
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Turn} from "../stage/turns.js" */
+/** @import {Role} from "../stage/nodes.js" */
 /** @import {MultiLog} from "./log.js" */
 
 import { LogError, membersOf } from "../log/files.js";
@@ -11,16 +12,19 @@ import { equal, lineId } from "../log/lines.js";
 import { countWhile, remembering } from "../log/lists.js";
 import { narrate } from "../log/narration.js";
 import { buildTimeline, extended, withVerdict, withWhy } from "../log/timeline.js";
-import { turnsOf } from "../stage/turns.js";
-import { batchNamer } from "./batches.js";
+import { turnAt, turnsOf } from "../stage/turns.js";
+import { batchStyles } from "./batches.js";
+import { slotGrid } from "./grid.js";
 import { inOrder } from "./log.js";
 import { clientViews } from "./operations/index.js";
-import { slotPicker } from "./picker.js";
+import { followRoute, slotPicker } from "./picker.js";
 import { NOTE, noteOf, project } from "./project.js";
 import { instanceOfSlot, parseSlot, slotName } from "./slots.js";
 import { CAPTIONS, SENTENCES, multiWords as words } from "./words.js";
 
 /** @typedef {{slot: number, at: number, evidence: number[], entry: any}} Finding a violation with its slot and the positions of its events; `entry` is from verdict.json */
+
+/** @typedef {{at: number, id: string}} Anchor the position and ID of the event at which a slot was selected */
 
 const FAULTS = new Set(["kill", "restart", "pause", "resume", "wall", "heal"]);
 
@@ -87,27 +91,30 @@ export class MultiRun {
     return inOrder([0, ...this.pinned, ...this.log.positionsOf(slot), ...this.findingsFor(slot).flatMap(({ evidence }) => evidence)]);
   }
 
-  /** Build the timeline of a slot. @param {number} slot */
-  async open(slot) {
+  /** Build the timeline of a slot. @param {number} slot @param {number} [position] a moment to keep exactly, although its event may belong to another slot */
+  async open(slot, position = -1) {
     const positions = this.#positions(slot);
-    const lines = await this.log.read(positions).catch(() => Promise.reject(new LogError(words.unreadable)));
-    return this.#timeline(slot, positions, lines, null);
+    const reads = [positions, position >= 0 && position < this.log.length ? [position] : []].map((some) => this.log.read(some));
+    const [lines, [line]] = await Promise.all(reads).catch(() => Promise.reject(new LogError(words.unreadable)));
+    return this.#timeline(slot, positions, lines, null, line === undefined ? null : { at: position, id: lineId(line) });
   }
 
   /**
    * Build the timeline of a slot of a log that is in memory.
    * @param {number} slot @param {Timeline | null} [shown] is extended if it is a prefix of the result, and must not be used afterwards
+   * @param {number} [position] as in `open`
    */
-  openNow(slot, shown = null) {
-    const positions = this.#positions(slot);
-    return this.#timeline(slot, positions, positions.map((at) => this.log.event(at)), shown);
+  openNow(slot, shown = null, position = -1) {
+    const [positions, line] = [this.#positions(slot), this.log.event(position)];
+    return this.#timeline(slot, positions, positions.map((at) => this.log.event(at)), shown, line === undefined ? null : { at: position, id: lineId(line) });
   }
 
-  /** @param {number} slot @param {number[]} positions @param {Line[]} real @param {Timeline | null} shown @returns {Timeline} */
-  #timeline(slot, positions, real, shown) {
+  /** @param {number} slot @param {number[]} positions @param {Line[]} real @param {Timeline | null} shown @param {Anchor | null} anchor @returns {Timeline} */
+  #timeline(slot, positions, real, shown, anchor) {
+    const { replicas } = this.log;
     const findings = this.findingsFor(slot);
     const cited = new Set([0, ...this.pinned, ...findings.flatMap(({ evidence }) => evidence)]);
-    const events = project(real, slot, batchNamer(real)).flatMap((projected, index) => {
+    const events = project(real, slot, (value) => replicas.nameOf(slot, value)).flatMap((projected, index) => {
       const line = projected ?? (cited.has(positions[index]) ? noteOf(real[index]) : null);
       if (line?.event === NOTE) line.text = narrate(this.catalogue, line.real);
       return line === null ? [] : [{ line, real: real[index], at: positions[index] }];
@@ -118,7 +125,9 @@ export class MultiRun {
       shown !== null && before?.every(({ line }, index) => equal(line, lines[index]))
         ? extended(shown, lines.slice(before.length))
         : buildTimeline(slotCatalogue(this.catalogue), { lines, meta: { members: this.members }, verdict: null });
-    const view = new SlotView(this, slot, events, findings);
+    const view = new SlotView(this, slot, events, findings, anchor);
+    // The ring and the grid must agree on the colours.
+    for (const [key, style] of batchStyles(replicas.batchesOf(slot))) timeline.values.set(key, style);
     timeline.core.multi = view;
     timeline.core.latency = this.latency;
     const whys = list(this.why?.whys).filter((entry) => (entry?.slot ?? entry?.instance ?? slot) === slot);
@@ -136,9 +145,9 @@ export class MultiRun {
     const asked = parseSlot(name ?? "") ?? 0;
     const position = typeof at === "string" ? log.positionOf(at) : -1;
     const [event] = position < 0 ? [] : await log.read([position]);
-    const ofEvent = event === undefined ? undefined : log.bySlot.has(event.slot) ? event.slot : log.slotAt(position);
-    const exists = log.bySlot.has(asked);
-    const timeline = await this.open(exists ? asked : (ofEvent ?? this.findings[0]?.slot ?? log.slots[0] ?? 1));
+    const ofEvent = event === undefined ? undefined : log.bySlot.has(event.slot) ? event.slot : log.route.slotAt(position);
+    const exists = log.hasSlot(asked);
+    const timeline = await this.open(exists ? asked : (ofEvent ?? this.findings[0]?.slot ?? log.route.slotAt(0)), position);
     const view = /** @type {SlotView} */ (timeline.multi);
     const isStart = name === undefined && this.findings.length === 0;
     const cursor = position >= 0 ? view.cursorAt(position) : isStart ? 0 : view.firstCursor(timeline);
@@ -150,24 +159,77 @@ export class SlotView {
   words = words;
   picker = slotPicker;
   clients = clientViews;
+  grid = slotGrid;
+  follow = followRoute;
 
   /**
    * @param {MultiRun} run @param {number} slot
    * @param {{line: Line, real: Line, at: number}[]} events by cursor: the projected event, the real one and its position
-   * @param {Finding[]} findings
+   * @param {Finding[]} findings @param {Anchor | null} anchor
    */
-  constructor(run, slot, events, findings) {
+  constructor(run, slot, events, findings, anchor) {
     this.run = run;
     this.slot = slot;
     this.name = slotName(slot);
     this.title = words.slotTitle(this.name);
     this.events = events;
     this.findings = findings;
+    this.anchor = anchor;
   }
 
   /** Return the position in the real log of the event at a cursor. @param {number} cursor */
   positionAt(cursor) {
     return this.events[cursor]?.at ?? -1;
+  }
+
+  /**
+   * Return the moment of the whole run that a cursor stands for, as a position. It can be later than
+   * the cursor's event, because selecting a slot keeps the moment.
+   * @param {number} cursor
+   */
+  momentAt(cursor) {
+    const { log } = this.run;
+    if (this.anchor !== null && this.cursorAt(this.anchor.at) === cursor) return this.anchor.at;
+    return cursor === this.events.length - 1 && log.route.slotAt(Infinity) === this.slot ? log.length - 1 : this.positionAt(cursor);
+  }
+
+  /** Return the ID of the event that a link to this cursor names. @param {number} cursor */
+  linkedAt(cursor) {
+    return this.anchor !== null && this.cursorAt(this.anchor.at) === cursor ? this.anchor.id : lineId(this.events[cursor].line);
+  }
+
+  /** Return where playback leaves this slot after a cursor, with this slot's last cursor before that, or null. @param {number} cursor */
+  exitAfter(cursor) {
+    const stop = this.run.log.route.after(this.momentAt(cursor), this.slot);
+    return stop === null ? null : { ...stop, cursor: Math.max(this.cursorAt(stop.at - 1), cursor) };
+  }
+
+  /** Return the last cursor to which playback can go on from an event without leaving this slot. @param {number} cursor */
+  lastBeforeExit(cursor) {
+    return this.cursorAt((this.run.log.route.after(this.positionAt(cursor), this.slot)?.at ?? Infinity) - 1);
+  }
+
+  /**
+   * Return the slot and position at which Next or Back continues, or null if its key moment is in this slot.
+   * @param {Turn[]} turns @param {number} cursor @param {1 | -1} direction
+   */
+  turnAcross(turns, cursor, direction) {
+    const place = turnAt(turns, cursor);
+    const { rest } = turns[place];
+    if (direction > 0) {
+      const exit = this.exitAfter(cursor);
+      const next = cursor < rest && place > 0 ? turns[place] : turns[place + 1];
+      return exit === null || (next !== undefined && next.at <= exit.cursor) ? null : exit;
+    }
+    const entry = this.run.log.route.before(this.momentAt(cursor), this.slot);
+    const previous = turns[cursor > rest ? place : Math.max(place - 1, 0)];
+    return entry === null || this.positionAt(previous.at) > entry.at ? null : entry;
+  }
+
+  /** Return the texts for a node's tags on the ring: whether it leads, and whether its disk lacks a vote. @param {string} node @param {number} cursor @returns {Role} */
+  roleOf(node, cursor) {
+    const { leads, replaced } = this.run.log.replicas.nodeAt(node, this.momentAt(cursor));
+    return { leader: leads === null ? null : words.leader, disk: replaced === null || replaced === "new" ? null : words.disks[replaced] };
   }
 
   /** Return the cursor of this slot's last event at or before a position in the real log. @param {number} position */
@@ -203,7 +265,7 @@ export class SlotView {
    */
   turns(turns, after) {
     const { previous, next, last } = this.run.log.spanOf(this.slot);
-    const isNear = (/** @type {number} */ at) => at > previous && at <= Math.max(next, last);
+    const isNear = (/** @type {number} */ at) => (at > previous && at <= Math.max(next, last)) || this.run.log.route.slotAt(at) === this.slot;
     const firsts = new Map(this.events.flatMap(({ line }, at) => (line.event === "prepare_sent" ? [/** @type {const} */ ([line.ballot, at])] : [])).reverse());
     const prepares = [...firsts.values()].filter((at) => at > after).map((at) => ({ at, kind: "prepare", say: "", rest: at }));
     return [...turns.filter(({ kind, at }) => !FAULTS.has(kind) || isNear(this.positionAt(at))), ...prepares];

@@ -5,6 +5,9 @@ const EPOCH_SPAN = 1e9;
 /** @param {number} slot */
 export const epochOf = (slot) => Math.floor(slot / EPOCH_SPAN);
 
+/** @param {number} epoch */
+export const firstSlotOf = (epoch) => epoch * EPOCH_SPAN + 1;
+
 /** Return a slot's number within its epoch, which is its instance in a projection. @param {number} slot */
 export const instanceOfSlot = (slot) => slot % EPOCH_SPAN;
 

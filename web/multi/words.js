@@ -25,6 +25,35 @@ export const multiWords = {
   noComparison: "Multi-Paxos runs cannot be compared.",
   /** @param {string} name */
   exported: (name) => `The log covers the whole run; the other files show slot ${name} only.`,
+  stay: "Stay in this slot",
+  stayHow: "Play only the selected slot, instead of following the run from slot to slot",
+  leader: "leader",
+  /** @param {string} ballot */
+  leads: (ballot) => `believes that it is the leader, with ballot ${ballot}`,
+  disks: { new: "admitted with a new disk", waiting: "new disk, no vote", old: "old disk, no vote" },
+  grid: {
+    label: "The replicated log: a row for each node, a column for each slot",
+    slot: "slot",
+    chosen: "chosen",
+    promised: "promised",
+    states: { empty: "empty", accepted: "accepted", learned: "learned", applied: "applied", snapshot: "snapshot", gap: "gap", chosen: "chosen", conflict: "conflict", skipped: "skipped" },
+    legend: ["outlined: accepted", "filled: known to be chosen", "✓ applied", "arrow: promised", "★ leader"],
+    /** @param {string} ballot @param {string} slot */
+    promise: (ballot, slot) => `promised ${ballot} for all slots from ${slot} on`,
+    /** @param {string} name */
+    folded: (name) => `Slots ${name}, which every node has compacted into a snapshot`,
+    disks: { new: "new disk", waiting: "no vote", old: "old disk" },
+    epochEnd: "A new disk was admitted, so a new epoch starts here",
+  },
+  /** The rules of the algorithm panel, as they apply to a slot. */
+  rules: {
+    "1a": { phase: "1a", role: "Candidate", text: "Pick a higher ballot b. Send one Prepare(b) for all slots that are not applied here." },
+    "1b": { phase: "1b", role: "Acceptor", text: "Unless it promised a higher ballot: promise b for all slots, on disk. Report what it accepted." },
+    "2a": { phase: "2a", role: "Leader", text: "For each slot, send Accept(b,\u00a0v). v is the highest report, else a no-op in a gap, else new commands." },
+    "2b": { phase: "2b", role: "Acceptor", text: "Unless it promised a higher ballot: write (b,\u00a0v) to disk for this slot, reply Accepted(b)." },
+    learn: { phase: "", role: "Learner", text: "With Accepted(b) from a majority: v is chosen. Inform the others, and apply slots in order." },
+  },
+  informed: "v = {value}, as another node reports",
   opened: "it opens this slot for {value}",
 };
 

@@ -47,7 +47,7 @@ export function makePlayer({ get, update }) {
       if (calm.matches) return update((now) => change.rushed(now, to));
       const stops = change.stopsTo(get(), to);
       pace = Math.min(PLAY_MS, Math.max(BY_ITSELF_MS / Math.max(stops, 1), STEP_LEAST_MS));
-      update((now) => ({ ...now, playing: stops > 0, playTo: to }));
+      update((now) => ({ ...now, playing: stops > 0 || (to === (now.timeline?.length ?? 0) - 1 && change.slotExit(now) !== null), playTo: to }));
       tick();
     },
   };

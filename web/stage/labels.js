@@ -4,7 +4,7 @@
 /** @import {Value} from "../log/types.d.ts" */
 /** @import {Box, Geometry, Point, Size} from "./geometry.js" */
 
-import { shortText, styleOf } from "../log/values.js";
+import { MAX_BATCH_CHARS, shortText, styleOf } from "../log/values.js";
 import { nothing, svg } from "../vendor/lit-html/lit-html.js";
 import { xy } from "./geometry.js";
 import { ring as said } from "./ring_words.js";
@@ -28,7 +28,7 @@ export function measured(rows, font, pin = 0) {
 }
 
 /** A value, shortened for a label. @param {Value} value @param {Geometry} geo */
-export const valueIn = (value, { small, batches }) => shortText(value, (small ? 8 : 12) + (batches ? 4 : 0));
+export const valueIn = (value, { small, batches }) => shortText(value, batches ? MAX_BATCH_CHARS : small ? 8 : 12);
 
 /** The CSS class that sets `--of-value`. @param {Timeline} timeline @param {Value | null | undefined} value */
 export const colourOf = (timeline, value) => (value == null ? "" : `sv${styleOf(timeline.values, value).index}`);

@@ -8,7 +8,7 @@
 
 import { NO_BALLOT } from "../log/lines.js";
 import { instanceOf } from "../log/reducer.js";
-import { shortText, styleOf } from "../log/values.js";
+import { MAX_BATCH_CHARS, shortText, styleOf } from "../log/values.js";
 import { nothing, svg } from "../vendor/lit-html/lit-html.js";
 import { badgeTexts } from "./badges.js";
 import { segment, tagWidth } from "./geometry.js";
@@ -16,6 +16,7 @@ import { colourOf, valueIn } from "./labels.js";
 import { ring as said } from "./ring_words.js";
 import { fitting, widthOf } from "./text.js";
 
+/** @typedef {{leader: string | null, disk: string | null}} Role the tags of a Multi-Paxos node */
 /** @typedef {{kind: string, text: string, font: number, box: Box}} Tag */
 /**
  * @typedef {object} NodeShape
@@ -27,14 +28,18 @@ import { fitting, widthOf } from "./text.js";
  * @property {Memory} disk
  * @property {import("../log/types.d.ts").Value | null} learned
  * @property {Badge | undefined} badge
+ * @property {Role | undefined} role
  * @property {Tag[]} tags
  */
 
 /** Where the line between `promised` and `accepted` runs, as a fraction of the radius below the centre. */
 const CHORD = 0.06;
 
-/** @param {State} state @param {number} instance @param {Geometry} geo @param {Badge[]} badges @param {string[]} shared the nodes that are in both majorities @returns {NodeShape[]} */
-export function nodesOf(state, instance, geo, badges, shared) {
+/**
+ * @param {State} state @param {number} instance @param {Geometry} geo @param {Badge[]} badges @param {string[]} shared the nodes that are in both majorities
+ * @param {(node: string) => Role | undefined} roleOf @returns {NodeShape[]}
+ */
+export function nodesOf(state, instance, geo, badges, shared, roleOf) {
   const view = instanceOf(state, instance);
   return [...geo.spots].map(([name, spot]) => {
     const { status = "up", ended_by = null } = state.nodes[name] ?? {};
@@ -42,15 +47,19 @@ export function nodesOf(state, instance, geo, badges, shared) {
     const memory = status === "down" ? disk : (view.acceptors[name]?.memory ?? disk);
     const learned = view.learned[name]?.value ?? null;
     const badge = badges.find(({ node }) => node === name);
+    const role = status === "down" ? undefined : roleOf(name);
+    const above = badge?.text ?? role?.leader ?? role?.disk ?? null;
+    // A batch's name is too long for a tag, so it is not repeated if the node shows it already.
+    const isRepeated = geo.batches && learned === disk.accepted?.value;
     const below = /** @type {[boolean, string, string][]} */ ([
       [status === "down", "halted", ended_by === "stop" ? said.stopped : said.crashed],
       [status === "paused", "halted", said.paused],
       [shared.includes(name), "shared", said.inBoth],
       [memory.promised !== disk.promised || memory.accepted?.ballot !== disk.accepted?.ballot, "volatile", said.notOnDisk],
-      [learned !== null, "learned", said.learned(valueIn(learned ?? "", geo))],
+      [learned !== null, "learned", said.learned(isRepeated ? "" : valueIn(learned ?? "", geo)).trim()],
     ]).find(([applies]) => applies);
-    const tags = [...(badge === undefined ? [] : [tag("proposer", badge.text, spot, -1, geo)]), ...(below === undefined ? [] : [tag(below[1], below[2], spot, 1, geo)])];
-    return { name, spot, status, isGuest: !state.members.includes(name), memory, disk, learned, badge, tags };
+    const tags = [...(above === null ? [] : [tag(above === role?.disk ? "halted" : "proposer", above, spot, -1, geo)]), ...(below === undefined ? [] : [tag(below[1], below[2], spot, 1, geo)])];
+    return { name, spot, status, isGuest: !state.members.includes(name), memory, disk, learned, badge, role, tags };
   });
 }
 
@@ -62,10 +71,11 @@ function tag(kind, text, spot, side, { tagFont }) {
 
 /** @param {Timeline} timeline @param {NodeShape} node @param {{picked: boolean, dimmed: boolean}} look @param {(name: string) => void} pick */
 export function drawNode(timeline, node, { picked, dimmed }, pick) {
-  const { name, spot, status, isGuest, memory, learned, badge } = node;
+  const { name, spot, status, isGuest, memory, learned, badge, role } = node;
+  const most = timeline.multi ? MAX_BATCH_CHARS : undefined;
   const { x, y, r } = spot;
-  const pair = memory.accepted === null ? null : { ballot: memory.accepted.ballot, text: shortText(memory.accepted.value) };
-  const label = said.nodeLabel(name, status, memory.promised === NO_BALLOT ? "" : memory.promised, pair, learned === null ? null : shortText(learned), badge === undefined ? [] : badgeTexts(badge));
+  const pair = memory.accepted === null ? null : { ballot: memory.accepted.ballot, text: shortText(memory.accepted.value, most) };
+  const label = said.nodeLabel(name, status, memory.promised === NO_BALLOT ? "" : memory.promised, pair, learned === null ? null : shortText(learned, most), badge === undefined ? [role?.leader, role?.disk].flatMap((text) => text ?? []) : badgeTexts(badge));
   return svg`
     <circle class="backing" cx=${x} cy=${y} r=${r} />
     <g class="node ${status} ${picked ? "picked" : ""} ${dimmed ? "dimmed" : ""} ${isGuest ? "guest" : ""}" role="button" tabindex="0"
@@ -74,7 +84,7 @@ export function drawNode(timeline, node, { picked, dimmed }, pick) {
       ${learned === null ? nothing : svg`<path class="knows v${styleOf(timeline.values, learned).index}" d=${segment(spot, r * CHORD, "above")} />`}
       <text class="name" x=${x} y=${y - r * (isGuest ? 0.2 : 0.52)} font-size=${r * (isGuest ? 0.5 : 0.35)}>${name}</text>
       ${isGuest ? svg`<text class="minor" x=${x} y=${y + r * 0.32} font-size=${r * 0.32}>${said.guest}</text>` : [promised(node), accepted(timeline, node)]}
-      <circle class="edge" cx=${x} cy=${y} r=${r} stroke-width=${Math.max(r * (badge === undefined ? 0.022 : 0.04), 1.2)} />
+      <circle class="edge" cx=${x} cy=${y} r=${r} stroke-width=${Math.max(r * (badge === undefined && !role?.leader ? 0.022 : 0.04), 1.2)} />
       ${badge?.timer ? timerArc(spot, badge.timer) : nothing}
       ${node.tags.map(drawTag)}
     </g>`;
@@ -99,14 +109,26 @@ function accepted(timeline, { spot, memory, disk }) {
     return svg`<path class="chord" d="M${x - r} ${y + r * CHORD}h${2 * r}" />
       <text class="minor" x=${x} y=${y + r * 0.34} font-size=${fitting(said.nothingAccepted, wordSize(r), r * 1.75)}>${said.nothingAccepted}</text>`;
   }
-  const text = shortText(shown.value, 10);
+  const text = shortText(shown.value, timeline.multi ? MAX_BATCH_CHARS : 10);
+  const size = fitting(text, r * 0.29, r * 1.36);
+  const rows = timeline.multi && size < r * 0.19 ? halves(text) : [text];
+  const small = Math.min(...rows.map((row, index) => fitting(row, r * 0.19, r * (index === 0 ? 1.6 : 1.3))));
   const unsaved = memory.accepted?.ballot === disk.accepted?.ballot ? null : memory.accepted;
   const tone = disk.accepted === null ? "volatile" : "on-value";
   return svg`
     ${disk.accepted === null ? nothing : svg`<path class="lower v${styleOf(timeline.values, disk.accepted.value).index}" d=${segment(spot, r * CHORD, "below")} />`}
     ${unsaved === null ? nothing : svg`<path class="unsaved ${colourOf(timeline, unsaved.value)}" stroke-width=${r * 0.06} stroke-dasharray="${r * 0.1} ${r * 0.07}" d=${segment({ ...spot, r: r * 0.95 }, r * CHORD, "below")} />`}
-    <text class="state ${tone}" x=${x} y=${y + r * 0.26} font-size=${fitting(`${said.accepted} ${shown.ballot}`, wordSize(r), r * 1.72)}>${said.accepted} <tspan>${shown.ballot}</tspan></text>
-    <text class="value ${tone}" x=${x} y=${y + r * 0.56} font-size=${fitting(text, r * 0.29, r * 1.36)}>${text}</text>`;
+    <text class="state ${tone}" x=${x} y=${y + r * (rows.length > 1 ? 0.21 : 0.26)} font-size=${fitting(`${said.accepted} ${shown.ballot}`, wordSize(r), r * 1.72)}>${said.accepted} <tspan>${shown.ballot}</tspan></text>
+    ${rows.map((row, index) => svg`<text class="value ${tone}" x=${x} y=${y + r * (rows.length > 1 ? 0.44 + index * 0.21 : 0.56)} font-size=${rows.length > 1 ? small : size}>${row}</text>`)}`;
+}
+
+/** Split a batch's name into two rows, after the space or equals sign that is nearest to its middle. @param {string} text */
+function halves(text) {
+  const letters = [...text];
+  const middle = Math.ceil(letters.length * 0.55);
+  const breaks = letters.flatMap((letter, index) => (" =".includes(letter) && Math.abs(index + 1 - middle) < letters.length * 0.3 ? [index + 1] : []));
+  const [cut = middle] = breaks.sort((one, other) => Math.abs(one - middle) - Math.abs(other - middle));
+  return [letters.slice(0, cut).join(""), letters.slice(cut).join("")];
 }
 
 /** An arc around the node that shrinks as the timer runs. @param {Circle} spot @param {import("./timers.js").Timer} timer */

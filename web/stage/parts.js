@@ -4,7 +4,7 @@
 /** @import {Part} from "./turns.js" */
 
 import { withTerms } from "../learn/terms.js";
-import { shortText, styleOf } from "../log/values.js";
+import { MAX_BATCH_CHARS, shortText, styleOf } from "../log/values.js";
 import { html } from "../vendor/lit-html/lit-html.js";
 
 const MAX_VALUE_CHARS = 24;
@@ -13,7 +13,7 @@ const MAX_VALUE_CHARS = 24;
 export function styledParts(timeline, parts) {
   /** @type {Set<string>} */
   const marked = new Set();
-  return parts.map((part) => (typeof part === "string" ? withTerms(part, marked) : styledValue(timeline, part.value, MAX_VALUE_CHARS)));
+  return parts.map((part) => (typeof part === "string" ? withTerms(part, marked) : styledValue(timeline, part.value, timeline.multi ? MAX_BATCH_CHARS : MAX_VALUE_CHARS)));
 }
 
 /** @param {Timeline} timeline @param {import("../log/types.d.ts").Value} value @param {number} maxChars a longer value is shortened */

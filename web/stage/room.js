@@ -97,6 +97,8 @@ export function makeStage(store, acts, player, commands) {
     const turns = turnsOf(app);
     const place = turnAt(turns, app.cursor);
     const { rest } = turns[place];
+    const across = app.staysInSlot ? null : app.timeline?.multi?.turnAcross(turns, app.cursor, direction);
+    if (across) return update((now) => ({ ...now, playing: false, slotWanted: { ...across, by: direction }, live: { ...now.live, following: false } }));
     if (direction < 0) return acts.go(app.cursor > rest ? rest : turns[Math.max(place - 1, 0)].rest);
     // The start has no stop of its own, so go straight to the first key moment.
     const next = app.cursor < rest && place > 0 ? rest : (turns[place + 1]?.rest ?? (app.timeline?.length ?? 1) - 1);
@@ -105,8 +107,18 @@ export function makeStage(store, acts, player, commands) {
     player.on(next);
   }
 
+  /** Finish a Next or Back that has changed the Multi-Paxos slot. @param {1 | -1} direction @param {number} from a cursor */
+  function settle(direction, from) {
+    const turns = turnsOf(get());
+    const { at, rest } = turns[turnAt(turns, from)];
+    const view = get().timeline?.multi;
+    if (view && at >= 0 && view.run.log.route.isInStop(view.positionAt(at), view.momentAt(from))) return direction > 0 ? player.on(rest) : acts.go(rest);
+    turned(direction);
+  }
+
   return {
     drawn(/** @type {App} */ app) {
+      void app.timeline?.multi?.follow(acts, settle);
       algorithm.drawn(app);
       fitScreen();
       time.drawn(app);

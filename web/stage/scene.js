@@ -59,7 +59,7 @@ export function sceneFor(app, geo, clock, { isManual, expanded }) {
   const hidesTimeouts = beat?.timeouts === false;
   const badges = badgesOf(timeline, app.cursor, state, instance, geo).map((badge) => (hidesTimeouts && badge.timer?.timer === "patience" ? { ...badge, timer: null } : badge));
   const shared = majorities.length === 2 ? majorities[0].nodes.filter((node) => majorities[1].nodes.includes(node)) : [];
-  const nodes = nodesOf(state, instance, geo, badges, shared);
+  const nodes = nodesOf(state, instance, geo, badges, shared, (node) => timeline.multi?.roleOf(node, app.cursor));
   const wall = wallOf(state, geo);
   const space = new Space(geo, [...geo.corners, ...nodes.flatMap(({ tags }) => tags.map(({ box }) => box))]);
   space.circles.push(...(wall?.ends ?? []).map((end) => ({ ...end, r: geo.r * 0.1 })));

@@ -26,7 +26,15 @@ const BEHIND_MS = 5000;
 /** Whether the clock runs: during playback, or while following a live run. @param {App} app */
 function isRunning(app) {
   if (calm.matches || !change.isStaged(app) || app.timeline === null) return false;
-  return app.playing || (app.mode === "live" && app.live.following && app.cursor < app.timeline.length - 1);
+  return app.playing || (app.mode === "live" && app.live.following && (app.cursor < app.timeline.length - 1 || change.slotExit(app) !== null));
+}
+
+/** Return the key moment that playback has already passed when it enters a Multi-Paxos slot, or -1. @param {App} app */
+function captionBehind(app) {
+  const turns = turnsOf(app);
+  const place = turnAt(turns, app.cursor);
+  const view = app.timeline?.multi;
+  return view && app.cursor > 0 && view.positionAt(turns[place].at) < view.momentAt(app.cursor) ? place : -1;
 }
 
 /** Return the speed factor needed to catch up with a live run. @param {Float64Array} ms @param {number} now */
@@ -56,7 +64,7 @@ export function makeTime({ get, update }, paint) {
     const plays = isRunning(app);
     // Jump without animation to another run or a distant moment.
     if (shown !== timeline.core || calm.matches || (!plays && Math.abs(target - now) > NEAR_MS)) now = target;
-    if (shown !== timeline.core) read = -1;
+    if (shown !== timeline.core) [read, reading] = [captionBehind(app), 0];
     shown = timeline.core;
     paint(app, ms, now);
     if (plays || Math.abs(target - now) > THERE_MS) ask();
@@ -83,8 +91,11 @@ export function makeTime({ get, update }, paint) {
 
   /** @param {App} app @param {Float64Array} ms @param {number} passed */
   function play(app, ms, passed) {
+    if (app.slotWanted !== null) return ask();
     if (reading > 0) reading -= passed;
     else now += passed;
+    // The next event of a Multi-Paxos slot may be far ahead, so do not wait for it before changing slots.
+    const leaves = app.playTo >= ms.length - 1 && change.slotExit(app)?.cursor === app.cursor;
     const turns = turnsOf(app);
     const place = turnAt(turns, app.cursor);
     const { rest } = turns[place];
@@ -93,8 +104,9 @@ export function makeTime({ get, update }, paint) {
       read = place;
       reading = READ_MS + toldOf(app, turns[place]).parts.join(" ").split(" ").length * WORD_MS;
     }
-    const at = lineAt(ms, now);
-    const over = app.playing && app.cursor >= ms.length - 1;
+    if (leaves) now = Math.min(now, restMs(ms, app.cursor));
+    const at = leaves ? app.cursor + Number(reading <= 0 && now >= restMs(ms, app.cursor)) : lineAt(ms, now);
+    const over = app.playing && !leaves && app.cursor >= ms.length - 1;
     if (at > app.cursor || over) update((current) => change.reached(current, Math.max(at, current.cursor)));
     else paint(app, ms, now);
     ask();

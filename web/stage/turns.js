@@ -121,8 +121,9 @@ function withStops(timeline, turns, settled) {
   const ms = paceOf(timeline);
   return turns.map((turn, place) => {
     if (place < settled) return turn;
-    const next = turns[place + 1]?.at ?? timeline.length;
-    if (turn.at < 0) return { ...turn, rest: Math.max(Math.min(first(timeline), next - 1), 0) };
+    const following = turns[place + 1]?.at ?? timeline.length;
+    if (turn.at < 0) return { ...turn, rest: Math.max(Math.min(first(timeline), following - 1), 0) };
+    const next = Math.min(following, (timeline.multi?.lastBeforeExit(turn.at) ?? Infinity) + 1);
     const sent = turn.kind === "quorum" && turns[place + 1]?.kind === "yield" ? -1 : sending(timeline, turn, next);
     if (sent < 0) return turn;
     let rest = sent;

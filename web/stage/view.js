@@ -7,6 +7,7 @@
 /** @import {Turn} from "./turns.js" */
 
 import { narrate } from "../log/narration.js";
+import { slotExit } from "../state.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
 import { styledParts } from "./parts.js";
@@ -32,10 +33,10 @@ import { stage as said } from "./words.js";
 
 /**
  * @param {App} app @param {StageActs} act
- * @param {{picker: unknown, aside: unknown, menu: unknown, controls: unknown, hint: string, beside: unknown}} more
- *   `picker` selects a Multi-Paxos slot, `aside` replaces the caption, `menu` opens at the selection, `controls` are below the ring, `hint` is below the buttons, and `beside` is at the bottom
+ * @param {{picker: unknown, grid: unknown, aside: unknown, menu: unknown, controls: unknown, hint: string, beside: unknown}} more
+ *   `picker` and `grid` select a Multi-Paxos slot, `aside` replaces the caption, `menu` opens at the selection, `controls` are below the ring, `hint` is below the buttons, and `beside` is at the bottom
  */
-export function stage(app, act, { picker, aside, menu, controls, hint, beside }) {
+export function stage(app, act, { picker, grid, aside, menu, controls, hint, beside }) {
   return html`
     <section class="show" aria-label=${said.label}>
       <div class="ring">
@@ -44,7 +45,7 @@ export function stage(app, act, { picker, aside, menu, controls, hint, beside })
         ${menu === nothing ? nothing : html`<div id="at" class="at" role="dialog" aria-label=${said.commands} tabindex="-1">${menu}</div>`}
         ${controls}
       </div>
-      <div class="says">${aside === nothing ? sentence(app, act, hint || (act.heals(app) ? said.healHow : "")) : aside} ${act.algorithm(app)} <div class="beside">${guessed(app.timeline)}${beside}</div></div>
+      <div class="says">${aside === nothing ? sentence(app, act, hint || (act.heals(app) ? said.healHow : "")) : aside} ${grid} ${act.algorithm(app)} <div class="beside">${guessed(app.timeline)}${beside}</div></div>
       <div class="stage-foot">${strip(app, act)} ${app.details ? nothing : speedControl(app, act.speed)}</div>
     </section>
   `;
@@ -69,14 +70,15 @@ function sentence(app, act, hint) {
   const told = toldOf(app, turns[place]);
   const breach = breachAt(app);
   const predict = timeline.run?.predict;
-  const last = place === turns.length - 1 && app.cursor >= turns[place].rest;
+  const last = place === turns.length - 1 && app.cursor >= turns[place].rest && slotExit(app) === null;
+  const first = place === 0 && app.cursor <= turns[0].rest && (app.staysInSlot || !timeline.multi?.turnAcross(turns, app.cursor, -1));
   // A sandbox or a live cluster has nothing to play until the user gives a command.
   const own = app.mode === "live" || app.mode === "sandbox";
   const asks = place === 0 && predict && !own && (timeline.multi === null || timeline.multi.run.log.rankOf(timeline.multi.slot) === 0);
   return html`
     <p class="say" id="say" aria-live="polite"><span>${parting(app, timeline.members) ?? styledParts(timeline, told.parts)}</span></p>
     <div class="go" ?hidden=${own && turns.length === 1}>
-      <button ?disabled=${place === 0 && app.cursor <= turns[0].rest} @click=${act.back}>${said.back}</button>
+      <button ?disabled=${first} @click=${act.back}>${said.back}</button>
       <button class="primary" @click=${act.play}>${app.playing ? said.pause : last ? said.again : breach === null ? said.play : said.goOn}</button>
       <button ?disabled=${last} @click=${act.next}>${said.next}</button>
       ${told.why.length === 0 || asks ? nothing : html`<button class="quiet" aria-expanded=${app.why} @click=${act.why}>${said.why}</button>`}

@@ -10,8 +10,8 @@ import { toldOf, turnsOf } from "../../../web/stage/turns.js";
 // lit-html and the stage's modules look at the browser when they are loaded.
 globalThis.document ??= { createTreeWalker: () => ({}) };
 globalThis.matchMedia ??= () => ({ matches: false });
-const { batchNamer } = await import("../../../web/multi/batches.js");
 const { startRun } = await import("../../../web/multi/growing.js");
+const { Replicas } = await import("../../../web/multi/replicas.js");
 const { openFile, openLines } = await import("../../../web/multi/open.js");
 const { project } = await import("../../../web/multi/project.js");
 const { parseSlot, slotName } = await import("../../../web/multi/slots.js");
@@ -71,7 +71,11 @@ const ANSWERS = {
     }
     return shown(timeline);
   },
-  names: () => request.values.map(batchNamer(request.events)),
+  names() {
+    const replicas = new Replicas();
+    for (const [at, line] of request.events.entries()) replicas.add({ ...line, slot: 1 }, at);
+    return request.values.map((value) => replicas.nameOf(1, value));
+  },
   slotNames: () => request.names.map(parseSlot).map((slot) => (slot === null ? null : [slot, slotName(slot)])),
 };
 process.stdout.write(JSON.stringify(await ANSWERS[request.ask]()));

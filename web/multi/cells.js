@@ -1,0 +1,82 @@
+// The contents of the grid at one position of the log, for a window of slots. No DOM access.
+
+/** @import {Mark} from "./replicas.js" */
+/** @import {MultiLog} from "./log.js" */
+
+import { NO_BALLOT } from "../log/lines.js";
+import { styleOf } from "../log/values.js";
+import { batchStyles } from "./batches.js";
+import { epochOf, firstSlotOf, slotName } from "./slots.js";
+
+/** @typedef {{name: string, colour: number}} Shown a batch; `colour` is an index for `colourAt` */
+/** @typedef {{state: Mark["state"] | "empty" | "snapshot" | "gap" | "chosen" | "conflict", batches: Shown[], ballot?: string}} Cell */
+/**
+ * @typedef {object} Column
+ * @property {number} slot for folded slots, the last one
+ * @property {string} name
+ * @property {boolean} isFolded whether it stands for all the slots that every node has compacted
+ * @property {boolean} endsEpoch whether the next column belongs to a later epoch
+ * @property {boolean} isSkipped whether it lies behind the end of its epoch, and so is never applied
+ */
+
+/**
+ * Return the columns of a window that includes the selected slot.
+ * @param {MultiLog} log @param {string[]} members @param {number} at
+ * @param {{selected: number, count: number, start: number}} view `start`: the index in `log.slots` at which the last window began
+ * @returns {{columns: Column[], start: number}}
+ */
+export function columnsAt(log, members, at, { selected, count, start }) {
+  const { replicas, slots } = log;
+  const compacted = Math.min(...members.map((node) => replicas.nodeAt(node, at).compacted));
+  const foldedCount = selected > compacted ? log.rankOf(compacted + 1) : 0;
+  // The folded block takes the place of its last slot.
+  const least = Math.max(foldedCount - 1, 0);
+  const rank = log.rankOf(selected);
+  // The window moves only as far as needed to show both neighbours of the selected slot.
+  const first = Math.max(Math.min(Math.max(start, rank + 2 - count), rank - 1, slots.length + 1 - count), least);
+  const shown = slots.slice(first, first + count);
+  if (!shown.includes(selected)) shown.splice(rank - first, 0, selected);
+  // Empty slots follow the last one, in the epoch that the log has reached.
+  const base = replicas.epochs.at(-1)?.epoch ?? 0;
+  while (shown.length < count) shown.push(Math.max(shown[shown.length - 1], firstSlotOf(base) - 1) + 1);
+  const columns = shown.slice(0, count).map((slot, index) => {
+    const isFolded = index === 0 && first === least && foldedCount > 1;
+    const end = replicas.epochEndAt(slot, at);
+    const name = isFolded ? `${slotName(slots[0])}–${slotName(slot)}` : slotName(slot);
+    const next = shown[index + 1] ?? slots[first + count] ?? slot;
+    return { slot, name, isFolded, endsEpoch: end !== null && epochOf(next) > epochOf(slot), isSkipped: !isFolded && end !== null && slot > end };
+  });
+  return { columns, start: first };
+}
+
+/**
+ * Return the row of chosen batches and the row of each node.
+ * @param {MultiLog} log @param {string[]} members @param {number} at @param {Column[]} columns
+ */
+export function rowsAt({ replicas }, members, at, columns) {
+  const nodes = members.map((node) => ({ node, ...replicas.nodeAt(node, at) }));
+  const highest = replicas.highestChosenAt(at);
+  const slots = columns.map((column) => {
+    const batches = replicas.batchesOf(column.slot);
+    const styles = batchStyles(batches);
+    const shown = (/** @type {number} */ index) => ({ name: batches[index].name, colour: styleOf(styles, batches[index].name).index });
+    return { ...column, shown, marks: replicas.marksOf(column.slot, at) };
+  });
+  const chosen = slots.map(/** @returns {Cell} */ ({ slot, isFolded, isSkipped, shown }) => {
+    const batches = isFolded ? [] : replicas.chosenAt(slot, at).map(shown);
+    if (batches.length > 0) return { state: batches.length > 1 ? "conflict" : "chosen", batches };
+    if (nodes.some(({ compacted }) => slot <= compacted) && !isSkipped) return { state: "snapshot", batches };
+    return { state: slot < highest && epochOf(slot) === epochOf(highest) && !isSkipped ? "gap" : "empty", batches };
+  });
+  const rows = nodes.map((state) => {
+    const cells = slots.map(/** @returns {Cell} */ ({ slot, marks, shown }) => {
+      if (slot <= state.compacted) return { state: "snapshot", batches: [] };
+      const own = marks.filter((mark) => mark.node === state.node && mark.at > state.startedAt);
+      const mark = own.findLast((one) => one.state !== "accepted") ?? own.at(-1);
+      return mark === undefined ? { state: "empty", batches: [] } : { state: mark.state, batches: [shown(mark.batch)], ...(mark.state === "accepted" ? { ballot: mark.ballot } : {}) };
+    });
+    const promise = state.promised === NO_BALLOT ? null : { ballot: state.promised, from: Math.max(state.promisedFrom, state.compacted + 1) };
+    return { node: state.node, leads: state.leads, replaced: state.replaced, promise, cells };
+  });
+  return { chosen, rows };
+}

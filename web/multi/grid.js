@@ -1,0 +1,125 @@
+// The grid of nodes by slots, below the caption. cells.js computes what it shows.
+
+/** @import {App} from "../state.js" */
+/** @import {Acts} from "../shell/acts.js" */
+/** @import {Timeline} from "../log/timeline.js" */
+/** @import {Cell, Column} from "./cells.js" */
+/** @import {MultiRun, SlotView} from "./run.js" */
+
+import { stateAt } from "../log/timeline.js";
+import { ring as ringWords } from "../stage/ring_words.js";
+import { html, nothing } from "../vendor/lit-html/lit-html.js";
+import { NO_OP_COLOUR, colourAt } from "./batches.js";
+import { columnsAt, rowsAt } from "./cells.js";
+import { selectSlot } from "./picker.js";
+import { slotName } from "./slots.js";
+import { multiWords } from "./words.js";
+
+const words = multiWords.grid;
+const [MIN_COLUMNS, MAX_COLUMNS, MAX_PHONE_COLUMNS] = [3, 24, 8];
+/** The least width of a slot's column, and the width of the two outer columns together, as in multi.css. */
+const [COLUMN_EM, OUTER_EM] = [5.6, 7.6];
+
+/** Where each run's window began when it was last drawn. @type {WeakMap<MultiRun, number>} */
+const starts = new WeakMap();
+
+/** Return how many columns fit. The first drawing guesses, and the stage draws again once it has a size. */
+function columnCount() {
+  const grid = document.querySelector(".slot-grid");
+  if (grid === null) return MIN_COLUMNS;
+  const count = Math.floor((grid.clientWidth / Number.parseFloat(getComputedStyle(grid).fontSize) - OUTER_EM) / COLUMN_EM);
+  return Math.min(Math.max(count, MIN_COLUMNS), matchMedia("(max-width: 760px)").matches ? MAX_PHONE_COLUMNS : MAX_COLUMNS);
+}
+
+/** The colour classes that exist. style.css has those of the palette. */
+let colourCount = NO_OP_COLOUR;
+
+/** Define the CSS classes for the colours of a slot with this many batches. @param {number} batchCount */
+function defineColours(batchCount) {
+  for (; colourCount <= Math.max(batchCount, NO_OP_COLOUR); colourCount += 1) {
+    const [sheet, index] = [new CSSStyleSheet(), colourCount];
+    sheet.replaceSync(`.v${index}, .uv${index}, .sv${index} { --of-value: ${colourAt(index)} } .v${index} { fill: var(--of-value); background-color: var(--of-value) }`);
+    document.adoptedStyleSheets = [...document.adoptedStyleSheets, sheet];
+  }
+}
+
+/** @param {App} app @param {Acts} acts */
+export function slotGrid(app, acts) {
+  const timeline = /** @type {Timeline} */ (app.timeline);
+  const view = /** @type {SlotView} */ (timeline.multi);
+  const { run, slot: selected } = view;
+  const at = view.momentAt(app.cursor);
+  const { columns, start } = columnsAt(run.log, timeline.members, at, { selected, count: columnCount(), start: starts.get(run) ?? 0 });
+  starts.set(run, start);
+  const { chosen, rows } = rowsAt(run.log, timeline.members, at, columns);
+  defineColours(Math.max(...columns.map(({ slot }) => run.log.replicas.batchesOf(slot).length)));
+  const { nodes } = stateAt(timeline, app.cursor);
+
+  /** Select a slot. The moment stays, unless nothing has happened in the slot yet. @param {number} slot */
+  const select = (slot) => (run.log.hasSlot(slot) ? selectSlot(acts, slot, run.log.spanOf(slot).opened <= at || !run.log.bySlot.has(slot) ? at : undefined) : Promise.resolve());
+  const walk = async (/** @type {KeyboardEvent} */ event) => {
+    const { slots } = run.log;
+    const rank = { ArrowLeft: run.log.rankOf(selected) - 1, ArrowRight: run.log.rankOf(selected + 1), Home: 0, End: slots.length - 1 }[event.key];
+    if (rank === undefined || event.shiftKey || event.altKey || event.ctrlKey || event.metaKey) return;
+    event.preventDefault();
+    event.stopPropagation();
+    if (slots[rank] !== undefined) await select(slots[rank]);
+    requestAnimationFrame(() => /** @type {HTMLElement | null} */ (document.querySelector(".slot-grid .selected button"))?.focus());
+  };
+  const look = (/** @type {Column} */ column) =>
+    `${column.slot === selected ? "selected" : ""} ${column.endsEpoch ? "epoch-end" : ""} ${column.isSkipped ? "skipped" : ""} ${run.log.hasSlot(column.slot) ? "" : "unused"}`;
+  /** @param {Cell[]} cells @param {number} promisedFrom */
+  const row = (cells, promisedFrom) =>
+    cells.map((cell, index) => {
+      const column = columns[index];
+      const joins = cell.state === "snapshot" && cells[index - 1]?.state === "snapshot";
+      return html`<td class="${look(column)} ${column.slot >= promisedFrom ? "promised" : ""}" data-slot=${column.name} @click=${() => void select(column.slot)}>${drawCell(cell, column, joins)}</td>`;
+    });
+
+  return html`
+    <div class="slot-grid ${rows.length > 3 ? "tall" : ""} ${rows.length > 5 ? "taller" : ""}">
+      <table aria-label=${words.label}>
+        <thead @keydown=${walk}>
+          <tr>
+            <th scope="col" class="muted">${words.slot}</th>
+            ${columns.map(
+              (column) => html`<th scope="col" class=${look(column)} title=${column.endsEpoch ? words.epochEnd : nothing}>
+                <button aria-label=${column.isFolded ? words.folded(column.name) : multiWords.slotTitle(column.name)} aria-pressed=${column.slot === selected} aria-disabled=${!run.log.hasSlot(column.slot)}
+                  tabindex=${column.slot === selected ? 0 : -1} @click=${() => void select(column.slot)}>${column.name}</button>
+              </th>`,
+            )}
+            <th scope="col"><span class="visually-hidden">${words.promised}</span></th>
+          </tr>
+        </thead>
+        <tbody>
+          <tr data-row="chosen"><th scope="row">${words.chosen}</th>${row(chosen, Infinity)}<td></td></tr>
+          ${rows.map(({ node, leads, replaced, promise, cells }) => {
+            const { status = "up", ended_by: endedBy = null } = nodes[node] ?? {};
+            const halted = status === "down" ? (endedBy === "stop" ? ringWords.stopped : ringWords.crashed) : status === "paused" ? ringWords.paused : null;
+            const promised = promise === null ? "" : words.promise(promise.ballot, slotName(promise.from));
+            return html`<tr data-row=${node} class=${status}>
+              <th scope="row">
+                ${node}${leads === null || status === "down" ? nothing : html` <span class="leads" role="img" aria-label=${multiWords.leads(leads)} title=${multiWords.leads(leads)}>★</span>`}
+                ${halted === null && replaced === null ? nothing : html`<small title=${replaced === null ? nothing : multiWords.disks[replaced]}>${halted ?? words.disks[replaced ?? "new"]}</small>`}
+              </th>
+              ${row(cells, promise?.from ?? Infinity)}
+              <td class="promise" title=${promised}>${promise === null ? nothing : html`<span role="img" aria-label=${promised}>${promise.ballot}</span>`}</td>
+            </tr>`;
+          })}
+        </tbody>
+      </table>
+      <p class="slot-legend muted">${words.legend.map((part) => html`<span>${part}</span> `)}</p>
+    </div>
+  `;
+}
+
+/** @param {Cell} cell @param {Column} column @param {boolean} joins whether it continues the snapshot on its left */
+function drawCell({ state, batches, ballot }, { isSkipped }, joins) {
+  const text = [batches.map(({ name }) => name).join(", "), words.states[state], ballot, isSkipped ? words.states.skipped : ""].filter(Boolean).join(" · ");
+  const note = isSkipped && batches.length > 0 ? words.states.skipped : state === "applied" ? `✓ ${words.states.applied}` : state === "learned" ? words.states.learned : ballot;
+  const isNamed = state === "gap" || (state === "snapshot" && !joins);
+  return html`<div class="cell ${state} ${joins ? "joins" : ""} ${batches.length === 1 ? `sv${batches[0].colour}` : ""}" role="img" aria-label=${text} title=${text}>
+    ${isNamed ? html`<small>${words.states[state]}</small>` : batches.map(({ name, colour }) => html`<b class="sv${colour}">${name}</b>`)}
+    ${note === undefined ? nothing : html`<small class="note">${note}</small>`}
+  </div>`;
+}

@@ -1,0 +1,202 @@
+// What every node held in every slot, at every position of the log. This index is compact enough to
+// stay in memory when the events do not, so the grid never has to read the file.
+
+/** @import {Line, Value} from "../log/types.d.ts" */
+/** @import {Batch} from "./batches.js" */
+
+import { NO_BALLOT } from "../log/lines.js";
+import { countWhile } from "../log/lists.js";
+import { batchIndex } from "./batches.js";
+import { epochOf } from "./slots.js";
+
+/**
+ * @typedef {object} NodeState what holds for a node in all slots
+ * @property {number} at the position from which it holds
+ * @property {number} startedAt the position of the node's last start; its earlier marks no longer count
+ * @property {string} promised
+ * @property {number} promisedFrom the first slot that the promise was made for
+ * @property {string | null} leads the ballot with which the node believes that it is the leader
+ * @property {number} compacted the last slot that its snapshot covers
+ * @property {string[]} disks the disks that it has had, in order of their first use
+ * @property {string} disk
+ */
+/** @typedef {{at: number, node: string, state: "accepted" | "learned" | "applied", batch: number, ballot: string}} Mark `batch` is an index into the slot's batches */
+/** @typedef {{batches: Batch[], marks: number[], choices: {at: number, batch: number}[]}} SlotHistory each mark takes MARK_SIZE numbers */
+
+/** The name of every disk that the cluster was created with. */
+const ORIGINAL_DISK = "original";
+const MARK_SIZE = 5;
+/** @type {Mark["state"][]} */
+const STATES = ["accepted", "learned", "applied"];
+/** @type {NodeState} */
+const UNSTARTED = { at: -1, startedAt: -1, promised: NO_BALLOT, promisedFrom: 1, leads: null, compacted: 0, disks: [ORIGINAL_DISK], disk: ORIGINAL_DISK };
+
+/** Return the last entry at or before a position. @template {{at: number}} T @param {T[]} entries in log order @param {number} at @returns {T | undefined} */
+const lastAt = (entries, at) => entries[countWhile(entries.length, (index) => entries[index].at <= at) - 1];
+
+export class Replicas {
+  constructor() {
+    this.quorum = Infinity;
+    /** @type {Map<number, SlotHistory>} */
+    this.slots = new Map();
+    /** @type {Map<string, NodeState[]>} */
+    this.nodes = new Map();
+    /** Each rise of the highest chosen slot. @type {{at: number, slot: number}[]} */
+    this.highest = [];
+    /** The start of each later epoch, with the slot that ended the one before, if the log has it. @type {{at: number, epoch: number, ended: number | null, disks: Record<string, unknown>}[]} */
+    this.epochs = [];
+    /** The last slot that each node has applied so far. @type {Map<string, number>} */
+    this.applied = new Map();
+    /** The node names and ballots, to which marks refer by index. @type {string[]} */
+    this.texts = [];
+    /** @type {Map<string, number>} */
+    this.indexes = new Map();
+  }
+
+  /** Add the next event, and return whether it makes a batch chosen in its slot. @param {Line} line @param {number} at */
+  add(line, at) {
+    const { event, node, slot, promised } = line;
+    switch (event) {
+      case "run_started":
+      case "node_started":
+        this.quorum = Math.floor(line.members.length / 2) + 1;
+        if (event === "node_started") this.#started(line, at);
+        break;
+      case "multi_recovered":
+      case "checkpoint_persisted":
+        this.#change(node, at, { compacted: slot, ...this.#newPromise(node, promised, slot + 1) });
+        for (const pair of line.accepted) this.#accepted(pair.slot, at, node, pair);
+        break;
+      case "multi_persisted":
+        if (promised !== this.#now(node).promised) this.#change(node, at, this.#newPromise(node, promised, slot));
+        return line.accepted !== null && this.#accepted(slot, at, node, line.accepted);
+      case "snapshot_installed":
+        this.#change(node, at, { compacted: slot });
+        break;
+      case "leader_elected":
+      case "leader_resigned":
+        this.#change(node, at, { leads: event === "leader_elected" ? line.ballot : null });
+        break;
+      case "slot_opened":
+        batchIndex(this.#slot(slot).batches, line.value, line.commands);
+        break;
+      case "slot_learned":
+        this.#mark(slot, at, node, "learned", line.value);
+        break;
+      case "slot_applied":
+        this.#mark(slot, at, node, "applied", line.value);
+        this.applied.set(node, slot);
+        break;
+      case "epoch_started":
+        if (line.epoch > (this.epochs.at(-1)?.epoch ?? 0)) this.epochs.push({ at, epoch: line.epoch, ended: this.applied.get(node) ?? null, disks: line.disks });
+        break;
+      default:
+    }
+    return false;
+  }
+
+  /** @param {Line} line @param {number} at */
+  #started({ node, disk = ORIGINAL_DISK }, at) {
+    const { disks } = this.#now(node);
+    const all = disks.includes(disk) ? disks : [...disks, disk];
+    this.#change(node, at, { startedAt: at, leads: null, disks: all, disk });
+  }
+
+  /** @param {string} node @param {string} promised @param {number} slot */
+  #newPromise(node, promised, slot) {
+    return promised === this.#now(node).promised ? {} : { promised, promisedFrom: slot };
+  }
+
+  /** @param {string} node */
+  #now(node) {
+    return this.nodes.get(node)?.at(-1) ?? UNSTARTED;
+  }
+
+  /** @param {string} node @param {number} at @param {Partial<NodeState>} part */
+  #change(node, at, part) {
+    const states = this.nodes.get(node) ?? [];
+    states.push({ ...this.#now(node), ...part, at });
+    this.nodes.set(node, states);
+  }
+
+  /** @param {number} slot */
+  #slot(slot) {
+    const history = this.slots.get(slot) ?? { batches: [], marks: [], choices: [] };
+    this.slots.set(slot, history);
+    return history;
+  }
+
+  /** @param {string} text */
+  #indexOf(text) {
+    if (!this.indexes.has(text)) this.indexes.set(text, this.texts.push(text) - 1);
+    return /** @type {number} */ (this.indexes.get(text));
+  }
+
+  /** @param {number} slot @param {number} at @param {string} node @param {Mark["state"]} state @param {Value} value @param {string} [ballot] */
+  #mark(slot, at, node, state, value, ballot = NO_BALLOT) {
+    const { batches, marks } = this.#slot(slot);
+    const batch = batchIndex(batches, value);
+    marks.push(at, this.#indexOf(node), STATES.indexOf(state), batch, this.#indexOf(ballot));
+    return batch;
+  }
+
+  /** Mark a proposal on a disk, and return whether that makes it chosen. @param {number} slot @param {number} at @param {string} node @param {{ballot: string, value: Value}} proposal */
+  #accepted(slot, at, node, { ballot, value }) {
+    const batch = this.#mark(slot, at, node, "accepted", value, ballot);
+    const { choices } = this.#slot(slot);
+    if (choices.some((choice) => choice.batch === batch)) return false;
+    const voters = this.marksOf(slot, at).filter((mark) => mark.ballot === ballot && mark.batch === batch);
+    if (new Set(voters.map((mark) => mark.node)).size < this.quorum) return false;
+    choices.push({ at, batch });
+    if (slot > this.highestChosenAt(at)) this.highest.push({ at, slot });
+    return true;
+  }
+
+  /** Return a slot's marks up to a position, in log order. @param {number} slot @param {number} at @returns {Mark[]} */
+  marksOf(slot, at) {
+    const marks = this.slots.get(slot)?.marks ?? [];
+    const found = [];
+    for (let index = 0; index < marks.length && marks[index] <= at; index += MARK_SIZE) {
+      found.push({ at: marks[index], node: this.texts[marks[index + 1]], state: STATES[marks[index + 2]], batch: marks[index + 3], ballot: this.texts[marks[index + 4]] });
+    }
+    return found;
+  }
+
+  /** Return the batches that a majority of disks has held in a slot up to a position. Two are a violation. @param {number} slot @param {number} at */
+  chosenAt(slot, at) {
+    return (this.slots.get(slot)?.choices ?? []).filter((choice) => choice.at <= at).map(({ batch }) => batch);
+  }
+
+  /** @param {number} at */
+  highestChosenAt(at) {
+    return lastAt(this.highest, at)?.slot ?? 0;
+  }
+
+  /** Return the last slot that counts in a slot's epoch, or null if that epoch has not ended at a position. @param {number} slot @param {number} at */
+  epochEndAt(slot, at) {
+    return this.epochs.find((start) => start.epoch === epochOf(slot) + 1 && start.at <= at)?.ended ?? null;
+  }
+
+  /** @param {number} slot */
+  batchesOf(slot) {
+    return this.slots.get(slot)?.batches ?? [];
+  }
+
+  /** Return the name of a batch in a slot. @param {number} slot @param {Value} value */
+  nameOf(slot, value) {
+    const { batches } = this.#slot(slot);
+    return batches[batchIndex(batches, value)].name;
+  }
+
+  /**
+   * Return a node's state at a position. `replaced` is null for a first disk that votes.
+   * @param {string} node @param {number} at @returns {NodeState & {replaced: "new" | "waiting" | "old" | null}}
+   */
+  nodeAt(node, at) {
+    const state = lastAt(this.nodes.get(node) ?? [], at) ?? UNSTARTED;
+    const admitted = lastAt(this.epochs, at)?.disks[node] ?? ORIGINAL_DISK;
+    const rank = (/** @type {unknown} */ disk) => state.disks.indexOf(String(disk));
+    if (admitted === state.disk) return { ...state, replaced: admitted === ORIGINAL_DISK ? null : "new" };
+    return { ...state, replaced: rank(state.disk) < rank(admitted) ? "old" : "waiting" };
+  }
+}

@@ -1,0 +1,85 @@
+// The route that playback takes through the slots of a run. It goes to a slot when a Prepare starts
+// there, when the leader proposes in it, when it is chosen, and when the leader learns that.
+
+/** @import {Line} from "../log/types.d.ts" */
+
+import { countWhile } from "../log/lists.js";
+
+/** @typedef {{at: number, slot: number}} Stop from this position on, playback shows this slot */
+
+export class Route {
+  constructor() {
+    /** In log order. Neighbours have different slots. @type {Stop[]} */
+    this.stops = [];
+    /** The slots at which a Prepare starts. @type {Set<number>} */
+    this.prepared = new Set();
+    /** The positions of the scenario's steps. @type {number[]} */
+    this.steps = [];
+    /** The position of the last step with a caption, unless an event has led to a slot since. */
+    this.openStep = -1;
+    /** The last Prepare of each node, which is logged once for each receiver. @type {Map<string, string>} */
+    this.prepares = new Map();
+  }
+
+  /** Add the next event. @param {Line} line @param {number} at @param {boolean} isChoice whether the event makes a batch chosen */
+  add(line, at, isChoice) {
+    const { event, slot } = line;
+    if (event === "step_started") {
+      this.steps.push(at);
+      if (line.say) this.openStep = at;
+    } else if (isChoice || this.#leadsToSlot(line)) {
+      // A step's caption announces what follows, so it is shown in the slot that comes next.
+      if (this.stops.at(-1)?.slot !== slot) this.stops.push({ at: this.openStep >= 0 ? this.openStep : at, slot });
+      this.openStep = -1;
+    }
+  }
+
+  /** @param {Line} line */
+  #leadsToSlot({ event, node, slot, ballot }) {
+    if (event !== "multi_prepare_sent") return event === "slot_opened" || event === "leader_elected" || (event === "slot_learned" && ballot !== undefined);
+    const isNew = this.prepares.get(node) !== `${ballot} ${slot}`;
+    this.prepares.set(node, `${ballot} ${slot}`);
+    this.prepared.add(slot);
+    return isNew;
+  }
+
+  /** Return the index of the stop that a position belongs to. The first stop includes all earlier positions. @param {number} at */
+  #indexAt(at) {
+    return Math.max(countWhile(this.stops.length, (index) => this.stops[index].at <= at) - 1, 0);
+  }
+
+  /** Return the slot that playback shows at a position. @param {number} at */
+  slotAt(at) {
+    return this.stops[this.#indexAt(at)]?.slot ?? 1;
+  }
+
+  /** Return whether two positions belong to the same stop. @param {number} one @param {number} other */
+  isInStop(one, other) {
+    return this.#indexAt(one) === this.#indexAt(other);
+  }
+
+  /** Count the stops after a position. @param {number} at */
+  countAfter(at) {
+    return Math.max(this.stops.length - 1 - this.#indexAt(at), 0);
+  }
+
+  /** Return the first stop after a position that leaves a slot, or null. @param {number} at @param {number} slot */
+  after(at, slot) {
+    const index = this.#indexAt(at);
+    return this.stops.slice(index, index + 3).find((stop) => stop.at > at && stop.slot !== slot) ?? null;
+  }
+
+  /** Return the last position before `at` at which playback shows another slot, or null. @param {number} at @param {number} slot @returns {Stop | null} */
+  before(at, slot) {
+    const index = this.#indexAt(at - 1);
+    const stop = this.stops[index];
+    if (stop === undefined || stop.at >= at) return null;
+    if (stop.slot !== slot) return { slot: stop.slot, at: at - 1 };
+    return index === 0 ? null : { slot: this.stops[index - 1].slot, at: stop.at - 1 };
+  }
+
+  /** Return the positions of the scenario's steps that are shown in a slot. @param {number} slot */
+  stepsOf(slot) {
+    return this.steps.filter((at) => this.slotAt(at) === slot);
+  }
+}
