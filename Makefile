@@ -46,9 +46,9 @@ scenarios: setup ## Run all scenarios (WORLD=docker|local|sim SEED=)
 	@$(LAB) scenarios $(world) $(nodes) $(seed)$(cluster_protocol)
 
 .PHONY: web
-web: setup ## Serve the web UI (PORT= WORLD= NODES= DISK_FAULTS=1)
+web: setup ## Serve the web UI (PORT= WORLD= NODES= PROTOCOL= DISK_FAULTS=1)
 	@[ -d web/pyodide/node_modules ] || ! command -v npm >/dev/null || $(PY) -m orchestrator.web.assets.pyodide || true
-	@$(LAB) web $(port) $(world) $(nodes) $(disk_faults)
+	@$(LAB) web $(port) $(world) $(nodes) $(disk_faults)$(cluster_protocol)
 
 .PHONY: pyodide
 pyodide: setup ## Download Pyodide for the web sandbox (needs npm)

@@ -362,6 +362,11 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool) -> None:
     metavar="NAME",
     help="Also accept this host name, for example behind a tunnel. Repeatable.",
 )
+@click.option(
+    "--protocol",
+    type=click.Choice(["single", "multi"]),
+    help="Protocol of the live cluster (default: that of the cluster that is up, or else single).",
+)
 @NODES
 def web(
     port: int,
@@ -370,6 +375,7 @@ def web(
     host_names: tuple[str, ...],
     *,
     disk_faults: bool,
+    protocol: str | None = None,
 ) -> None:
     """Serve the web UI on 127.0.0.1.
 
@@ -384,7 +390,15 @@ def web(
     count = None if nodes is None else int(nodes)
     places = Places.from_environment()
     try:
-        run_web(places, port, world, count, disk_faults=disk_faults, host_names=host_names)
+        run_web(
+            places,
+            port,
+            world,
+            count,
+            disk_faults=disk_faults,
+            host_names=host_names,
+            protocol=protocol,
+        )
     except PageError as error:
         raise LabError(str(error)) from error
 

@@ -26,7 +26,7 @@ from orchestrator.web.live.proxy import Relay
 from orchestrator.web.live.sse import EventStream
 from orchestrator.web.live.terminal_api import SharedWorld
 from paxos.events.lines import CATALOGUE
-from paxos.scenario import verbs
+from paxos.scenario._multi.protocols import page_verbs
 
 _CURSOR_DIGITS: Final = 15
 
@@ -122,7 +122,7 @@ def _page_routes() -> list[Route]:
         return files.missing() if path is None else files.small_file(path)
 
     return [
-        Route("/verbs.json", lambda _: JSONResponse(verbs.for_page())),
+        Route("/verbs.json", lambda _: JSONResponse(page_verbs())),
         Route("/catalogue.json", lambda _: Response(catalogue, media_type="application/json")),
         Route("/{path:path}", page_file),
     ]

@@ -27,7 +27,7 @@ from orchestrator.web.derived import CannotMake, Derived
 from orchestrator.web.files import PageError, find_run, list_runs, page_files
 from orchestrator.web.security import policy_of
 from paxos.events import CATALOGUE
-from paxos.scenario import verbs
+from paxos.scenario._multi.protocols import page_verbs
 
 MARK: Final = ".paxos-lab-site"
 """The marker file of a generated site. Only a directory that contains it is ever emptied."""
@@ -108,7 +108,7 @@ def make_site(out: Path, logs: Path, runs: Sequence[str] = ()) -> Site:
     _empty(out)
     _write_page(out)
     _place(out, "catalogue.json").write_bytes(compact(CATALOGUE))
-    _place(out, "verbs.json").write_bytes(compact(verbs.for_page()))
+    _place(out, "verbs.json").write_bytes(compact(page_verbs()))
     _place(out, "live.json").write_bytes(compact(_NOT_LIVE))
     _write_runs(out, logs, chosen)
     story_count = _write_stories(out)

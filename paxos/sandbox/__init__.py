@@ -11,6 +11,7 @@ In reading order:
 ``recipe``    parsing and validation of a recipe;
 ``world``     a simulated world that can be interrupted at an event;
 ``takeover``  the switch to manual delivery in the middle of a run;
+``_multi``    the world and the switch for Multi-Paxos;
 ``play``      execution of a recipe;
 ``possible``  precondition checks for commands;
 ``held``      messages and timers that wait for manual delivery;

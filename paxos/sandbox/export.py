@@ -8,13 +8,14 @@ from collections.abc import Iterator, Mapping
 from typing import Any, Final
 
 from paxos.sandbox.play import Play
-from paxos.sandbox.recipe import Stories
+from paxos.sandbox.recipe import Stories, _Awaitable, _in_background
 from paxos.scenario import VERSION
 from paxos.scenario import model as do
+from paxos.scenario._multi.actions import MULTI, Applied
 from paxos.scenario.parse import NODE_COUNTS
 from paxos.variants import load
 
-_LINES_ONLY: Final = (do.Wait, do.Await, do.Learned, do.Exits)
+_LINES_ONLY: Final = (do.Wait, do.Await, do.Learned, do.Exits, Applied)
 """Steps that only wait. If interrupted, such a step is exported as a wait for the last event."""
 
 
@@ -56,26 +57,27 @@ def as_scenario(play: Play, stories: Stories) -> tuple[dict[str, Any] | None, st
     if told.said and done:
         # The step's `say` was logged, but the scenario was interrupted before its action.
         done[0] = {"say": told.said, **done[0]}
-    return _written(play, begun, [*steps, *done], why), why
+    return _written(play, begun, [*steps, *done], why, stories), why
 
 
 def _written(
-    play: Play, begun: Mapping[str, Any], steps: list[Mapping[str, Any]], why: str
+    play: Play, begun: Mapping[str, Any], steps: list[Mapping[str, Any]], why: str, stories: Stories
 ) -> dict[str, Any]:
     recipe = play.recipe
+    is_multi = recipe.protocol == MULTI
     data: dict[str, Any] = {
         "version": VERSION,
         "title": f"{play.title}, continued in the sandbox" if begun else play.title,
         # Only a recipe that starts with a scenario has a `predict` question.
         **({"predict": begun["predict"]} if "predict" in begun else {}),
         "nodes": recipe.node_count,
-        "instances": list(recipe.instances),
+        **({"protocol": MULTI} if is_multi else {"instances": list(recipe.instances)}),
     }
     if recipe.manual:
         data["manual"] = True
     if recipe.parts.name is not None:
         data["variant"] = recipe.parts.name
-        data["breaks"] = load(recipe.parts.name).breaks
+        data["breaks"] = _breaks(recipe.parts.name, is_multi, stories)
     settings = begun.get("settings") or dict(recipe.settings)
     if settings:
         data["settings"] = dict(settings)
@@ -85,6 +87,14 @@ def _written(
     exact = why or "each command then follows the same event as in the sandbox."
     data["notice"] = f"Run it with --world sim --seed {recipe.seed}: {exact}"
     return data
+
+
+def _breaks(variant: str, is_multi: bool, stories: Stories) -> Any:
+    """Return the rule that a variant violates. For Multi-Paxos, the variant's scenario names it."""
+    if not is_multi:
+        return load(variant).breaks
+    found = (story["breaks"] for story in stories.values() if story.get("variant") == variant)
+    return next(found, "agreement")
 
 
 def _flat(steps: list[Mapping[str, Any]]) -> Iterator[Mapping[str, Any]]:
@@ -113,8 +123,8 @@ def _cut_step(play: Play, begun: Mapping[str, Any]) -> list[Mapping[str, Any]] |
     say = {"say": data["say"]} if "say" in data else {}
     if isinstance(action, do.Command):
         return [{**say, action.verb: list(play.told.cut_nodes)}]
-    if isinstance(action, do.Propose):
-        asked = {**data, "propose": {**data["propose"], "background": True}}
+    if isinstance(action, _Awaitable):
+        asked = {**data, **_in_background(action, data)}
         return [asked] if wait is None else [asked, wait]
     if isinstance(action, _LINES_ONLY):
         # The step waited only until the event at which it was interrupted.

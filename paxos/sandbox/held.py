@@ -6,6 +6,8 @@ from paxos.events.messages import MARKS
 from paxos.protocol import Promise, Received, node_name
 from paxos.recorder import carried_by
 from paxos.sandbox.play import Play
+from paxos.scenario._multi.actions import MULTI
+from paxos.simulator._multi.node import MultiNode, Packet
 from paxos.simulator.gate import Held
 from paxos.simulator.network import Sent
 from paxos.simulator.node import Node
@@ -27,6 +29,8 @@ def waiting(play: Play) -> list[dict[str, Any]]:
 
 
 def _message(sent: Sent, names: dict[int, str]) -> dict[str, Any]:
+    if isinstance(sent.given, Packet):
+        return _multi_message(sent, sent.given)
     given = sent.given.input
     assert isinstance(given, Received), "the network holds an input that is not a message"
     message = given.message
@@ -50,7 +54,26 @@ def _message(sent: Sent, names: dict[int, str]) -> dict[str, Any]:
     }
 
 
+def _multi_message(sent: Sent, packet: Packet) -> dict[str, Any]:
+    message = packet.received.message
+    marks = {"kind": packet.kind, "from": node_name(packet.source), "to": node_name(sent.to)}
+    fields: dict[str, Any] = {**marks, **({"slot": message.slot} if message.slot else {})}
+    if (ballot := getattr(message, "ballot", None)) is not None:
+        fields["ballot"] = str(ballot)
+    return {
+        "what": "message",
+        "line": sent.name,
+        **dict.fromkeys(("instance", "slot", *MARKS)),
+        **fields,
+        "rule": None,
+        "step": {"deliver": fields},
+    }
+
+
 def _timers(node: Node, names: dict[int, str]) -> list[dict[str, Any]]:
+    if isinstance(node, MultiNode):
+        timers = ({"node": node.name, "timer": str(one)} for one in sorted(node._timer_numbers))
+        return [{"what": "timer", **one, "instance": None, "step": {"fire": one}} for one in timers]
     kinds = {(instance, str(timer)) for instance, timer, _ in node._timers}
     return [
         {
@@ -75,6 +98,7 @@ def _held(play: Play, held: Held, names: dict[int, str]) -> dict[str, Any]:
         "from": source,
         "to": to,
         "instance": names.get(passage.instance),
+        **({"slot": passage.instance} if play.recipe.protocol == MULTI else {}),
         **dict.fromkeys(MARKS),
         "rule": rule,
         "step": {

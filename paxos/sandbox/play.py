@@ -13,12 +13,13 @@ from paxos.lab.errors import NotPossible, StepFailed
 from paxos.lab.run import Player
 from paxos.lab.script import LONGEST_WAIT_S
 from paxos.lab.world import MS, SECOND
+from paxos.sandbox._multi import MultiCutWorld, MultiSandboxWorld, MultiStage
 from paxos.sandbox.possible import Possible
 from paxos.sandbox.recipe import OnMessage, Recipe, RecipeCommand
-from paxos.sandbox.takeover import take_over
 from paxos.sandbox.world import CutWorld, Full, SandboxWorld, ScenarioCut
 from paxos.scenario import Step
 from paxos.scenario import model as do
+from paxos.scenario._multi.actions import MULTI, DiskAction
 from paxos.simulator.node import EXIT_STATE_REFUSED, Node
 
 PARTITION: Final = "partition"
@@ -96,13 +97,16 @@ class Play(Player):
 
     def __init__(self, recipe: Recipe) -> None:
         self.recipe = recipe
-        self.world = world = SandboxWorld(recipe)
+        is_multi = recipe.protocol == MULTI
+        self.world = world = (MultiSandboxWorld if is_multi else SandboxWorld)(recipe)
         rows = recipe.rows
         names = [*recipe.instances, *(name for row in rows.values() for name in row)]
         self.instances = {name: number for number, name in enumerate(names, start=1)}
         self._of_rows = frozenset(names[len(recipe.instances) :])
-        self._virtual = CutWorld(world, self.instances)
+        self._virtual = (MultiCutWorld if is_multi else CutWorld)(world, self.instances)
         super().__init__(self._virtual, rows)
+        if is_multi:
+            self.stage = MultiStage(self._virtual)
         self.starts, self.settings = self._virtual.starts, self._virtual.settings
         self.stopped = REST
         self.refused: list[Refused] = []
@@ -124,7 +128,8 @@ class Play(Player):
         if scenario is not None:
             return scenario.title
         count = self.recipe.node_count
-        return f"A sandbox of {count} {'node' if count == 1 else 'nodes'}"
+        kind = "Multi-Paxos " if self.recipe.protocol == MULTI else ""
+        return f"A {kind}sandbox of {count} {'node' if count == 1 else 'nodes'}"
 
     @property
     def name(self) -> str:
@@ -222,6 +227,8 @@ class Play(Player):
         try:
             if command.takes_over:
                 self._take_over(number)
+            if command.hands_back:
+                self._hand_back(number)
             if command.on_message is not None:
                 self._on_message(number, command.on_message)
             for step, data in command.steps:
@@ -252,8 +259,19 @@ class Play(Player):
         self._note_act(number)
         say = "From here on, you deliver every message and fire every timer."
         self.world.tell({"event": "step_started", "step": number + 1, "say": say})
-        take_over(self.world, self.world.remembering, self.stage.faults)
+        self.world._take_over(self.stage.faults)
         self._note_link_only("cannot switch to manual delivery in the middle of a run")
+
+    def _hand_back(self, number: int) -> None:
+        world = self.world
+        assert isinstance(world, MultiSandboxWorld), "only Multi-Paxos recipes have this command"
+        world.tick()
+        self._look()
+        self._note_act(number)
+        say = "From here on, messages are delivered and timers fire automatically."
+        world.tell({"event": "step_started", "step": number + 1, "say": say})
+        world.hand_back()
+        self._note_link_only("cannot switch to automatic delivery in the middle of a run")
 
     def _on_message(self, number: int, on_message: OnMessage) -> None:
         self.world.tick()
@@ -296,6 +314,8 @@ class Play(Player):
             # The command logged these exits already. A restarted node may exit again on its own.
             self._known_down -= set(action.nodes)
             self._known_down |= self._down() & set(action.nodes)
+        if isinstance(action, DiskAction) and self._node(action.node).up:
+            self._known_down.discard(action.node)
         if getattr(action, "instance", None) in self._of_rows:
             self._note_link_only("cannot refer to a single instance of a measure step")
         if isinstance(action, do.Cut) and action.name != action.fault:
@@ -313,6 +333,8 @@ class Play(Player):
             if action.verb == "start" and node.exit and node.exit[0] == EXIT_STATE_REFUSED:
                 self.told.done.append({"refuses": node.name})
                 return
+        if isinstance(failed, StepFailed) and isinstance(action, DiskAction):
+            self._note_link_only("cannot go on after a change of disk has failed")
         self._note_wait()
 
     # --- time -------------------------------------------------------------------------

@@ -5,16 +5,19 @@ validated before anything runs.
 """
 
 from collections.abc import Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
 from paxos.lab.script import AtLine, Cue, rows_of
 from paxos.parts import parts_of
 from paxos.scenario import Names, Scenario, ScenarioError, Step, parse, read_step, verbs
 from paxos.scenario import model as do
+from paxos.scenario._multi import fields as multi_fields
+from paxos.scenario._multi.actions import MULTI, PROTOCOLS, SINGLE, ClientAction, Replace, Workload
+from paxos.scenario._multi.protocols import AUTOMATIC, verbs_of
 from paxos.scenario.reading import DataNode, Fields, Path, dotted
 from paxos.scenario.steps import read_settings
-from paxos.scenario.verb import Place
+from paxos.scenario.verb import Place, Role
 from paxos.simulator.parts import CORRECT, Parts
 from paxos.variants import UnknownVariant
 
@@ -30,6 +33,8 @@ MOST_TEXT: Final = 200
 MOST_PARTS: Final = 60_000
 """The maximum total number of strings, numbers, lists and mappings in a recipe."""
 _MOST_DEPTH: Final = 12
+_MOST_OPERATIONS: Final = 1_000
+"""The maximum size of a workload. If all nodes are down, its requests all fail in one step."""
 _LONGEST_QUOTE: Final = 60
 
 DEFAULT_LINES: Final = 20_000
@@ -48,6 +53,9 @@ BY_HAND: Final = "by_hand"
 
 If the recipe's scenario already uses manual delivery, the command only ends the scenario.
 """
+
+_Awaitable = do.Propose | ClientAction | Replace
+"""The actions that have a name, and can run in the background."""
 
 Stories = Mapping[str, Any]
 """The scenarios that a recipe may start with, as plain data, by name (``broken/number-reused``)."""
@@ -91,12 +99,14 @@ class RecipeCommand:
             for a restart.
         on_message: a command for one message, instead of steps.
         takes_over: switch to manual delivery, instead of steps.
+        hands_back: switch to automatic delivery, instead of steps.
     """
 
     after: int
     steps: tuple[tuple[Step, Mapping[str, Any]], ...] = ()
     on_message: OnMessage | None = None
     takes_over: bool = False
+    hands_back: bool = field(default=False, kw_only=True)
 
 
 Command = RecipeCommand  # Alias kept for compatibility.
@@ -113,6 +123,7 @@ class Recipe:
         story: the name of the scenario that runs first, or ``None``.
         most_lines: the maximum number of events in the log.
         most_ms: the maximum virtual time after the last command.
+        protocol: ``single`` or ``multi``. A Multi-Paxos recipe has no instances.
     """
 
     seed: int
@@ -126,6 +137,7 @@ class Recipe:
     parts: Parts = CORRECT
     most_lines: int = DEFAULT_LINES
     most_ms: int = DEFAULT_MS
+    protocol: str = field(default=SINGLE, kw_only=True)
 
     @property
     def members(self) -> tuple[str, ...]:
@@ -236,6 +248,7 @@ def _read(node: DataNode, stories: Stories) -> Recipe:
         "v",
         "seed",
         "nodes",
+        "protocol",
         "variant",
         "manual",
         "scenario",
@@ -251,7 +264,15 @@ def _read(node: DataNode, stories: Stories) -> Recipe:
     manual = fields.truth("manual", default=False)
     story = _text_or_none(fields, "scenario")
     scenario = None
-    if story is None:
+    named = (
+        None if fields.data.get("protocol") is None else fields["protocol"].text(among=PROTOCOLS)
+    )
+    protocol = named or SINGLE
+    instances: tuple[str, ...] = ()
+    if story is None and protocol == MULTI:
+        if fields.data.get("instances"):
+            raise fields["instances"].error("Multi-Paxos has slots instead, so leave this out")
+    elif story is None:
         instances = fields.texts("instances") or (INSTANCE,)
         if len(set(instances)) != len(instances) or len(instances) > MOST_NODES:
             raise fields["instances"].error(f"list at most {MOST_NODES} names, all different")
@@ -265,25 +286,37 @@ def _read(node: DataNode, stories: Stories) -> Recipe:
                 raise fields[name].error(f"{story} has its own {name}, so leave this out")
         if "manual" in fields and manual is not scenario.manual:
             raise fields["manual"].error(f"must be {str(scenario.manual).lower()}, as in {story}")
+        if named not in (None, scenario.protocol):
+            raise fields["protocol"].error(f"must be {scenario.protocol}, as in {story}")
+        protocol = scenario.protocol
         variant = variant or scenario.variant
         manual, instances = scenario.manual, scenario.instances
     most_lines, most_ms = _limits(fields)
     measured = (name for row in rows_of(scenario).values() for name in row)
     members = tuple(f"n{number}" for number in range(1, node_count + 1))
-    names = Names(members, (*instances, *measured), manual=manual)
+    names = Names(members, (*instances, *measured), manual=manual, protocol=protocol)
     return Recipe(
         seed=fields["seed"].whole(0, MOST_SEED),
         node_count=node_count,
         manual=manual,
         instances=instances,
-        settings=read_settings(fields["settings"]) if fields.data.get("settings") else (),
+        settings=_settings(fields, names),
         commands=_commands(fields, names, scenario),
         story=story,
         scenario=scenario,
-        parts=_parts(fields, variant),
+        parts=_parts(fields, variant, protocol),
         most_lines=most_lines,
         most_ms=most_ms,
+        protocol=protocol,
     )
+
+
+def _settings(fields: Fields, names: Names) -> tuple[tuple[str, Any], ...]:
+    if not fields.data.get("settings"):
+        return ()
+    if names.protocol == MULTI:
+        return tuple(multi_fields.SETTINGS.read(fields["settings"], names))
+    return read_settings(fields["settings"])
 
 
 def _text_or_none(fields: Fields, name: str) -> str | None:
@@ -300,9 +333,9 @@ def _story(node: DataNode, name: str, stories: Stories) -> Scenario:
         raise node.error(f"{name} cannot be read: {error}") from error
 
 
-def _parts(fields: Fields, variant: str | None) -> Parts:
+def _parts(fields: Fields, variant: str | None, protocol: str) -> Parts:
     try:
-        return parts_of(variant)
+        return parts_of(variant, protocol=protocol)
     except UnknownVariant as error:
         raise fields["variant"].error(str(error)) from error
 
@@ -327,11 +360,13 @@ def _commands(fields: Fields, names: Names, scenario: Scenario | None) -> tuple[
         )
     found: list[RecipeCommand] = []
     steps = () if scenario is None else scenario.steps
-    operations = {step.action.name for step in steps if isinstance(step.action, do.Propose)}
+    actions = (step.action for step in steps)
+    operations = {one.name for one in actions if isinstance(one, _Awaitable)}
     for entry in entries:
         ends_story = scenario is not None and not found
         command = _command(entry, names, ends_story=ends_story)
-        names = replace(names, manual=names.manual or command.takes_over)
+        if command.takes_over or command.hands_back:
+            names = replace(names, manual=command.takes_over)
         if found and command.after < found[-1].after:
             raise entry.error(
                 f"its `after` is {command.after}, but the previous command's is "
@@ -347,16 +382,25 @@ def _named(
 ) -> tuple[Step, Mapping[str, Any]]:
     """Give a client request a unique name, so that the web UI need not choose one."""
     action = step.action
-    if not isinstance(action, do.Propose):
+    if not isinstance(action, _Awaitable):
         return step, data
     name, count = action.name, 1
-    while name in operations:
+    while name and name in operations:
         count += 1
         name = f"{action.name}-{count}"
     operations.add(name)
     # The web UI does not wait for the reply, which appears as a later event.
-    fields = {**data["propose"], "name": name, "background": True}
-    return replace(step, action=replace(action, name=name, background=True)), {"propose": fields}
+    written = _in_background(action, data, **({"name": name} if name else {}))
+    return replace(step, action=replace(action, name=name, background=True)), written
+
+
+def _in_background(action: _Awaitable, data: Mapping[str, Any], **more: str) -> dict[str, Any]:
+    """Rewrite a step, as plain data, so that it does not wait for its result."""
+    verb = verbs.verb_of(action)
+    content = data[verb.name]
+    # Some steps may be shortened to their first field, as in `get: fruit`.
+    fields = content if isinstance(content, Mapping) else {verb.fields[0].name: content}
+    return {verb.name: {**fields, **more, "background": True}}
 
 
 def _command(entry: DataNode, names: Names, *, ends_story: bool) -> RecipeCommand:
@@ -370,17 +414,26 @@ def _command(entry: DataNode, names: Names, *, ends_story: bool) -> RecipeComman
         verb = next(iter(data))
         if verb == BY_HAND:
             return _takes_over(node, after, names, ends_story=ends_story)
+        if verb == AUTOMATIC.name:
+            return _hands_back(node, after, names)
         if verb in MESSAGE_VERBS:
             return RecipeCommand(after, on_message=_on_message(node, verb, names))
         if verb in verbs.VERBS and verbs.VERBS[verb].stands_for:
             ways = [{way: data[verb]} for way in verbs.VERBS[verb].stands_for]
             return RecipeCommand(after, tuple((_step(way, node.path, names), way) for way in ways))
+    table = verbs_of(names.protocol)
     for verb in data:
-        if verb in WAITS:
+        if verb in table and table[verb].role is Role.WAITS:
             raise node.error(f"a recipe cannot use {verb}, because that step waits")
-        if verb in verbs.VERBS and Place.RECIPE not in verbs.VERBS[verb].places:
+        if verb in table and Place.RECIPE not in table[verb].places:
             raise node.error(f"a recipe cannot use {verb}")
-    return RecipeCommand(after, ((_step(data, node.path, names), data),))
+    step = _step(data, node.path, names)
+    if isinstance(step.action, Workload) and step.action.operation_count > _MOST_OPERATIONS:
+        raise node.error(
+            f"a workload in a recipe may have at most {_MOST_OPERATIONS:,} operations, "
+            f"not {step.action.operation_count:,}"
+        )
+    return RecipeCommand(after, ((step, data),))
 
 
 def _step(data: Mapping[str, Any], path: Path, names: Names) -> Step:
@@ -399,7 +452,17 @@ def _takes_over(node: DataNode, after: int, names: Names, *, ends_story: bool) -
     return RecipeCommand(after, takes_over=True)
 
 
+def _hands_back(node: DataNode, after: int, names: Names) -> RecipeCommand:
+    if names.protocol != MULTI:
+        raise node.error("only a Multi-Paxos run can return to automatic delivery")
+    if node.fields(AUTOMATIC.name)[AUTOMATIC.name].data is not True:
+        raise node.error(f"write it as `{AUTOMATIC.name}: true`")
+    if not names.manual:
+        raise node.error("the run already uses automatic delivery")
+    return RecipeCommand(after, hands_back=True)
+
+
 def _on_message(node: DataNode, verb: str, names: Names) -> OnMessage:
-    if names.manual:
+    if names.manual and (names.protocol, verb) != (MULTI, "drop_message"):
         raise node.error(f"{verb} is not available with manual delivery; use deliver")
     return OnMessage(verb, **verbs.VERBS[verb].read(node.fields(verb)[verb], names))

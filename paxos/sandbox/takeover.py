@@ -48,6 +48,15 @@ def take_over(world: World, network: RememberingNetwork, faults: Faults) -> None
     Raises:
         NotPossible: the run already uses manual delivery.
     """
+    _hold_messages(world, network)
+    for node in world.nodes.values():
+        _put_back(node)
+    _keep_only(world, _syncs)
+    faults.heal()
+
+
+def _hold_messages(world: World, network: RememberingNetwork) -> None:
+    """Make every message that has not arrived wait for manual delivery."""
     if world.manual:
         raise NotPossible("the run already uses manual delivery")
     world.manual = True
@@ -60,14 +69,16 @@ def take_over(world: World, network: RememberingNetwork, faults: Faults) -> None
         if "cause" in line and line["event"].endswith("_received")
     }
     network.sent = network.remembered(arrived)
-    for node in world.nodes.values():
-        _put_back(node)
-    # Keep only the syncs that are in progress.
+
+
+def _keep_only(world: World, continues: Callable[[tuple[Any, ...]], bool]) -> None:
+    """Empty the event queue, except for the nodes' scheduled calls that ``continues`` selects."""
     world._agenda[:] = [
-        (max(entry[0], world.now_ns), *entry[1:]) for entry in world._agenda if _is_sync(entry)
+        (max(entry[0], world.now_ns), *entry[1:])
+        for entry in world._agenda
+        if getattr(entry[2], "__func__", None) is Node._act and continues(entry[3])
     ]
     heapq.heapify(world._agenda)
-    faults.heal()
 
 
 def _put_back(node: Node) -> None:
@@ -87,10 +98,6 @@ def _put_back(node: Node) -> None:
     node._inbox = kept
     node._deferred = [args for args in node._deferred if _syncs(args)]
     node.gate.clear()
-
-
-def _is_sync(entry: Entry) -> bool:
-    return getattr(entry[2], "__func__", None) is Node._act and _syncs(entry[3])
 
 
 def _syncs(args: tuple[Any, ...]) -> bool:

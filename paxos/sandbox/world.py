@@ -22,10 +22,11 @@ from typing import Any, Final
 
 from paxos.faults.gate import Passage
 from paxos.lab.errors import NotPossible
+from paxos.lab.faults import Faults
 from paxos.lab.world import MS, Exit
-from paxos.protocol import Received
+from paxos.protocol import ProposeRequested
 from paxos.sandbox.recipe import OnMessage, Recipe
-from paxos.sandbox.takeover import Entry, RememberingNetwork
+from paxos.sandbox.takeover import Entry, RememberingNetwork, take_over
 from paxos.simulator.network import Network
 from paxos.simulator.node import Node
 from paxos.simulator.stage import Stage
@@ -68,18 +69,9 @@ class SandboxWorld(World):
     """
 
     def __init__(self, recipe: Recipe) -> None:
-        parts = recipe.parts
-        super().__init__(
-            recipe.seed,
-            recipe.node_count,
-            parts.core_settings(),
-            roles=parts.roles,
-            keeping=parts.keeping,
-            variant=parts.name,
-            manual=recipe.manual,
-        )
-        # Replacing the network is safe, because no node has started yet.
-        self.network = self.remembering = RememberingNetwork(self)
+        self._create_cluster(recipe)
+        assert isinstance(self.network, RememberingNetwork), "_new_network must return one"
+        self.remembering = self.network
         self.first = 0
         self.cut_at: int | None = None
         self.wait_count = 0
@@ -91,6 +83,24 @@ class SandboxWorld(World):
         # Let the nodes start and connect. As on a real cluster, the run begins only after that.
         self.run()
         self.first = len(self.lines)
+
+    def _create_cluster(self, recipe: Recipe) -> None:
+        parts = recipe.parts
+        super().__init__(
+            recipe.seed,
+            recipe.node_count,
+            parts.core_settings(),
+            roles=parts.roles,
+            keeping=parts.keeping,
+            variant=parts.name,
+            manual=recipe.manual,
+        )
+
+    def _new_network(self) -> Network:
+        return RememberingNetwork(self)
+
+    def _take_over(self, faults: Faults) -> None:
+        take_over(self, self.remembering, faults)
 
     @property
     def log_count(self) -> int:
@@ -209,11 +219,10 @@ class SandboxWorld(World):
 
 def _carries(entry: Entry, name: str) -> bool:
     """Return whether a queue entry is the arrival of the named message."""
-    action = entry[2]
-    if getattr(action, "__func__", None) is not Network._arrive:
+    if getattr(entry[2], "__name__", None) != Network._arrive.__name__:
         return False
     given = entry[3][2]
-    return entry[3][3] == name and isinstance(given.input, Received)
+    return entry[3][3] == name and not isinstance(given.input, ProposeRequested)
 
 
 class CutWorld(VirtualWorld):

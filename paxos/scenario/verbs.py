@@ -497,5 +497,5 @@ def verb_of(action: do.Action) -> Verb:
 
 
 def for_page() -> list[dict[str, Any]]:
-    """Return the contents of ``verbs.json``: every step except the waits."""
+    """Return the single-decree steps, except the waits, as the web UI needs them."""
     return [verb.as_json() for verb in VERBS.values() if verb.role is not Role.WAITS]

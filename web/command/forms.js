@@ -6,6 +6,7 @@
 
 import { typed } from "../field.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
+import { requestInputs, requestStep } from "./requests.js";
 import { cutStep, formStep, freeName, keyOf, optionsOf, order, partitionStep, proposeStep, whileOpen } from "./steps.js";
 import { nextValue } from "./values.js";
 import { offers } from "./verbs.js";
@@ -15,7 +16,7 @@ import { command as said } from "./words.js";
  * The verbs that have a custom form.
  * @type {Record<string, (app: App, world: World, act: CommandActs, verb: Offer, node: string) => unknown>}
  */
-const OWN = { propose, partition, cut, rule, release, disk_fault: oneClick, configure };
+const OWN = { propose, put: request, get: request, delete: request, cas: request, partition, cut, rule, release, disk_fault: oneClick, configure };
 
 /** Return the name of a verb's form, or null if it needs no input. @param {Offer} verb */
 export function formOf({ name, button }) {
@@ -110,6 +111,15 @@ function propose(app, world, act, _verb, node) {
       <button class="primary">${said.give}</button>
       ${value.trim() === "" ? html`<p class="small wide" role="alert">${said.valueNeeded}</p>` : nothing}
     `,
+  );
+}
+
+/** A request to the key-value store. @param {App} app @param {World} _world @param {CommandActs} act @param {Offer} verb @param {string} node */
+function request(app, _world, act, { name }, node) {
+  return form(
+    () => giveIf(requestStep(name, node, act.now()), act),
+    html`${requestInputs(name, app, act)} <button class="primary">${said.give}</button>
+    ${requestStep(name, node, app) === null ? html`<p class="small wide" role="alert">${said.keyNeeded}</p>` : nothing}`,
   );
 }
 

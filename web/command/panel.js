@@ -9,6 +9,7 @@
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { prose } from "../shell/prose.js";
 import { formOf, forms } from "./forms.js";
+import { latestRequest } from "./requests.js";
 import { formStep, order, targetsOf } from "./steps.js";
 import { offers, verbOf } from "./verbs.js";
 import { command as said } from "./words.js";
@@ -24,7 +25,7 @@ export function commandPanel(app, state, world, act, held = nothing) {
     <div class="commands">
       <h3>${node === null ? said.title : said.titleTo(node)}</h3>
       ${world.manual ? nothing : picker(app, world, act)} ${node === null && !world.manual ? html`<p class="small muted">${said.chooseFirst}</p>` : nothing}
-      ${answers(app)} ${asking(app, world, act)} ${held} ${world.manual ? picker(app, world, act) : nothing} ${node === null ? nothing : html`<div class="buttons">${nodeButtons(app, state, world, node, act).map(({ button }) => button)}</div>`}
+      ${answers(app)} ${reply(app)} ${asking(app, world, act)} ${held} ${world.manual ? picker(app, world, act) : nothing} ${node === null ? nothing : html`<div class="buttons">${nodeButtons(app, state, world, node, act).map(({ button }) => button)}</div>`}
       ${form("node")} ${section(said.toCluster, offers(world, "network", "rule"), app, world, act)}
       ${form("network", "rule")} ${section(said.toAll, offers(world, "all"), app, world, act)} ${form("all")}
     </div>
@@ -108,6 +109,12 @@ function answers({ command }) {
           </ul>
         </details>`}
   `;
+}
+
+/** Render the latest request to the key-value store, with its reply. @param {App} app */
+export function reply(app) {
+  const text = latestRequest(app);
+  return text === "" ? nothing : html`<p class="small reply" role="status">${text}</p>`;
 }
 
 const SIGNS = { pending: "…", done: "✓", refused: "✕" };

@@ -19,11 +19,12 @@
  * @property {Record<string, string>} fields the form's values, by name
  * @property {{step: Step, text: string} | null} asking a command that needs confirmation, because it affects real containers
  * @property {Sent[]} sent the newest first
+ * @property {number} writeCount how many puts and compare-and-swaps were given
  * @property {Line | null} line the line that is being dragged across the ring
  */
 
 /** @type {Commanding} */
-export const COMMAND_FIRST = { form: null, fields: {}, asking: null, sent: [], line: null };
+export const COMMAND_FIRST = { form: null, fields: {}, asking: null, sent: [], writeCount: 0, line: null };
 
 /** The number of recent commands to keep. */
 const KEPT = 6;
@@ -41,9 +42,10 @@ export function filled(now, name, value) {
 /** @param {Commanding} now @param {Pick<Sent, "id" | "step" | "text">} one @returns {Commanding} */
 export function given(now, one) {
   const sent = /** @type {Sent} */ ({ ...one, state: "pending", answer: "" });
-  // A typed value is used once, so that the next proposal offers a new one.
-  const fields = Object.fromEntries(Object.entries(now.fields).filter(([name]) => name !== "value" || !("propose" in one.step)));
-  return { ...now, fields, asking: null, form: null, sent: [sent, ...now.sent].slice(0, KEPT) };
+  const isWrite = "put" in one.step || "cas" in one.step;
+  // A typed value is used once, so that the next proposal or write offers a new one.
+  const fields = Object.fromEntries(Object.entries(now.fields).filter(([name]) => name !== "value" || !(isWrite || "propose" in one.step)));
+  return { ...now, fields, writeCount: now.writeCount + Number(isWrite), asking: null, form: null, sent: [sent, ...now.sent].slice(0, KEPT) };
 }
 
 /** @param {Commanding} now @param {number} id @param {boolean} ok @param {string} answer @returns {Commanding} */

@@ -11,6 +11,7 @@ import { verbOf } from "./verbs.js";
  * @typedef {object} World the cluster that takes commands
  * @property {string[]} members
  * @property {(verb: string) => boolean} knows whether it supports a verb
+ * @property {"single" | "multi"} protocol
  * @property {boolean} real whether commands affect real containers
  * @property {string} kind "docker", "local" or "sandbox"
  * @property {string[]} instances the names of the instances that a proposal can target; empty when there is only one

@@ -7,7 +7,8 @@
 /** @import {CommandActs, World} from "./steps.js" */
 
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { asking } from "./panel.js";
+import { asking, reply } from "./panel.js";
+import { REQUESTS, requestInputs, requestStep } from "./requests.js";
 import { order, partitionStep, proposeStep, whileOpen } from "./steps.js";
 import { nextValue } from "./values.js";
 import { command as said } from "./words.js";
@@ -18,10 +19,14 @@ import { command as said } from "./words.js";
  */
 const NODE_TOOLS = {
   propose: (node, isDown, app) => (isDown ? null : proposeStep(node, nextValue(app))),
+  put: (node, isDown, app) => (isDown ? null : requestStep("put", node, app)),
+  get: (node, isDown, app) => (isDown ? null : requestStep("get", node, app)),
   kill: (node, isDown) => (isDown ? null : { kill: node }),
   start: (node, isDown) => (isDown ? { start: node } : null),
 };
 const TOOLS = [...Object.keys(NODE_TOOLS), "partition"];
+/** The buttons that act at once, and their steps. @type {Record<string, Step>} */
+const AT_ONCE = { heal: { heal: "all" }, by_hand: { by_hand: true }, automatic: { automatic: true } };
 
 /** The open tool is stored as the open form, so that Escape and the next command close it. @param {string} tool */
 const formOf = (tool) => `tool-${tool}`;
@@ -55,25 +60,30 @@ export function toolbar(app, state, world, act, status) {
   const tools = TOOLS.filter(world.knows);
   const open = openTool(app);
   const isDown = (/** @type {string} */ node) => state.nodes[node]?.status === "down";
-  const isUsable = (/** @type {string} */ tool) => tool === "partition" || world.members.some((node) => NODE_TOOLS[tool](node, isDown(node), app) !== null);
+  const isUsable = (/** @type {string} */ tool) => tool === "partition" || tool in REQUESTS || world.members.some((node) => NODE_TOOLS[tool](node, isDown(node), app) !== null);
+  // Only Multi-Paxos can return to automatic delivery, so only its toolbar has the switch.
+  const switches = world.protocol === "multi" ? ["by_hand", "automatic"].filter(world.knows) : [];
   const canHeal = state.cuts.length > 0 || world.faults.length > 0;
 
   // aria-disabled, because a disabled button would lose the keyboard focus after its command.
   /** @type {(tool: string, usable: boolean, click: () => void) => unknown} */
   const button = (tool, usable, click) =>
-    html`<button id=${formOf(tool)} title=${said.toolHints[tool]} aria-disabled=${!usable} aria-expanded=${tool === "heal" ? nothing : tool === open} @click=${() => usable && click()}>${said.tools[tool]}</button>`;
+    html`<button id=${formOf(tool)} title=${said.toolHints[tool]} aria-disabled=${!usable} aria-expanded=${tool in AT_ONCE ? nothing : tool === open} @click=${() => usable && click()}>${said.tools[tool]}</button>`;
 
   function secondRow() {
     if (app.command.asking !== null && app.node === null) return asking(app, world, act);
     if (open === "partition") return sidePicker(app, world, act);
     if (open !== undefined) return nodePicker(app, world, act, open, isDown);
-    return status === nothing ? html`<p class="muted">${world.knows("partition") ? said.dragHint : said.clickHint}</p>` : status;
+    const latest = reply(app);
+    if (status === nothing && latest === nothing) return html`<p class="muted">${world.knows("partition") ? said.dragHint : said.clickHint}</p>`;
+    return html`${latest} ${status}`;
   }
 
   return html`
     <div class="toolbar" role="group" aria-label=${said.toolbar}>
       ${tools.map((tool) => button(tool, isUsable(tool), () => act.tool(formOf(tool))))}
-      ${world.knows("heal") ? button("heal", canHeal, () => act.give({ heal: "all" })) : nothing}
+      ${world.knows("heal") ? button("heal", canHeal, () => act.give(AT_ONCE.heal)) : nothing}
+      ${switches.map((tool) => button(tool, true, () => act.give(AT_ONCE[tool])))}
     </div>
     <div class="toolbar-row">${secondRow()}</div>
   `;
@@ -90,8 +100,9 @@ function finish(tool, step, world, act) {
 function nodePicker(app, world, act, tool, isDown) {
   const stepAt = (/** @type {string} */ node) => NODE_TOOLS[tool](node, isDown(node), app);
   return html`<div class="tool-nodes" role="group" aria-labelledby="tool-prompt">
+    ${tool in REQUESTS ? requestInputs(tool, app, act) : nothing}
     <span id="tool-prompt">${tool === "propose" ? said.proposeAt(nextValue(app)) : said.toolPrompts[tool]}</span>
-    ${world.members.map((node) => html`<button ?disabled=${stepAt(node) === null} @click=${() => finish(tool, stepAt(node), world, act)}>${node}</button>`)}
+    ${world.members.map((node) => html`<button ?disabled=${stepAt(node) === null} @click=${() => finish(tool, NODE_TOOLS[tool](node, isDown(node), act.now()), world, act)}>${node}</button>`)}
   </div>`;
 }
 

@@ -11,7 +11,7 @@ import { command as said } from "./words.js";
  * @typedef {{name: string, label: string, hint?: string, value?: boolean | null}} Option
  * @typedef {{field: string, key: string, label: string, options: Option[], blank: string, first: string, hint: string}} Input
  * @typedef {{group: string, label: string, hint: string, inputs: Input[], shown: string[], confirmed: boolean}} Button
- * @typedef {{name: string, role: string, told: string, places: string[], manual: boolean | null, needs: string[], bare: string | null, fields: Record<string, Field>, button: Button | null}} Verb
+ * @typedef {{name: string, role: string, told: string, places: string[], manual: boolean | null, needs: string[], bare: string | null, fields: Record<string, Field>, button: Button | null, protocols?: string[]}} Verb
  * @typedef {Verb & {button: Button}} Offer
  */
 
@@ -23,20 +23,23 @@ export function setVerbs(verbs) {
   table = verbs;
 }
 
-/** @param {Step} step */
-export const verbOf = (step) => table.find(({ name }) => name in step);
+/** @param {string} protocol */
+const verbsOf = (protocol) => table.filter(({ protocols = ["single"] }) => protocols.includes(protocol));
 
-/** List the verbs of these button groups that the cluster supports. @param {{knows: (verb: string) => boolean}} world @param {string[]} groups */
-export const offers = (world, ...groups) => /** @type {Offer[]} */ (table.filter(({ name, button }) => groups.includes(button?.group ?? "") && world.knows(name)));
+/** Return the verb of a step, in the form of this protocol if the protocol has it. @param {Step} step */
+export const verbOf = (step, protocol = "single") => [...verbsOf(protocol), ...table].find(({ name }) => name in step);
+
+/** List the verbs of these button groups that the cluster supports. @param {{knows: (verb: string) => boolean, protocol?: string}} world @param {string[]} groups */
+export const offers = (world, ...groups) => /** @type {Offer[]} */ (verbsOf(world.protocol ?? "single").filter(({ name, button }) => groups.includes(button?.group ?? "") && world.knows(name)));
 
 /** Whether the sandbox supports a verb. @param {string} name @param {boolean} manual whether delivery is manual */
-export const inRecipe = (name, manual) => table.some((verb) => verb.name === name && verb.places.includes("recipe") && verb.manual !== !manual);
+export const inRecipe = (name, manual, protocol = "single") => verbsOf(protocol).some((verb) => verb.name === name && verb.places.includes("recipe") && verb.manual !== !manual);
 
 const PLACEHOLDER = /\{(\w+)(\?)?\}/g;
 
 /** Describe a step in words. @param {Step} step */
-export function told(step) {
-  const verb = verbOf(step);
+export function told(step, protocol = "single") {
+  const verb = verbOf(step, protocol);
   if (!verb?.told) return JSON.stringify(step);
   const given = verb.bare === null ? step[verb.name] : { [verb.bare]: step[verb.name] };
   const fits = (/** @type {string} */ part) => [...part.matchAll(PLACEHOLDER)].every(([, name]) => given[name]);

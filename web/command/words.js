@@ -8,15 +8,22 @@ export const command = {
   /** Moves the unit from the label to the value. @param {string} label @param {string} value */
   setting: (label, value) => `${label.replace(" (ms)", "").toLowerCase()} to ${value}${label.endsWith("(ms)") ? " ms" : ""}`,
   toolbar: "Common commands",
-  tools: /** @type {Record<string, string>} */ ({ propose: "Propose", kill: "Crash", start: "Recover", partition: "Partition", heal: "Heal" }),
+  tools: /** @type {Record<string, string>} */ ({
+    ...{ propose: "Propose", put: "Put", get: "Get", kill: "Crash", start: "Recover" },
+    ...{ partition: "Partition", heal: "Heal", by_hand: "Manual", automatic: "Automatic" },
+  }),
   toolHints: /** @type {Record<string, string>} */ ({
     propose: "Send a client request to a node. Each request has a new value.",
+    put: "Set a key to a value. For delete and compare-and-swap, click a node.",
+    get: "Read a key.",
+    by_hand: "Switch to manual delivery: deliver or drop each message yourself.",
+    automatic: "Switch to automatic delivery: the pending messages arrive, and timers fire again.",
     kill: "Kill a node. It loses its memory and keeps its disk.",
     start: "Start a crashed node again from its disk.",
     partition: "Split the network into two groups that cannot reach each other.",
     heal: "Remove every partition and other network fault.",
   }),
-  toolPrompts: /** @type {Record<string, string>} */ ({ kill: "Crash which node?", start: "Start which node again?", partition: "Select one side:" }),
+  toolPrompts: /** @type {Record<string, string>} */ ({ put: "Put at:", get: "Get at:", kill: "Crash which node?", start: "Start which node again?", partition: "Select one side:" }),
   /** @param {string} value */
   proposeAt: (value) => `Propose “${value}” at:`,
   apply: "Apply",
@@ -40,6 +47,23 @@ export const command = {
   /** @param {number} number */
   numberedValue: (number) => `value-${number}`,
   valueNeeded: "A value needs at least one letter, digit or symbol.",
+  requestFields: /** @type {Record<string, string>} */ ({ key: "Key", expected: "Expected", value: "Value" }),
+  noValue: "no such key",
+  keyNeeded: "A request needs a key.",
+  requestSent: "The request was sent.",
+  /** @param {string} op @param {string} key @param {string | null} value @param {string} node */
+  request: (op, key, value, node) => `${op} ${key}${value === null ? "" : `=${value}`} at ${node}`,
+  replies: {
+    waiting: "no reply yet",
+    ok: "done",
+    missing: "the key does not exist",
+    mismatch: "not changed, because the key does not have the expected value",
+    unknown: "no reply, so the outcome is unknown",
+  },
+  /** @param {string} reason */
+  failed: (reason) => `failed, because ${reason}`,
+  /** @param {string} value */
+  valueRead: (value) => `the value is “${value}”`,
   instance: "Instance",
   instanceCurrent: "the current one",
   instanceNew: "a new one",

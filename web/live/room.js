@@ -9,6 +9,7 @@
 /** @import {Answer} from "./api.js" */
 /** @import {Live, LiveInfo} from "./state.js" */
 
+import { readVariants } from "../learn/list.js";
 import { keptToken } from "../link.js";
 import { buildTimeline, extended, withVerdict, withWhy } from "../log/timeline.js";
 import { isMulti, loadMulti } from "../log/protocol.js";
@@ -200,7 +201,7 @@ export function makeLive(acts, catalogue) {
   /** @param {"begin" | "end"} what @param {string} busy */
   async function run(what, busy) {
     set({ busy });
-    const answer = await post(what, {});
+    const answer = await post(what, what === "begin" && get().live.info?.has_choice ? get().live.choice : {});
     set({ busy: null });
     if (!answer.ok && !(what === "begin" && answer.run)) return acts.trouble(answer.sentence);
     acts.announce(answer.sentence);
@@ -211,6 +212,12 @@ export function makeLive(acts, catalogue) {
     forget();
     void run("begin", said.beginning);
   };
+  /** @param {Live["choice"]} choice */
+  function choose(choice) {
+    set({ choice });
+    // The list of variants shows their descriptions.
+    void readVariants(/** @type {any} */ (acts));
+  }
   const end = () => void run("end", said.ending);
 
   /** Jump to the newest event, and follow the run again. */
@@ -249,6 +256,6 @@ export function makeLive(acts, catalogue) {
     /** @param {App} app */
     beside: (app) => liveBeside(app, { begin, end, goLive }),
     /** @param {App} app */
-    stage: (app) => liveStage(app, { begin, open: (run) => void acts.openRun(run) }),
+    stage: (app) => liveStage(app, { begin, choose, open: (run) => void acts.openRun(run) }),
   };
 }

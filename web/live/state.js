@@ -6,6 +6,8 @@
  * @property {string} why a description of the cluster, the reason why there is none, or the progress of ending a run
  * @property {string} [state] "none", "beginning", "running" or "ending"
  * @property {string} [world] "docker" or "local"
+ * @property {"multi"} [protocol] absent for single-decree Paxos
+ * @property {boolean} [has_choice] whether the user may choose the protocol and a variant for the next run
  * @property {string[]} [members]
  * @property {string | null} [run] the active run
  * @property {string | null} [epoch] identifies the run's event stream
@@ -22,6 +24,7 @@ export const LIVE_FIRST = {
   following: true, // whether the cursor stays at the newest event
   /** @type {string | null} */ busy: null, // the progress message of a pending request
   /** @type {string | null} */ ended: null, // the name of the run that has just ended
+  /** @type {{protocol?: string, variant?: string}} */ choice: {}, // what the user chose for the next run
   token: false, // whether this tab has the token that commands need
 };
 /** @typedef {typeof LIVE_FIRST} Live */

@@ -1,8 +1,11 @@
 // The views of the Live cluster section: the controls beside the title, and the start card.
 
 /** @import {App} from "../state.js" */
-/** @import {LiveInfo} from "./state.js" */
+/** @import {Live, LiveInfo} from "./state.js" */
 
+import { typed } from "../field.js";
+import { variantOptions } from "../sandbox/view.js";
+import { sandbox as forms } from "../sandbox/words.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { prose } from "../shell/prose.js";
 import { timeOf } from "../view/time.js";
@@ -45,11 +48,34 @@ function now(app, act) {
   `;
 }
 
-/** @param {App} app @param {{begin: () => void, open: (run: string) => void}} act */
-export function liveStage({ live, timeline }, act) {
+/** The protocol and the variant of the next run, if the server creates its nodes. @param {App} app @param {(choice: Live["choice"]) => void} choose */
+function choices(app, choose) {
+  const { info, choice, token } = app.live;
+  if (!info?.has_choice || !token) return nothing;
+  const protocol = choice.protocol ?? info.protocol ?? "single";
+  /** @type {(name: string, label: string, chosen: string, options: [string, string][], change: (value: string) => void) => unknown} */
+  const select = (name, label, chosen, options, change) => html`<span class="field">
+    <label class="muted" for="live-${name}">${label}</label>
+    <select id="live-${name}" @change=${(/** @type {Event} */ event) => change(typed(event))}>
+      ${options.map(([value, text]) => html`<option value=${value} .selected=${value === chosen}>${text}</option>`)}
+    </select>
+  </span>`;
+  const chooseVariant = (/** @type {string} */ variant) => choose({ protocol, variant: variant || undefined });
+  return html`<div class="form live-choice">
+    ${select("protocol", forms.protocol, protocol, Object.entries(forms.protocols), (value) => choose({ protocol: value }))}
+    ${protocol === "multi" ? select("variant", forms.variant, choice.variant ?? "", [["", forms.correct], ...variantOptions(app, protocol)], chooseVariant) : nothing}
+  </div>`;
+}
+
+/** @param {App} app @param {{begin: () => void, choose: (choice: Live["choice"]) => void, open: (run: string) => void}} act */
+export function liveStage(app, act) {
+  const { live, timeline } = app;
   const { info, busy, ended, token } = live;
   if (ended !== null) {
-    return html`<p class="card ended" role="status">${said.ended(ended)} <button class="link" @click=${() => act.open(ended)}>${said.open}</button></p>`;
+    return html`<div class="card ended">
+      <p role="status">${said.ended(ended)} <button class="link" @click=${() => act.open(ended)}>${said.open}</button></p>
+      ${choices(app, act.choose)}
+    </div>`;
   }
   if (timeline !== null) {
     const part = info?.part;
@@ -65,7 +91,7 @@ export function liveStage({ live, timeline }, act) {
       <h2 id="live-title">${said.startTitle}</h2>
       <p>${said.startHow}</p>
       ${info === null ? nothing : html`<p class=${info.available ? "muted" : "notice"}>${prose(info.why)}</p>`}
-      ${waits !== null ? html`<p class="muted" role="status">${waits}</p>` : info?.available ? begin : nothing}
+      ${waits !== null ? html`<p class="muted" role="status">${waits}</p>` : info?.available ? html`${choices(app, act.choose)} ${begin}` : nothing}
     </section>
   `;
 }

@@ -22,7 +22,7 @@ export const live = {
   ending: "Ending the run: collecting and checking the logs…",
   asking: "Looking for a cluster…",
   startTitle: "Watch a live cluster",
-  startHow: "Real nodes run Paxos over gRPC, and you see each event as it happens. Propose values, crash nodes, partition the network, and rewind while the run continues. When you end the run, it is checked and saved.",
+  startHow: "Real nodes run Paxos over gRPC, and you see each event as it happens. Propose values or write keys, crash nodes, partition the network, and rewind while the run continues. When you end the run, it is checked and saved.",
   waiting: "The run has started. Waiting for its first events…",
   noToken: "This tab is read-only. To control the cluster, open the URL that the server printed when it started. It ends in #token=…",
   noAnswer: "The server is not responding. Check that it is still running.",

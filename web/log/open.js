@@ -68,7 +68,7 @@ export async function openDropped(catalogue, dropped, name, progress = () => {})
 }
 
 /** Open a run of either protocol from the contents of its files. @param {Catalogue} catalogue @param {Map<string, string>} texts @param {string} name */
-async function openShort(catalogue, texts, name) {
+export async function openShort(catalogue, texts, name) {
   const run = openFiles(catalogue, texts, name);
   return run.lines.some(isMulti) ? (await loadMulti()).openLines(catalogue, run, texts, name) : openTexts(catalogue, texts, name, run);
 }

@@ -2,6 +2,7 @@
 
 export { grown, showVerdict, startRun } from "./growing.js";
 export { openFile, openLines } from "./open.js";
+export { parseSlot, slotFrom, viewAt } from "./sandbox.js";
 export { slotShown } from "./picker.js";
 
 const link = document.createElement("link");

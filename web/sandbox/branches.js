@@ -7,6 +7,7 @@
 import { styleOf } from "../log/values.js";
 import { typed } from "../field.js";
 import { html, nothing, svg } from "../vendor/lit-html/lit-html.js";
+import { eventCount, positionOf, violationsOf } from "./positions.js";
 import { shownBranch } from "./state.js";
 import { sandbox as said } from "./words.js";
 
@@ -27,7 +28,7 @@ const HEIGHT = 22;
 export function branchRows(app, act) {
   const { branches } = app.sandbox;
   if (branches.length < 2) return nothing;
-  const most = Math.max(...branches.map((branch) => branch.timeline.length));
+  const most = Math.max(...branches.map((branch) => eventCount(branch.timeline)));
   return html`
     <section class="branches" aria-label=${said.branches}>
       <ol class="plain">
@@ -71,7 +72,7 @@ function row(app, branch, depth, most, act) {
   return html`
     <li class=${current ? "current" : ""}>
       <span class="branch-name depth-${Math.min(depth, 4)}">
-        ${sandbox.naming === branch.id ? naming(branch, act) : html`<button class="link" aria-current=${current} title=${said.show(branch.name, branch.timeline.length)} @click=${() => act.show(branch)}>${branch.name}</button>`}
+        ${sandbox.naming === branch.id ? naming(branch, act) : html`<button class="link" aria-current=${current} title=${said.show(branch.name, eventCount(branch.timeline))} @click=${() => act.show(branch)}>${branch.name}</button>`}
       </span>
       ${picture(app, branch, most, current)}
       <span class="branch-acts">
@@ -110,18 +111,18 @@ function origin(branch, parent, act) {
 function picture(app, branch, most, current) {
   const { timeline } = branch;
   const x = (/** @type {number} */ at) => (at / Math.max(most - 1, 1)) * (WIDTH - 12) + 6;
-  const end = x(timeline.length - 1);
+  const end = x(eventCount(timeline) - 1);
   const from = branch.parent === null ? x(0) : x(Math.max(branch.at, 0));
-  const violated = timeline.points.filter((point) => point.kind === "violation").map((point) => x(point.at));
+  const violated = violationsOf(timeline).map(x);
   return html`
     <svg class="branch-picture" viewBox="0 0 ${WIDTH} ${HEIGHT}" preserveAspectRatio="none" aria-hidden="true">
       ${branch.parent === null ? nothing : svg`<line class="shared" x1=${x(0)} x2=${from} y1="11" y2="11" />`}
       <line class="own" x1=${from} x2=${end} y1="11" y2="11" />
       ${branch.parent === null ? nothing : svg`<line class="fork" x1=${from} x2=${from} y1="1" y2="21" />`}
       ${branch.divergence < 0 ? nothing : svg`<path class="differs" d="M${x(branch.divergence)} 4 l5 7 l-5 7 l-5 -7 z" />`}
-      ${timeline.chosen.map(({ at, value }) => svg`<rect class="v${styleOf(timeline.values, value).index} chosen-mark" x=${x(at) - 5} y="5" width="10" height="12" />`)}
+      ${(timeline.multi ? [] : timeline.chosen).map(({ at, value }) => svg`<rect class="v${styleOf(timeline.values, value).index} chosen-mark" x=${x(at) - 5} y="5" width="10" height="12" />`)}
       ${violated.map((at) => svg`<path class="violation-mark" d="M${at - 5} 5 l10 12 M${at + 5} 5 l-10 12" />`)}
-      ${current ? svg`<line class="cursor" x1=${x(app.cursor)} x2=${x(app.cursor)} y1="0" y2=${HEIGHT} />` : nothing}
+      ${current ? svg`<line class="cursor" x1=${x(positionOf(app))} x2=${x(positionOf(app))} y1="0" y2=${HEIGHT} />` : nothing}
     </svg>
   `;
 }

@@ -27,6 +27,7 @@ export const BOUNDS = [
 /** @param {App} app @param {ExploreActs} act */
 export function exploration(app, act) {
   const { whatif, busy, engine, form } = app.sandbox;
+  if (app.timeline?.multi) return html`<p class="small muted">${app.timeline.multi.words.noExploring}</p>`;
   if (engine === "missing") return nothing;
   const exploring = busy === said.exploring;
   return html`

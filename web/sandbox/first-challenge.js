@@ -16,9 +16,9 @@ import { sandbox as said } from "./words.js";
 
 const STORAGE_KEY = "first-challenge";
 
-/** Whether a run starts with the challenge: it is empty, runs correct Paxos, and the user has not closed the challenge before. @param {Recipe} recipe */
-export function offersChallenge({ scenario, commands, variant, manual }) {
-  return scenario === null && commands.length === 0 && variant === null && !manual && kept("localStorage", STORAGE_KEY) === null;
+/** Whether a run starts with the challenge: it is empty, runs correct single-decree Paxos, and the user has not closed the challenge before. @param {Recipe} recipe */
+export function offersChallenge({ scenario, commands, variant, manual, protocol }) {
+  return protocol !== "multi" && scenario === null && commands.length === 0 && variant === null && !manual && kept("localStorage", STORAGE_KEY) === null;
 }
 
 /** Do not offer the challenge again in this browser. */

@@ -6,6 +6,7 @@
 
 import { stateAt } from "../log/timeline.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
+import { positionOf } from "./positions.js";
 import { isByHand, isByHandAt } from "./recipe.js";
 import { recipeOf } from "./recipes.js";
 import { atEnd, currentBranch, shownBranch } from "./state.js";
@@ -19,7 +20,7 @@ export function heldList(app, act) {
   if (branch === null || (!isByHand(branch.recipe) && branch.held.length === 0)) return nothing;
   return html`
     <section class="held" aria-labelledby="held-title">
-      <h3 id="held-title">${said.held}</h3>
+      <h3 id="held-title">${said.held}${branch.timeline.multi && atEnd(app) ? ` (${branch.held.length})` : nothing}</h3>
       ${atEnd(app) ? waiting(branch, act) : past(branch, act)}
     </section>
   `;
@@ -32,14 +33,17 @@ function waiting(branch, act) {
   const { nodes } = stateAt(branch.timeline, branch.timeline.length - 1);
   /** @type {Set<string>} */
   const steps = new Set();
+  const canDrop = branch.timeline.multi !== null && isByHand(branch.recipe);
   return html`
     <p class="small muted">${isByHand(branch.recipe) ? said.heldHow : said.heldByGate}</p>
     <ul class="plain">
       ${can.map((one) => {
         const why = whyNot(one, nodes, steps);
+        const text = one.what === "timer" ? said.heldTimer(one) : said.heldMessage(withPayload(branch.timeline, one));
         return html`<li class="held-${one.what} ${one.kind ?? ""}">
-          <span>${one.what === "timer" ? said.heldTimer(one) : said.heldMessage(withPayload(branch.timeline, one))}${why === "" ? nothing : html` <span class="muted small">(${why})</span>`}</span>
+          <span>${text}${why === "" ? nothing : html` <span class="muted small">(${why})</span>`}</span>
           <button aria-disabled=${why !== ""} @click=${() => why === "" && act.give(one.step)}>${one.what === "timer" ? said.fire : said.deliver}</button>
+          ${canDrop && one.what === "message" ? html`<button aria-label=${said.dropHeld(text)} @click=${() => act.give({ drop_message: one.line })}>${said.dropShort}</button>` : nothing}
         </li>`;
       })}
     </ul>
@@ -62,7 +66,7 @@ function whyNot({ what, rule, step, to }, nodes, steps) {
 /** Add the ballot and value from the log, because the message filter does not report them. @param {import("../log/timeline.js").Timeline} timeline @param {any} one */
 function withPayload(timeline, one) {
   const at = timeline.at(one.line);
-  if (one.ballot || at < 0 || timeline.flightAt[at] < 0) return one;
+  if (timeline.multi || one.ballot || at < 0 || timeline.flightAt[at] < 0) return one;
   const { ballot, value, accepted } = timeline.flight(timeline.flightAt[at]);
   return { ...one, ballot, value: value ?? accepted?.value ?? null, accepted: accepted?.ballot ?? null };
 }
@@ -77,7 +81,7 @@ function past(branch, act) {
 /** Return the step that delivers a held message, or null if it is not held. @param {App} app @param {number} place @returns {Step | null} */
 export function deliveryOf(app, place) {
   const branch = shownBranch(app);
-  if (branch === null || app.timeline === null || !atEnd(app) || !isByHandAt(branch, app.cursor + 1)) return null;
+  if (branch === null || app.timeline === null || !atEnd(app) || !isByHandAt(branch, positionOf(app) + 1)) return null;
   const { id } = app.timeline.flight(place);
   return branch.held.find((one) => one.line === id && one.step)?.step ?? null;
 }
@@ -90,9 +94,12 @@ export function messageSteps(app, place, give) {
   const branch = shownBranch(app);
   if (app.timeline === null || (branch === null && recipeOf(app) === null)) return nothing;
   const flight = app.timeline.flight(place);
-  if (branch !== null && isByHandAt(branch, app.cursor + 1)) {
+  if (branch !== null && isByHandAt(branch, positionOf(app) + 1)) {
     const step = deliveryOf(app, place);
-    return step === null ? nothing : buttons([[said.deliverMessage, () => give(step)]]);
+    if (step === null) return nothing;
+    /** @type {[string, () => void][]} */
+    const drop = app.timeline.multi ? [[said.dropMessage, () => give({ drop_message: flight.id })]] : [];
+    return buttons([[said.deliverMessage, () => give(step)], ...drop]);
   }
   // Apply the command at the cursor if the message is in flight there, or else right after it was sent.
   const cursor = app.cursor >= flight.sent && app.cursor < flight.ended ? app.cursor : flight.sent;

@@ -4,22 +4,25 @@
 /** @import {Timeline} from "../log/timeline.js" */
 
 import { restOf } from "../log/timeline.js";
+import { eventCount, kindAt, violationsOf } from "./positions.js";
 
 /** The events that confirm a command, and how far to search for one. */
-const CONFIRMS = new Set(["fault_applied", "fault_undone", "propose_received"]);
+const CONFIRMS = new Set(["fault_applied", "fault_undone", "propose_received", "command_invoked"]);
 const SEEN_WITHIN = 60;
 
 /** Return the event at which a run opens if the link names none. @param {Branch} branch */
-export function firstMoment({ timeline, recipe }) {
-  const violation = timeline.points.find((point) => point.kind === "violation");
-  if (violation !== undefined) return violation.at;
+export function firstMoment(branch) {
+  const { timeline, recipe } = branch;
+  const [violation] = violationsOf(timeline);
+  if (violation !== undefined) return violation;
   // A scenario opens at its start, and any other run at its end.
-  return recipe.scenario === null ? restOf(timeline) : 0;
+  if (recipe.scenario !== null) return 0;
+  return timeline.multi ? lengthOf(branch) - 1 : restOf(timeline);
 }
 
 /** Count a run's events, without those that only close the log. @param {Branch} branch */
 export function lengthOf({ timeline, closing }) {
-  return timeline.length - closing;
+  return eventCount(timeline) - closing;
 }
 
 /** Count the events that precede a command given at the cursor. @param {Branch} branch @param {number} cursor */
@@ -33,7 +36,7 @@ export function afterOf(branch, cursor) {
  * @param {Timeline} timeline @param {number} from
  */
 export function seenAt(timeline, from) {
-  const last = timeline.length - 1;
-  for (let at = from; at <= Math.min(from + SEEN_WITHIN, last); at += 1) if (CONFIRMS.has(timeline.eventOf(at))) return at;
+  const last = eventCount(timeline) - 1;
+  for (let at = from; at <= Math.min(from + SEEN_WITHIN, last); at += 1) if (CONFIRMS.has(kindAt(timeline, at))) return at;
   return Math.min(from, last);
 }

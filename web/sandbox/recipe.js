@@ -44,7 +44,7 @@ function checked(raw) {
   if (raw?.v !== 1 || !Number.isInteger(raw.seed) || !Array.isArray(raw.commands)) throw new Error("no recipe");
   if (!isShallow(raw, DEPTH_LIMIT)) throw new Error("too deep");
   const { v, seed, nodes, variant = null, manual = false, scenario = null, settings = {}, commands } = raw;
-  const more = { ...(raw.instances === undefined ? {} : { instances: raw.instances }), ...(raw.limits === undefined ? {} : { limits: raw.limits }) };
+  const more = Object.fromEntries(["protocol", "instances", "limits"].filter((name) => raw[name] !== undefined).map((name) => [name, raw[name]]));
   return { v, seed, nodes, variant, manual, scenario, settings, commands, ...more };
 }
 
@@ -99,15 +99,16 @@ export function rewound(run, at) {
 
 /** Whether delivery is manual at the end of the run. @param {Recipe} recipe */
 export function isByHand(recipe) {
-  return recipe.manual || recipe.commands.some(startsManualDelivery);
+  return isManualAfter(recipe, recipe.commands);
 }
 
 /** Whether delivery is manual after `at` events. @param {Run} run @param {number} at */
 export function isByHandAt(run, at) {
-  return run.recipe.manual || kept(run, at).some(startsManualDelivery);
+  return isManualAfter(run.recipe, kept(run, at));
 }
 
-/** @param {Command} command */
-function startsManualDelivery(command) {
-  return command.do.by_hand === true;
+/** The last switch between manual and automatic delivery counts. @param {Recipe} recipe @param {Command[]} commands */
+function isManualAfter({ manual }, commands) {
+  const last = commands.findLast((command) => command.do.by_hand === true || command.do.automatic === true);
+  return last === undefined ? manual : last.do.by_hand === true;
 }

@@ -20,17 +20,22 @@ export function recipe(part) {
   return { v: 1, seed: 7, nodes: 5, variant: null, manual: false, scenario: null, settings: {}, commands: [], ...part };
 }
 
+/** Three nodes leave the most room for the replicated log. @param {Record<string, string>} form */
+export const usualSize = (form) => (form.protocol === "multi" ? 3 : 5);
+
 /** @param {Record<string, string>} form @returns {Recipe} */
 export function recipeOfForm(form) {
   const seed = Math.min(Math.max(Number.parseInt(form.seed ?? "7", 10) || 0, 0), SEED_MOST);
   const manual = form.manual === "yes";
   const conditions = manual ? [] : (CONDITIONS[form.conditions ?? "calm"] ?? []);
+  const isMulti = form.protocol === "multi";
   return recipe({
+    ...(isMulti ? { protocol: "multi" } : {}),
     seed,
-    nodes: SIZES.includes(Number(form.nodes)) ? Number(form.nodes) : 5,
+    nodes: SIZES.includes(Number(form.nodes)) ? Number(form.nodes) : usualSize(form),
     variant: form.variant ? form.variant : null,
     manual,
-    settings: form.scheme && form.scheme !== "rounds" ? { number_scheme: form.scheme } : {},
+    settings: !isMulti && form.scheme && form.scheme !== "rounds" ? { number_scheme: form.scheme } : {},
     commands: conditions.map((step) => ({ after: 0, do: step })),
   });
 }
@@ -39,12 +44,11 @@ export function recipeOfForm(form) {
  * Return the recipe of the current run, or null if the sandbox cannot reproduce it.
  * @param {App} app @returns {Recipe | null}
  */
-export function recipeOf({ source, stories, recipe: known, timeline }) {
-  if (timeline?.multi) return null;
+export function recipeOf({ source, stories, recipe: known }) {
   if (source?.kind === "sandbox") return known;
   const story = source?.kind === "story" ? stories?.find((one) => one.name === source.name) : undefined;
   if (story === undefined) return null;
   /** @type {any} */
-  const { scenario, seed = 7, nodes = 5, variant = null, manual = false } = story;
-  return recipe({ scenario: scenario ?? null, seed, nodes, variant, manual });
+  const { scenario, seed = 7, nodes = 5, variant = null, manual = false, protocol } = story;
+  return recipe({ ...(protocol === "multi" ? { protocol } : {}), scenario: scenario ?? null, seed, nodes, variant, manual });
 }

@@ -1,5 +1,5 @@
 // The sandbox's controller. The engine computes each run from a recipe. A command at an earlier event makes a
-// new recipe, whose run becomes a new branch.
+// new recipe, whose run becomes a new branch. A cursor in this file is a position in the whole log; see positions.js.
 
 /** @import {App} from "../state.js" */
 /** @import {Catalogue} from "../log/types.d.ts" */
@@ -8,7 +8,7 @@
 /** @import {Branch, Recipe, Sandbox} from "./state.js" */
 
 import { restOf, withVerdict, withWhy } from "../log/timeline.js";
-import { openTexts } from "../log/open.js";
+import { openShort } from "../log/open.js";
 import { loadMulti } from "../log/protocol.js";
 import { sentenceOf } from "../shell/acts.js";
 import { compareWith } from "../compare/acts.js";
@@ -20,6 +20,7 @@ import { exploration } from "./explore.js";
 import { firstChallenge, offersChallenge, rememberClosed } from "./first-challenge.js";
 import { deliveryOf, heldList, messageSteps } from "./hand.js";
 import { afterOf, firstMoment, lengthOf, seenAt } from "./places.js";
+import { positionOf, positionOfEvent, runOf } from "./positions.js";
 import { forked, isByHand, kept, rewound } from "./recipe.js";
 import { recipeOf } from "./recipes.js";
 import { atEnd, broughtBack, currentBranch, divergence, dropped, goesOn, inRest, inTurn, replaced, sharedLines, shownBranch } from "./state.js";
@@ -43,8 +44,10 @@ export function makeSandbox(acts, catalogue, give) {
   let placed = -1;
   /** Settles when the previous command has finished. @type {Promise<unknown>} */
   let before = Promise.resolve();
-  /** The furthest event that has been shown of the last command's result. @type {{timeline: Branch["timeline"], cursor: number} | null} */
+  /** The furthest event that has been shown of the last command's result. @type {{run: unknown, cursor: number} | null} */
   let furthest = null;
+  /** The code for Multi-Paxos runs, once such a run has been computed. @type {Awaited<ReturnType<typeof loadMulti>> | null} */
+  let multi = null;
 
   /** @param {Partial<Sandbox>} part */
   const set = (part) => update((now) => ({ ...now, sandbox: { ...now.sandbox, ...part } }));
@@ -63,7 +66,8 @@ export function makeSandbox(acts, catalogue, give) {
       const result = await (await engine()).run(recipe);
       const files = new Map([["events.jsonl", result.lines]]);
       for (const part of ["run", "verdict", "why"]) if (result[part]) files.set(`${part}.json`, JSON.stringify(result[part]));
-      const read = openTexts(catalogue(), files, name);
+      const read = await openShort(catalogue(), files, name);
+      if (read.timeline.multi) multi = await loadMulti();
       const old = branchOf(parent);
       const { lines: text, stopped_why: stopped, held, closing, scenario, faults, given, stood, refused } = result;
       nextId += 1;
@@ -80,43 +84,54 @@ export function makeSandbox(acts, catalogue, give) {
 
   /**
    * Return the state that shows a branch, switching to the sandbox if necessary.
-   * @param {App} now @param {Branch} branch @param {number} cursor @param {boolean} keepView @returns {App}
+   * @param {App} now @param {Branch} branch @param {number} position @param {boolean} keepView
+   * @param {number | null} [slot] the slot of a Multi-Paxos run; by default the one that was opened last at `position`
+   * @returns {App}
    */
-  function showing(now, branch, cursor, keepView) {
+  function showing(now, branch, position, keepView, slot) {
+    const slots = branch.timeline.multi?.run;
+    const { timeline, cursor } = slots && multi ? multi.viewAt(slots, position, lengthOf(branch) - 1, slot) : { timeline: branch.timeline, cursor: position };
     const here = change.modeChanged(now, "sandbox");
     const source = { kind: /** @type {const} */ ("sandbox"), name: branch.name };
-    const run = { timeline: branch.timeline, name: branch.name, source, notice: null, meta: branch.meta, recipe: branch.recipe };
+    const run = { timeline, name: branch.name, source, notice: null, meta: branch.meta, recipe: branch.recipe };
     const { left, scale, panel, instance, node } = here;
     const opened = change.moved(change.opened(here, run), cursor);
     const view = keepView ? { left, scale, panel, instance, node } : { panel: /** @type {const} */ ("do") };
     return change.moved({ ...opened, ...view, sandbox: { ...opened.sandbox, current: branch.id, whatif: null, turn: null } }, cursor);
   }
 
-  /** @param {Branch} branch @param {number} cursor @param {boolean} [keepView] */
-  function show(branch, cursor, keepView = false) {
-    update((now) => showing(now, branch, cursor, keepView));
-    placed = get().cursor;
+  /** @param {Branch} branch @param {number} cursor @param {boolean} [keepView] @param {number | null} [slot] */
+  function show(branch, cursor, keepView = false, slot = null) {
+    update((now) => showing(now, branch, cursor, keepView, slot));
+    placed = positionOf(get());
+  }
+
+  /** Return the slot that shows the effect of a command: the next one with any activity, or else the current one. @param {Branch} branch @param {number} after */
+  function slotOfCommand({ timeline }, after) {
+    if (!timeline.multi || multi === null) return null;
+    return multi.slotFrom(timeline.multi.run.log, after) ?? get().timeline?.multi?.slot ?? null;
   }
 
   /**
    * Show the result of a command. If the user has left the sandbox meanwhile, store the result for their
    * return.
    * @param {Branch} branch @param {number} cursor @param {number} from the branch that was shown when the command was given
+   * @param {number | null} [slot]
    * @returns {boolean} whether it is shown
    */
-  function arrive(branch, cursor, from) {
+  function arrive(branch, cursor, from, slot = null) {
     const { mode, sandbox, sheet, filter } = get();
     if (sandbox.current !== from) return false;
-    if (mode === "sandbox") show(branch, cursor, true);
-    else update((now) => ({ ...change.modeChanged(showing(now, branch, cursor, true), change.tabOf(mode)), sheet, filter }));
+    if (mode === "sandbox") show(branch, cursor, true, slot);
+    else update((now) => ({ ...change.modeChanged(showing(now, branch, cursor, true, slot), change.tabOf(mode)), sheet, filter }));
     return mode === "sandbox";
   }
 
   /**
    * Open a new run. The previous run and its branches are kept.
-   * @param {Recipe} recipe @param {string | number} [at]
+   * @param {Recipe} recipe @param {string | number} [at] @param {string} [slotName]
    */
-  async function open(recipe, at) {
+  async function open(recipe, at, slotName) {
     latest += 1;
     const ticket = latest;
     // Clear the forms, so that values typed for the previous run do not apply to this one.
@@ -127,12 +142,14 @@ export function makeSandbox(acts, catalogue, give) {
       // A later request has replaced this one.
       if (ticket !== latest) return;
       const { mode } = get();
-      const left = mode === "sandbox" ? get().cursor : (get().parked.sandbox?.cursor ?? 0);
+      const left = positionOf(mode === "sandbox" ? get() : (get().parked.sandbox ?? { timeline: null, cursor: 0 }));
       set({ ...replaced(get().sandbox, branch, left), challenge: offersChallenge(recipe) });
-      const place = typeof at === "string" ? Math.max(branch.timeline.at(at), 0) : at;
+      const place = typeof at === "string" ? Math.max(positionOfEvent(branch.timeline, at), 0) : at;
       const cursor = place ?? firstMoment(branch);
-      if (mode !== "sandbox") return void arrive(branch, cursor, branch.id);
-      show(branch, cursor);
+      const ofViolation = place === undefined ? branch.timeline.multi?.run.findings[0]?.slot : undefined;
+      const slot = multi?.parseSlot(slotName ?? "") || ofViolation;
+      if (mode !== "sandbox") return void arrive(branch, cursor, branch.id, slot);
+      show(branch, cursor, false, slot);
       // The stage has a toolbar, and an open menu would cover its nodes.
       if (recipe.scenario === null && recipe.commands.length === 0 && get().details) update(withProposalForm);
     } catch (error) {
@@ -144,17 +161,17 @@ export function makeSandbox(acts, catalogue, give) {
 
   /** Go back to the run that was open before this one. */
   function bringBack() {
-    const { sandbox, cursor } = get();
-    const next = broughtBack(sandbox, cursor);
+    const { sandbox } = get();
+    const next = broughtBack(sandbox, positionOf(get()));
     const branch = currentBranch(next);
     if (branch === null) return;
     set({ ...next, challenge: false });
     show(branch, sandbox.before?.cursor ?? 0);
   }
 
-  /** Open the proposal form, because an empty run needs a client request first. @param {App} now @returns {App} */
+  /** Open the form for a proposal or a put, because an empty run needs a client request first. @param {App} now @returns {App} */
   function withProposalForm(now) {
-    return { ...now, node: "n1", command: { ...now.command, form: "propose" } };
+    return { ...now, node: "n1", command: { ...now.command, form: now.timeline?.multi ? "put" : "propose" } };
   }
 
   /**
@@ -167,17 +184,17 @@ export function makeSandbox(acts, catalogue, give) {
     const now = get();
     const parent = currentBranch(now.sandbox);
     if (parent === null) return Promise.resolve({ ok: false, sentence: said.wantsSandbox });
-    const cursor = moment ?? now.cursor;
+    const cursor = positionOf(now, moment);
     const after = afterOf(parent, cursor);
     const last = moment === undefined ? atEnd(now) : after >= lengthOf(parent);
     // Stop playback, which would move away from the event that the command applies to.
     if (!last) update((now) => ({ ...now, playing: false }));
-    const joins = (cursor === now.cursor && inTurn(now)) || isRestUnseen(now, parent, cursor);
+    const joins = (cursor === positionOf(now) && inTurn(now)) || isRestUnseen(now, parent, cursor);
     const order = { parent: parent.id, shown: parent, cursor, after: last ? Infinity : after, joins, watched: goesOn(now) };
     const answer = before.then(async () => {
       const result = await applyCommand(step, order);
       // A refused command changes nothing, so the playback that it stopped continues.
-      if (!result.ok && now.playing && change.isStaged(get()) && get().timeline === parent.timeline) goOn(parent);
+      if (!result.ok && now.playing && change.isStaged(get()) && runOf(get().timeline) === runOf(parent.timeline)) goOn(parent);
       return result;
     });
     before = answer.catch(() => {});
@@ -191,7 +208,7 @@ export function makeSandbox(acts, catalogue, give) {
    */
   function isRestUnseen(app, branch, cursor) {
     const keepsAll = kept(branch, afterOf(branch, cursor)).length === branch.recipe.commands.length;
-    return change.isStaged(app) && furthest?.timeline === branch.timeline && cursor >= furthest.cursor && keepsAll;
+    return change.isStaged(app) && furthest?.run === runOf(branch.timeline) && cursor >= furthest.cursor && keepsAll;
   }
 
   /**
@@ -231,11 +248,12 @@ export function makeSandbox(acts, catalogue, give) {
     // A command that does not fork replaces its branch.
     const all = get().sandbox.branches;
     set({ branches: same ? all.map((one) => (one.id === result.id ? result : one)) : [...all, result] });
-    furthest = { timeline: result.timeline, cursor: seen };
-    if (!last) showFork(result, seen, parent.id, order);
+    furthest = { run: runOf(result.timeline), cursor: seen };
+    const slot = slotOfCommand(result, Math.max(after, shows));
+    if (!last) showFork(result, seen, parent.id, order, slot);
     // Keep the cursor if the user has moved to an earlier event meanwhile.
-    else if (lookedBack) arrive(result, get().cursor, parent.id);
-    else if (arrive(result, order.watched || goesOn(get()) ? Math.min(get().cursor, seen) : seen, parent.id) && !byHand) goOn(result);
+    else if (lookedBack) arrive(result, positionOf(get()), parent.id, get().timeline?.multi?.slot);
+    else if (arrive(result, order.watched || goesOn(get()) ? Math.min(positionOf(get()), seen) : seen, parent.id, slot) && !byHand) goOn(result);
     return { ok: true, sentence: said.wentOn(lengthOf(branch), branch.stopped) };
   }
 
@@ -245,9 +263,8 @@ export function makeSandbox(acts, catalogue, give) {
    * @param {Branch} branch
    */
   function goOn({ id, timeline }) {
-    acts.playOn(restOf(timeline));
-    const { playing, cursor } = get();
-    set({ rest: playing ? null : { branch: id, cursor } });
+    acts.playOn(restOf(get().timeline ?? timeline));
+    set({ rest: get().playing ? null : { branch: id, cursor: positionOf(get()) } });
   }
 
   /**
@@ -266,11 +283,11 @@ export function makeSandbox(acts, catalogue, give) {
   /**
    * Show the event at which a command before the end takes effect. While the cursor stays there, further
    * commands join the same branch.
-   * @param {Branch} branch @param {number} cursor @param {number} from @param {Order} order
+   * @param {Branch} branch @param {number} cursor @param {number} from @param {Order} order @param {number | null} slot
    */
-  function showFork(branch, cursor, from, { parent, cursor: given }) {
-    if (!arrive(branch, cursor, from)) return;
-    set({ turn: { branch: branch.id, cursor: get().cursor, from: parent, given } });
+  function showFork(branch, cursor, from, { parent, cursor: given }, slot) {
+    if (!arrive(branch, cursor, from, slot)) return;
+    set({ turn: { branch: branch.id, cursor: positionOf(get()), from: parent, given } });
     // The details view waits here for further commands; the stage shows the result at once.
     if (change.isStaged(get()) && !isByHand(branch.recipe)) goOn(branch);
   }
@@ -278,7 +295,7 @@ export function makeSandbox(acts, catalogue, give) {
   /** Whether the user has moved the cursor away from the end. @param {number} cursor when the command was given */
   function hasLeftEnd(cursor) {
     const now = get();
-    return now.mode === "sandbox" && !atEnd(now) && now.cursor !== cursor && now.cursor !== placed;
+    return now.mode === "sandbox" && !atEnd(now) && positionOf(now) !== cursor && positionOf(now) !== placed;
   }
 
   /** Open the current run in the sandbox at the same event, and optionally give a command there. @param {Step} [step] */
@@ -287,7 +304,7 @@ export function makeSandbox(acts, catalogue, give) {
     if (app.mode !== "sandbox") {
       const recipe = recipeOf(app);
       if (recipe === null) return acts.trouble(said.recordedHow);
-      await open(recipe, Math.max(app.cursor, 0));
+      await open(recipe, Math.max(positionOf(app), 0), app.timeline?.multi?.name);
       acts.announce(said.ownRun);
     }
     if (step === undefined || get().mode !== "sandbox" || get().trouble !== null) return;
@@ -307,7 +324,7 @@ export function makeSandbox(acts, catalogue, give) {
       if (branchOf(parent.id) === undefined) return;
       if (refused.length > 0) acts.announce(refused[0].sentence);
       set({ branches: [...get().sandbox.branches, branch] });
-      arrive(branch, seen(branch), parent.id);
+      arrive(branch, seen(branch), parent.id, get().timeline?.multi?.slot);
     } catch (error) {
       acts.trouble(sentenceOf(error));
     }
@@ -317,7 +334,7 @@ export function makeSandbox(acts, catalogue, give) {
   function rewind() {
     const parent = currentBranch(get().sandbox);
     if (parent === null) return;
-    const after = afterOf(parent, get().cursor);
+    const after = afterOf(parent, positionOf(get()));
     void turn(parent, rewound(parent, after), after, { name: said.branch(get().sandbox.branches.length), seen: (branch) => lengthOf(branch) - 1 });
   }
 
@@ -329,10 +346,10 @@ export function makeSandbox(acts, catalogue, give) {
     if (timeline === null) return;
     set({ busy: said.judging });
     try {
-      const { multi } = timeline;
-      const lines = timeline.core.merged ?? (await (multi?.run.log.blob() ?? timeline).text());
+      const view = timeline.multi;
+      const lines = timeline.core.merged ?? (await (view?.run.log.blob() ?? timeline).text());
       const { verdict, why } = await (await engine()).judge(lines, meta);
-      if (multi !== null) return await (await loadMulti()).showVerdict(acts, multi.run, verdict, why);
+      if (view !== null) return await (await loadMulti()).showVerdict(acts, view.run, verdict, why);
       // Ignore the verdict if another run is shown by now.
       update((now) => (now.timeline === timeline ? { ...now, timeline: withWhy(withVerdict(timeline, verdict), why) } : now));
     } catch (error) {
@@ -343,7 +360,7 @@ export function makeSandbox(acts, catalogue, give) {
   }
 
   /** @param {Branch} branch @param {number} [cursor] */
-  const switchTo = (branch, cursor = get().cursor) => show(branch, cursor, true);
+  const switchTo = (branch, cursor = positionOf(get())) => show(branch, cursor, true);
 
   function closeChallenge() {
     rememberClosed();
@@ -355,7 +372,7 @@ export function makeSandbox(acts, catalogue, give) {
   function drop(id) {
     set(dropped(get().sandbox, id));
     const branch = currentBranch(get().sandbox);
-    if (branch !== null && branch.timeline !== get().timeline) switchTo(branch);
+    if (branch !== null && runOf(branch.timeline) !== runOf(get().timeline)) switchTo(branch);
   }
 
   /** @param {number} id @param {string} name */
@@ -372,12 +389,26 @@ export function makeSandbox(acts, catalogue, give) {
     open: (/** @type {Recipe} */ recipe) => void open(recipe),
     making() {
       void readVariants(/** @type {any} */ (acts));
-      set({ making: !get().sandbox.making });
+      const { sandbox, timeline } = get();
+      if (!sandbox.making) viewActs.fill("protocol", timeline?.multi ? "multi" : "single");
+      set({ making: !sandbox.making });
     },
     back: bringBack,
-    fill: (/** @type {string} */ name, /** @type {string} */ value) => set({ form: { ...get().sandbox.form, [name]: value } }),
+    /** @param {string} name @param {string} value */
+    fill(name, value) {
+      const { form } = get().sandbox;
+      // Each protocol has its own variants.
+      const reset = name === "protocol" && value !== (form.protocol ?? "single") ? { variant: "" } : null;
+      set({ form: { ...form, ...reset, [name]: value } });
+    },
   };
-  const branchActs = { show: switchTo, drop, rename, compare, go: acts.go, naming: (/** @type {number | null} */ naming) => set({ naming }) };
+  /** Go to a position of the current branch. @param {number} position */
+  function go(position) {
+    const branch = currentBranch(get().sandbox);
+    return branch?.timeline.multi ? switchTo(branch, position) : acts.go(position);
+  }
+
+  const branchActs = { show: switchTo, drop, rename, compare, go, naming: (/** @type {number | null} */ naming) => set({ naming }) };
 
   return {
     engine,
@@ -392,7 +423,7 @@ export function makeSandbox(acts, catalogue, give) {
     },
     /** Called after each render. Tracks the cursor, and clears `turn` and `rest` once it has moved. @param {App} app */
     drawn(app) {
-      if (furthest?.timeline === app.timeline) furthest.cursor = Math.max(furthest.cursor, app.cursor);
+      if (furthest !== null && furthest.run === runOf(app.timeline)) furthest.cursor = Math.max(furthest.cursor, positionOf(app));
       if (app.mode === "sandbox" && app.sandbox.rest !== null && !inRest(app)) set({ rest: null });
       if (app.mode === "sandbox" && app.sandbox.turn !== null && !inTurn(app)) set({ turn: null });
     },
@@ -423,7 +454,7 @@ export function makeSandbox(acts, catalogue, give) {
     hint(app) {
       const branch = shownBranch(app);
       if (branch === null || !isByHand(branch.recipe)) return "";
-      return atEnd(app) ? said.clickToDeliver : said.heldPast;
+      return atEnd(app) ? (branch.timeline.multi ? said.listToDeliver : said.clickToDeliver) : said.heldPast;
     },
     /** Deliver a clicked message, if it is waiting for manual delivery. @param {number} flight @returns {boolean} whether it was waiting */
     delivers(flight) {

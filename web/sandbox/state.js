@@ -1,14 +1,18 @@
-// The sandbox's state: the engine's status and the branches of the current run.
+// The sandbox's state: the engine's status and the branches of the current run. Every cursor in
+// this state is a position in the whole log; see positions.js.
 
 /** @import {App} from "../state.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Step} from "../command/state.js" */
+
+import { eventCount, positionOf } from "./positions.js";
 
 /**
  * @typedef {object} Recipe the inputs from which the engine computes a run, deterministically
  * @property {1} v
  * @property {number} seed
  * @property {number} nodes
+ * @property {"single" | "multi"} [protocol] by default that of the scenario, or else single
  * @property {string | null} variant
  * @property {boolean} manual
  * @property {string | null} scenario
@@ -24,7 +28,7 @@
  * @property {number} at the event after which it was forked; -1 for the original run
  * @property {number} divergence the first event whose bytes differ from the parent's; -1 for none
  * @property {Recipe} recipe
- * @property {Timeline} timeline
+ * @property {Timeline} timeline for Multi-Paxos, that of any one slot
  * @property {string} text its log
  * @property {any} meta
  * @property {any[]} held the pending messages and timers
@@ -77,17 +81,19 @@ export function goesOn({ mode, details, playing, playTo }) {
 /** Whether a command would now be appended to the end of the run. @param {App} app */
 export function atEnd(app) {
   const branch = currentBranch(app.sandbox);
-  return branch !== null && (goesOn(app) || inRest(app) || app.cursor + 1 >= branch.timeline.length - branch.closing);
+  return branch !== null && (goesOn(app) || inRest(app) || positionOf(app) + 1 >= eventCount(branch.timeline) - branch.closing);
 }
 
 /** Whether the cursor is at the last command, and no later event is worth a stop. @param {App} app */
-export function inRest({ sandbox: { rest, current }, cursor }) {
-  return rest !== null && rest.branch === current && rest.cursor === cursor;
+export function inRest(app) {
+  const { rest, current } = app.sandbox;
+  return rest !== null && rest.branch === current && rest.cursor === positionOf(app);
 }
 
 /** Whether a command would now join the latest fork. @param {App} app */
-export function inTurn({ sandbox: { turn, current }, cursor }) {
-  return turn !== null && turn.branch === current && turn.cursor === cursor;
+export function inTurn(app) {
+  const { turn, current } = app.sandbox;
+  return turn !== null && turn.branch === current && turn.cursor === positionOf(app);
 }
 
 /** @param {Sandbox} now @returns {Branch | null} */

@@ -7,7 +7,8 @@ import { typed } from "../field.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { prose } from "../shell/prose.js";
 import { words } from "../words.js";
-import { CONDITION_NAMES, SIZES, recipeOfForm } from "./recipes.js";
+import { eventCount } from "./positions.js";
+import { CONDITION_NAMES, SIZES, recipeOfForm, usualSize } from "./recipes.js";
 import { currentBranch } from "./state.js";
 import { sandbox as said } from "./words.js";
 
@@ -27,8 +28,9 @@ export function sandboxBeside(app, act) {
   const { recipe } = branch;
   return html`
     <span class="chip">${said.seed} ${recipe.seed}</span>
+    ${app.timeline.multi ? html`<span class="chip">${said.protocols.multi}</span>` : nothing}
     ${recipe.variant === null ? nothing : html`<span class="chip warn" title=${describeVariant(app, recipe.variant)}>${recipe.variant}</span>`}
-    <span class="chip">${words.counted(app.timeline.length, "event")}</span>
+    <span class="chip">${words.counted(eventCount(app.timeline), "event")}</span>
     ${app.sandbox.busy === null ? nothing : html`<span class="chip busy-chip" role="status">${app.sandbox.busy}</span>`}
     ${back(app, act)}
     <button aria-expanded=${app.sandbox.making} @click=${act.making}>${said.newRun}</button>
@@ -97,19 +99,21 @@ function form(app, act) {
   const select = (name, label, usual, options) => html`<span class="field">
     <label class="muted" for="new-${name}">${label}</label>
     <select id="new-${name}" @change=${(/** @type {Event} */ event) => act.fill(name, typed(event))}>
-      ${options.map(([key, text]) => html`<option value=${key} ?selected=${key === (filled[name] ?? usual)}>${text}</option>`)}
+      ${options.map(([key, text]) => html`<option value=${key} .selected=${key === (filled[name] ?? usual)}>${text}</option>`)}
     </select>
   </span>`;
   return html`
     <form class="form new-run" @submit=${submit}>
+      ${select("protocol", said.protocol, "single", Object.entries(said.protocols))}
       <span class="field">
         <label class="muted" for="new-seed">${said.seed}</label>
         <input id="new-seed" type="number" min="0" max="999999" .value=${filled.seed ?? "7"} @input=${(/** @type {Event} */ event) => act.fill("seed", typed(event))} />
       </span>
-      ${select("nodes", said.nodes, "5", SIZES.map((size) => [String(size), String(size)]))}
+      ${select("nodes", said.nodes, String(usualSize(filled)), SIZES.map((size) => [String(size), String(size)]))}
       ${select("manual", said.by, "no", [["no", said.byItself], ["yes", said.byHand]])}
       ${filled.manual === "yes" ? nothing : select("conditions", said.conditions, "calm", CONDITION_NAMES.map((name) => [name, /** @type {any} */ (said.conditionNames)[name]]))}
-      ${select("scheme", said.scheme, "rounds", Object.entries(said.schemes))} ${select("variant", said.variant, "", [["", said.correct], ...variants(app)])}
+      ${filled.protocol === "multi" ? nothing : select("scheme", said.scheme, "rounds", Object.entries(said.schemes))}
+      ${select("variant", said.variant, "", [["", said.correct], ...variantOptions(app, filled.protocol ?? "single")])}
       <button class="primary">${said.make}</button> ${chosenVariant(app)}
     </form>
   `;
@@ -118,10 +122,10 @@ function form(app, act) {
 /**
  * List the variants that have a story, each with its description, or its name until the descriptions have
  * loaded.
- * @param {App} app @returns {[string, string][]}
+ * @param {App} app @param {string} protocol @returns {[string, string][]}
  */
-function variants(app) {
-  const names = new Set((app.stories ?? []).filter((story) => story.protocol !== "multi").map((story) => story.variant).filter((name) => typeof name === "string"));
+export function variantOptions(app, protocol) {
+  const names = new Set((app.stories ?? []).filter((story) => (story.protocol ?? "single") === protocol).map((story) => story.variant).filter((name) => typeof name === "string"));
   const titled = [...names].map((name) => /** @type {[string, string]} */ ([name, describeVariant(app, /** @type {string} */ (name)) || name]));
   return titled.sort((one, other) => (one[1] < other[1] ? -1 : 1));
 }

@@ -1,12 +1,13 @@
 // The texts of the sandbox.
 
+import { slotName } from "../multi/slots.js";
 import { words } from "../words.js";
 
 const { counted } = words;
 
 export const sandbox = {
   title: "A simulated cluster",
-  how: "The sandbox runs the real nodes' protocol code in a deterministic simulation. Propose values and inject any fault. A command at an earlier event starts a new branch, and the original run is kept.",
+  how: "The sandbox runs the real nodes' protocol code in a deterministic simulation. Propose values, or read and write keys with Multi-Paxos, and inject any fault. A command at an earlier event starts a new branch, and the original run is kept.",
   off: "The sandbox starts when you need it.",
   /** @param {string} stage @param {number} percent */
   starting: (stage, percent) => `${sandbox.stages[stage] ?? "Starting"}… ${percent} %`,
@@ -38,7 +39,9 @@ export const sandbox = {
   nodes: "Nodes",
   scheme: "Ballots",
   schemes: { rounds: "round and node", interleaved: "interleaved", ranges: "one range per node" },
-  variant: "Protocol",
+  protocol: "Protocol",
+  protocols: { single: "single-decree Paxos", multi: "Multi-Paxos" },
+  variant: "Variant",
   correct: "correct Paxos",
   by: "Messages",
   byItself: "automatic delivery",
@@ -85,18 +88,22 @@ export const sandbox = {
   heldNone: "No messages or timers are pending.",
   ownRun: "You are now in the sandbox. The browser's Back button returns to the recorded run.",
   clickToDeliver: "Manual delivery: click a message to deliver it, or click a node to fire its timers.",
+  listToDeliver: "Manual delivery: deliver or drop each message in the list, or press Automatic to let the nodes go on.",
   heldHow: "Messages wait until you deliver them, and timers until you fire them. The oldest is listed first.",
   heldByGate: "A hold fault keeps these messages back. All others are delivered normally.",
   heldPast: "This is an earlier event. To deliver the messages that were held here, start a new branch from it.",
   goBackHere: "Start a branch from here",
   deliver: "Deliver",
+  dropShort: "Drop",
+  /** @param {string} message */
+  dropHeld: (message) => `Drop ${message}`,
   /** @param {string} node */
   receiverDown: (node) => `${node} is down`,
   olderFirst: "deliver the older one first",
   fire: "Fire",
   /** @param {any} one */
   heldMessage: (one) =>
-    `${words.kinds[one.kind] ?? one.kind} ${one.from} → ${one.to}${one.ballot ? `, ${one.ballot}` : ""}${one.value ? `, ${typeof one.value === "string" ? `'${one.value}'` : "a long value"}` : ""}${
+    `${words.kinds[one.kind] ?? one.kind[0].toUpperCase() + one.kind.slice(1)} ${one.from} → ${one.to}${one.slot ? `, slot ${slotName(one.slot)}` : ""}${one.ballot ? `, ${one.ballot}` : ""}${one.value ? `, ${typeof one.value === "string" ? `'${one.value}'` : "a long value"}` : ""}${
       one.accepted ? `, reports ${one.accepted}` : ""
     }`,
   /** @param {any} one */

@@ -16,7 +16,7 @@ import { words } from "../words.js";
  * @property {(name: string, at?: string | number, instance?: number, slot?: string) => Promise<void>} openStory at an event's ID or index
  * @property {() => void} stay cancel any pending load and keep the current run
  * @property {(name: string, at?: string | number, instance?: number, slot?: string) => Promise<void>} openRun
- * @property {(recipe: Recipe, at?: string | number) => Promise<void>} openSandbox
+ * @property {(recipe: Recipe, at?: string | number, slot?: string) => Promise<void>} openSandbox
  * @property {(step?: Step) => Promise<void>} fork copy the run into the sandbox, and apply a command at the cursor
  * @property {() => Promise<any>} engine the sandbox's engine, started on demand; an Error's message can be shown to the user
  * @property {() => void} judge check a run that has no verdict

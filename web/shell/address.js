@@ -83,9 +83,10 @@ export function makeAddress(acts, live, lists, welcome) {
     if (!wanting()) return;
     const recipe = fields.get("sandbox");
     if (recipe === "") return acts.openSandbox(recipeOfForm({}));
+    if (recipe === "multi") return acts.openSandbox(recipeOfForm({ protocol: "multi" }));
     if (recipe !== null) {
       const unpacked = await unpackRecipe(recipe);
-      return wanting() ? acts.openSandbox(unpacked, at) : undefined;
+      return wanting() ? acts.openSandbox(unpacked, at, slot) : undefined;
     }
     if (fields.has("live")) return live.enter();
     if (kind === null) {

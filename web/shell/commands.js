@@ -10,6 +10,7 @@
 import { answered, filled, formToggled, given } from "../command/state.js";
 import { nodeMenu } from "../command/menu.js";
 import { commandPanel } from "../command/panel.js";
+import { REQUESTS } from "../command/requests.js";
 import { order, partitionStep } from "../command/steps.js";
 import { applyTool, toolbar } from "../command/toolbar.js";
 import { inRecipe, told } from "../command/verbs.js";
@@ -18,7 +19,9 @@ import { live as liveSaid } from "../live/words.js";
 import { drawn } from "../field.js";
 import { ruleLabel } from "../learn/variant.js";
 import { narrate } from "../log/narration.js";
-import { stateAt } from "../log/timeline.js";
+import { restOf, stateAt } from "../log/timeline.js";
+import { positionOf } from "../sandbox/positions.js";
+import { lengthOf } from "../sandbox/places.js";
 import { isByHandAt } from "../sandbox/recipe.js";
 import { recipeOf } from "../sandbox/recipes.js";
 import { atEnd, currentBranch, goesOn, inRest, inTurn, shownBranch } from "../sandbox/state.js";
@@ -47,14 +50,16 @@ export function makeCommands(acts, live, sandbox) {
     if (mode !== "live" && mode !== "sandbox") return acts.announce(sandboxSaid.recorded);
     nextId += 1;
     const id = nextId;
-    const text = told(step);
+    const text = told(step, protocolOf(get()));
     set((now) => given(now, { id, step, text }));
     // The panel reports the outcome, also to screen readers.
     update((now) => ({ ...now, picked: [], panel: "do", ...(change.isStaged(now) ? { node: null, selected: -1 } : {}) }));
     // A live command acts on the present, so the stage returns there to show its result.
     if (mode === "live" && change.isStaged(get()) && !get().live.following) live.goLive();
     const answer = await (mode === "live" ? live.command(step) : sandbox.command(step, cursor)).catch((error) => ({ ok: false, sentence: sentenceOf(error) }));
-    set((now) => answered(now, id, answer.ok, answer.sentence));
+    // The server's sentence about a request is for the CLI. Here the reply appears by itself.
+    const isSent = mode === "live" && answer.ok && Object.keys(REQUESTS).some((verb) => verb in step);
+    set((now) => answered(now, id, answer.ok, isSent ? said.requestSent : answer.sentence));
     // The stage shows a command's effect, so only a refusal needs a message.
     if (change.isStaged(get()) && !answer.ok) acts.announce(answer.sentence);
     // After a click in the panel, scroll to the outcome. A keyboard shortcut does not scroll.
@@ -67,7 +72,7 @@ export function makeCommands(acts, live, sandbox) {
     now: get,
     give,
     ask(/** @type {Step} */ step) {
-      set((now) => ({ ...now, asking: { step, text: told(step) }, form: null }));
+      set((now) => ({ ...now, asking: { step, text: told(step, protocolOf(get())) }, form: null }));
       update((now) => ({ ...now, panel: "do" }));
       // Enter then confirms, and Escape cancels.
       void drawn().then(() => document.getElementById("confirm")?.focus());
@@ -92,7 +97,8 @@ export function makeCommands(acts, live, sandbox) {
     if (world !== null) return { world, by: act };
     if (app.timeline === null || app.mode === "live" || recipeOf(app) === null) return null;
     const { members } = app.timeline;
-    return { world: { members, real: false, kind: "sandbox", instances: [], manual: false, faults: [], knows: (verb) => inRecipe(verb, false) }, by: forking };
+    const protocol = protocolOf(app);
+    return { world: { members, protocol, real: false, kind: "sandbox", instances: [], manual: false, faults: [], knows: (verb) => inRecipe(verb, false, protocol) }, by: forking };
   }
 
   /** @param {import("../keys.js").Command} key */
@@ -109,8 +115,9 @@ export function makeCommands(acts, live, sandbox) {
       return step === null ? by.open("partition") : by.give(step);
     }
     if (app.node === null || !world.members.includes(app.node)) return acts.announce(said.chooseNode);
-    if (key === "propose" && !app.timeline?.multi) {
-      update((now) => ({ ...now, panel: "do", command: { ...now.command, form: "propose" } }));
+    if (key === "propose") {
+      const form = world.protocol === "multi" ? "put" : "propose";
+      update((now) => ({ ...now, panel: "do", command: { ...now.command, form } }));
       void drawn().then(() => document.getElementById("command-value")?.focus());
     }
     if (key === "kill") order({ [statusOf(app, app.node) === "down" ? "start" : "kill"]: app.node }, world, by);
@@ -123,11 +130,11 @@ export function makeCommands(acts, live, sandbox) {
     if (selected >= 0) return html`<p>${narrate(timeline.catalogue, timeline.told(timeline.flight(selected).sent))}</p> ${sandbox.messageActs(app, selected)}`;
     if (node === null || !timeline.members.includes(node)) return nothing;
     const can = commanded(app);
-    if (can === null) return html`<p class="muted">${app.mode === "live" ? liveSaid.noToken : (timeline.multi?.words.noSandbox ?? sandboxSaid.recordedHow)}</p>`;
+    if (can === null) return html`<p class="muted">${app.mode === "live" ? liveSaid.noToken : sandboxSaid.recordedHow}</p>`;
     const { world, by } = can;
     // The panel has the same buttons.
     if (by === act && app.details && app.panel === "do") return nothing;
-    const held = app.mode === "sandbox" && world.manual ? sandbox.held(app) : nothing;
+    const held = app.mode === "sandbox" && world.manual && !listsHeld(app, world) ? sandbox.held(app) : nothing;
     return nodeMenu(app, shownState(app, stateAt(timeline, app.cursor)), world, node, by, held);
   }
 
@@ -139,7 +146,7 @@ export function makeCommands(acts, live, sandbox) {
     const world = worldOf(app);
     const state = toolbarState(app);
     if (world === null || state === null) return nothing;
-    return html`<div class="stage-controls">${sandbox.challenge(app)} ${toolbar(app, state, world, { ...act, tool }, sandbox.branchBar(app))}</div>`;
+    return html`<div class="stage-controls">${sandbox.challenge(app)} ${toolbar(app, state, world, { ...act, tool }, sandbox.branchBar(app))} ${listsHeld(app, world) ? sandbox.held(app) : nothing}</div>`;
   }
 
   /** Apply the open tool to a clicked node, and return whether it applied. @param {string} node */
@@ -176,6 +183,14 @@ export function makeCommands(acts, live, sandbox) {
   };
 }
 
+/** @param {App} app @returns {World["protocol"]} */
+function protocolOf({ mode, live, timeline }) {
+  return timeline?.multi || (mode === "live" && live.info?.protocol === "multi") ? "multi" : "single";
+}
+
+/** Whether the held messages are listed below the toolbar. The ring shows only those of one slot. @param {App} app @param {World} world */
+const listsHeld = (app, world) => world.manual && world.protocol === "multi" && change.isStaged(app);
+
 /** Return the state that the toolbar acts on, or null if the stage is not shown alone. @param {App} app */
 function toolbarState(app) {
   return app.timeline === null || !change.isStaged(app) ? null : shownState(app, stateAt(app.timeline, app.cursor));
@@ -188,22 +203,23 @@ function statusOf(app, node) {
 
 /** Describe the cluster that takes commands, or return null if there is none. @param {App} app @returns {World | null} */
 function worldOf(app) {
+  const protocol = protocolOf(app);
   if (app.mode === "live") {
     const { info, token, ended } = app.live;
     if (!info?.run || !token || ended !== null) return null;
     const { members = [], commands = [], world = "local", instances = {}, faults = [] } = info;
     return {
-      ...{ members, real: world === "docker", kind: world ?? "local", instances: Object.keys(instances), manual: false },
-      knows: (verb) => commands.includes(verb) && !(verb === "propose" && app.timeline?.multi),
+      ...{ members, protocol, real: world === "docker", kind: world ?? "local", instances: Object.keys(instances), manual: false },
+      knows: (verb) => commands.includes(verb),
       faults: faults.map(asFault),
     };
   }
   const branch = shownBranch(app);
   if (branch === null || app.timeline === null) return null;
-  const manual = isByHandAt(branch, atEnd(app) ? Infinity : app.cursor + 1);
+  const manual = isByHandAt(branch, atEnd(app) ? Infinity : positionOf(app) + 1);
   return {
-    ...{ members: app.timeline.members, real: false, kind: "sandbox", instances: [], manual },
-    knows: (verb) => inRecipe(verb, manual),
+    ...{ members: app.timeline.members, protocol, real: false, kind: "sandbox", instances: [], manual },
+    knows: (verb) => inRecipe(verb, manual, protocol),
     faults: atEnd(app) ? branch.faults.map(asFault) : faultsIn(app),
   };
 }
@@ -248,11 +264,13 @@ function banner(app, world, acts) {
   if (app.mode === "live" && app.live.feed === "lost") return html`<p class="small hit cut-off" role="status">${liveSaid.cutOff}</p>`;
   if (app.mode === "live") return html`<p class="small hit">${said.liveNow(world.kind, liveSaid.where(world.kind, world.members))}.</p>`;
   const branch = currentBranch(app.sandbox);
-  const end = branch === null ? 0 : branch.timeline.length - branch.closing;
+  const end = branch === null ? 0 : lengthOf(branch);
   const wrong = brokenHere(app, acts);
-  if (app.cursor + 1 >= end || inRest(app)) return wrong;
-  const where = goesOn(app) ? said.goesOn : inTurn(app) ? said.inTurn(app.cursor + 1) : said.forks(app.cursor + 1);
-  return html`${wrong}<p class="small hit">${where} <button class="primary" @click=${() => acts.go(end - 1)}>${said.toEnd}</button></p>`;
+  const number = positionOf(app) + 1;
+  const toEnd = () => acts.go(app.timeline?.multi ? restOf(app.timeline) : end - 1);
+  if (number >= end || inRest(app)) return wrong;
+  const where = goesOn(app) ? said.goesOn : inTurn(app) ? said.inTurn(number) : said.forks(number);
+  return html`${wrong}<p class="small hit">${where} <button class="primary" @click=${toEnd}>${said.toEnd}</button></p>`;
 }
 
 /** Explain why playback stopped at a violation, and link to the evidence. @param {App} app @param {Acts} acts */
@@ -267,7 +285,6 @@ function brokenHere(app, acts) {
 
 /** @param {App} app @param {ReturnType<typeof import("../sandbox/room.js").makeSandbox>} sandbox @param {Acts} acts */
 function recorded(app, sandbox, acts) {
-  if (app.timeline?.multi) return html`<div class="commands"><p>${sandboxSaid.recorded}</p><p class="muted small">${app.timeline.multi.words.noSandbox}</p></div>`;
   const can = recipeOf(app) !== null;
   const at = app.timeline?.nameOf(Math.max(app.cursor, 0)) ?? "EVENT";
   return html`
@@ -276,7 +293,9 @@ function recorded(app, sandbox, acts) {
       ${can
         ? html`<p class="muted small">${sandboxSaid.forkHint}</p>
             <button class="primary" @click=${() => void acts.fork()}>${sandboxSaid.fork}</button>`
-        : html`<p class="muted small">${sandboxSaid.recordedHow} ${sandboxSaid.recordedAsk}</p>
+        : app.timeline?.multi
+          ? html`<p class="muted small">${sandboxSaid.recordedHow}</p>`
+          : html`<p class="muted small">${sandboxSaid.recordedHow} ${sandboxSaid.recordedAsk}</p>
             <pre class="shell">paxos-lab whatif ${app.source?.kind === "run" ? app.source.name : "RUN"} --at ${at}</pre>`}
       ${sandbox.exploration(app)}
     </div>

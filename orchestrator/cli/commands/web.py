@@ -9,6 +9,7 @@ import click
 from orchestrator.admin.live_client import LiveClient
 from orchestrator.results.staging import clear_leftovers
 from orchestrator.utils._container import IN_CONTAINER
+from orchestrator.utils._protocols import SINGLE
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
@@ -35,6 +36,7 @@ def run_web(
     *,
     disk_faults: bool = False,
     host_names: Sequence[str] = (),
+    protocol: str | None = None,
 ) -> None:
     """Serve the web UI until Ctrl-C. :class:`LabWorld` selects the live cluster.
 
@@ -55,7 +57,15 @@ def run_web(
     if IS_INSTALLED:
         # In a clone, `make web` fetches Pyodide. A failure shows in the "Sandbox" line below.
         fetch()
-    shared = SharedWorld(places, LabWorld(places, world, node_count, disk_faults=disk_faults))
+    source = LabWorld(
+        places,
+        world,
+        node_count,
+        disk_faults=disk_faults,
+        protocol=protocol or SINGLE,
+        is_strict=protocol is not None,
+    )
+    shared = SharedWorld(places, source)
     desk, relay = shared.desk, Relay(shared)
 
     def print_status(address: str, _controller: LiveController) -> None:

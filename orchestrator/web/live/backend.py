@@ -6,16 +6,18 @@ are up, and local processes otherwise. Disk faults are allowed only on a cluster
 for the run.
 """
 
-from typing import TYPE_CHECKING, Final
+from dataclasses import replace
+from typing import TYPE_CHECKING
 
 from orchestrator.admin.live_client import LiveClient
 from orchestrator.backends.base import Cluster, Unsafe
-from orchestrator.backends.selection import clusters_up, engine_answers
+from orchestrator.backends.selection import _containers_protocol, clusters_up, engine_answers
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
-from orchestrator.utils._protocols import SINGLE
+from orchestrator.utils._protocols import MULTI, SINGLE, TITLES, make_setting
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
+from orchestrator.web.live._choice import Choice
 from orchestrator.web.live.controller import Offer
 from orchestrator.web.live.feed import Bells
 
@@ -24,10 +26,6 @@ if TYPE_CHECKING:
 
 # Slow imports are deferred until a run starts.
 # ruff: noqa: PLC0415
-
-_INSTEAD: Final = typed("`make up` starts a cluster; `make web WORLD=local` uses local processes")
-_CONTAINERS_INSTEAD: Final = typed("To use Docker containers instead, run `make up` first.")
-_NO_ENGINE: Final = f"Docker is not responding: start it ({_INSTEAD})"
 
 
 class LabWorld:
@@ -41,6 +39,7 @@ class LabWorld:
         port_base: if set, local processes listen on ports above this one, and keep their disks.
         unsafe: the value of ``KeeperPlan.unsafe``.
         protocol: the protocol of the nodes that a run creates.
+        is_strict: whether a cluster that is already up is used only if it runs ``protocol``.
     """
 
     def __init__(
@@ -53,6 +52,7 @@ class LabWorld:
         port_base: int | None = None,
         unsafe: str = "",
         protocol: str = SINGLE,
+        is_strict: bool = False,
     ) -> None:
         self._places = places
         self._world = world
@@ -62,12 +62,25 @@ class LabWorld:
         # This applies only to nodes that a run creates, never to the containers of `make up`.
         self._unsafe = Unsafe.live(unsafe or ("disk-faults" if is_made else ""), protocol=protocol)
         self._protocol = protocol
+        self._is_strict = is_strict
         self._port_base = port_base
+        self._choice: Choice | None = None
+        setting = make_setting(protocol)
+        self._up_command = f"`make up{setting}`"
+        self._instead = typed(
+            f"{self._up_command} starts a cluster; "
+            f"`make web{setting} WORLD=local` uses local processes"
+        )
+        self._no_engine = f"Docker is not responding: start it ({self._instead})"
+
+    def _choose(self, choice: Choice | None) -> None:
+        self._choice = choice
 
     def means(self, holder: LiveClient) -> bool:
         """Return whether another process's live run is on the kind of cluster requested."""
         fits = self._world in {None, holder.world} and self._count in {None, holder.node_count}
-        return fits and not self._disk_faults
+        is_wanted = not self._is_strict or holder.protocol == self._protocol
+        return fits and is_wanted and not self._disk_faults
 
     def containers_up(self) -> int | None:
         """Return the size of the ``make up`` cluster, or ``None`` if a run creates its own nodes.
@@ -87,13 +100,13 @@ class LabWorld:
     def offer(self) -> Offer:
         """Describe the cluster that a live run would use."""
         count = self._count or DEFAULT_NODE_COUNT
-        world = "docker"
+        world, up, protocol = "docker", None, self._protocol
         local = f"A live run starts {count} local processes, and stops them when it ends."
         if self._world == "local":
             world, why = "local", local
         elif self._disk_faults:
             if not engine_answers():
-                return Offer(False, f"{_NO_ENGINE}.")
+                return Offer(False, f"{self._no_engine}.")
             why = (
                 f"A live run starts {count} containers that allow disk faults, and removes them "
                 "when it ends. That takes a while."
@@ -104,11 +117,15 @@ class LabWorld:
             except LabError as error:
                 return Offer(False, typed(f"{error}.".replace("..", ".")))
             if up is None:
-                world, why = "local", f"{local} {_CONTAINERS_INSTEAD}"
+                instead = f"To use Docker containers instead, run {self._up_command} first."
+                world, why = "local", f"{local} {typed(instead)}"
             else:
                 count, why = up, f"A cluster of {up} containers is up."
+                protocol = _containers_protocol(up) or SINGLE
+        if protocol == MULTI:
+            why += " The nodes run Multi-Paxos." if up else " The default protocol is Multi-Paxos."
         members = tuple(f"n{number}" for number in range(1, count + 1))
-        return Offer(True, why, world, members)
+        return Offer(True, why, world, members, protocol=protocol, has_choice=up is None)
 
     def begin(self, bells: Bells) -> "LiveRun":
         """Start a live run."""
@@ -116,9 +133,16 @@ class LabWorld:
         from orchestrator.web.live.run import LiveRun
 
         up = self.containers_up()
-        cluster = self._cluster(up)
-        variant = self._unsafe.variant if up is None else ""
-        kind = {"hurts_disks": up is None and bool(self._unsafe), "manual": self._unsafe.manual}
+        unsafe, protocol = self._unsafe, self._protocol
+        if up is not None:
+            _need_containers_to_run(up, self._choice)
+        elif self._choice is not None and unsafe:
+            # Only temporary nodes can switch, because other nodes keep the disks of their protocol.
+            protocol = self._choice.protocol
+            unsafe = replace(unsafe, protocol=protocol, variant=self._choice.variant)
+        cluster = self._cluster(up, unsafe, protocol)
+        variant = unsafe.variant if up is None else ""
+        kind = {"hurts_disks": up is None and bool(unsafe), "manual": unsafe.manual}
         return LiveRun(self._places, cluster, Clients(cluster), bells, variant=variant, **kind)
 
     def _up(self) -> int:
@@ -128,14 +152,17 @@ class LabWorld:
             LabError: no cluster of the requested size is up.
         """
         if not engine_answers():
-            raise LabError(_NO_ENGINE)
+            raise LabError(self._no_engine)
         fitting = [count for count in clusters_up() if self._count in {None, count}]
+        if self._is_strict:
+            fitting = [one for one in fitting if _containers_protocol(one) == self._protocol]
         if not fitting:
             sized = "" if self._count is None else f"{self._count} "
-            raise LabError(f"No cluster of {sized}containers is up: {_INSTEAD}")
+            sized += f"{TITLES[self._protocol]} " if self._is_strict else ""
+            raise LabError(f"No cluster of {sized}containers is up: {self._instead}")
         return DEFAULT_NODE_COUNT if DEFAULT_NODE_COUNT in fitting else fitting[0]
 
-    def _cluster(self, containers_up: int | None) -> Cluster:
+    def _cluster(self, containers_up: int | None, unsafe: Unsafe, protocol: str) -> Cluster:
         count = self._count or DEFAULT_NODE_COUNT
         if containers_up is not None:
             from orchestrator.web.live.containers import OwnContainers
@@ -144,11 +171,11 @@ class LabWorld:
         if self._world != "local" and self._disk_faults:
             from orchestrator.web.live.containers import MadeContainers
 
-            return MadeContainers(self._places, count, self._unsafe)
+            return MadeContainers(self._places, count, unsafe)
         from orchestrator.backends.local.cluster import LocalCluster
 
         cluster = LocalCluster(
-            self._places, count, self._unsafe, port_base=self._port_base, protocol=self._protocol
+            self._places, count, unsafe, port_base=self._port_base, protocol=protocol
         )
         try:
             cluster.open()
@@ -156,3 +183,20 @@ class LabWorld:
             cluster.close()
             raise
         return cluster
+
+
+def _need_containers_to_run(node_count: int, choice: Choice | None) -> None:
+    """Check a choice against the containers of ``make up``, which a live run cannot change.
+
+    Raises:
+        LabError: the containers run something else.
+    """
+    if choice is not None and choice != Choice(
+        running := _containers_protocol(node_count) or SINGLE
+    ):
+        raise LabError(
+            typed(
+                f"the containers that are up run correct {TITLES[running]}; to choose another "
+                "protocol or a variant, use `make web WORLD=local`"
+            )
+        )

@@ -16,7 +16,7 @@ from node.codec import VALUE_LIMIT_BYTES
 from orchestrator.backends.base import Condition
 from orchestrator.backends.membership import Membership
 from orchestrator.harness.preflight import ONLY_VIRTUAL, commanded, is_virtual
-from orchestrator.utils._protocols import MULTI, SINGLE
+from orchestrator.utils._protocols import MULTI, SINGLE, make_setting
 from orchestrator.utils.command_hints import typed
 from orchestrator.web.live._kv_commands import CLIENT_VERBS
 from orchestrator.web.security import Refusal, sentence
@@ -104,7 +104,8 @@ class Situation:
             live = tuple(
                 name
                 for name, verb in verbs_of(self._protocol).items()
-                if verb.manual or (name in live and verb.manual is None)
+                if (verb.manual and Place.FILE in verb.places)
+                or (name in live and verb.manual is None)
             )
         return tuple(verb for verb in live if self.hurts_disks or verb != "disk_fault")
 
@@ -254,6 +255,8 @@ def _verb(data: Mapping[str, Any], situation: Situation) -> str:
         raise Refusal(400, f"A command needs exactly one of {', '.join(situation.verbs)}.")
     verb = str(given[0])
     table = verbs_of(situation._protocol)
+    up = "paxos-lab up --protocol multi" if situation._protocol == MULTI else "paxos-lab up"
+    web = f"make web{make_setting(situation._protocol)}"
     if reason := wrong_protocol(verb, situation._protocol):
         raise Refusal(400, sentence(reason))
     if verb in table and table[verb].role is Role.WAITS:
@@ -268,15 +271,15 @@ def _verb(data: Mapping[str, Any], situation: Situation) -> str:
         raise Refusal(
             400,
             f"This run delivers messages and fires timers automatically, so {verb} is not "
-            f"available: {instead}. For manual delivery, use `paxos-lab up --manual`, the "
+            f"available: {instead}. For manual delivery, use `{up} --manual`, the "
             "sandbox, or a scenario with `manual: true`.",
         )
     if verb == "disk_fault" and not situation.hurts_disks:
         raise Refusal(
             400,
             "Disk faults are not allowed here, because this cluster's disks outlive the run and "
-            "the damage cannot be undone. End this run, then use `paxos-lab up --disk-faults`, "
-            "`make web DISK_FAULTS=1`, `make web WORLD=local` or the sandbox.",
+            f"the damage cannot be undone. End this run, then use `{up} --disk-faults`, "
+            f"`{web} DISK_FAULTS=1`, `{web} WORLD=local` or the sandbox.",
         )
     if verb not in situation.verbs:
         raise Refusal(400, f"Unknown command {verb!r}; use one of {', '.join(situation.verbs)}.")

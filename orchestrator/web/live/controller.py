@@ -17,8 +17,10 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any, Final, Protocol
 
+from orchestrator.utils._protocols import MULTI, SINGLE
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import undisturbed
+from orchestrator.web.live._choice import Choice, Chooser, read_choice
 from orchestrator.web.live.feed import Bell, Bells, Feed
 from orchestrator.web.security import Refusal, sentence
 
@@ -57,12 +59,17 @@ class Offer:
         available: whether a live run can be started.
         why: a message that describes the cluster, or says what is missing and what to do.
         world: ``docker`` or ``local``; ``None`` if neither is available.
+        protocol: the protocol of the nodes, unless the request to start the run names another.
+        has_choice: whether that request may choose the protocol and a broken variant. It may if
+            the run creates its own nodes.
     """
 
     available: bool
     why: str
     world: str | None = None
     members: tuple[str, ...] = ()
+    protocol: str = field(default=SINGLE, kw_only=True)
+    has_choice: bool = field(default=False, kw_only=True)
 
 
 class AtWork(Protocol):
@@ -168,6 +175,8 @@ class LiveController:
             "paused": [],
             "faults": [],
             "commands": [],
+            **({"protocol": MULTI} if offer.protocol == MULTI else {}),
+            **({"has_choice": True} if offer.has_choice else {}),
         }
 
     def state_of(self, live: Live) -> dict[str, Any]:
@@ -190,7 +199,11 @@ class LiveController:
         Raises:
             Refusal: the queue is full, or the server is shutting down.
         """
-        do = {"begin": self._begin, "commands": lambda: self.command(data), "end": self._end}
+        do = {
+            "begin": lambda: self._begin(read_choice(data)),
+            "commands": lambda: self.command(data),
+            "end": self._end,
+        }
         return self._queue(_Job(do[verb]))
 
     def do(self, work: Callable[[], dict[str, Any]]) -> "Future[dict[str, Any]]":
@@ -300,13 +313,15 @@ class LiveController:
         else:
             job.answer.set_result(answer)
 
-    def _begin(self) -> dict[str, Any]:
+    def _begin(self, choice: Choice | None) -> dict[str, Any]:
         if self._active is not None:
             raise Refusal(
                 409, f"The live run {self._active.live.run} is already active: attach to it."
             )
         self._set_phase("beginning")
         try:
+            if isinstance(self._world, Chooser):
+                self._world._choose(choice)
             self._active = self._world.begin(self.bells)
         except LabError as error:
             raise Refusal(503, sentence(f"Cannot start a live run: {error}")) from error

@@ -19,6 +19,8 @@ from orchestrator.admin.live_session import as_seen_here
 from orchestrator.utils._container import IN_CONTAINER
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
+from orchestrator.web.live._choice import read_choice
+from orchestrator.web.live.backend import _need_containers_to_run
 from orchestrator.web.live.feed import BATCH_BYTES
 from orchestrator.web.live.terminal_api import SharedWorld
 from orchestrator.web.security import Refusal, said, sentence
@@ -47,7 +49,7 @@ class Relay:
         """
         keeper, path = self.keeper(), request.url.path
         if keeper is None:
-            return await run_in_threadpool(self._begin) if path == "/live/begin" else None
+            return await run_in_threadpool(self._begin, data) if path == "/live/begin" else None
         query = dict(request.query_params)
         if cursor := request.headers.get("last-event-id"):
             query["after"] = cursor
@@ -85,12 +87,13 @@ class Relay:
             # Do not show another user's run.
             return []
 
-    def _begin(self) -> Response | None:
+    def _begin(self, data: Mapping[str, Any] | None) -> Response | None:
         """Start a daemon for the ``make up`` cluster, whose faults may outlive this server."""
         try:
             count = self._shared.world.containers_up()
             if count is None:
                 return None
+            _need_containers_to_run(count, read_choice(data or {}))
             self._begun = keep(self._shared.places, KeeperPlan("docker", count, lender=os.getpid()))
             state, run = self._begun.state(), self._begun.run
         except LabError as error:

@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any, Final
 from orchestrator.admin.live_client import KeeperPlan, LiveClient, noted
 from orchestrator.utils._protocols import SINGLE
 from orchestrator.utils.paths import Places
+from orchestrator.web.live._choice import Choice
 from orchestrator.web.live._kv_commands import CLIENT_VERBS
 from orchestrator.web.live.backend import LabWorld
 from orchestrator.web.live.controller import AtWork, LiveController, Offer
@@ -64,6 +65,9 @@ class SharedWorld:
     def offer(self) -> Offer:
         """Describe the available cluster."""
         return self.world.offer()
+
+    def _choose(self, choice: Choice | None) -> None:
+        self.world._choose(choice)
 
     def begin(self, bells: Bells) -> AtWork:
         """Start a live run, and write the file by which the CLI finds it."""

@@ -2,14 +2,14 @@
 
 from collections.abc import Mapping
 from dataclasses import replace
-from typing import Final
+from typing import Any, Final
 
 from paxos.scenario import contents, shapes, verbs
 from paxos.scenario._multi import actions, fields
 from paxos.scenario._multi.actions import MULTI, SINGLE
 from paxos.scenario._multi.verbs import OWN_VERBS
 from paxos.scenario.shapes import Field
-from paxos.scenario.verb import Place, Verb
+from paxos.scenario.verb import Button, Input, Option, Place, Role, Verb
 
 _REPLACEMENTS: Final = {
     "propose": "put, get, delete or cas",
@@ -17,6 +17,31 @@ _REPLACEMENTS: Final = {
     "measure": "workload",
 }
 """The steps that only single-decree Paxos has, and what Multi-Paxos offers instead."""
+
+AUTOMATIC: Final = Verb(
+    "automatic",
+    Role.BY_HAND,
+    "Return to automatic delivery.",
+    Field("on", shapes.TRUTH, "Always true."),
+    told="switch to automatic delivery",
+    button=Button(
+        "all",
+        "Automatic delivery",
+        "The pending messages are delivered, and timers fire by themselves again.",
+    ),
+    manual=True,
+    only=(Place.RECIPE,),
+)
+"""The opposite of ``by_hand``, which only a Multi-Paxos recipe has."""
+
+_KIND_OPTIONS: Final = tuple(Option(kind, kind) for kind in actions.MESSAGE_KINDS)
+_SETTING_LABELS: Final = {
+    "election_timeout_ms": "Election timeout (ms)",
+    "resend_interval_ms": "Resend interval (ms)",
+    "window_slot_count": "Slots in flight",
+    "batch_command_count": "Commands per slot",
+    "checkpoint_slot_count": "Slots per checkpoint",
+}
 
 
 def _field_for_multi(one: Field) -> Field:
@@ -27,10 +52,33 @@ def _field_for_multi(one: Field) -> Field:
     return one
 
 
+def _button_for_multi(verb: Verb) -> Button | None:
+    """Return a step's button, with the settings, message kinds and slots of Multi-Paxos."""
+    if verb.button is None:
+        return None
+    if verb.name == "configure":
+        helps = {one.name: one.help for one in fields.SETTINGS.fields}
+        inputs = [
+            Input(name, label, blank="as it is", hint=helps[name])
+            for name, label in _SETTING_LABELS.items()
+        ]
+    else:
+        inputs = [
+            replace(one, options=_KIND_OPTIONS) if one.field in {"kind", "kinds"} else one
+            for one in verb.button.inputs
+        ]
+    if verb.button.group == "rule":
+        inputs.append(Input("slot", "Slot", blank="any"))
+    return replace(verb.button, inputs=tuple(inputs))
+
+
 def _for_multi(verb: Verb) -> Verb:
     """Return the Multi-Paxos form of a step that both protocols have."""
     names = {one.name for one in verb.fields}
     own = [_field_for_multi(one) for one in verb.fields]
+    verb = replace(verb, button=_button_for_multi(verb))
+    if "instance" in names and verb.name != "fire":
+        verb = replace(verb, told=verb.told + "[ in slot {slot}]")
     match verb.name:
         case "await":
             return replace(verb, help="Wait for background requests, workloads and replacements.")
@@ -56,11 +104,8 @@ def _for_multi(verb: Verb) -> Verb:
 _VERBS: Final = {
     SINGLE: verbs.VERBS,
     MULTI: OWN_VERBS
-    | {
-        name: _for_multi(verb)
-        for name, verb in verbs.VERBS.items()
-        if name not in _REPLACEMENTS and verb.places != (Place.RECIPE,)
-    },
+    | {name: _for_multi(verb) for name, verb in verbs.VERBS.items() if name not in _REPLACEMENTS}
+    | {AUTOMATIC.name: AUTOMATIC},
 }
 
 
@@ -68,6 +113,25 @@ def verbs_of(protocol: str, place: Place | None = None) -> Mapping[str, Verb]:
     """Return a protocol's steps by name: all of them, or those that a context allows."""
     table = _VERBS[protocol]
     return {name: verb for name, verb in table.items() if place is None or place in verb.places}
+
+
+def page_verbs() -> list[dict[str, Any]]:
+    """Return the contents of ``verbs.json``: the steps of both protocols, except the waits.
+
+    An entry lists its ``protocols``. A step that differs between them has an entry for each.
+    """
+    entries: list[dict[str, Any]] = []
+    for name in {**OWN_VERBS, **verbs.VERBS, **_VERBS[MULTI]}:
+        forms = {
+            protocol: table[name].as_json()
+            for protocol, table in _VERBS.items()
+            if name in table and table[name].role is not Role.WAITS
+        }
+        for protocol, form in forms.items():
+            protocols = [other for other in forms if forms[other] == form]
+            if protocol == protocols[0]:
+                entries.append({**form, "protocols": protocols})
+    return entries
 
 
 def wrong_protocol(verb: object, protocol: str) -> str | None:

@@ -5,9 +5,8 @@ from typing import Final
 from paxos.scenario._multi import actions
 from paxos.scenario._multi.fields import KEY, SLOT, VALUE, VALUE_OR_NULL, or_only
 from paxos.scenario.shapes import MS, NODE, NODES, TEXT, TRUTH, Field, Shape, record, whole
-from paxos.scenario.verb import DOWN, Place, Role, Verb
+from paxos.scenario.verb import DOWN, UP, Button, Input, Role, Verb
 
-_PLACES: Final = (Place.FILE, Place.LIVE)
 _KEY: Final = Field("key", KEY, "The key.")
 _NODE: Final = Field("node", NODE, "The target node.")
 _NAME: Final = Field("name", TEXT, "A name by which other steps and expectations refer to it.", "")
@@ -30,8 +29,11 @@ _CLIENT: Final = (
 )
 
 
-def _request(op: str, does: str, content: Shape) -> Verb:
-    return Verb(op, Role.COMMAND, does, content, actions.Request, {"op": op}, only=_PLACES)
+def _request(op: str, does: str, content: Shape, told: str) -> Verb:
+    """Define a client's request. The web UI has its own form for the requests."""
+    button = Button("node", f"{op.capitalize() if op != 'cas' else 'Compare-and-swap'}…", shown=UP)
+    told += "[ at {at}]"
+    return Verb(op, Role.COMMAND, does, content, actions.Request, {"op": op}, told, button)
 
 
 _TABLE: Final = (
@@ -39,9 +41,10 @@ _TABLE: Final = (
         "put",
         "Set a key to a value (Multi-Paxos).",
         record(_KEY, Field("value", VALUE, "The new value."), *_CLIENT),
+        "put {key} = '{value}'",
     ),
-    _request("get", "Read a key (Multi-Paxos).", or_only(_KEY, *_CLIENT)),
-    _request("delete", "Delete a key (Multi-Paxos).", or_only(_KEY, *_CLIENT)),
+    _request("get", "Read a key (Multi-Paxos).", or_only(_KEY, *_CLIENT), "get {key}"),
+    _request("delete", "Delete a key (Multi-Paxos).", or_only(_KEY, *_CLIENT), "delete {key}"),
     _request(
         "cas",
         "Set a key only if it has the expected value (Multi-Paxos).",
@@ -55,6 +58,7 @@ _TABLE: Final = (
             Field("value", VALUE, "The new value."),
             *_CLIENT,
         ),
+        "set {key} to '{value}' if it [is '{expected}'|does not exist]",
     ),
     Verb(
         "retry",
@@ -62,7 +66,6 @@ _TABLE: Final = (
         "Resend an earlier write; it takes effect at most once (Multi-Paxos).",
         or_only(Field("of", TEXT, "The name of an earlier put, delete or cas."), *_CLIENT),
         actions.Retry,
-        only=_PLACES,
     ),
     Verb(
         "workload",
@@ -85,8 +88,16 @@ _TABLE: Final = (
             Field("timeout_ms", MS, "How long a client tries one request.", actions.TIMEOUT_MS),
         ),
         actions.Workload,
+        told="send {operations} random requests from {clients} clients",
+        button=Button(
+            "all",
+            "Workload…",
+            inputs=(
+                Input("clients", "Clients", first="3"),
+                Input("operations", "Requests", first="12"),
+            ),
+        ),
         manual=False,
-        only=_PLACES,
     ),
     Verb(
         "applied",
@@ -120,8 +131,13 @@ _TABLE: Final = (
         ),
         actions.Replace,
         told="replace {node}",
+        button=Button(
+            "node",
+            "Replace",
+            "The node gets a new disk, which is admitted through the replicated log.",
+            confirmed=True,
+        ),
         manual=False,
-        only=_PLACES,
     ),
     Verb(
         "new_disk",
@@ -130,7 +146,12 @@ _TABLE: Final = (
         _NODE,
         actions.NewDisk,
         told="restart {node} on a new disk",
-        only=_PLACES,
+        button=Button(
+            "node",
+            "New disk",
+            "The node restarts on an empty disk, and does not vote until it is replaced.",
+            confirmed=True,
+        ),
     ),
     Verb(
         "restore_disk",
@@ -139,8 +160,10 @@ _TABLE: Final = (
         _NODE,
         actions.RestoreDisk,
         told="put back the previous disk of {node}",
+        button=Button(
+            "node", "Restore disk", "The node gets its previous disk back.", confirmed=True
+        ),
         needs=(DOWN,),
-        only=_PLACES,
     ),
 )
 

@@ -76,7 +76,7 @@ class TestNewRun:
         """The option is a description, and the selected variant's name is shown beside it."""
         page = open_recipe(sandbox, recipe(seed=38, nodes=5))
         page.get_by_role("button", name="New run…").click()
-        choice = page.locator(".new-run").get_by_label("Protocol")
+        choice = page.locator(".new-run").get_by_label("Variant")
         sentence = "An acceptor accepts every proposal, even one below its promise."
         expect(choice.locator("option", has_text=sentence)).to_have_count(1)
         choice.select_option(label=sentence)

@@ -88,7 +88,7 @@ def test_unsupported_tools_say_so_and_the_export_has_the_real_log(visit):
     """The exported log is the original, not a projection."""
     page = visit("#run=gap&slot=3", details=True)
     page.locator("#tab-do").click()
-    expect(page.locator("#panel")).to_contain_text("cannot continue a Multi-Paxos run")
+    expect(page.locator("#panel")).to_contain_text("cannot explore a Multi-Paxos run")
     choose(page, "Export")
     with page.expect_download() as download:
         page.locator("[aria-describedby=share-log]").click()

@@ -13,6 +13,7 @@ from paxos._multi.effects import Timer
 from paxos.scenario import Names, ScenarioError, parse, read_step
 from paxos.scenario._multi import actions
 from paxos.scenario._multi.fields import SETTINGS
+from paxos.scenario._multi.protocols import page_verbs
 from paxos.scenario._multi.verbs import OWN_VERBS
 from paxos.scenario.schema import json_schema
 from paxos.scenario.steps import write_step
@@ -38,9 +39,17 @@ def test_names_and_limits_are_those_of_the_protocol():
     assert [one.name for one in SETTINGS.fields] == [one.name for one in fields(Settings)]
 
 
-def test_web_ui_is_not_offered_the_new_steps():
-    """Its toolbar is for single-decree Paxos."""
-    assert not {verb["name"] for verb in for_page()} & OWN_VERBS.keys()
+def test_web_ui_is_offered_each_protocols_own_steps():
+    """The single-decree entries stay as they are, and no protocol has a step twice."""
+    entries = page_verbs()
+    single = [one for one in entries if "single" in one["protocols"]]
+    assert [{**one, "protocols": None} for one in single] == [
+        {**one, "protocols": None} for one in for_page()
+    ]
+    multi = [one["name"] for one in entries if "multi" in one["protocols"]]
+    assert len(multi) == len(set(multi))
+    assert set(multi) >= OWN_VERBS.keys() - {"applied"}
+    assert "propose" not in multi
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,44 @@
+"""The protocol and the broken variant that a request to start a live run may choose."""
+
+from collections.abc import Mapping
+from typing import Any, NamedTuple, Protocol, runtime_checkable
+
+from orchestrator.utils._protocols import MULTI, TITLES
+from orchestrator.web.security import Refusal
+
+
+class Choice(NamedTuple):
+    """The implementation that a run's nodes use. ``variant`` is empty for the correct one."""
+
+    protocol: str
+    variant: str = ""
+
+
+@runtime_checkable
+class Chooser(Protocol):
+    """A source of live runs that takes a choice."""
+
+    def _choose(self, choice: Choice | None) -> None:
+        """Set the implementation for the next run; ``None`` selects the server's default."""
+
+
+def read_choice(data: Mapping[str, Any]) -> Choice | None:
+    """Parse the body of ``POST /live/begin``. Return ``None`` if it chooses nothing.
+
+    Raises:
+        Refusal: there is no such protocol or variant.
+    """
+    protocol, variant = data.get("protocol"), data.get("variant")
+    if protocol is None and variant is None:
+        return None
+    if variant is not None and protocol != MULTI:
+        raise Refusal(400, 'A live run can have a variant only with "protocol": "multi".')
+    if not isinstance(protocol, str) or protocol not in TITLES:
+        raise Refusal(400, f"Unknown protocol {protocol!r:.60}; use {' or '.join(TITLES)}.")
+    if variant is None:
+        return Choice(protocol)
+    from paxos.variants._multi import VARIANTS  # noqa: PLC0415 - slow to load
+
+    if not isinstance(variant, str) or variant not in VARIANTS:
+        raise Refusal(400, f"Unknown variant {variant!r:.60}; use one of {', '.join(VARIANTS)}.")
+    return Choice(protocol, variant)

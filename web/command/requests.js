@@ -1,0 +1,81 @@
+// Requests to the key-value store of a Multi-Paxos cluster: their inputs, their steps, and the latest reply.
+
+/** @import {App} from "../state.js" */
+/** @import {Line} from "../log/types.d.ts" */
+/** @import {Step} from "./state.js" */
+/** @import {CommandActs} from "./steps.js" */
+
+import { typed } from "../field.js";
+import { valueText } from "../log/values.js";
+import { html, nothing } from "../vendor/lit-html/lit-html.js";
+import { command as said } from "./words.js";
+
+/** The inputs of each request. @type {Record<string, string[]>} */
+export const REQUESTS = { put: ["key", "value"], get: ["key"], delete: ["key"], cas: ["key", "expected", "value"] };
+
+const FIRST_KEY = "x";
+/** The limit for a string in a recipe. */
+const MOST_CHARS = 200;
+/** How many events are searched for the latest request, and how much of a key or value is shown. */
+const SEARCHED_COUNT = 5000;
+const SHOWN_CHARS = 24;
+
+/** Return what an input holds. Unless the user types a value, each write gets the next number. @param {App} app @param {string} name */
+function inputValue({ command, recipe }, name) {
+  if (name !== "value") return command.fields[name] ?? (name === "key" ? FIRST_KEY : "");
+  const inRecipe = (recipe?.commands ?? []).filter((/** @type {{do: Step}} */ one) => one.do.put || one.do.cas).length;
+  return command.fields.value ?? String(Math.max(command.writeCount, inRecipe) + 1);
+}
+
+/** Build a request from the inputs, or return null if the key is empty. @param {string} verb @param {string} at @param {App} app @returns {Step | null} */
+export function requestStep(verb, at, app) {
+  /** @type {Record<string, string | null>} */
+  const body = Object.fromEntries(REQUESTS[verb].map((name) => [name, inputValue(app, name)]));
+  if (body.expected === "") body.expected = null;
+  return body.key === "" ? null : { [verb]: { ...body, at } };
+}
+
+/** @param {string} verb @param {App} app @param {CommandActs} act */
+export function requestInputs(verb, app, act) {
+  return REQUESTS[verb].map(
+    (name) => html`<span class="field request-field">
+      <label class="muted" for="command-${name}">${said.requestFields[name]}</label>
+      <input id="command-${name}" type="text" maxlength=${MOST_CHARS} autocomplete="off" autocapitalize="off" spellcheck="false"
+        placeholder=${name === "expected" ? said.noValue : nothing} aria-invalid=${name === "key" && inputValue(app, name) === ""} .value=${inputValue(app, name)}
+        @focus=${(/** @type {Event} */ event) => /** @type {HTMLInputElement} */ (event.target).select()} @input=${(/** @type {Event} */ event) => act.fill(name, typed(event))} />
+    </span>`,
+  );
+}
+
+/** Describe the latest request up to the cursor and its reply, or return "" if there is none. @param {App} app */
+export function latestRequest({ timeline, cursor, mode, live }) {
+  const view = timeline?.multi;
+  if (!view) return "";
+  const { log } = view.run;
+  const last = mode === "live" && live.following ? log.length - 1 : view.positionAt(cursor);
+  /** @type {Map<number, Line>} */
+  const replies = new Map();
+  for (let at = last; at >= Math.max(last - SEARCHED_COUNT, 0); at -= 1) {
+    const line = log.event(at);
+    if (line?.event === "command_completed") replies.set(line.operation, line);
+    if (line?.event !== "command_invoked") continue;
+    const request = said.request(line.op, shortened(line.key), line.value === undefined ? null : shortened(line.value), line.to);
+    return `${request}: ${replyText(line.op, replies.get(line.operation))}`;
+  }
+  return "";
+}
+
+/** @param {string} op @param {Line | undefined} reply */
+function replyText(op, reply) {
+  if (reply === undefined) return said.replies.waiting;
+  if (reply.outcome !== "ok") return reply.outcome === "failed" ? said.failed(reply.reason) : said.replies.unknown;
+  if (reply.status === "mismatch") return said.replies.mismatch;
+  if ((op === "get" || op === "delete") && !reply.found) return said.replies.missing;
+  return op === "get" ? said.valueRead(shortened(reply.value)) : said.replies.ok;
+}
+
+/** @param {import("../log/types.d.ts").Value} value */
+function shortened(value) {
+  const letters = [...(typeof value === "string" ? value : valueText(value))];
+  return letters.length > SHOWN_CHARS ? `${letters.slice(0, SHOWN_CHARS).join("")}…` : letters.join("");
+}

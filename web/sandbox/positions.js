@@ -1,0 +1,25 @@
+// Positions in a run's log. A recipe counts the events of the whole log, and so does the sandbox. In a
+// single-decree run, the cursor is such a position. A Multi-Paxos timeline has only the events of one slot.
+
+/** @import {App} from "../state.js" */
+/** @import {Timeline} from "../log/timeline.js" */
+
+/** Return the position of a cursor, by default the current one. @param {Pick<App, "timeline" | "cursor">} app @param {number} [cursor] */
+export const positionOf = (app, cursor = app.cursor) => app.timeline?.multi?.positionAt(cursor) ?? cursor;
+
+/** Return the position of an event, or -1. @param {Timeline} timeline @param {string} id */
+export const positionOfEvent = (timeline, id) => timeline.multi?.run.log.positionOf(id) ?? timeline.at(id);
+
+/** Count the events of the whole log. @param {Timeline} timeline */
+export const eventCount = (timeline) => timeline.multi?.run.log.length ?? timeline.length;
+
+/** Return the kind of the event at a position. @param {Timeline} timeline @param {number} position */
+export const kindAt = (timeline, position) => timeline.multi?.run.log.event(position).event ?? timeline.eventOf(position);
+
+/** Return the object that identifies a run, whichever of its slots is shown. @param {Timeline | null} timeline */
+export const runOf = (timeline) => timeline?.multi?.run ?? timeline;
+
+/** Return the positions of a run's violations. @param {Timeline} timeline */
+export function violationsOf({ multi, points }) {
+  return (multi?.run.findings ?? points.filter((point) => point.kind === "violation")).map(({ at }) => at).filter((at) => at >= 0);
+}
