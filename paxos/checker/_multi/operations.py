@@ -74,6 +74,7 @@ class _Call:
         start: the clock at its earliest arrival, or ``None`` if that is not in the log.
         seen: the key's value before the command, if the answer includes it.
         position: its slot and index in the replicated log, which tells the search what to try first.
+        new_slots: the slots with this command that were certainly not chosen before the log began.
     """
 
     op: str
@@ -88,6 +89,7 @@ class _Call:
     seen: Hashable = field(default=None, compare=False)
     is_proposed: bool = field(default=False, compare=False)
     position: tuple[int, int] = field(default=_LAST, compare=False)
+    new_slots: tuple[int, ...] = field(default=(), compare=False)
     events: tuple[str, ...] = field(default=(), compare=False)
 
 
@@ -133,6 +135,8 @@ class _History:
         self._clocks: dict[int, Clock] = defaultdict(tuple)
         self._sent: dict[str, Clock] = {}
         self._batches: dict[tuple[int, Hashable], list[_Call]] = {}
+        # The calls of each process's proposals that no Promise had reported, by slot and ballot.
+        self._new_batches: dict[tuple[int, int, str], list[_Call]] = {}
         # These link a node's answer back to the orchestrator. They map a ``command_invoked`` to
         # its operation number, a command to the waiting operations, and an operation to the
         # clock of its answer.
@@ -151,10 +155,10 @@ class _History:
         elif event == "commands_answered":
             self._on_answered(line, me)
         elif event == "slot_opened":
-            calls = [self._call(command) for command in line["commands"]]
-            self._batches[line["slot"], _hashable(line["value"])] = calls
-            for call in calls:
-                call.is_proposed = True
+            self._on_opened(line, me)
+        elif event == "slot_learned":
+            for call in self._new_batches.pop((me, line["slot"], line.get("ballot", "")), ()):
+                call.new_slots += (line["slot"],)
         elif event == "slot_applied":
             batch = self._batches.pop((line["slot"], _hashable(line["value"])), [])
             for index, call in enumerate(batch):
@@ -182,6 +186,14 @@ class _History:
         if call != new:
             self.ambiguous_keys |= {call.key, new.key}
         return call
+
+    def _on_opened(self, line: Line, me: int) -> None:
+        calls = [self._call(command) for command in line["commands"]]
+        self._batches[line["slot"], _hashable(line["value"])] = calls
+        if not self._starts_empty and line["origin"] == "clients":
+            self._new_batches[me, line["slot"], line["ballot"]] = calls
+        for call in calls:
+            call.is_proposed = True
 
     def _on_received(self, line: Line, me: int) -> None:
         for command in line["commands"]:
@@ -213,7 +225,7 @@ class _History:
             call = self._calls.get(name)
             if call is None or call.status or result["status"] == "superseded":
                 continue
-            if not self._starts_empty and (result.get("repeated") or call.start is None):
+            if not self._starts_empty and _may_have_run_earlier(call, result, line["slot"]):
                 # The command may have run before this log starts, so its result proves nothing.
                 call.start = None
                 continue
@@ -234,6 +246,16 @@ class _History:
                 start = call.start if has_result or self._starts_empty else None
                 operations[call.key].append(Operation(call, start or (), call.end, is_read))
         return operations
+
+
+def _may_have_run_earlier(call: _Call, result: Line, slot: int) -> bool:
+    """Return whether an answered command may have run before a log that starts in the middle."""
+    if result.get("repeated") or call.start is None:
+        return True
+    # The arrival of a write in a client's own session may be a retry. A node that lags answers it
+    # when it applies the old slot, with a result that is not marked as repeated. Sessions that a
+    # node lends have a slash in their name, and each of their commands arrives only once.
+    return "/" not in result["session"] and slot not in call.new_slots
 
 
 def _hashable(value: object) -> Hashable:

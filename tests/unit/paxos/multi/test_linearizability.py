@@ -219,3 +219,55 @@ def test_name_that_a_client_uses_twice_is_reported_as_not_checked():
     check = check_history(cluster.lines)
     assert check.conflicts == ()
     assert "same session and number" in check.undecided[0]
+
+
+def late_retry(*, lagging_node_leads):
+    """Return a log, and the index after which n3 answers a retry of a write that it had missed."""
+    cluster = Cluster()
+    cluster.request(3 if lagging_node_leads else 1, "put", "other", "x")
+    cluster.settle()
+    write = {"session": "s", "number": 1}
+    for arguments in (("put", "fruit", "apple"), ("put", "fruit", "pear")):
+        cluster.request(1, *arguments, **write if arguments[2] == "apple" else {})
+        if cluster[1].leader.ballot is None:
+            cluster.take()
+            cluster.fire(1, Timer.ELECTION)
+        cluster.flush(lambda packet: packet.to == 3)
+    start = len(cluster.lines)
+    cluster.request(1, "get", "fruit")
+    cluster.flush(lambda packet: packet.to == 3)
+    answered = last(cluster, "commands_answered")
+    cluster.request(3, "put", "fruit", "apple", **write)
+    retry = last(cluster, "commands_received")
+    cluster.settle()
+    assert not cluster.results["s", 1].repeated
+    # The retry is sent only after the read has returned.
+    sent = {"event": "multi_have_sent", "seq": 10**6}
+    at = cluster.lines.index(retry)
+    cluster.lines[at:at] = [
+        answered | sent,
+        retry | {"event": "multi_have_received", "cause": "n1/1/1000000"},
+    ]
+    return cluster.lines, start
+
+
+@pytest.mark.parametrize("lagging_node_leads", [False, True])
+def test_retry_of_a_write_from_an_earlier_part_is_no_violation(lagging_node_leads):
+    """A node that lags answers the retry with the original result, which is not marked as stored.
+
+    If that node still believes that it leads, it even proposes the write in the same slot.
+    """
+    lines, start = late_retry(lagging_node_leads=lagging_node_leads)
+    assert check_history(lines).conflicts == ()
+    assert check_history(lines[start:], starts_empty=False).conflicts == ()
+
+
+def test_write_with_a_session_is_checked_in_the_part_in_which_it_was_chosen():
+    """Only a write that may have run earlier is left out."""
+    cluster = Cluster()
+    for number, value in enumerate(("apple", "pear"), 1):
+        cluster.request(1, "put", "fruit", value, session="s", number=number)
+        cluster.settle()
+    assert check_history(cluster.lines, starts_empty=False).operation_count == 2
+    last(cluster, "commands_answered")["results"][0]["entry"]["value"] = "plum"
+    assert len(check_history(cluster.lines, starts_empty=False).conflicts) == 1
