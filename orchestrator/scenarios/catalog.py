@@ -26,6 +26,7 @@ _MULTI_ORDER: Final = (
     "retried-write",
     "snapshot",
     "restart-all",
+    "replace",
 )
 
 _STEPS: Final = re.compile(r"^steps:", re.MULTILINE)

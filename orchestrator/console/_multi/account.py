@@ -14,6 +14,7 @@ from orchestrator.console._flow_text import (
 )
 from orchestrator.console._multi.facts import Facts
 from orchestrator.console._multi.flow import MultiFlow, SlotRow
+from orchestrator.console._multi.labels import slot_name
 from orchestrator.console._multi.table import closing_table
 from orchestrator.utils.wrapping import wrapped
 from paxos.checker import merge
@@ -67,7 +68,11 @@ def _shortened(rows: list[SlotRow], row_limit: int, required: Collection[str]) -
     first = next((row for row in rows if row.slot in left_out), None)
     if first is None:
         return rows
-    which = f"slot {first.slot}" if len(left_out) == 1 else f"{len(left_out)} slots from here on"
+    which = (
+        f"slot {slot_name(first.slot or 0)}"
+        if len(left_out) == 1
+        else f"{len(left_out)} slots from here on"
+    )
     note = SlotRow(Kind.NOTE, f"[not shown: phase 2 of {which}]")
     return [
         note if row is first else row for row in rows if row is first or row.slot not in left_out

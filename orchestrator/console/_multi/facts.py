@@ -4,11 +4,14 @@ from collections import Counter
 from collections.abc import Sequence
 from typing import Final
 
-from orchestrator.console._multi.labels import batch_label, counted, slot_range
+from orchestrator.console._multi.labels import batch_label, counted, slot_name, slot_range
 from paxos.events import Line, line_id
+from paxos.lab._replacing import READ_KEY
 from paxos.lab._workload import CLIENT_PREFIX
 
 FATES: Final = {"message_held": "held", "message_dropped": "lost"}
+REPLACEMENT: Final = "replacement"
+"""The name under which the reads of replacements count as a workload, so that they get no rows."""
 
 
 def kind_of(event: Line, suffix: str) -> str | None:
@@ -22,6 +25,10 @@ def workload_of(invoked: Line) -> str | None:
     """Return the workload that a ``command_invoked`` event belongs to, if any."""
     client: str = invoked["client"]
     return client.partition(".")[0] if client.startswith(CLIENT_PREFIX) else None
+
+
+def _external_workload(command: Line) -> str | None:
+    return REPLACEMENT if (command["op"], command["key"]) == ("get", READ_KEY) else None
 
 
 class Facts:
@@ -53,7 +60,9 @@ class Facts:
         self._batches = {str(one["value"]): one["commands"] for one in self.of("slot_opened")}
         causes = {line_id(one): workload_of(one) for one in self.calls.values()}
         self._workloads = {
-            (command["session"], command["number"]): causes.get(command.get("cause"))
+            (command["session"], command["number"]): (
+                causes.get(command["cause"]) if "cause" in command else _external_workload(command)
+            )
             for one in self.of("commands_received")
             for command in one["commands"]
         }
@@ -78,7 +87,9 @@ class Facts:
     def workload_of_batch(self, value: object) -> str | None:
         """Return a batch's workload, or ``None`` unless all of its commands come from workloads."""
         found = [self.workload_of_command(one) for one in self.commands(value) or ()]
-        return found[0] if found and all(found) else None
+        if not found or not all(found):
+            return None
+        return next((one for one in found if one != REPLACEMENT), REPLACEMENT)
 
     def workload_summary(self, workload: str) -> str:
         """Describe a workload's calls, their results, and the slots that they filled."""
@@ -102,7 +113,9 @@ class Facts:
         )
         checkpoints = {one["slot"] for one in self.of("checkpoint_persisted")} & sizes.keys()
         if checkpoints:
-            text += f" Checkpoints: {len(checkpoints)}, the last at slot {max(checkpoints)}."
+            text += (
+                f" Checkpoints: {len(checkpoints)}, the last at slot {slot_name(max(checkpoints))}."
+            )
         return text
 
 

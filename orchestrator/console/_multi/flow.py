@@ -13,14 +13,21 @@ from typing import Final
 
 from orchestrator.console._flow import _CRASHES, Kind, Row, names
 from orchestrator.console._multi import labels
-from orchestrator.console._multi.facts import FATES, Facts, kind_of, workload_of
-from orchestrator.console._multi.texts import disk_text, failure_text, message_text
+from orchestrator.console._multi.facts import FATES, REPLACEMENT, Facts, kind_of, workload_of
+from orchestrator.console._multi.labels import slot_name
+from orchestrator.console._multi.texts import (
+    disk_text,
+    failure_text,
+    message_text,
+    replacement_text,
+)
 from paxos.events import Line, line_id, narrate
 
 _REPLIES: Final = frozenset({"promise", "accepted", "nack"})
 _PHASE_2: Final = frozenset({"accept", "accepted", "commit"})
 _INPUTS: Final = frozenset({"commands_received", "multi_timer_fired", "link_up", "node_started"})
 """The events that can make a node act, in addition to the receipt of a message."""
+_NO_VOTE: Final = "this node's disk does not vote"
 _SIDE_EFFECTS: Final = frozenset({"command_completed", "node_exited"})
 """The orchestrator's events that a fault can cause before the fault itself is logged."""
 
@@ -30,6 +37,11 @@ class SlotRow(Row):
     """A row of the flow. ``slot`` is set if the row shows a routine phase 2 message of a slot."""
 
     slot: int | None = None
+
+
+def _is_routine(opened: Line) -> bool:
+    """Return whether a proposal holds only new commands of ordinary clients."""
+    return opened["origin"] == "clients" and all(c["op"] != "admit" for c in opened["commands"])
 
 
 class MultiFlow:
@@ -176,6 +188,9 @@ class MultiFlow:
     def _received(self, event: Line, kind: str) -> SlotRow | None:
         self._requests[event["node"]] = event
         self._last_replies.pop(event["node"], None)
+        if event.get("ignored") == _NO_VOTE and not self._is_hidden(event, kind):
+            text = f"ignores {kind.title()}({event['ballot']}): its disk does not vote"
+            return self._group(SlotRow(Kind.NOTE, text, peers={event["node"]}))
         is_shown = (
             kind == "nack"
             or (kind in _REPLIES and "ignored" not in event)
@@ -204,7 +219,7 @@ class MultiFlow:
         row = SlotRow(Kind.MESSAGE, message_text(event, kind, self._facts), None, hub, is_reply)
         row.peers.add(peer)
         opened = self._opened.get((event["slot"], event.get("ballot", "")))
-        if kind in _PHASE_2 and opened is not None and opened["origin"] == "clients":
+        if kind in _PHASE_2 and opened is not None and _is_routine(opened):
             row.slot = event["slot"]
         return row
 
@@ -216,6 +231,10 @@ class MultiFlow:
                 return self._invoked(event)
             case "commands_received":
                 self._commands |= {(c["session"], c["number"]): c for c in event["commands"]}
+                for admit in (one for one in event["commands"] if one["op"] == "admit"):
+                    row = SlotRow(Kind.MESSAGE, labels.command_label(admit), None, "client")
+                    row.peers.add(event["node"])
+                    return self._append(row)
             case "commands_answered":
                 rows = [self._answered(event["node"], result) for result in event["results"]]
                 return next(filter(None, rows), None)
@@ -265,8 +284,16 @@ class MultiFlow:
                 return self._fault(event)
             case "leader_elected":
                 return self._remark_on_reply(event, f"{event['node']} leads")
-            case "leader_resigned" | "epoch_started":
+            case "leader_resigned":
                 return self._note(narrate(event))
+            case "replacement_started" | "disk_changed" | "replacement_finished":
+                self._workloads.add(REPLACEMENT)
+                self._sections.append([SlotRow(Kind.FAULT, replacement_text(event))])
+                return self._sections[-1][0]
+            case "epoch_started":
+                self._applied[event["node"]] = event["slot"]
+                text = f"entered epoch {event['epoch']}, which begins with slot {event['epoch']}.1"
+                return self._group(SlotRow(Kind.NOTE, text, peers={event["node"]}))
             case "multi_recovered" | "snapshot_installed":
                 self._applied[event["node"]] = event["slot"]
                 return self._storage(event)
@@ -298,12 +325,12 @@ class MultiFlow:
         self._workload_slots.discard(slot)
         if event["origin"] == "gap":
             return self._note(
-                f"No Promise reported slot {slot}: {node} fills the gap with a no-op."
+                f"No Promise reported slot {slot_name(slot)}: {node} fills the gap with a no-op."
             )
         if event["origin"] == "reported":
             label = self._facts.label(event["value"])
             return self._note(
-                f"{node} must propose {label} in slot {slot} again: it may be chosen."
+                f"{node} must propose {label} in slot {slot_name(slot)} again: it may be chosen."
             )
         return None
 
@@ -316,7 +343,7 @@ class MultiFlow:
         is_shown = (slot, ballot) not in facts.counted_votes and slot not in self._workload_slots
         if not (is_new and is_shown and len(votes) == facts.quorum):
             return None
-        text = f"Slot {slot} is chosen: {names(votes)} have accepted it. No node knows that yet."
+        text = f"Slot {slot_name(slot)} is chosen: {names(votes)} have accepted it. No node knows that yet."
         return self._note(text, Kind.CHOSEN)
 
     def _chosen(self, event: Line) -> SlotRow | None:
@@ -327,7 +354,9 @@ class MultiFlow:
             awaited = self._applied.get(node, 0) + 1
             earlier = awaited, event["ballot"]
             if awaited < slot and earlier not in self._facts.counted_votes:
-                self._note(f"{node} cannot apply slot {slot} before slot {awaited}.")
+                self._note(
+                    f"{node} cannot apply slot {slot_name(slot)} before slot {slot_name(awaited)}."
+                )
         return row
 
     def _remark_on_reply(self, event: Line, remark: str) -> SlotRow | None:
@@ -344,9 +373,9 @@ class MultiFlow:
         if event["event"] == "checkpoint_persisted":
             if slot in self._workload_slots:
                 return None
-            text = f"wrote a checkpoint at slot {slot}"
+            text = f"wrote a checkpoint at slot {slot_name(slot)}"
         elif event["event"] == "snapshot_installed":
-            text = f"installed the snapshot and jumped to slot {slot}"
+            text = f"installed the snapshot and jumped to slot {slot_name(slot)}"
         elif event["incarnation"] == 1:
             return None
         else:

@@ -4,11 +4,14 @@ import re
 from collections.abc import Sequence
 from typing import Final
 
+from paxos._multi.messages import EPOCH_SLOT_COUNT
+from paxos._multi.records import ORIGINAL_DISK
 from paxos.events import Line
 from paxos.events.narration import show
 
 _BARE: Final = re.compile(r"[A-Za-z0-9_./-]+")
 _MAX_CHARS: Final = 20
+_DISK_CHARS: Final = 4
 _REFUSALS: Final = {
     "store_full": "refused, the store is full",
     "too_many_sessions": "refused, the store has no room for another session",
@@ -31,13 +34,28 @@ def counted(count: int, noun: str) -> str:
     return f"{count:,} {noun}{'s' * (count != 1)}"
 
 
+def slot_name(slot: int) -> str:
+    """Return a slot's number, or after a replacement its epoch and number, such as ``2.17``."""
+    epoch, number = divmod(slot, EPOCH_SLOT_COUNT)
+    return f"{epoch}.{number}" if epoch else str(number)
+
+
 def slot_range(first: int, last: int) -> str:
     """Return ``slot 3`` or ``slots 3 to 5``."""
-    return f"slot {first}" if first == last else f"slots {first} to {last}"
+    if first == last:
+        return f"slot {slot_name(first)}"
+    return f"slots {slot_name(first)} to {slot_name(last)}"
+
+
+def disk_name(disk: str) -> str:
+    """Return ``the original disk``, or a replacement with the start of its random name."""
+    return "the original disk" if disk == ORIGINAL_DISK else f"disk {word(disk[:_DISK_CHARS])}"
 
 
 def command_label(command: Line) -> str:
     """Return a command as a client would write it, such as ``put fruit=apple``."""
+    if command["op"] == "admit":
+        return f"admit {word(command['key'])} on {disk_name(command['value'])}"
     label = f"{word(command['op'])} {word(command['key'])}"
     if "value" in command:
         label += f"={word(command['value'])}"
@@ -55,7 +73,9 @@ def batch_label(commands: Sequence[Line]) -> str:
     """Return a batch's first command and the number of others, such as ``fruit=apple +3``."""
     if not commands:
         return "no-op"
-    first = {name: field for name, field in commands[0].items() if name != "compare"}
+    # An admit ends the epoch, so it matters more than the other commands of its batch.
+    shown = next((one for one in commands if one["op"] == "admit"), commands[0])
+    first = {name: field for name, field in shown.items() if name != "compare"}
     label = command_label(first).removeprefix("put ")
     return label if len(commands) == 1 else f"{label} +{len(commands) - 1}"
 
@@ -66,6 +86,8 @@ def result_label(command: Line, result: Line) -> str:
     held = word(result["entry"]["value"]) if "entry" in result else None
     if status in _REFUSALS:
         text = _REFUSALS[status]
+    elif op == "admit":
+        text = "ok" if status == "ok" else "refused, its epoch is over"
     elif status == "mismatch":
         text = "not swapped" + (f", the value is {held}" if held else "")
         text += "" if result["found"] else ", no such key"

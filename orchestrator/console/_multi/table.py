@@ -8,10 +8,11 @@ from typing import Final
 from rich.text import Text
 
 from orchestrator.console._flow import names
-from orchestrator.console._multi.facts import Facts
-from orchestrator.console._multi.labels import counted, word
+from orchestrator.console._multi.facts import REPLACEMENT, Facts
+from orchestrator.console._multi.labels import counted, slot_name, word
 from orchestrator.utils.wrapping import wrapped
 from paxos._multi.commands import Command
+from paxos._multi.messages import epoch_of
 from paxos._multi.store import Store
 from paxos.events import Line
 
@@ -99,15 +100,18 @@ def _slot_rows(nodes: dict[str, _Node], values: dict[int, object], facts: Facts)
     single = set(own if len(own) <= _MAX_ROW_COUNT else own[:3] + own[-3:])
 
     def likeness(slot: int) -> tuple[object, ...]:
-        return slot in single and slot, facts.workload_of_batch(values[slot]), cells[slot]
+        workload = facts.workload_of_batch(values[slot])
+        return slot in single and slot, workload, cells[slot], epoch_of(slot)
 
     rows = []
-    for (is_single, workload, shown), group in groupby(sorted(values), likeness):
+    for (is_single, workload, shown, _), group in groupby(sorted(values), likeness):
         slots = list(group)
         count = sum(len(facts.commands(values[slot]) or ()) for slot in slots)
         label = "workload: " * bool(workload) + counted(count, "command")
-        span = str(slots[0]) if len(slots) == 1 else f"{slots[0]}-{slots[-1]}"
-        assert isinstance(shown, list), "the last item of the group key must be a list of cells"
+        if workload == REPLACEMENT:
+            label = f"replace: {counted(count, 'read')}"
+        span = "-".join(map(slot_name, sorted({slots[0], slots[-1]})))
+        assert isinstance(shown, list), "the group key must hold a list of cells"
         rows.append([span, facts.label(values[slots[0]]) if is_single else label, *shown])
     return rows
 

@@ -4,7 +4,7 @@ from typing import Final
 
 from orchestrator.console._multi import labels
 from orchestrator.console._multi.facts import Facts
-from paxos.events import Line
+from paxos.events import Line, narrate
 from paxos.events.narration import show
 
 _MAX_REPORTED_COUNT: Final = 3
@@ -12,7 +12,7 @@ _MAX_REPORTED_COUNT: Final = 3
 
 def message_text(event: Line, kind: str, facts: Facts) -> str:
     """Return a message with its ballot, slot and contents."""
-    slot, ballot = event["slot"], event.get("ballot")
+    slot, ballot = labels.slot_name(event["slot"]), event.get("ballot")
     match kind:
         case "prepare":
             return f"Prepare({ballot}) for all slots from {slot}"
@@ -25,12 +25,13 @@ def message_text(event: Line, kind: str, facts: Facts) -> str:
         case "forward":
             return f"Forward({labels.counted(event['command_count'], 'command')})"
         case _:
+            last = event.get("last", 0)
             contents = {
                 "accepted": f"{ballot}, slot {slot}",
                 "commit": f"{ballot}, up to slot {slot}",
-                "entries": f"chosen values of {labels.slot_range(slot, event.get('last', 0))}",
+                "entries": f"chosen values of {labels.slot_range(event['slot'], last)}",
                 "snapshot": f"the store after slot {slot}",
-                "have": f"up to slot {slot}" if slot else "no slots",
+                "have": f"up to slot {slot}" if event["slot"] else "no slots",
             }
             return f"{kind.title()}({contents[kind]})" + ", asks for more" * (kind == "have")
 
@@ -38,9 +39,11 @@ def message_text(event: Line, kind: str, facts: Facts) -> str:
 def _report_text(promise: Line, facts: Facts) -> str:
     pairs = promise["accepted"]
     if len(pairs) > _MAX_REPORTED_COUNT:
-        return f"reports {len(pairs)} slots, {pairs[0]['slot']} to {pairs[-1]['slot']}"
+        first, last = (labels.slot_name(pairs[index]["slot"]) for index in (0, -1))
+        return f"reports {len(pairs)} slots, {first} to {last}"
     reports = (
-        f"({one['ballot']}, slot {one['slot']}, {facts.label(one['value'])})" for one in pairs
+        f"({one['ballot']}, slot {labels.slot_name(one['slot'])}, {facts.label(one['value'])})"
+        for one in pairs
     )
     return f"reports {', '.join(reports)}" if pairs else "nothing accepted"
 
@@ -54,10 +57,32 @@ def failure_text(completed: Line, facts: Facts) -> str:
     return f"{label}: no result from {node}{'; outcome unknown' * (call['op'] != 'get')}."
 
 
+def replacement_text(event: Line) -> str:
+    """Describe a step of a replacement, or the return of an old disk."""
+    node, disk = event["of"], labels.disk_name(event.get("disk") or "?")
+    match event.get("change") or event.get("outcome"):
+        case None:
+            return f"Replacing {node}: reads through the other nodes check for a quorum."
+        case "new":
+            return f"{node} gets the empty {disk}, which cannot vote; the old one is set aside."
+        case "kept":
+            return f"{node} keeps {disk} from an unfinished replacement."
+        case "restored":
+            return f"{node} gets {disk if event['disk'] else 'an unreadable disk'} back."
+        case "ok":
+            return f"{node} is replaced: it has synced a checkpoint that gives {disk} its vote."
+        case _:
+            return narrate(event)
+
+
 def disk_text(recovered: Line) -> str:
     """Describe what a node found on its disk."""
     slots = [pair["slot"] for pair in recovered["accepted"]]
-    parts = [f"checkpoint at slot {recovered['slot']}" if recovered["slot"] else "no checkpoint"]
+    parts = [
+        f"checkpoint at slot {labels.slot_name(recovered['slot'])}"
+        if recovered["slot"]
+        else "no checkpoint"
+    ]
     if slots and slots[-1] - slots[0] >= len(slots):
         parts.append(f"accepted {len(slots)} of {labels.slot_range(slots[0], slots[-1])}")
     elif slots:

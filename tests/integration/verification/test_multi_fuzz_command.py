@@ -1,6 +1,7 @@
 """The ``fuzz --protocol multi`` command."""
 
 import json
+import re
 from pathlib import Path
 
 import pytest
@@ -25,6 +26,14 @@ class TestFuzzMulti:
         assert "Nothing found in 2 seeds" in result.output
         assert "multi" in result.output.partition("Again:")[2]
 
+    def test_replace_counts_replacements_and_is_part_of_the_repeat_command(self, tmp_path):
+        """Without the flag, the JSON keys stay as they were."""
+        output = _fuzz(tmp_path, "--seeds", "2..2", "--replace").output
+        assert re.search(r"replacements finished +[1-9]", output)
+        assert "--replace" in output.partition("Again:")[2]
+        totals = json.loads(_fuzz(tmp_path, "--seeds", "2..2", "--json").stdout)["totals"]
+        assert "replacements" not in totals
+
     def test_a_failure_is_shrunk_and_saved_as_a_run_that_can_be_checked(self, tmp_path):
         """The saved log has the same violation."""
         result = _fuzz(tmp_path, "--seeds", "1..5", "--variant", "leader-reads-alone", "--json")
@@ -40,6 +49,7 @@ class TestFuzzMulti:
         ("arguments", "text"),
         [
             (["--recover"], "only to single-decree Paxos"),
+            (["--replace", "--protocol", "single"], "only to Multi-Paxos"),
             (["--world", "local"], "--jobs applies only to the simulator"),
             (["--variant", "ignore-accepted"], "Multi-Paxos has no variant"),
         ],

@@ -8,9 +8,17 @@ import pytest
 
 from paxos._multi.clients import Clients
 from paxos._multi.leader import Leader
+from paxos._multi.store import Store
 from paxos.events import problems
 from paxos.parts import parts_of
-from paxos.simulator._multi.fuzz import MultiTally, find, run_plan, run_seed, shrink
+from paxos.simulator._multi.fuzz import (
+    COUNTED_WITH_REPLACEMENTS,
+    MultiTally,
+    find,
+    run_plan,
+    run_seed,
+    shrink,
+)
 from paxos.variants._multi import VARIANTS
 from tests.support.thorough import THOROUGH
 
@@ -38,6 +46,22 @@ class TestCorrectProtocol:
         assert failed is None, (failed.plan.seed, failed.rule, failed.problem)
         assert tally.unknown_count == 0
         assert tally.unseen == ()
+
+    @pytest.mark.slow
+    def test_no_seed_fails_with_replacements_and_each_kind_happens(self):
+        """Replacements finish, are interrupted, refused and resumed, and old disks return."""
+        tally = MultiTally(facts=tuple(COUNTED_WITH_REPLACEMENTS))
+        failed = find(range(1, 41 if THOROUGH else 13), tally=tally, replaces=True)
+        assert failed is None, (failed.plan.seed, failed.rule, failed.problem)
+        assert tally.unknown_count == 0
+        assert tally.unseen == ()
+
+    def test_a_node_that_gets_no_vote_back_violates_liveness(self, monkeypatch):
+        """The other nodes would go on answering without it."""
+        monkeypatch.setattr(Store, "is_current", lambda *_: False)
+        monkeypatch.setattr("paxos.simulator._multi.run.LIVENESS_EVENT_COUNT", 500)
+        outcome = run_seed(2, replaces=True)
+        assert "did not finish" in outcome.problem
 
     def test_a_duplicate_call_may_share_an_answer_that_is_already_due(self):
         """In this seed the client gets the first answer, although its call is logged after it."""
