@@ -2,10 +2,10 @@
 
 from typing import Final
 
-from paxos._multi.messages import epoch_of
 from paxos.events import Line, line_id, node_key
 from paxos.lab._kv_operations import KvOperations
 from paxos.lab._replacement import Replacement
+from paxos.lab._replacing import EPOCH_SLOT_COUNT
 from paxos.lab._timeouts import StepTimedOut
 from paxos.lab.errors import StepFailed
 from paxos.lab.world import SECOND, World
@@ -49,7 +49,7 @@ def logged_epoch(world: World) -> int:
     """Return the highest epoch that the run's events show. The cluster may be in a later one."""
     progress = _Progress()
     progress.read(world.lines())
-    return epoch_of(progress.last_slot)
+    return progress.last_slot // EPOCH_SLOT_COUNT
 
 
 class _Progress:

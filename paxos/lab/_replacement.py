@@ -15,14 +15,12 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any, Final
 
-from paxos._multi.records import ORIGINAL_DISK
 from paxos.events import node_key
 from paxos.lab._kv_operations import KvOperation
-from paxos.lab._replacing import DiskState, NodeState, Replacing
+from paxos.lab._replacing import ORIGINAL_DISK, DiskState, NodeState, Replacing
 from paxos.lab.errors import NotPossible
 from paxos.lab.faults import Faults
 from paxos.lab.world import MS, SECOND, World
-from paxos.protocol import majority
 from paxos.scenario._multi.actions import Replace
 from paxos.scenario.verb import DOWN, PAUSED, RUNNING
 
@@ -94,6 +92,7 @@ class Replacement:
         self.disk = ""
         self._world, self._faults, self._node = world, faults, action.node
         self._replacing = replacing_of(world)
+        self._quorum = len(world.members) // 2 + 1
         self._timeout_ms = action.timeout_ms
         self._until_ns = self._epoch = 0
         self._old_disk = ""
@@ -167,7 +166,7 @@ class Replacement:
         A read is a command in the log, so a reply shows that the cluster works, that the state is
         current, and that the node has synced the checkpoint that gave it its vote.
         """
-        world, quorum = self._world, majority(len(self._world.members))
+        world, quorum = self._world, self._quorum
         others = [one for one in world.members if one not in (self._node, *world.absent)]
         running = [one for one in others if world.condition(one) == RUNNING]
         if len(running) < quorum:
@@ -187,10 +186,9 @@ class Replacement:
         return newest
 
     def _refusal(self, nodes: list[str], state: str, advice: str) -> NoQuorum:
-        quorum = majority(len(self._world.members))
         found = f"only {', '.join(nodes)}" if nodes else "none"
         return NoQuorum(
-            f"cannot replace {self._node}: no quorum. Admitting a new disk takes {quorum} other "
+            f"cannot replace {self._node}: no quorum. Admitting a new disk takes {self._quorum} other "
             f"nodes, but {found} {'are' if len(nodes) > 1 else 'is'} {state}. No disk was changed. "
             f"{advice}, and try again"
         )

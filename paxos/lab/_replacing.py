@@ -4,6 +4,10 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Final, Protocol
 
+# The step runner does not import the protocol, so it repeats these two. A test compares the copies.
+ORIGINAL_DISK: Final = "original"
+EPOCH_SLOT_COUNT: Final = 10**9
+
 READ_KEY: Final = "paxos-lab/replace"
 """The key that :meth:`Replacing.read_through` reads. Its value does not matter."""
 

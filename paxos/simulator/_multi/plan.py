@@ -241,11 +241,12 @@ class _Generator:
         victim = chance.among((node, node, other, self._target(Role.LEADER)))
         point = chance.among(("before_write", "before_sync", "after_sync"))
         kind = chance.among(("", "snapshot", "entries", "commit", "accepted"))
+        rarer: tuple[Action, ...] = BeginReplacement(other, 5_000), ChangeDisk("restore_disk", node)
         actions: tuple[Action, ...] = (
             Crash("power_loss", victim, restarts=chance.percent(80)),
             ArmFailpoint(victim, point, kind),
             InterruptReplacements(),
-            chance.among((BeginReplacement(other, 5_000), ChangeDisk("restore_disk", node))),
+            chance.among(rarer),
             *(self._request(at) for at in (node, other, other)),
         )
         self._add(chance.among(actions), chance.among((1, 5, 20)))

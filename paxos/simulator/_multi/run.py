@@ -123,7 +123,10 @@ class PlanRun:
                 name = node_name(number)
                 if verb == "restore_disk" and self.world.nodes[number].disk._aside is None:
                     return
-                changes = {"new_disk": NewDisk(name), "restore_disk": RestoreDisk(name)}
+                changes: dict[str, do.Action] = {
+                    "new_disk": NewDisk(name),
+                    "restore_disk": RestoreDisk(name),
+                }
                 if self._disks.can_spare(name):
                     self._fault(do.Command("kill", (name,)))
                     self._change_disk(name, changes.get(verb) or do.DiskFault(name, verb))

@@ -5,9 +5,11 @@ from itertools import count
 
 import pytest
 
+from paxos._multi.messages import EPOCH_SLOT_COUNT
 from paxos._multi.records import ORIGINAL_DISK
 from paxos.checker import OK, check_lines
 from paxos.events import problems
+from paxos.lab import _replacing
 from paxos.lab._replacement import NoQuorum, Replacement, is_worth_keeping
 from paxos.lab._replacing import DiskState, NodeState
 from paxos.lab.errors import StepFailed
@@ -59,6 +61,12 @@ class Lab:
         self.do({"get": {"key": "fruit", "at": "n3"}})
         assert self.stage.operations.all[-1].told == "apple"
         assert not self.world.verdict().violations
+
+
+def test_step_runner_repeats_the_constants_of_the_protocol():
+    """It may not import them."""
+    assert _replacing.ORIGINAL_DISK == ORIGINAL_DISK
+    assert _replacing.EPOCH_SLOT_COUNT == EPOCH_SLOT_COUNT
 
 
 class TestInterruptions:
