@@ -52,7 +52,7 @@ export function latestRequest({ timeline, cursor, mode, live }) {
   const view = timeline?.multi;
   if (!view) return "";
   const { log } = view.run;
-  const last = mode === "live" && live.following ? log.length - 1 : view.positionAt(cursor);
+  const last = mode === "live" && live.following ? log.length - 1 : view.momentAt(cursor);
   /** @type {Map<number, Line>} */
   const replies = new Map();
   for (let at = last; at >= Math.max(last - SEARCHED_COUNT, 0); at -= 1) {

@@ -61,8 +61,6 @@ export class MultiRun {
     this.operation = null;
     /** The positions of that operation's events, which a slot's timeline includes so that the cursor can go there. @type {number[]} */
     this.pinned = [];
-    /** The positions of the events that the sandbox needs in every slot's timeline; see sandbox.js. @type {number[]} */
-    this.anchors = [];
   }
 
   /** Set the checker's results, which are untrusted. @param {any} verdict @param {any} why */
@@ -90,7 +88,7 @@ export class MultiRun {
   /** @param {number} slot */
   #positions(slot) {
     // The first event is always included, because a timeline cannot be empty.
-    return inOrder([0, ...this.pinned, ...this.anchors, ...this.log.positionsOf(slot), ...this.findingsFor(slot).flatMap(({ evidence }) => evidence)]);
+    return inOrder([0, ...this.pinned, ...this.log.positionsOf(slot), ...this.findingsFor(slot).flatMap(({ evidence }) => evidence)]);
   }
 
   /** Build the timeline of a slot. @param {number} slot @param {number} [position] a moment to keep exactly, although its event may belong to another slot */
@@ -115,7 +113,7 @@ export class MultiRun {
   #timeline(slot, positions, real, shown, anchor) {
     const { replicas } = this.log;
     const findings = this.findingsFor(slot);
-    const cited = new Set([0, ...this.pinned, ...this.anchors, ...findings.flatMap(({ evidence }) => evidence)]);
+    const cited = new Set([0, ...this.pinned, ...findings.flatMap(({ evidence }) => evidence)]);
     const events = project(real, slot, (value) => replicas.nameOf(slot, value)).flatMap((projected, index) => {
       const line = projected ?? (cited.has(positions[index]) ? noteOf(real[index]) : null);
       if (line?.event === NOTE) line.text = narrate(this.catalogue, line.real);

@@ -20,14 +20,11 @@ export function slotFrom(log, position) {
 }
 
 /**
- * Build the view of a slot, with its cursor exactly at a position. The view also has the run's last event,
- * so that playing any slot to its end reaches the end of the run, where the next command is appended.
- * @param {MultiRun} run @param {number} position @param {number} end the position of the last event that does not close the log
- * @param {number | null} [slot] by default the slot that was opened last at `position`
+ * Build the timeline of a slot, with a cursor that stands exactly for a position.
+ * @param {MultiRun} run @param {number} position @param {number | null} [slot] by default the slot that playback shows there
  */
-export function viewAt(run, position, end, slot) {
+export function viewAt(run, position, slot) {
   const at = Math.min(Math.max(position, 0), run.log.length - 1);
-  run.anchors = [at, end];
-  const timeline = run.openNow(slot ?? run.log.slotAt(at));
+  const timeline = run.openNow(slot ?? run.log.route.slotAt(at), null, at);
   return { timeline, cursor: /** @type {SlotView} */ (timeline.multi).cursorAt(at) };
 }

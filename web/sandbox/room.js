@@ -20,7 +20,7 @@ import { exploration } from "./explore.js";
 import { firstChallenge, offersChallenge, rememberClosed } from "./first-challenge.js";
 import { deliveryOf, heldList, messageSteps } from "./hand.js";
 import { afterOf, firstMoment, lengthOf, seenAt } from "./places.js";
-import { positionOf, positionOfEvent, runOf } from "./positions.js";
+import { positionOf, positionOfEvent, runOf, violationsOf } from "./positions.js";
 import { forked, isByHand, kept, rewound } from "./recipe.js";
 import { recipeOf } from "./recipes.js";
 import { atEnd, broughtBack, currentBranch, divergence, dropped, goesOn, inRest, inTurn, replaced, sharedLines, shownBranch } from "./state.js";
@@ -30,6 +30,8 @@ import { sandbox as said } from "./words.js";
 
 /** Each branch keeps a complete log in memory. */
 const MOST_BRANCHES = 12;
+
+const calm = matchMedia("(prefers-reduced-motion: reduce)");
 
 /**
  * @param {Omit<Acts, "engine" | "fork" | "openSandbox" | "judge" | "link"> & {playOn: (to: number) => void}} acts @param {() => Catalogue} catalogue
@@ -85,12 +87,12 @@ export function makeSandbox(acts, catalogue, give) {
   /**
    * Return the state that shows a branch, switching to the sandbox if necessary.
    * @param {App} now @param {Branch} branch @param {number} position @param {boolean} keepView
-   * @param {number | null} [slot] the slot of a Multi-Paxos run; by default the one that was opened last at `position`
+   * @param {number | null} [slot] the slot of a Multi-Paxos run; by default the one that playback shows at `position`
    * @returns {App}
    */
   function showing(now, branch, position, keepView, slot) {
     const slots = branch.timeline.multi?.run;
-    const { timeline, cursor } = slots && multi ? multi.viewAt(slots, position, lengthOf(branch) - 1, slot) : { timeline: branch.timeline, cursor: position };
+    const { timeline, cursor } = slots && multi ? multi.viewAt(slots, position, slot) : { timeline: branch.timeline, cursor: position };
     const here = change.modeChanged(now, "sandbox");
     const source = { kind: /** @type {const} */ ("sandbox"), name: branch.name };
     const run = { timeline, name: branch.name, source, notice: null, meta: branch.meta, recipe: branch.recipe };
@@ -106,7 +108,7 @@ export function makeSandbox(acts, catalogue, give) {
     placed = positionOf(get());
   }
 
-  /** Return the slot that shows the effect of a command: the next one with any activity, or else the current one. @param {Branch} branch @param {number} after */
+  /** Return the slot that shows the effect of a command under manual delivery: the next one with any activity, or else the current one. @param {Branch} branch @param {number} after */
   function slotOfCommand({ timeline }, after) {
     if (!timeline.multi || multi === null) return null;
     return multi.slotFrom(timeline.multi.run.log, after) ?? get().timeline?.multi?.slot ?? null;
@@ -249,7 +251,7 @@ export function makeSandbox(acts, catalogue, give) {
     const all = get().sandbox.branches;
     set({ branches: same ? all.map((one) => (one.id === result.id ? result : one)) : [...all, result] });
     furthest = { run: runOf(result.timeline), cursor: seen };
-    const slot = slotOfCommand(result, Math.max(after, shows));
+    const slot = byHand ? slotOfCommand(result, Math.max(after, shows)) : null;
     if (!last) showFork(result, seen, parent.id, order, slot);
     // Keep the cursor if the user has moved to an earlier event meanwhile.
     else if (lookedBack) arrive(result, positionOf(get()), parent.id, get().timeline?.multi?.slot);
@@ -262,9 +264,14 @@ export function makeSandbox(acts, catalogue, give) {
    * records that this counts as the end.
    * @param {Branch} branch
    */
-  function goOn({ id, timeline }) {
-    acts.playOn(restOf(get().timeline ?? timeline));
-    set({ rest: get().playing ? null : { branch: id, cursor: positionOf(get()) } });
+  function goOn(branch) {
+    const { id, timeline } = branch;
+    const from = positionOf(get());
+    if (!timeline.multi) acts.playOn(restOf(timeline));
+    // The end of a slot's timeline stands for the end of the run. A jump must choose its slot itself.
+    else if (!calm.matches) acts.playOn((get().timeline ?? timeline).length - 1);
+    else show(branch, violationsOf(timeline).find((at) => at > from) ?? lengthOf(branch) - 1, true);
+    set({ rest: get().playing || (timeline.multi && calm.matches) ? null : { branch: id, cursor: positionOf(get()) } });
   }
 
   /**
@@ -415,6 +422,7 @@ export function makeSandbox(acts, catalogue, give) {
     open,
     fork,
     command,
+    go,
     judge,
     /** Check a newly opened log that has no verdict, but only if the engine is already running. */
     judgeIfReady() {

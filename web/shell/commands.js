@@ -19,7 +19,7 @@ import { live as liveSaid } from "../live/words.js";
 import { drawn } from "../field.js";
 import { ruleLabel } from "../learn/variant.js";
 import { narrate } from "../log/narration.js";
-import { restOf, stateAt } from "../log/timeline.js";
+import { stateAt } from "../log/timeline.js";
 import { positionOf } from "../sandbox/positions.js";
 import { lengthOf } from "../sandbox/places.js";
 import { isByHandAt } from "../sandbox/recipe.js";
@@ -246,7 +246,7 @@ function panel(app, state, act, sandbox, acts) {
   const world = worldOf(app);
   if (world !== null) {
     const held = app.mode === "sandbox" ? sandbox.held(app) : nothing;
-    return html`${banner(app, world, acts)} ${commandPanel(app, shownState(app, state), world, act, world.manual ? held : nothing)}
+    return html`${banner(app, world, acts, sandbox.go)} ${commandPanel(app, shownState(app, state), world, act, world.manual ? held : nothing)}
     ${world.manual ? nothing : held} ${app.mode === "sandbox" ? sandbox.exploration(app) : nothing}`;
   }
   if (app.mode === "live") return html`<p class="muted small">${app.live.token ? prose(app.live.info?.why ?? "") : liveSaid.noToken}</p>`;
@@ -259,18 +259,17 @@ function shownState(app, state) {
   return app.timeline !== null && (app.mode === "live" || goesOn(app)) ? stateAt(app.timeline, app.timeline.length - 1) : state;
 }
 
-/** Say which cluster or event a command will act on. @param {App} app @param {World} world @param {Acts} acts */
-function banner(app, world, acts) {
+/** Say which cluster or event a command will act on. @param {App} app @param {World} world @param {Acts} acts @param {(position: number) => void} go */
+function banner(app, world, acts, go) {
   if (app.mode === "live" && app.live.feed === "lost") return html`<p class="small hit cut-off" role="status">${liveSaid.cutOff}</p>`;
   if (app.mode === "live") return html`<p class="small hit">${said.liveNow(world.kind, liveSaid.where(world.kind, world.members))}.</p>`;
   const branch = currentBranch(app.sandbox);
   const end = branch === null ? 0 : lengthOf(branch);
   const wrong = brokenHere(app, acts);
   const number = positionOf(app) + 1;
-  const toEnd = () => acts.go(app.timeline?.multi ? restOf(app.timeline) : end - 1);
   if (number >= end || inRest(app)) return wrong;
   const where = goesOn(app) ? said.goesOn : inTurn(app) ? said.inTurn(number) : said.forks(number);
-  return html`${wrong}<p class="small hit">${where} <button class="primary" @click=${toEnd}>${said.toEnd}</button></p>`;
+  return html`${wrong}<p class="small hit">${where} <button class="primary" @click=${() => go(end - 1)}>${said.toEnd}</button></p>`;
 }
 
 /** Explain why playback stopped at a violation, and link to the evidence. @param {App} app @param {Acts} acts */
