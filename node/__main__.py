@@ -28,11 +28,12 @@ from node.config import (
 from node.runtime._signals import stop_signals_deferred
 from node.runtime.shutdown import EXIT_BUG, EXIT_CONFIGURATION, EXIT_STATE_REFUSED
 from node.state._identity_file import read_identity, write_identity
+from node.state._replacement import new_disk, restore_disk, with_replace_advice
 from node.state.formatting import format_all, format_one, make_ready, read_directory
 from node.state.inspection import survey
 from node.state.recovery import INCARNATION_LIMIT, replace_disk
-from paxos.protocol import NodeId
-from paxos.storage import StorageError
+from paxos.protocol import NodeId, node_name
+from paxos.storage import Damaged, NotFormatted, StorageError
 from paxos.storage.errors import advised
 
 Parsed = TypeVar("Parsed")
@@ -45,6 +46,8 @@ USAGE = """usage: python -m node COMMAND …
   read         print the contents of a state directory as JSON
   survey       print the health of a cluster's state directories as JSON
   recover      replace a lost or damaged state directory with a non-voting one
+  new-disk     Multi-Paxos: set a node's disk aside, and format one that can be admitted
+  restore-disk Multi-Paxos: put back the disk that was set aside last, as a fault
 
 Run `python -m node COMMAND --help` for a command's flags.
 docs/reference/settings.md lists the settings and the exit codes.
@@ -90,6 +93,10 @@ def _command(arguments: list[str]) -> int:
             return _survey(rest)
         case ["recover", *rest]:
             return _recover(rest)
+        case ["new-disk", *rest]:
+            return _new_disk(rest)
+        case ["restore-disk", *rest]:
+            return _restore_disk(rest)
         case ["--help" | "-h"]:
             print(USAGE, end="")
             return 0
@@ -114,7 +121,12 @@ def _serve(arguments: list[str]) -> int:
     sys.setswitchinterval(SWITCH_INTERVAL_S)
     gc.freeze()
     gc.set_threshold(COLLECTION_THRESHOLD_COUNT)
-    return asyncio.run(serve(config, played))
+    try:
+        return asyncio.run(serve(config, played))
+    except (NotFormatted, Damaged) as error:
+        if config.protocol == "multi":
+            error.args = (with_replace_advice(advised(error), node_name(config.node)),)
+        raise
 
 
 def _format(arguments: list[str]) -> int:
@@ -202,23 +214,59 @@ def _survey(arguments: list[str]) -> int:
     return 0
 
 
-def _recover(arguments: list[str]) -> int:
-    parser = _cluster_parser("recover")
-    parser.add_argument("--node", required=True, help="node whose disk is lost or damaged")
+def _swap_parser(command: str) -> SentenceParser:
+    parser = _cluster_parser(command)
+    parser.add_argument("--node", required=True, help="node whose disk is exchanged")
     parser.add_argument(
         "--above",
         required=True,
         type=int,
         help="highest incarnation of that node known to any log or peer",
     )
+    return parser
+
+
+def _bounded(flag: str, number: int, most: int) -> int:
+    if not 0 <= number <= most:
+        raise BadConfiguration(f"{flag} must be from 0 to {most} (got {number})")
+    return number
+
+
+def _recover(arguments: list[str]) -> int:
+    given = _swap_parser("recover").parse_args(arguments)
+    root, cluster, members = _disks(given)
+    above = _bounded("--above", given.above, INCARNATION_LIMIT)
+    if _protocol(given) == "multi":
+        raise BadConfiguration("recover is for single-decree Paxos; for Multi-Paxos, use new-disk")
+    print(json.dumps(asdict(replace_disk(root, cluster, members, _member(given, members), above))))
+    return 0
+
+
+def _new_disk(arguments: list[str]) -> int:
+    parser = _swap_parser("new-disk")
+    parser.add_argument("--disk", required=True, help="name of the new disk; never use one twice")
+    parser.add_argument("--epoch", required=True, type=int, help="the cluster's current epoch")
     given = parser.parse_args(arguments)
     root, cluster, members = _disks(given)
-    if not 0 <= given.above <= INCARNATION_LIMIT:
-        raise BadConfiguration(f"--above must be from 0 to {INCARNATION_LIMIT} (got {given.above})")
-    done = replace_disk(
-        root, cluster, members, _member(given, members), given.above, protocol=_protocol(given)
+    aside = new_disk(
+        root,
+        cluster,
+        members,
+        _member(given, members),
+        disk=given.disk,
+        epoch=_bounded("--epoch", given.epoch, INCARNATION_LIMIT),
+        above=_bounded("--above", given.above, INCARNATION_LIMIT),
     )
-    print(json.dumps(asdict(done)))
+    print(json.dumps({"aside": aside}))
+    return 0
+
+
+def _restore_disk(arguments: list[str]) -> int:
+    given = _swap_parser("restore-disk").parse_args(arguments)
+    root, _, members = _disks(given)
+    above = _bounded("--above", given.above, INCARNATION_LIMIT)
+    aside = restore_disk(root / node_name(_member(given, members)), above=above)
+    print(json.dumps({"aside": aside}))
     return 0
 
 

@@ -78,8 +78,9 @@ class Driver:
         self._config = config
         self._log = log
         self._failpoints = failpoints
+        stored = replica.learner.snapshot.store
         self._executor = Executor(
-            log, disk, transport, self.timers, chance, failpoints, self._answer
+            log, disk, transport, self.timers, chance, failpoints, self._answer, stored
         )
         self._loop = asyncio.get_running_loop()
         self._calls: Calls[asyncio.Future[Result]] = Calls(
@@ -182,6 +183,11 @@ class Driver:
         """Whether the load is no higher than that of a single client."""
         is_alone = self._lone_count >= CROWDED_CALL_COUNT
         return is_alone and len(self.replica.leader.open) <= 1 and not self.queue
+
+    @property
+    def durable_store(self) -> str:
+        """The store in the last synced checkpoint, as text."""
+        return self._executor.durable_store
 
     @property
     def at_rest(self) -> bool:

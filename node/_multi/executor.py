@@ -56,6 +56,7 @@ class Executor:
 
     Attributes:
         answer: replies to clients.
+        durable_store: the store in the last synced checkpoint, as text.
         records: the records that wait for the next sync.
         is_dying: whether a failpoint has fired and only waits for messages to arrive.
     """
@@ -67,6 +68,7 @@ class Executor:
     chance: Chance
     failpoints: Failpoints
     answer: Callable[[Answer], None]
+    durable_store: str
     records: list[Record] = field(default_factory=list, init=False)
     is_dying: bool = field(default=False, init=False)
     _waiting: list[tuple[Effect, str | None]] = field(default_factory=list, init=False)
@@ -104,7 +106,9 @@ class Executor:
         """
         self.log.flush()
         if isinstance(records[0], Checkpoint):
-            return [await self.disk.checkpoint(records[0])]
+            number = await self.disk.checkpoint(records[0])
+            self.durable_store = records[0].store
+            return [number]
         plain: list[AcceptorRecord | RoundRecord] = []
         for record in records:
             if isinstance(record, Checkpoint):

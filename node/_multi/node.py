@@ -112,7 +112,7 @@ class MultiNode(BaseNode):
             control = MultiControl(
                 self._config,
                 self._log,
-                self._driver.replica,
+                self._driver,
                 self._gate,
                 self._network,
                 self._failpoints,

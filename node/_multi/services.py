@@ -1,5 +1,6 @@
 """A Multi-Paxos node's Control service, and its Paxos service for handshakes and probes only."""
 
+import asyncio
 import heapq
 from collections.abc import Callable
 from dataclasses import asdict, replace
@@ -7,7 +8,9 @@ from typing import Any, Final
 
 import grpc
 
-from node._multi.inputs import OTHER_INPUTS
+from node._multi.driver import Driver
+from node._multi.inputs import OTHER_INPUTS, OutcomeUnknown
+from node._multi.kv_service import DEFAULT_TIMEOUT_S
 from node._multi.manual import ManualTransport
 from node._multi.network import Network
 from node.codec import NUMBER_LIMIT, WireError
@@ -19,11 +22,13 @@ from node.rpc.message_filter import Gate
 from node.rpc.paxos_service import PAXOS, Behaviour, Context
 from node.rpc.rejections import Refused
 from node.runtime.failpoints import Failpoints
+from node.state._voting import voting_disk_in
 from node.state.files import RealFiles
 from node.wire import control_pb2 as wire
 from node.wire import paxos_pb2
+from paxos._multi.calls import CallRefused
+from paxos._multi.commands import Command, InvalidCommand, Status
 from paxos._multi.messages import KINDS, epoch_of
-from paxos._multi.replica import Replica
 from paxos._multi.store import Store, entry_bytes
 from paxos.faults.gate import PROBE
 from paxos.protocol import Ballot, node_name
@@ -42,7 +47,7 @@ class MultiControl(BaseControl):
         self,
         config: Config,
         log: Log,
-        replica: Replica,
+        driver: Driver,
         gate: Gate,
         network: Network,
         failpoints: Failpoints,
@@ -52,8 +57,8 @@ class MultiControl(BaseControl):
     ) -> None:
         links, peers = network.links, network.peers
         super().__init__(config, log, gate, links, peers, failpoints, files, manual, stop)
-        self._replica = replica
-        self._first_settings = replica.context.settings
+        self._driver, self._replica = driver, driver.replica
+        self._first_settings = driver.replica.context.settings
 
     async def info(self, _request: wire.InfoRequest, _context: Context) -> wire.InfoReply:
         """Report the node's identity, links and active faults."""
@@ -93,7 +98,27 @@ class MultiControl(BaseControl):
             session_count=len(store.sessions),
             entries=_first_entries(store, request.key_limit),
             settings=asdict(replica.context.settings),
+            durable_voting_disk=voting_disk_in(self._driver.durable_store, self._log.node),
         )
+
+    async def admit(self, request: wire.AdmitRequest, _context: Context) -> wire.AdmitReply:
+        """Give a member's vote to a new disk, and reply when this node has applied the command."""
+        if request.node_id not in self._config.members:
+            raise WireError("bad node", f"n{request.node_id} is not a member of this cluster")
+        node = node_name(request.node_id)
+        command = Command("", 0, "admit", node, request.disk, expected=request.epoch)
+        try:
+            async with asyncio.timeout(DEFAULT_TIMEOUT_S):
+                result = await self._driver.submit(command, None)
+        except InvalidCommand as error:
+            raise WireError("bad admit", str(error)) from error
+        except CallRefused as error:
+            raise Refused(grpc.StatusCode.UNAVAILABLE, "not taken", str(error)) from error
+        except (OutcomeUnknown, TimeoutError) as error:
+            reason = str(error) or f"no result within {DEFAULT_TIMEOUT_S:g} s"
+            text = f"the outcome is unknown: {reason}"
+            raise Refused(grpc.StatusCode.UNKNOWN, "no result", text, told=True) from error
+        return wire.AdmitReply(admitted=result.status is Status.OK, revision=result.revision)
 
     async def configure_replica(
         self, request: wire.ConfigureReplicaRequest, _context: Context

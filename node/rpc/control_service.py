@@ -135,6 +135,10 @@ class ControlService(BaseControl):
         """Reject the call, which only a Multi-Paxos node answers."""
         raise _needs_multi_paxos("ConfigureReplica")
 
+    async def admit(self, _request: wire.AdmitRequest, _context: Context) -> wire.AdmitReply:
+        """Reject the call, which only a Multi-Paxos node answers."""
+        raise _needs_multi_paxos("Admit")
+
 
 def _needs_multi_paxos(method: str) -> Refused:
     sentence = f"this node runs single-decree Paxos, and {method} needs PAXOS_PROTOCOL=multi"

@@ -14,6 +14,7 @@ from enum import StrEnum
 from pathlib import Path
 from typing import Any, Final, Self
 
+from node.state._voting import Claim, voters_among
 from node.state.files import LOCK, RealFiles
 from paxos import storage
 from paxos.protocol import NodeId, majority, node_name
@@ -47,8 +48,9 @@ class Finding:
         reason: why the node cannot start, or "" for a healthy disk. It is also logged
             in ``node_exited``, so its wording must not change.
         identity: the cluster identity on the disk, if it is readable.
-        votes: whether the disk is healthy and is not the replacement of a lost one. This stays
-            false for a Multi-Paxos replacement, which votes once the cluster has admitted it.
+        votes: whether the disk is healthy and may vote. A single-decree replacement never does. A
+            Multi-Paxos disk votes if its own checkpoint and the newest one of the cluster both
+            name it as its node's voting disk.
     """
 
     node_id: NodeId
@@ -99,8 +101,10 @@ def survey(
     A disk that was formatted for another protocol is ``FOREIGN``.
     """
     _need_protocol(protocol)
+    claims: dict[NodeId, Claim] = {}
     findings = [
-        _inspect(root / node_name(member), cluster, member, members, protocol) for member in members
+        _inspect(root / node_name(member), (cluster, member, members), protocol, claims)
+        for member in members
     ]
     counts = Counter(found.identity for found in findings if found.identity)
     identity = max(counts, key=counts.__getitem__, default="")
@@ -111,6 +115,10 @@ def survey(
                 f"(identity {found.identity}, not {identity})"
             )
             findings[place] = replace(found, health=Health.FOREIGN, reason=reason, votes=False)
+            claims.pop(found.node_id, None)
+    if protocol == "multi":
+        voters = voters_among(claims)
+        findings = [replace(found, votes=found.node_id in voters) for found in findings]
     return Survey(identity, tuple(findings))
 
 
@@ -135,8 +143,13 @@ def read_steadily(files: RealFiles) -> storage.Recovered:
 
 
 def _inspect(
-    folder: Path, cluster: str, node_id: NodeId, members: tuple[NodeId, ...], protocol: str
+    folder: Path,
+    whose: tuple[str, NodeId, tuple[NodeId, ...]],
+    protocol: str,
+    claims: dict[NodeId, Claim],
 ) -> Finding:
+    """Examine one disk. If it is a healthy Multi-Paxos disk, also add it to ``claims``."""
+    node_id = whose[1]
     try:
         found = _read(RealFiles(folder))
     except storage.NotFormatted:
@@ -152,7 +165,7 @@ def _inspect(
         if isinstance(error, StrayFile):
             what += "; if somebody put it there, moving it away is enough"
         return Finding(node_id, health, f"its disk is {health} ({what})")
-    if (found.cluster, found.node_id, found.members) != (cluster, node_id, members):
+    if (found.cluster, found.node_id, found.members) != whose:
         theirs = ", ".join(map(node_name, found.members))
         reason = (
             f"its disk is the state of {node_name(found.node_id)} of the cluster "
@@ -166,6 +179,8 @@ def _inspect(
         return Finding(node_id, Health.PREPARED, "its format was not finished", found.identity)
     if problem := _write_problem(folder):
         return Finding(node_id, Health.UNWRITABLE, f"its disk is {problem}", found.identity)
+    if protocol == "multi":
+        claims[node_id] = Claim.of(found)
     return Finding(node_id, Health.SOUND, "", found.identity, found.votes)
 
 

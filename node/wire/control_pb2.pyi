@@ -746,6 +746,7 @@ class ReplicaStateReply(_message.Message):
     SESSION_COUNT_FIELD_NUMBER: _builtins.int
     ENTRIES_FIELD_NUMBER: _builtins.int
     SETTINGS_FIELD_NUMBER: _builtins.int
+    DURABLE_VOTING_DISK_FIELD_NUMBER: _builtins.int
     role: _builtins.str
     """leader, candidate or follower"""
     applied_slot: _builtins.int
@@ -759,6 +760,10 @@ class ReplicaStateReply(_message.Message):
     key_count: _builtins.int
     store_bytes: _builtins.int
     session_count: _builtins.int
+    durable_voting_disk: _builtins.str
+    """This node's voting disk according to its last synced checkpoint. A
+    replacement is complete when this equals `disk`.
+    """
     @_builtins.property
     def highest(self) -> _paxos_pb2.Ballot:
         """The highest ballot that the node has heard of. The node treats the owner of
@@ -800,10 +805,11 @@ class ReplicaStateReply(_message.Message):
         session_count: _builtins.int = ...,
         entries: _abc.Iterable[Global___StoreEntry] | None = ...,
         settings: _abc.Mapping[_builtins.str, _builtins.int] | None = ...,
+        durable_voting_disk: _builtins.str = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["highest", b"highest", "promised", b"promised"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["accepted_slots", b"accepted_slots", "applied_slot", b"applied_slot", "checkpoint_slot", b"checkpoint_slot", "disk", b"disk", "entries", b"entries", "epoch", b"epoch", "highest", b"highest", "key_count", b"key_count", "promised", b"promised", "revision", b"revision", "role", b"role", "session_count", b"session_count", "settings", b"settings", "store_bytes", b"store_bytes", "votes", b"votes", "voting_disks", b"voting_disks"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["accepted_slots", b"accepted_slots", "applied_slot", b"applied_slot", "checkpoint_slot", b"checkpoint_slot", "disk", b"disk", "durable_voting_disk", b"durable_voting_disk", "entries", b"entries", "epoch", b"epoch", "highest", b"highest", "key_count", b"key_count", "promised", b"promised", "revision", b"revision", "role", b"role", "session_count", b"session_count", "settings", b"settings", "store_bytes", b"store_bytes", "votes", b"votes", "voting_disks", b"voting_disks"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -903,6 +909,56 @@ class ConfigureReplicaReply(_message.Message):
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___ConfigureReplicaReply: _TypeAlias = ConfigureReplicaReply  # noqa: Y015
+
+@_typing.final
+class AdmitRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    NODE_ID_FIELD_NUMBER: _builtins.int
+    DISK_FIELD_NUMBER: _builtins.int
+    EPOCH_FIELD_NUMBER: _builtins.int
+    node_id: _builtins.int
+    disk: _builtins.str
+    """The name of that node's new disk. Never name a disk that was replaced."""
+    epoch: _builtins.int
+    """The current epoch. In any other epoch the command has no effect."""
+    def __init__(
+        self,
+        *,
+        node_id: _builtins.int = ...,
+        disk: _builtins.str = ...,
+        epoch: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["disk", b"disk", "epoch", b"epoch", "node_id", b"node_id"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___AdmitRequest: _TypeAlias = AdmitRequest  # noqa: Y015
+
+@_typing.final
+class AdmitReply(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    ADMITTED_FIELD_NUMBER: _builtins.int
+    REVISION_FIELD_NUMBER: _builtins.int
+    admitted: _builtins.bool
+    """whether the disk is now the node's voting disk"""
+    revision: _builtins.int
+    def __init__(
+        self,
+        *,
+        admitted: _builtins.bool = ...,
+        revision: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["admitted", b"admitted", "revision", b"revision"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___AdmitReply: _TypeAlias = AdmitReply  # noqa: Y015
 
 @_typing.final
 class ProbeRequest(_message.Message):

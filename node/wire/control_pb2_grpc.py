@@ -94,6 +94,11 @@ class ControlStub:
                 request_serializer=node_dot_wire_dot_control__pb2.ConfigureReplicaRequest.SerializeToString,
                 response_deserializer=node_dot_wire_dot_control__pb2.ConfigureReplicaReply.FromString,
                 _registered_method=True)
+        self.Admit = channel.unary_unary(
+                '/paxos.v1.Control/Admit',
+                request_serializer=node_dot_wire_dot_control__pb2.AdmitRequest.SerializeToString,
+                response_deserializer=node_dot_wire_dot_control__pb2.AdmitReply.FromString,
+                _registered_method=True)
         self.FailDisk = channel.unary_unary(
                 '/paxos.v1.Control/FailDisk',
                 request_serializer=node_dot_wire_dot_control__pb2.FailDiskRequest.SerializeToString,
@@ -191,7 +196,7 @@ class ControlServicer:
         raise NotImplementedError('Method not implemented!')
 
     def ReplicaState(self, request, context):
-        """ReplicaState and ConfigureReplica require PAXOS_PROTOCOL=multi.
+        """ReplicaState, ConfigureReplica and Admit require PAXOS_PROTOCOL=multi.
 
         Reports the node's role, its position in the replicated log and its store.
         """
@@ -201,6 +206,14 @@ class ControlServicer:
 
     def ConfigureReplica(self, request, context):
         """Changes the node's Multi-Paxos settings, in memory only.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def Admit(self, request, context):
+        """Gives a member's vote to a new disk, through the replicated log. Replies
+        when this node has applied the command. It is safe to repeat.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -301,6 +314,11 @@ def add_ControlServicer_to_server(servicer, server):
                     servicer.ConfigureReplica,
                     request_deserializer=node_dot_wire_dot_control__pb2.ConfigureReplicaRequest.FromString,
                     response_serializer=node_dot_wire_dot_control__pb2.ConfigureReplicaReply.SerializeToString,
+            ),
+            'Admit': grpc.unary_unary_rpc_method_handler(
+                    servicer.Admit,
+                    request_deserializer=node_dot_wire_dot_control__pb2.AdmitRequest.FromString,
+                    response_serializer=node_dot_wire_dot_control__pb2.AdmitReply.SerializeToString,
             ),
             'FailDisk': grpc.unary_unary_rpc_method_handler(
                     servicer.FailDisk,
@@ -647,6 +665,33 @@ class Control:
             '/paxos.v1.Control/ConfigureReplica',
             node_dot_wire_dot_control__pb2.ConfigureReplicaRequest.SerializeToString,
             node_dot_wire_dot_control__pb2.ConfigureReplicaReply.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def Admit(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/paxos.v1.Control/Admit',
+            node_dot_wire_dot_control__pb2.AdmitRequest.SerializeToString,
+            node_dot_wire_dot_control__pb2.AdmitReply.FromString,
             options,
             channel_credentials,
             insecure,

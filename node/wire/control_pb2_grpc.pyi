@@ -58,12 +58,16 @@ class ControlStub:
     Shutdown: _grpc.UnaryUnaryMultiCallable[_control_pb2.ShutdownRequest, _control_pb2.ShutdownReply]
     """Finishes the current batch, logs node_stopped and exits."""
     ReplicaState: _grpc.UnaryUnaryMultiCallable[_control_pb2.ReplicaStateRequest, _control_pb2.ReplicaStateReply]
-    """ReplicaState and ConfigureReplica require PAXOS_PROTOCOL=multi.
+    """ReplicaState, ConfigureReplica and Admit require PAXOS_PROTOCOL=multi.
 
     Reports the node's role, its position in the replicated log and its store.
     """
     ConfigureReplica: _grpc.UnaryUnaryMultiCallable[_control_pb2.ConfigureReplicaRequest, _control_pb2.ConfigureReplicaReply]
     """Changes the node's Multi-Paxos settings, in memory only."""
+    Admit: _grpc.UnaryUnaryMultiCallable[_control_pb2.AdmitRequest, _control_pb2.AdmitReply]
+    """Gives a member's vote to a new disk, through the replicated log. Replies
+    when this node has applied the command. It is safe to repeat.
+    """
     FailDisk: _grpc.UnaryUnaryMultiCallable[_control_pb2.FailDiskRequest, _control_pb2.FailDiskReply]
     """Injects one disk fault. Requires PAXOS_UNSAFE_FAULTS."""
     Settle: _grpc.UnaryUnaryMultiCallable[_control_pb2.SettleRequest, _control_pb2.SettleReply]
@@ -105,12 +109,16 @@ class ControlAsyncStub(ControlStub):
     Shutdown: _aio.UnaryUnaryMultiCallable[_control_pb2.ShutdownRequest, _control_pb2.ShutdownReply]  # type: ignore[assignment]
     """Finishes the current batch, logs node_stopped and exits."""
     ReplicaState: _aio.UnaryUnaryMultiCallable[_control_pb2.ReplicaStateRequest, _control_pb2.ReplicaStateReply]  # type: ignore[assignment]
-    """ReplicaState and ConfigureReplica require PAXOS_PROTOCOL=multi.
+    """ReplicaState, ConfigureReplica and Admit require PAXOS_PROTOCOL=multi.
 
     Reports the node's role, its position in the replicated log and its store.
     """
     ConfigureReplica: _aio.UnaryUnaryMultiCallable[_control_pb2.ConfigureReplicaRequest, _control_pb2.ConfigureReplicaReply]  # type: ignore[assignment]
     """Changes the node's Multi-Paxos settings, in memory only."""
+    Admit: _aio.UnaryUnaryMultiCallable[_control_pb2.AdmitRequest, _control_pb2.AdmitReply]  # type: ignore[assignment]
+    """Gives a member's vote to a new disk, through the replicated log. Replies
+    when this node has applied the command. It is safe to repeat.
+    """
     FailDisk: _aio.UnaryUnaryMultiCallable[_control_pb2.FailDiskRequest, _control_pb2.FailDiskReply]  # type: ignore[assignment]
     """Injects one disk fault. Requires PAXOS_UNSAFE_FAULTS."""
     Settle: _aio.UnaryUnaryMultiCallable[_control_pb2.SettleRequest, _control_pb2.SettleReply]  # type: ignore[assignment]
@@ -215,7 +223,7 @@ class ControlServicer(metaclass=_abc_1.ABCMeta):
         request: _control_pb2.ReplicaStateRequest,
         context: _ServicerContext,
     ) -> _typing.Union[_control_pb2.ReplicaStateReply, _abc.Awaitable[_control_pb2.ReplicaStateReply]]:
-        """ReplicaState and ConfigureReplica require PAXOS_PROTOCOL=multi.
+        """ReplicaState, ConfigureReplica and Admit require PAXOS_PROTOCOL=multi.
 
         Reports the node's role, its position in the replicated log and its store.
         """
@@ -227,6 +235,16 @@ class ControlServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_control_pb2.ConfigureReplicaReply, _abc.Awaitable[_control_pb2.ConfigureReplicaReply]]:
         """Changes the node's Multi-Paxos settings, in memory only."""
+
+    @_abc_1.abstractmethod
+    def Admit(
+        self,
+        request: _control_pb2.AdmitRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_control_pb2.AdmitReply, _abc.Awaitable[_control_pb2.AdmitReply]]:
+        """Gives a member's vote to a new disk, through the replicated log. Replies
+        when this node has applied the command. It is safe to repeat.
+        """
 
     @_abc_1.abstractmethod
     def FailDisk(

@@ -211,3 +211,24 @@ def test_broken_variant_runs_and_is_caught(tmp_path):
         session = {"metadata": (("paxos-session", "s"), ("paxos-number", "1"))}
         assert [put(node, "a", "1", **session) for _ in range(2)] == [2, 3]
         assert verdict_of(made).verdict == "violated"
+
+
+def test_admit_takes_effect_only_in_its_epoch_and_is_reported_once_durable(tmp_path):
+    """The node whose disk was replaced learns that it no longer votes."""
+
+    def admit(node_id, disk, epoch):
+        request = control.AdmitRequest(node_id=node_id, disk=disk, epoch=epoch)
+        return made["n1"].control.Admit(request, timeout=PATIENCE_S).admitted
+
+    with multi_cluster(tmp_path) as made:
+        made.start()
+        for node_id, disk in ((4, "b"), (3, ""), (3, "a/b")):
+            with pytest.raises(grpc.RpcError) as refused:
+                admit(node_id, disk, 0)
+            assert refused.value.code() is grpc.StatusCode.INVALID_ARGUMENT
+        assert not admit(3, "b", 1)
+        assert state(made["n3"]).durable_voting_disk == "original"
+        assert [admit(3, "b", 0), admit(3, "b", 0), admit(3, "c", 0)] == [True, True, False]
+        get(made["n3"], "a")
+        found = state(made["n3"])
+        assert (found.epoch, found.votes, found.durable_voting_disk) == (1, False, "b")

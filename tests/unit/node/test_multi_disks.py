@@ -1,4 +1,4 @@
-"""Multi-Paxos disks on real files: formatting, replacement, inspection and crashes."""
+"""Multi-Paxos disks on real files: formatting, inspection and crashes."""
 
 import asyncio
 import shutil
@@ -8,6 +8,7 @@ from itertools import count
 
 import pytest
 
+from node.state._replacement import new_disk
 from node.state.files import RealFiles
 from node.state.formatting import format_all, format_one, make_ready, read_directory
 from node.state.inspection import Health, read_steadily, survey
@@ -16,7 +17,6 @@ from node.state.recovery import NotReplaced, replace_disk
 from paxos._multi.records import ORIGINAL_DISK
 from paxos.protocol import RoundRecord
 from paxos.storage import ForeignDirectory, StorageFailed
-from paxos.storage.damage import corrupt
 from paxos.storage.virtual import Killed
 from tests.support.core.multi_disks import (
     COMPACTED,
@@ -154,8 +154,9 @@ def test_a_cluster_of_the_other_protocol_is_foreign(tmp_path, disks, other):
     assert survey(tmp_path, *LAB, protocol=other).having(Health.FOREIGN) == [1, 2, 3]
     with pytest.raises(ForeignDirectory, match=r"n1 is for \S+( Paxos)?, not .*Paxos"):
         format_all(tmp_path, *LAB, protocol=other)
+    swap = partial(new_disk, disk="b", epoch=0) if other == "multi" else replace_disk
     with pytest.raises(NotReplaced):
-        replace_disk(tmp_path, *LAB, 1, 0, protocol=other)
+        swap(tmp_path, *LAB, 1, above=0)
 
 
 def test_an_interrupted_format_is_finished(files, tmp_path):
@@ -177,31 +178,3 @@ def test_a_compacted_disk_is_printed(files, tmp_path):
     pairs = [{"slot": 2, "ballot": "1.n1", "value": "pear"}]
     assert printed["recovered"] == {"slot": 1, "round": 5, "promised": "1.n1", "accepted": pairs}
     assert survey(tmp_path, *LAB, protocol="multi").out == []
-
-
-def test_a_corrupt_disk_is_replaced_by_a_named_one(files, tmp_path):
-    """The incarnation count survives in the damaged checkpoint."""
-    start(files)
-    start(files)[0].checkpoint(FIRST_CHECKPOINT)
-    corrupt(files)
-    assert survey(tmp_path, *LAB, protocol="multi").having(Health.DAMAGED) == [1]
-    with pytest.raises(ValueError, match="would vote at once"):
-        replace_disk(tmp_path, *LAB, 1, 0, protocol="multi", disk=ORIGINAL_DISK)
-    done = replace_disk(tmp_path, *LAB, 1, 0, protocol="multi", epoch=3)
-    _, found = start(files)
-    assert (found.disk, found.epoch, found.votes, found.incarnation) == (done.disk, 3, False, 3)
-    assert len(bytes.fromhex(done.disk)) == 8
-    assert (tmp_path / "n1" / done.aside / "segment-000002.jsonl").exists()
-
-
-def test_every_disk_can_be_replaced_in_turn(tmp_path):
-    """An earlier replacement may have been admitted, so it counts towards the majority."""
-    format_all(tmp_path, *LAB, protocol="multi")
-    for node in MEMBERS:
-        shutil.rmtree(tmp_path / f"n{node}")
-        replace_disk(tmp_path, *LAB, node, 0, protocol="multi", disk=f"0{node}", epoch=node - 1)
-        assert read_directory(tmp_path / f"n{node}")["disk"] == f"0{node}"
-    for node in ("n1", "n2"):
-        shutil.rmtree(tmp_path / node)
-    with pytest.raises(NotReplaced, match="a majority needs 2"):
-        replace_disk(tmp_path, *LAB, 1, 0, protocol="multi")

@@ -1,0 +1,140 @@
+"""The disk operations of a Multi-Paxos node's replacement. The node must be stopped.
+
+A new disk has a random name, and does not vote until the cluster has admitted that name. The old
+disk is set aside in the crash-safe steps of :mod:`node.state.recovery`.
+"""
+
+import re
+from contextlib import suppress
+from pathlib import Path
+from typing import Final
+
+from node.state.files import RealFiles, sync_folder
+from node.state.formatting import names_of, owned
+from node.state.inspection import Health, Survey, survey
+from node.state.recovery import (
+    ASIDE,
+    NotReplaced,
+    _last_aside,
+    _move_aside,
+    _need_replaceable,
+    _swap_disk,
+)
+from paxos._multi.records import ORIGINAL_DISK
+from paxos.protocol import NodeId, node_name
+from paxos.storage import StorageError, open_storage, read_storage
+from paxos.storage.damage import starts_of
+from paxos.storage.records import FormatRecord
+from paxos.storage.segments import RECOVERING, make_segment
+
+_DISK_NAME: Final = re.compile(r"[A-Za-z0-9._-]{1,32}")
+_RECOVER_ADVICE: Final = "the `recover` command brings it back as a non-voting node"
+_MAX_SKIPPED_START_COUNT: Final = 10_000
+
+
+def with_replace_advice(message: str, node: str) -> str:
+    """Rewrite the error about a lost or damaged disk, so that it suits a Multi-Paxos node."""
+    advice = f"`paxos-lab replace {node}` gives the node a new disk and its vote back"
+    if _RECOVER_ADVICE in message:
+        return message.replace(_RECOVER_ADVICE, advice)
+    return f"{message.rstrip('.')}. If the disk is lost, {advice}."
+
+
+def new_disk(
+    root: Path,
+    cluster: str,
+    members: tuple[NodeId, ...],
+    node_id: NodeId,
+    *,
+    disk: str,
+    epoch: int,
+    above: int,
+) -> str:
+    """Set a node's disk aside, whether or not it is healthy, and format a new one.
+
+    Args:
+        root: parent of the state directories. The other nodes may be running.
+        disk: the new disk's name, which no disk of this node has had before.
+        epoch: the cluster's current epoch.
+        above: the node's highest incarnation known to any log or peer.
+
+    Returns:
+        The subdirectory that holds the old disk, or "" if nothing was left of it.
+
+    Raises:
+        NotReplaced: the name is invalid, a new disk would not help, or too few disks are healthy.
+        StorageError: the node is running, or its directory is not writable.
+    """
+    if disk == ORIGINAL_DISK or not _DISK_NAME.fullmatch(disk):
+        raise NotReplaced(
+            f"a new disk cannot be named {disk!r:.40}: use 1 to 32 letters, digits, dots, - or _, "
+            f"and not the name {ORIGINAL_DISK!r}"
+        )
+    found = survey(root, cluster, members, protocol="multi")
+    _need_replaceable(found, node_id)
+    _need_known_identity(found, node_id)
+    folder = root / node_name(node_id)
+    with owned(folder) as files:
+        record = FormatRecord(
+            cluster,
+            node_id,
+            members,
+            found.identity,
+            votes=False,
+            starts=max(above, starts_of(files)),
+            protocol="multi",
+            disk=disk,
+            epoch=epoch,
+        )
+        return _swap_disk(folder, files, record)
+
+
+def _need_known_identity(found: Survey, node_id: NodeId) -> None:
+    """Require a majority of healthy disks, because only they prove the cluster's identity."""
+    healthy = found.having(Health.SOUND)
+    if len(healthy) < found.quorum:
+        raise NotReplaced(
+            f"cannot give {node_name(node_id)} a new disk: a majority needs {found.quorum} healthy "
+            f"disks, but there are {len(healthy)}{f' ({names_of(healthy)})' if healthy else ''}. "
+            "Restore a lost disk in its latest state"
+        )
+
+
+def restore_disk(folder: Path, *, above: int) -> str:
+    """Exchange a node's disk with the one that was set aside last. This is a fault, for tests.
+
+    Args:
+        above: the node's highest incarnation known to any log or peer.
+
+    Returns:
+        The subdirectory that holds the disk that was taken out, or "" if there was none.
+
+    Raises:
+        NotReplaced: no disk was set aside.
+        StorageError: the node is running, or its directory is not writable.
+    """
+    with owned(folder) as files:
+        previous = folder / f"{ASIDE}-{_last_aside(folder)}"
+        if not previous.is_dir():
+            raise NotReplaced(f"{folder.name} has no old disk to restore: none was set aside")
+        starts = max(above, starts_of(files))
+        # No node starts while this file exists, so no node starts on a part of a disk.
+        make_segment(files, RECOVERING, b"")
+        aside = _move_aside(folder, files)
+        for path in sorted(previous.iterdir()):
+            path.rename(folder / path.name)
+        previous.rmdir()
+        sync_folder(folder)
+        files.remove(RECOVERING)
+        files.sync_directory()
+    _skip_starts(folder, starts)
+    return aside
+
+
+def _skip_starts(folder: Path, starts: int) -> None:
+    """Count the other disk's starts on this one too, so that no event ID is used twice."""
+    # A damaged disk needs no count, because no node starts from it.
+    with suppress(StorageError), owned(folder) as files:
+        found = read_storage(RealFiles(folder))
+        for _ in range(min(starts - found.incarnation, _MAX_SKIPPED_START_COUNT)):
+            open_storage(files, found.cluster, found.node_id, found.members, protocol="multi")

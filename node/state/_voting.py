@@ -1,0 +1,67 @@
+"""Which Multi-Paxos disks vote, according to the checkpoints on the disks.
+
+A node writes a checkpoint whenever an epoch starts, so its last checkpoint names the voting disks
+of the epoch that it has reached.
+"""
+
+import json
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Self
+
+from paxos._multi.records import ORIGINAL_DISK
+from paxos.protocol import NodeId, node_name
+from paxos.storage import Recovered
+
+
+def voting_disk_in(store: str, node: str) -> str:
+    """Return a node's voting disk according to the store in a checkpoint."""
+    return _replacements_in(store).get(node, ORIGINAL_DISK)
+
+
+def _replacements_in(store: str) -> dict[str, str]:
+    # A store can be megabytes long, so parse only its last field.
+    _, found, rest = store.rpartition(',"disks":')
+    disks: dict[str, str] = json.JSONDecoder().raw_decode(rest)[0] if found else {}
+    return disks
+
+
+@dataclass(frozen=True, slots=True)
+class Claim:
+    """What one disk says about the voting disks.
+
+    Attributes:
+        disk: the name of this disk.
+        slot: the slot of its last checkpoint, or 0.
+        replacements: the voting disk of each node whose disk had been replaced at that slot.
+    """
+
+    disk: str
+    slot: int
+    replacements: Mapping[str, str]
+
+    @classmethod
+    def of(cls, found: Recovered) -> Self:
+        """Take the claim from the contents of a state directory."""
+        if found.checkpoint is None:
+            return cls(found.disk, 0, {})
+        return cls(found.disk, found.checkpoint.slot, _replacements_in(found.checkpoint.store))
+
+    def voting_disk(self, node_id: NodeId) -> str:
+        """Return a node's voting disk as of this disk's checkpoint."""
+        return self.replacements.get(node_name(node_id), ORIGINAL_DISK)
+
+
+def voters_among(claims: Mapping[NodeId, Claim]) -> list[NodeId]:
+    """Return the nodes whose disk is named by its own checkpoint and by the newest checkpoint.
+
+    A new disk lacks the first until its admission is durable. A replaced disk lacks the second.
+    """
+    if not claims:
+        return []
+    newest = max(claims.values(), key=lambda claim: claim.slot)
+    return [
+        node_id
+        for node_id, own in claims.items()
+        if own.disk == own.voting_disk(node_id) == newest.voting_disk(node_id)
+    ]
