@@ -91,6 +91,10 @@ down: setup ## Stop the cluster and check the live run; keeps the disks
 recover: setup ## Bring back a node that lost its disk (NODE=n3)
 	@$(LAB) recover $(if $(NODE),'$(NODE)') $(world) $(nodes)
 
+.PHONY: replace
+replace: setup ## Give a Multi-Paxos node a new disk that votes (NODE=n3)
+	@$(LAB) replace $(if $(NODE),'$(NODE)') $(real_world) $(nodes)
+
 .PHONY: clean
 clean: setup ## Delete containers, volumes and local disks (FORCE=1)
 	@$(LAB) clean $(nodes) $(force)

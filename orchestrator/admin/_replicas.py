@@ -2,11 +2,13 @@
 
 import json
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
 from node.wire import control_pb2, paxos_pb2
 from paxos._multi.commands import InvalidCommand, decode_batch
+from paxos._multi.messages import epoch_of
+from paxos._multi.records import ORIGINAL_DISK
 from paxos._multi.store import Store
 from paxos.protocol import majority, node_name
 
@@ -23,7 +25,9 @@ def in_memory(reply: control_pb2.ReplicaStateReply) -> Data:
         "checkpoint_slot": reply.checkpoint_slot,
         "accepted_slots": list(reply.accepted_slots),
         "epoch": reply.epoch,
+        "disk": reply.disk,
         "votes": reply.votes,
+        "voting_disks": dict(sorted(reply.voting_disks.items())),
         "revision": reply.revision,
         "key_count": reply.key_count,
         "store_bytes": reply.store_bytes,
@@ -39,8 +43,31 @@ def on_disk(found: Mapping[str, Any]) -> Data:
         "round": state["round"],
         "checkpoint_slot": state["slot"],
         "accepted_slots": [one["slot"] for one in state["accepted"]],
-        "epoch": found["epoch"],
+        "epoch": epoch_of(state["slot"]),
+        "disk": found["disk"],
     }
+
+
+def voting_disks(disks: Mapping[str, Mapping[str, Any]], members: Sequence[str]) -> dict[str, str]:
+    """Return each member's voting disk, according to the newest checkpoint on these disks."""
+    replaced = (_newest_checkpoint(disks)["store"] or {}).get("disks", {})
+    return {node: replaced.get(node, ORIGINAL_DISK) for node in members}
+
+
+def _newest_checkpoint(disks: Mapping[str, Mapping[str, Any]]) -> Data:
+    checkpoints = (disk["checkpoint"] for disk in disks.values() if disk["checkpoint"])
+    newest: Data = max(checkpoints, key=lambda one: one["slot"], default={"slot": 0, "store": None})
+    return newest
+
+
+def disks_sentence(epoch: int, disks: Mapping[str, str], non_voting: Collection[str]) -> str:
+    """Give the epoch, and the name of each node's disk."""
+    if not epoch and not non_voting and set(disks.values()) <= {ORIGINAL_DISK}:
+        return "Epoch 0: no disk has been replaced."
+    names = (
+        f"{node} {disk}{' (does not vote)' * (node in non_voting)}" for node, disk in disks.items()
+    )
+    return f"Epoch {epoch}. Disks: {', '.join(names)}."
 
 
 def leader_of(memories: Mapping[str, Data]) -> str | None:
@@ -100,8 +127,7 @@ def store_on_disks(
     disks: Mapping[str, Mapping[str, Any]], slots: Sequence[Data], key_limit: int
 ) -> Data:
     """Rebuild the store from the newest checkpoint and the chosen slots that follow it."""
-    checkpoints = (disk["checkpoint"] for disk in disks.values() if disk["checkpoint"])
-    newest: Data = max(checkpoints, key=lambda one: one["slot"], default={"slot": 0, "store": None})
+    newest = _newest_checkpoint(disks)
     store = Store.load(json.dumps(newest["store"]) if newest["store"] else "")
     last, epoch = newest["slot"], store.epoch
     chosen = {one["slot"]: one["chosen"] for one in slots if one["chosen"] is not None}

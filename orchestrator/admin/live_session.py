@@ -85,7 +85,9 @@ def borrowed(
     keepers = [found for one in real if (found := keeper_of(places, *one)) and not found.unsafe]
     keepers = [keeper for keeper in keepers if keeper.protocol == protocol]
     for keeper in keepers:
-        orders = [one for one in keeper.look()["standing"] if one != f"{but_for} is down"]
+        # A run that has lost a container cannot list its faults, and must still be ended.
+        standing = keeper.ask("/terminal/look").get("standing", ())
+        orders = [one for one in standing if one != f"{but_for} is down"]
         if orders:
             _confirm_undo(keeper, orders)
     with contextlib.ExitStack() as afterwards:

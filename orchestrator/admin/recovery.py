@@ -89,8 +89,7 @@ def _of_local(places: Places, count: int, node: str, say: Say) -> Recovery:
         need_replacement(survey(*cluster.disks), node_key(node))
         folder = cluster.disks[0]
         say(f"searching all logs for the highest incarnation of {node}")
-        logs = [*folder.glob("n*.log*"), *logs_of_runs(places.logs, "local", count)]
-        done = replace_disk(*cluster.disks, node_key(node), highest_in_files(node, logs))
+        done = replace_disk(*cluster.disks, node_key(node), cluster._logged_incarnation(node))
         kept = done.aside and Places.shown(folder / node / done.aside)
         return Recovery(done.incarnation, kept, Membership.of("local", survey(*cluster.disks)))
 

@@ -17,6 +17,7 @@ from orchestrator.admin.discovery import (
     FoundCluster,
     inside,
 )
+from orchestrator.admin.live_client import LiveClient
 from orchestrator.backends.base import Cluster, Condition, Pair
 from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.networks import DockerCables
@@ -49,7 +50,7 @@ def read_status(places: Places, found: FoundCluster) -> dict[str, Any]:
     """
     if found.keeper is None:
         return _of_docker(places, found) if found.world == "docker" else _of_local(places, found)
-    seen = found.keeper.look()
+    seen = _look(found.keeper)
     live = {"run": seen.get("run", found.keeper.run), "standing": seen["standing"]}
     if found.world == "docker":
         return {**_of_docker(places, found), **live}
@@ -64,6 +65,14 @@ def read_status(places: Places, found: FoundCluster) -> dict[str, Any]:
     ]
     roster = _local_roster(places, found)
     return {**_of_running(cluster, cluster.disks[1], nodes, roster, []), **live}
+
+
+def _look(keeper: LiveClient) -> dict[str, Any]:
+    """Ask a live run about its nodes and faults. Containers can be inspected without its help."""
+    seen = keeper.ask("/terminal/look")
+    if not seen["ok"] and keeper.world != "docker":
+        raise LabError(seen["sentence"])
+    return seen if seen["ok"] else {"standing": []}
 
 
 def _of_local(places: Places, found: FoundCluster) -> dict[str, Any]:
@@ -100,11 +109,18 @@ def _of_roster(roster: Membership, nodes: list[dict[str, Any]]) -> dict[str, Any
     found = {**roster.as_json(), "remarks": [typed(text) for text in roster.sentences()]}
     if roster.protocol == MULTI:
         found |= {"protocol": MULTI, "leader": _replicas.leader_of(_memories(nodes))}
+        found["epoch"] = max((one["epoch"] for one in _reports(nodes).values()), default=None)
     return found
 
 
 def _memories(nodes: list[dict[str, Any]]) -> dict[str, _replicas.Data]:
     return {node["node"]: node["in_memory"] for node in nodes if "in_memory" in node}
+
+
+def _reports(nodes: list[dict[str, Any]]) -> dict[str, _replicas.Data]:
+    """Return what each Multi-Paxos node has in memory, or else on disk, if that is known."""
+    found = {node["node"]: node.get("in_memory") or node.get("on_disk") for node in nodes}
+    return {node: report for node, report in found.items() if report}
 
 
 def _of_docker(places: Places, found: FoundCluster) -> dict[str, Any]:
@@ -119,7 +135,9 @@ def _of_docker(places: Places, found: FoundCluster) -> dict[str, Any]:
     with contextlib.closing(
         DockerCluster(places, found.node_count, only_look=True, layout=cluster.layout)
     ) as asked:
-        return _of_running(asked, name, nodes, asked.muster(), unplugged)
+        # `muster` does not inspect throwaway disks, but only the disks show which nodes vote.
+        roster = asked._by_volumes() if found.protocol == MULTI else asked.muster()
+        return _of_running(asked, name, nodes, roster, unplugged)
 
 
 def _of_running(
@@ -262,6 +280,8 @@ def show_status(console: Console, status: dict[str, Any]) -> None:
             f"Store in memory: revision {newest['revision']}, {newest['key_count']:,} "
             f"key{'s' * (newest['key_count'] != 1)}, after slot {newest['applied_slot']}.",
         )
+    if disks := {node: one["disk"] for node, one in _reports(status["nodes"]).items()}:
+        paragraph(console, _replicas.disks_sentence(status["epoch"], disks, status["non_voting"]))
     for remark in status["remarks"]:
         paragraph(console, remark, "yellow")
     if status["world"] == "local" and "run" not in status:
@@ -275,7 +295,7 @@ def show_status(console: Console, status: dict[str, Any]) -> None:
     count = len(links["ready"]) + len(links["missing"])
     missing = f"; not ready: {', '.join(links['missing'])}" if links["missing"] else ""
     paragraph(console, f"Links: {len(links['ready'])} of {count} are ready{missing}.")
-    if not status["faults"]:
+    if not status["faults"] and not status.get("standing"):
         paragraph(console, "Faults: none.")
     # Prefer the faults as the user entered them over those that the nodes report, because the nodes
     # report a single partition as a dozen filter rules.

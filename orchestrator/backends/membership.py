@@ -40,7 +40,8 @@ class Membership:
         world: ``docker`` or ``local``.
         members: all nodes, in order. A quorum is a majority of these.
         out: the nodes that are not started.
-        voteless: the non-voting nodes, whose disks were replaced.
+        voteless: the non-voting nodes. A single-decree node has had its disk replaced. A Multi-Paxos
+            node has a new disk that is not admitted yet, or an old one that was replaced.
         protocol: ``single`` or ``multi``.
     """
 
@@ -106,6 +107,11 @@ class Membership:
 
     def told(self, node: str) -> str:
         """Explain why a node does not vote, and what to do about it."""
+        if node not in self.out and self.protocol != SINGLE:
+            return (
+                f"{node} does not vote: its replacement is unfinished, or it has an old disk. "
+                f"`{self._replace(node)}` gives it its vote back."
+            )
         if node not in self.out:
             return f"{node} never votes: its disk was replaced."
         next_, sentence = self._remedy(node)
@@ -140,7 +146,8 @@ class Membership:
                 }
                 for node, absence in self.out.items()
             ],
-            "never_vote": list(self.voteless),
+            "never_vote": list(self.voteless) if self.protocol == SINGLE else [],
+            **({} if self.protocol == SINGLE else {"non_voting": list(self.voteless)}),
             "voters": list(self.voters),
             "quorum": self.quorum,
             "can_choose": self.can_choose,
@@ -169,6 +176,9 @@ class Membership:
     def _clean(self) -> str:
         return f"make clean NODES={len(self.members)}"
 
+    def _replace(self, node: str) -> str:
+        return f"make replace NODE={node} {self._cluster}"
+
     def _remedy(self, node: str) -> tuple[str, str]:
         """Return the command that helps an absent node, and a sentence with ``{}`` for it."""
         cause = self.out[node].cause
@@ -187,12 +197,15 @@ class Membership:
             return self._start, "Make the disk readable, then run {}."
         if cause == "unwritable":
             return self._start, "Free some space on the disk, or make it writable, then run {}."
-        # `recover` does not support Multi-Paxos.
-        if len(self._still_to_vote) < self.quorum or self.protocol != SINGLE:
+        if len(self._still_to_vote) < self.quorum:
             return (
                 self._clean,
                 "Restore its disk exactly as it last was, or delete all disks with {}.",
             )
+        if self.protocol != SINGLE:
+            return self._replace(
+                node
+            ), "While the cluster is up, {} gives it a new disk and a vote."
         return f"make recover NODE={node} {self._cluster}", (
             "{} brings it back as a non-voting node. "
             "To keep its vote, restore its disk exactly as it last was."

@@ -211,7 +211,7 @@ class Clients:
         return self._cluster.roster.protocol == MULTI
 
     def _call_store(
-        self, request: KvRequest, cause: str, answer: Callable[[KvReply], None]
+        self, request: KvRequest, cause: str | None, answer: Callable[[KvReply], None]
     ) -> None:
         """Call a Multi-Paxos node's etcd API without waiting for the reply."""
         channel = self._channel(self._cluster.endpoints(request.node).paxos)
@@ -230,6 +230,15 @@ class Clients:
             node, "ReplicaState", request, timeout_s
         )
         return reply
+
+    def _admit(self, via: str, node: str, disk: str, epoch: int, timeout_s: float) -> bool:
+        """Ask the node ``via`` to admit a node's new disk, and return whether that disk now votes.
+
+        Raises:
+            NodeSilent: there was no result in time. The command may still take effect.
+        """
+        request = control_pb2.AdmitRequest(node_id=node_key(node), disk=disk, epoch=epoch)
+        return bool(self._control(via, "Admit", request, timeout_s).admitted)
 
     def probe(self, node: str, to: str, timeout_ms: int) -> control_pb2.ProbeReply:
         """Make one call from ``node`` to a peer, and return its outcome."""

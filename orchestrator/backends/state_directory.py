@@ -47,7 +47,8 @@ def empty_directory(folder: Path) -> str:
     """
     try:
         kept = emptied(RealFiles(folder))
-        lost = sorted(path for path in folder.iterdir() if path.name != LOCK)
+        # Subdirectories hold earlier disks, which were set aside.
+        lost = sorted(path for path in folder.iterdir() if path.name != LOCK and path.is_file())
         for path in lost:
             path.unlink()
         for name, content in kept.items():

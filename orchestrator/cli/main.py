@@ -91,7 +91,7 @@ _GROUPS: Final = {
     "Run and write scenarios": "list scenarios broken new",
     "Inspect recorded runs": "runs check whatif",
     "Find bugs": "explore fuzz variants variant try",
-    "Manage a live cluster": "status state logs recover down clean",
+    "Manage a live cluster": "status state logs recover replace down clean",
     "Live cluster: propose and wait": "propose await learned wait measure configure",
     "Live cluster: key-value store (start with `up --protocol multi`)": (
         "put get delete cas retry workload applied"
@@ -100,7 +100,7 @@ _GROUPS: Final = {
     "Live cluster: network faults": (
         "partition isolate cut cut-one-way heal drop delay duplicate reorder hold release"
     ),
-    "Live cluster: disk faults (start with `up --disk-faults`)": "disk-fault refuses",
+    "Live cluster: disk faults (start with `up --disk-faults`)": "disk-fault refuses new-disk restore-disk",
     "Live cluster: manual delivery (start with `up --manual`)": "deliver fire",
     "Benchmarks": "bench bench-explorer",
     "Set up and publish": "completion compose base-image pyodide site",

@@ -63,6 +63,11 @@ class Watch:
             self._take(self._early)
             self._early = []
 
+    def _add_node(self, node: str, start: Start) -> None:
+        """Set where the run starts in the log of a node that joins after :meth:`begin`."""
+        with self._changed:
+            self._starts[node] = start
+
     def wait_for(self, look: Callable[[Lines], _Got | None], limit_s: float) -> _Got | None:
         """Call ``look`` on the run's events until it finds something or the time is up."""
         deadline = time.monotonic() + limit_s

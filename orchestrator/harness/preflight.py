@@ -13,6 +13,7 @@ from typing import Final
 from orchestrator.backends.membership import Membership
 from orchestrator.utils.errors import LabError
 from paxos.scenario import model as do
+from paxos.scenario._multi.actions import NewDisk, RestoreDisk
 
 ONLY_VIRTUAL: Final = "only the simulator can recover a node during a run; use WORLD=sim"
 _SEEDS: Final = range(3)
@@ -67,7 +68,9 @@ def commanded(action: do.Action) -> tuple[str, ...]:
             return (action.at,)
         case do.Command():
             return action.nodes
-        case do.Failpoint() | do.DiskFault() | do.Exits() | do.Refuses():
+        case (
+            do.Failpoint() | do.DiskFault() | do.Exits() | do.Refuses() | NewDisk() | RestoreDisk()
+        ):
             return (action.node,)
         case _:
             return ()

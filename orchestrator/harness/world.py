@@ -5,6 +5,7 @@ import threading
 import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import Any, Final, Self
 
 from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
@@ -13,6 +14,7 @@ from orchestrator.backends.readiness import SERVE_LIMIT_S, await_serving, runnin
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
 from orchestrator.backends.state_directory import corrupt_directory, empty_directory
 from orchestrator.harness._kv_calls import KvCalls
+from orchestrator.harness._replacing import RealReplacing
 from orchestrator.harness.log_watcher import Watch
 from orchestrator.harness.manual_network import ManualNetwork
 from orchestrator.harness.message_filters import rules_of
@@ -107,13 +109,19 @@ class RealWorld(WatchedWorld):
         self.settings: dict[str, Any] = {}
         self._behind: set[str] = set()
         self._armed_power: dict[str, bool] = {}
-        self._store = None
+        self._store = self._replacer = None
         if cluster.roster.protocol == MULTI:
             self._store = KvCalls(clients, watch, self._answered, manual=manual)
+            log_disk = partial(write_disk_read, cluster, self.journal)
+            self._replacer = RealReplacing(cluster, clients, watch, self._answered, log_disk)
 
     @property
     def _kv(self) -> KvCalls | None:
         return self._store
+
+    @property
+    def _replacing(self) -> RealReplacing | None:
+        return self._replacer
 
     @property
     def manual(self) -> bool:
@@ -178,6 +186,9 @@ class RealWorld(WatchedWorld):
         self._cluster.start(nodes)
         at_once(self._configure_after_start, nodes)
         infos = at_once(self._clients.info, nodes)
+        if self._replacer is not None:
+            for node, info in zip(nodes, infos, strict=True):
+                self._replacer.note_start(node, info.incarnation)
         self._network.await_links()
         for node in nodes if self.manual else ():
             self._by_hand.started(node, SERVE_LIMIT_S)

@@ -25,7 +25,13 @@ from orchestrator.backends.docker.context import engine_address, other_machine
 from orchestrator.backends.docker.logs import ContainerFollower
 from orchestrator.backends.docker.networks import DockerCables
 from orchestrator.backends.docker.ownership import need_own
-from orchestrator.backends.docker.volumes import _image_or_name, _survey_copies, _survey_with
+from orchestrator.backends.docker.volumes import (
+    _image_or_name,
+    _survey_copies,
+    _survey_with,
+    _swap_volume,
+)
+from orchestrator.backends.incarnations import highest_in, highest_in_files, logs_of_runs
 from orchestrator.backends.membership import Membership
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
 from orchestrator.backends.state_directory import read_state_directory
@@ -106,6 +112,7 @@ class DockerCluster:
         layout: Layout | None = None,
     ) -> None:
         self._layout = layout or engine.layout_of(node_count)
+        self._places = places
         self.members = self._layout.members
         self._lock = None if only_look else own(places, self._layout)
         try:
@@ -239,9 +246,12 @@ class DockerCluster:
 
     def follow(self, sink: Sink) -> ContainerFollower:
         """Stream all future events to ``sink``."""
-        containers = {node: self._container(node) for node in self.roster.present}
         if self._layout.protocol == MULTI:
+            # Follow the nodes without a usable disk too, because a replacement can start them.
+            there = (node for node in self.members if node not in self._removed)
+            containers = {node: self._container(node) for node in there}
             return ContainerFollower(self._api, containers, sink, _SINCE_START_COUNT)
+        containers = {node: self._container(node) for node in self.roster.present}
         return ContainerFollower(self._api, containers, sink)
 
     def read_disk(self, node: str) -> dict[str, Any]:
@@ -268,6 +278,22 @@ class DockerCluster:
                 self._remove_from_volume(node, sorted(gone))
             write_state(self._api, self._container(node), STATE_FOLDER, place)
         return done
+
+    def _new_disk(self, node: str, disk: str, epoch: int, above: int) -> str:
+        aside = self._swap("new-disk", node, disk=disk, epoch=epoch, above=above)
+        return aside and f"{aside}/ of the volume {self._layout.volume_name(node_key(node))}"
+
+    def _restore_disk(self, node: str, above: int) -> None:
+        self._swap("restore-disk", node, above=above)
+
+    def _swap(self, command: str, node: str, **flags: object) -> str:
+        return _swap_volume(self._api, self._layout, self._image(node), command, node=node, **flags)
+
+    def _logged_incarnation(self, node: str) -> int:
+        runs = logs_of_runs(self._places.logs, self.world, len(self.members))
+        with engine.doing(f"reading the log of {node}"):
+            own = self._api.logs(self._container(node), stderr=False, stream=True, follow=False)
+            return max(highest_in(node, own), highest_in_files(node, runs))
 
     def _remove_from_volume(self, node: str, names: Sequence[str]) -> None:
         """Delete files with a helper container, because the engine's API cannot delete files."""

@@ -108,6 +108,24 @@ def replace_volume(api: docker.APIClient, layout: Layout, node_id: int, above: i
     return Replacement(done["incarnation"], done["aside"], tuple(done["voters"]))
 
 
+def _swap_volume(
+    api: docker.APIClient, layout: Layout, image: str, command: str, **flags: object
+) -> str:
+    """Run ``new-disk`` or ``restore-disk``, and return the directory with the disk set aside.
+
+    Raises:
+        LabError: the command was refused, or the image lacks it.
+    """
+    words = [word for name, value in flags.items() for word in (f"--{name}", str(value))]
+    try:
+        return str(_run(api, layout, image, [command, *words])["aside"])
+    except _NoSuchCommand as error:
+        raise LabError(
+            f"the nodes' image cannot exchange a disk ({error}); `make up PROTOCOL=multi` "
+            "builds a current image"
+        ) from error
+
+
 def answer_of(api: docker.APIClient, container: str) -> Any:
     """Wait for a disk command's container to exit, and return its JSON output.
 

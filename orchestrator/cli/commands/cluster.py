@@ -150,7 +150,7 @@ def recover(node: str, world: str | None, nodes: str | None) -> None:
     """Bring back a node that lost its disk, as a non-voting node.
 
     NODE is the name of a node whose disk is lost or damaged, such as n3. The node never votes
-    again. Any remains of the old disk are kept.
+    again. Any remains of the old disk are kept. For Multi-Paxos, use `replace`.
 
     See docs/how-to/recover-a-node.md.
     """
@@ -164,7 +164,7 @@ def recover(node: str, world: str | None, nodes: str | None) -> None:
     )
     places = Places.from_environment()
     found = find(places, world, _count(nodes))
-    need_single("`recover`", found.protocol, "restore the disk, or delete all with `make clean`")
+    need_single("`recover`", found.protocol, f"use `make replace NODE={node}` instead")
     print(typed(found.why))
     if found.unsafe:
         raise LabError(

@@ -20,7 +20,7 @@ from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.cli.options import JSON, NODES, REAL_WORLD
 from orchestrator.console.spinner import waiting
 from orchestrator.utils import json_io
-from orchestrator.utils._protocols import MULTI, SINGLE, TITLES
+from orchestrator.utils._protocols import MULTI, SINGLE, TITLES, make_setting
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
@@ -50,6 +50,10 @@ _STORE_EXIT_CODES: Final = (
     "Exit codes: 0 done; 1 the request, its comparison or the wait failed; 2 not done; "
     "3 the outcome is unknown.\n\nSee docs/how-to/run-a-multi-paxos-cluster.md."
 )
+_REPLACE_EXIT_CODES: Final = (
+    "Exit codes: 0 done; 1 another replacement gave the node a different disk; 2 not done; "
+    "3 the replacement is unfinished, so run it again.\n\nSee docs/how-to/recover-a-node.md."
+)
 
 
 def __getattr__(name: str) -> click.Command:
@@ -74,11 +78,17 @@ def command_of(verb: Verb) -> click.Command:
         callback=partial(_run_step, verb),
         params=[_parameter(verb, one) for one in fields],
         help="\n\n".join([verb.help, *arguments, *dashes]),
-        epilog=_STORE_EXIT_CODES if verb.name in OWN_VERBS else _EXIT_CODES,
+        epilog=_epilog(verb),
     )
     if verb.name == "cas":
         _add_absent_flag(command)
     return JSON(NODES(REAL_WORLD(command)))
+
+
+def _epilog(verb: Verb) -> str:
+    if verb.name in {"replace", "new_disk", "restore_disk"}:
+        return _REPLACE_EXIT_CODES
+    return _STORE_EXIT_CODES if verb.name in OWN_VERBS else _EXIT_CODES
 
 
 def _add_absent_flag(cas: click.Command) -> None:
@@ -119,6 +129,8 @@ def _need_protocol(verb: Verb, values: dict[str, Any], protocol: str) -> None:
         LabError: the command or one of its options does not apply to ``protocol``.
     """
     runs = f"this cluster runs {TITLES[protocol]}"
+    if protocol == SINGLE and verb.name == "replace":
+        raise LabError(f"replace needs Multi-Paxos, but {runs}; use `paxos-lab recover` instead")
     if protocol == SINGLE and verb.name in OWN_VERBS:
         raise LabError(f"{verb.name} needs Multi-Paxos (`make up PROTOCOL=multi`), but {runs}")
     if reason := wrong_protocol(verb.name, protocol):
@@ -282,15 +294,23 @@ def _run_step(
     try:
         step = step_of(verb, values)
         with waiting(f"{verb.name} ..."):
-            client = _connect(Places.from_environment(), world, int(nodes) if nodes else None)
+            places = Places.from_environment()
+            client = _connect(places, world, int(nodes) if nodes else None, verb)
             _need_protocol(verb, values, client.protocol)
+            if verb.name == "replace" and client.world == "docker" and not client.unsafe:
+                from orchestrator.admin._lost_container import with_container  # noqa: PLC0415
+
+                client = with_container(places, client, step["replace"]["node"])
             answer = {"run": client.run, **client.ask("/terminal/order", step)}
         if not answer["ok"]:
             answer["sentence"] = in_own_words(verb, answer["sentence"])
     except LabError as error:
         answer = {"sentence": str(error)}
     except KeyboardInterrupt:
-        raise KeyboardInterrupt("the command is not undone") from None
+        goes_on = "the replacement continues; `status` shows when the node votes"
+        raise KeyboardInterrupt(
+            goes_on if verb.name == "replace" else "the command is not undone"
+        ) from None
     _finish(answer, as_json=as_json)
 
 
@@ -306,7 +326,7 @@ def _finish(answer: dict[str, Any], *, as_json: bool) -> None:
     sys.exit(code)
 
 
-def _connect(places: Places, world: str | None, node_count: int | None) -> LiveClient:
+def _connect(places: Places, world: str | None, node_count: int | None, verb: Verb) -> LiveClient:
     """Connect to the selected live run. If containers are up without a live run, start the run."""
     found = holders(places, world, node_count)
     if len(found) > 1:
@@ -320,9 +340,11 @@ def _connect(places: Places, world: str | None, node_count: int | None) -> LiveC
 
     counts = [] if world == "local" else [n for n in clusters_up() if node_count in {None, n}]
     if not counts:
+        up = "make up" + (f" NODES={node_count}" if node_count and verb.name in OWN_VERBS else "")
+        up += make_setting(MULTI if verb.name in OWN_VERBS else SINGLE)
         raise LabError(
             f"no {'such ' if world or node_count else ''}cluster is up: "
-            "start local processes with `make up WORLD=local`, or containers with `make up`"
+            f"start local processes with `{up} WORLD=local`, or containers with `{up}`"
         )
     count = DEFAULT_NODE_COUNT if DEFAULT_NODE_COUNT in counts else counts[0]
     return keep(places, KeeperPlan("docker", count))

@@ -47,6 +47,13 @@ class FaultRecord:
             case {"event": "fault_applied", "fault": "disk_fault", "targets": [node]}:
                 self.disk_faults[node] = line["detail"]["fault"]
                 self._node_events.setdefault(node, {})["disk"] = line
+            case {"event": "disk_changed", "of": node}:
+                self.recent.append(line)
+                self._node_events.get(node, {}).pop("disk", None)
+                self.disk_faults.pop(node, None)
+                if not line["disk"]:
+                    # The restored disk is unreadable.
+                    self.disk_faults[node] = "corrupt"
             # Only the events of network and disk faults have a detail.
             case {"event": "fault_applied", "targets": [node]} if not line["detail"]:
                 self._node_events.setdefault(node, {})["process"] = line

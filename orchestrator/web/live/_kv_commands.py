@@ -12,7 +12,8 @@ from paxos.lab._kv import KvReply, KvRequest
 from paxos.lab._kv_operations import KvOperation
 from paxos.scenario._multi.actions import Applied
 
-CLIENT_VERBS: Final = frozenset({"put", "get", "delete", "cas", "retry", "workload"})
+CLIENT_VERBS: Final = frozenset({"put", "get", "delete", "cas", "retry", "workload", "replace"})
+"""The commands that have a name, and whose result `await` prints."""
 _EXIT_CODES: Final = {"ok": 0, "failed": 1, "unknown": 3}
 _POLL_EVERY_S: Final = 0.05
 _NO_REPLY: Final = (
@@ -35,6 +36,26 @@ def answer_of(operation: KvOperation) -> dict[str, Any]:
         return head | {"outcome": reply.outcome, "outcomes": operation.outcomes, "sentence": text}
     asked = {"op": request.op, "key": request.key, "node": operation.node}
     return head | asked | asdict(reply) | {"sentence": _describe(request, reply, operation.node)}
+
+
+def answer_of_replacement(operation: KvOperation, kept: str | None) -> dict[str, Any]:
+    """Return the result of a finished replacement.
+
+    Args:
+        kept: where the old disk is: "" if nothing was left of it, ``None`` if that is not known.
+    """
+    node, outcome = operation.node, operation.outcome
+    if outcome == "ok":
+        text = f"{node} has a new disk and votes again; its vote is durable."
+        if kept is not None:
+            text += f" Its old disk is kept in {kept}." if kept else " It had no old disk to keep."
+    else:
+        text = sentence(operation.reason[:1].upper() + operation.reason[1:])
+        text = (
+            f"The replacement failed: {sentence(operation.reason)}" if outcome == "failed" else text
+        )
+    head = {"name": operation.name, "exit_code": _EXIT_CODES[outcome], "outcome": outcome}
+    return head | {"node": node, "old_disk": kept or None, "sentence": text}
 
 
 def _describe(request: KvRequest, reply: KvReply, node: str) -> str:

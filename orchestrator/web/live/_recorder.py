@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import Any, Final
 
+from orchestrator.harness.log_watcher import Start
 from orchestrator.harness.runner import RealRun
 from orchestrator.results.consistent_cut import At
 from orchestrator.results.journal import NODE as LAB
@@ -98,6 +99,14 @@ class Recorder:
             "highest_before": highest_instance,
             "preamble_last": 0,
         }
+        self.part.write_table()
+
+    def add_node(self, node: str, incarnation: int) -> None:
+        """Record the events of a node that was unavailable, from its next start on."""
+        for pieces in (self.played.pieces, self.part.pieces):
+            pieces[node] = [{"incarnation": incarnation, "first": 1, "last": None}]
+        self._bounds["starts"] = self._bounds["starts"] | {node: (incarnation, 1)}
+        self.watch._add_node(node, Start(incarnation, 1))
         self.part.write_table()
 
     def add_instance(self, name: str, number: int) -> None:
@@ -270,8 +279,13 @@ class Recorder:
 
     def _requests(self) -> list[Operation]:
         """Return the requests that were sent in this part, or were pending at its start."""
-        requests = self.played.operations.all
-        return self._carried + [one for one in requests if one.number >= self._first_request]
+        return self._carried + [
+            one
+            for one in self.played.operations.all
+            # A replacement makes no logged calls, so it has no number.
+            if one.number >= self._first_request
+            or (not one.number and one.invoked_ns >= self._began_ns)
+        ]
 
     def _forget_old_names(self) -> None:
         situation, operations = self._situation, self.played.operations

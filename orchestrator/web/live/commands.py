@@ -14,7 +14,7 @@ from typing import Any, Final
 
 from node.codec import VALUE_LIMIT_BYTES
 from orchestrator.backends.base import Condition
-from orchestrator.backends.membership import Membership
+from orchestrator.backends.membership import NO_CONTAINER, Membership
 from orchestrator.harness.preflight import ONLY_VIRTUAL, commanded, is_virtual
 from orchestrator.utils._protocols import MULTI, SINGLE, make_setting
 from orchestrator.utils.command_hints import typed
@@ -22,7 +22,7 @@ from orchestrator.web.live._kv_commands import CLIENT_VERBS
 from orchestrator.web.security import Refusal, sentence
 from paxos.scenario import Names, ScenarioError, Step, read_step, steps, verbs
 from paxos.scenario import model as do
-from paxos.scenario._multi.actions import Request, Retry, Workload
+from paxos.scenario._multi.actions import Replace, Request, Retry, Workload
 from paxos.scenario._multi.protocols import verbs_of, wrong_protocol
 from paxos.scenario.obstacles import NOT_IN_FORCE, ClusterState, Obstacle, able_nodes, obstacles
 from paxos.scenario.verb import DOWN, PAUSED, RUNNING, Place, Role
@@ -43,7 +43,12 @@ _NOTHING_TO: Final = {
     PAUSED: "No node is paused.",
     DOWN: "No node is down.",
 }
-_DOING: Final = {"failpoint": "arm a failpoint at", "disk_fault": "inject a disk fault on"}
+_DISK_FAULTS: Final = frozenset({"disk_fault", "new_disk"})
+_DOING: Final = {
+    "restore_disk": "restore the disk of",
+    "failpoint": "arm a failpoint at",
+    "disk_fault": "inject a disk fault on",
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -107,7 +112,7 @@ class Situation:
                 if (verb.manual and Place.FILE in verb.places)
                 or (name in live and verb.manual is None)
             )
-        return tuple(verb for verb in live if self.hurts_disks or verb != "disk_fault")
+        return tuple(verb for verb in live if self.hurts_disks or verb not in _DISK_FAULTS)
 
     @property
     def current(self) -> str:
@@ -156,6 +161,9 @@ def read_orders(
     instances = (*situation.instances, *([new_instance] if new_instance else []))
     step = _read(data, situation, instances)
     _need_possible(step.action, situation.roster)
+    if isinstance(step.action, Replace):
+        # A node that had no usable disk when the run started has no condition yet.
+        conditions = {step.action.node: Condition.EXITED, **conditions}
     state = _state(situation, conditions)
     for obstacle in obstacles(step.action, state):
         raise Refusal(409, _sentence(verb, obstacle))
@@ -216,7 +224,7 @@ def said_of(action: do.Action) -> str:
     match action:
         case do.Propose(at=at, value=value, instance=instance):
             return f"A client asked {at} to propose {value!r} in instance {instance}."
-        case Request() | Retry() | Workload():
+        case Request() | Retry() | Workload() | Replace():
             return f"Started {action.name!r}; `await` prints its result."
         case do.Failpoint(node=node, point=point, power=power):
             what = "lose power" if power else "kill itself"
@@ -244,7 +252,13 @@ def _need_possible(action: do.Action, roster: Membership | None) -> None:
         return
     for node in commanded(action):
         if node in roster.out:
-            raise Refusal(409, typed(f"{roster.told(node)} End the live run first."))
+            first = "" if roster.protocol == MULTI else " End the live run first."
+            raise Refusal(409, typed(f"{roster.told(node)}{first}"))
+    absence = roster.out.get(action.node) if isinstance(action, Replace) else None
+    if absence is not None and absence.cause == NO_CONTAINER:
+        raise Refusal(
+            409, typed("The node has no container: run `paxos-lab replace` in a terminal.")
+        )
     if isinstance(action, do.Propose) and not roster.can_choose:
         raise Refusal(409, typed(f"{roster.margin()} {roster.way_to_whole()}"))
 
@@ -274,7 +288,7 @@ def _verb(data: Mapping[str, Any], situation: Situation) -> str:
             f"available: {instead}. For manual delivery, use `{up} --manual`, the "
             "sandbox, or a scenario with `manual: true`.",
         )
-    if verb == "disk_fault" and not situation.hurts_disks:
+    if verb in _DISK_FAULTS and not situation.hurts_disks:
         raise Refusal(
             400,
             "Disk faults are not allowed here, because this cluster's disks outlive the run and "

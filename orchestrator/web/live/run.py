@@ -14,6 +14,7 @@ from dataclasses import asdict, replace
 from typing import Any, Final
 
 from orchestrator.backends.base import Cluster, Condition, Follower
+from orchestrator.backends.membership import NO_CONTAINER
 from orchestrator.backends.readiness import make_whole, running
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
 from orchestrator.harness.instances import first_free
@@ -30,7 +31,7 @@ from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import undisturbed
 from orchestrator.web.live._closer import Outcome, outcome_of, summary
 from orchestrator.web.live._fault_record import KEEPS_DOWN
-from orchestrator.web.live._kv_commands import answer_of, await_applied
+from orchestrator.web.live._kv_commands import answer_of, answer_of_replacement, await_applied
 from orchestrator.web.live._part import FEED as FEED  # noqa: PLC0414 - it was released here
 from orchestrator.web.live._recorder import Recorder
 from orchestrator.web.live._undo import faults_left, undo_faults
@@ -48,11 +49,12 @@ from orchestrator.web.live.wait_conditions import Seen, cut_off
 from orchestrator.web.security import Refusal, sentence
 from paxos.events import narrate
 from paxos.lab._kv_operations import KvOperation
+from paxos.lab._replacement import NoQuorum
 from paxos.lab.errors import StepFailed
 from paxos.lab.script import Cue
 from paxos.lab.world import KILLED, ClientAnswer
 from paxos.scenario import model as do
-from paxos.scenario._multi.actions import Applied, Request, Retry, Workload
+from paxos.scenario._multi.actions import Applied, NewDisk, Replace, Request, Retry, Workload
 
 FIRST: Final = "live-1"
 _DRAIN_LIMIT_S: Final = 5.0
@@ -121,6 +123,8 @@ class LiveRun(Runner):
         self._world = RealWorld(
             self._cluster, self._clients, self._watch, manual=self._situation.manual
         )
+        if self._world._replacing is not None:
+            self._world._replacing.on_join = self._add_node
         instances = self._situation.instances
         scenario = replace(recorder.notes.played(instances), variant=self._variant)
         self._played = RealRun(scenario, run, instances, self._world)
@@ -134,6 +138,11 @@ class LiveRun(Runner):
         self._begin(self._played)
         infos = at_once(self._clients.info, self._present)
         recorder.begin(max(info.highest_instance for info in infos))
+
+    def _add_node(self, node: str, incarnation: int) -> None:
+        """Let a node take part that had no usable disk when the run started."""
+        self._world.absent = tuple(one for one in self._world.absent if one != node)
+        self._recorder.add_node(node, incarnation)
 
     # --- called by the controller ---------------------------------------------
 
@@ -176,6 +185,7 @@ class LiveRun(Runner):
             self.look()
         except LabError as error:
             raise Refusal(503, sentence(f"Nothing was done: {error}")) from error
+        self._situation.roster = self._cluster.roster
         orders = read_orders(data, self._situation, self._known)
         sentences = [self._carry_out(order) for order in orders]
         self._recorder.notes.name(data)
@@ -257,6 +267,9 @@ class LiveRun(Runner):
         return {
             "conditions": conditions,
             "exit_codes": {node: exit_.code for node, exit_ in exits.items() if exit_},
+            "no_container": [
+                node for node, one in self._cluster.roster.out.items() if one.cause == NO_CONTAINER
+            ],
             "standing": [
                 *(f"{node} is down" for node in down),
                 *(f"{n} is paused" for n, found in conditions.items() if found is Condition.PAUSED),
@@ -276,6 +289,9 @@ class LiveRun(Runner):
         """Return the reply to a client request that has completed."""
         request = self._played.operations.named(name)
         assert request.outcome, f"the request {name!r} must have completed"
+        if isinstance(request, KvOperation) and request.reply is None:
+            assert self._world._replacing is not None, "only a replacement ends without a reply"
+            return answer_of_replacement(request, self._world._replacing.kept.get(request.node))
         if isinstance(request, KvOperation):
             return answer_of(request)
         answer = ClientAnswer(request.outcome, request.told, request.yours, request.reason)
@@ -350,6 +366,9 @@ class LiveRun(Runner):
             self._player.play([Cue(order.step)], self._player.give)
         except StepFailed as failed:
             self._undo_unconfirmed(action)
+            if isinstance(failed.__cause__, NoQuorum):
+                reason = str(failed.__cause__)
+                raise Refusal(409, sentence(reason[0].upper() + reason[1:])) from failed
             raise Refusal(
                 500, sentence(f"The command failed: {failed.__cause__ or failed}")
             ) from failed
@@ -377,6 +396,12 @@ class LiveRun(Runner):
             case Request(name=name) | Retry(name=name) | Workload(name=name):
                 self._situation.operations.add(name)
                 self._situation._request_count += 1
+            case Replace(node=node, name=name):
+                self._situation.operations.add(name)
+                self._situation._request_count += 1
+                self._armed.discard(node)
+            case NewDisk(node=node):
+                self._armed.discard(node)
             case do.Cut() | do.GateRule() as fault:
                 said = [next(iter(step.items())) for step in order.file]
                 names = [rule["name"] if isinstance(rule, Mapping) else verb for verb, rule in said]
@@ -395,7 +420,10 @@ class LiveRun(Runner):
                 pass
 
     def _undo_unconfirmed(self, action: do.Action) -> None:
-        """Undo a network fault that could not be confirmed."""
+        """Undo a network fault that could not be confirmed, or forget a failed replacement."""
+        if isinstance(action, Replace):
+            operations = self._played.operations
+            operations.all = [one for one in operations.all if one.name != action.name]
         if isinstance(action, do.Cut | do.GateRule):
             with contextlib.suppress(LabError, NodeSilent):
                 self._faults.heal([action.name])

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from orchestrator.admin.live_client import KeeperPlan, LiveClient, noted
 from orchestrator.utils._protocols import SINGLE
+from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from orchestrator.web.live._choice import Choice
 from orchestrator.web.live._kv_commands import CLIENT_VERBS
@@ -130,9 +131,14 @@ class SharedWorld:
         self.desk.stop()
 
     def _look_inside(self, _data: Mapping[str, Any]) -> Answer:
-        return self.desk.do(
-            lambda: {"sentence": "", "run": self.live.run, **self._run.inside()}
-        ).result()
+        def look() -> Answer:
+            try:
+                return {"sentence": "", "run": self.live.run, **self._run.inside()}
+            except LabError as error:
+                # For example, a container was removed.
+                raise Refusal(503, str(error)) from error
+
+        return self.desk.do(look).result()
 
     def _let_go(self, _data: Mapping[str, Any]) -> Answer:
         """Handle the shutdown of the web UI's server that started this run."""

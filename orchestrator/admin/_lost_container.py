@@ -1,0 +1,69 @@
+"""Preparation for ``replace`` if a node's container is gone, as it is when its volume was removed."""
+
+import contextlib
+from dataclasses import replace
+
+from orchestrator.admin import live_session
+from orchestrator.admin.live_client import KeeperPlan, LiveClient, keep
+from orchestrator.backends.docker import engine
+from orchestrator.backends.docker.compose_cli import compose_up, find_compose
+from orchestrator.backends.docker.provision import _own_for_start, make_disks_ready
+from orchestrator.backends.docker.volumes import survey_volumes
+from orchestrator.backends.topology import Layout
+from orchestrator.utils._container import START_NODES, need_host
+from orchestrator.utils._protocols import MULTI
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import Places
+from paxos.events import node_key
+
+
+def with_container(places: Places, client: LiveClient, node: str) -> LiveClient:
+    """Return the client of a live run that controls a container for the node.
+
+    A live run controls only the containers that existed when it started. So if the node's container
+    was removed, the run is ended and another is started. The other nodes keep serving meanwhile.
+
+    Raises:
+        LabError: the container cannot be created.
+    """
+    layout = replace(engine.layout_of(client.node_count), protocol=MULTI)
+    if node not in layout.members:
+        return client
+    with engine.connect() as api:
+        exists = layout.container_name(node_key(node)) in engine.containers_of(api, layout)
+    if exists and _controls(client, node):
+        return client
+    if not exists:
+        need_host(
+            f"creating the container of {node}",
+            "it needs Compose",
+            f"run `{START_NODES} {node}` on the host, and then repeat this command",
+        )
+    _need_majority(client, layout, node)
+    live_session.tell(f"Restarting the live run, because {node} lost its container.", aside=True)
+    live_session.end(places, client, aside=True)
+    if not exists:
+        with _own_for_start(places, layout, lambda _sentence: None), engine.connect() as api:
+            make_disks_ready(api, layout)
+            compose_up(api, layout, find_compose(), [node])
+    return keep(places, KeeperPlan("docker", client.node_count, protocol=MULTI))
+
+
+def _controls(client: LiveClient, node: str) -> bool:
+    """Return whether a live run knows the node's current container."""
+    with contextlib.suppress(LabError):
+        return node not in client.look()["no_container"]
+    return False
+
+
+def _need_majority(client: LiveClient, layout: Layout, node: str) -> None:
+    """Refuse before anything is changed if the other disks cannot admit a new one."""
+    with engine.connect() as api:
+        disks = survey_volumes(api, layout, layout.image)
+    voters = [number for number in disks.voters if number != node_key(node)]
+    if len(voters) < disks.quorum:
+        raise LabError(
+            f"cannot replace {node}: no quorum. Admitting a new disk takes {disks.quorum} other "
+            f"nodes with a voting disk, but the {client.cluster} have {len(voters)}. No disk was "
+            "changed. Run `make status` for details"
+        )

@@ -1,0 +1,209 @@
+"""The actions of a replacement, on real Multi-Paxos nodes."""
+
+import contextlib
+import secrets
+import threading
+import time
+from collections.abc import Callable
+from dataclasses import replace
+from queue import SimpleQueue
+from typing import Final, TypeVar
+
+from orchestrator.backends._disk_swap import DiskSwapper
+from orchestrator.backends.base import Cluster
+from orchestrator.backends.readiness import running
+from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
+from orchestrator.harness.log_watcher import Watch
+from orchestrator.utils.errors import LabError
+from paxos._multi.records import ORIGINAL_DISK
+from paxos.events import node_key
+from paxos.lab._kv import KvReply, KvRequest
+from paxos.lab._replacing import READ_KEY, DiskState, NodeState
+
+_DISK_NAME_BYTES: Final = 4
+_Result = TypeVar("_Result")
+
+
+class RealReplacing:
+    """The real nodes' implementation of :class:`paxos.lab._replacing.Replacing`.
+
+    It also keeps the cluster's ``roster`` up to date.
+
+    Args:
+        answered: a condition variable that is locked during a callback, and notified afterwards.
+        log_disk: logs the contents of the disk of a node that is down.
+
+    Attributes:
+        on_join: called with a node that was unavailable and its next incarnation, when the node
+            has a new disk and so takes part in the run.
+        kept: where each node's old disk was set aside last, or "" if nothing was left of it.
+    """
+
+    def __init__(
+        self,
+        cluster: Cluster,
+        clients: Clients,
+        watch: Watch,
+        answered: threading.Condition,
+        log_disk: Callable[[str], None],
+    ) -> None:
+        self.on_join: Callable[[str, int], None] = lambda _node, _incarnation: None
+        self.kept: dict[str, str] = {}
+        self._cluster = cluster
+        self._clients = clients
+        self._watch = watch
+        self._answered = answered
+        self._log_disk = log_disk
+        self._incarnations: dict[str, int] = {}
+        self._unused: set[str] = set()
+
+    def note_start(self, node: str, incarnation: int) -> None:
+        """Record that a node has started."""
+        self._incarnations[node] = incarnation
+        self._unused.discard(node)
+
+    # --- disks ------------------------------------------------------------------------
+
+    def inspect_disk(self, node: str) -> DiskState | None:
+        """Return what the node's disk holds, or ``None`` if the node cannot start from it."""
+        if node in self._cluster.roster.out:
+            return None
+        try:
+            found = self._cluster.read_disk(node)
+        except LabError:
+            return None
+        identities = self._ask_peers(lambda peer: self._clients.greet(peer).identity)
+        if "disk" not in found or found["node"] != node or set(identities) - {found["identity"]}:
+            return None
+        store = (found["checkpoint"] or {}).get("store") or {}
+        has_vote = store.get("disks", {}).get(node, ORIGINAL_DISK) == found["disk"]
+        return DiskState(found["disk"], found["epoch"], has_vote)
+
+    def install_new_disk(self, node: str, epoch: int) -> str:
+        """Set the node's disk aside, format a new one, and return its name."""
+        disk, is_absent = secrets.token_hex(_DISK_NAME_BYTES), node in self._cluster.roster.out
+        above = self._highest_incarnation(node)
+        if is_absent:
+            above = max(above, self._swapper._logged_incarnation(node))
+        else:
+            self._log_last_state(node)
+        self.kept[node] = self._swapper._new_disk(node, disk, epoch, above)
+        if is_absent:
+            self.on_join(node, self._cluster.read_disk(node)["incarnation"] + 1)
+        self._note_vote(node, votes=False)
+        return disk
+
+    def restore_old_disk(self, node: str) -> str:
+        """Exchange the node's disk with the one that was set aside last, and return its name."""
+        self._log_last_state(node)
+        self._swapper._restore_disk(node, self._highest_incarnation(node))
+        self.kept.pop(node, None)
+        found = self.inspect_disk(node)
+        if found is None:
+            return ""
+        states = self._ask_peers(lambda peer: self._clients._replica_state(peer, 0, CALL_TIMEOUT_S))
+        newest = max(states, key=lambda state: state.epoch, default=None)
+        is_current = newest is None or newest.voting_disks[node] == found.name
+        self._note_vote(node, votes=found.has_vote and is_current)
+        return found.name
+
+    @property
+    def _swapper(self) -> DiskSwapper:
+        if not isinstance(self._cluster, DiskSwapper):
+            raise LabError(f"the world {self._cluster.world!r} cannot exchange disks")
+        return self._cluster
+
+    def _log_last_state(self, node: str) -> None:
+        """Log how the node's last write ended, before the disk that shows it is set aside."""
+        if node not in self._unused:
+            self._unused.add(node)
+            with contextlib.suppress(LabError):
+                self._log_disk(node)
+
+    def _highest_incarnation(self, node: str) -> int:
+        """Return the node's highest incarnation in this run. Its disk may no longer show it."""
+        infos = self._ask_peers(lambda peer: self._clients.info(peer, CALL_TIMEOUT_S))
+        return max(
+            self._incarnations.get(node, 0),
+            *(info.peer_incarnations.get(node_key(node), 0) for info in infos),
+            *(int(line["incarnation"]) for line in self._watch.of_node(node)[-1:]),
+            0,
+        )
+
+    def _ask_peers(self, ask: Callable[[str], _Result]) -> list[_Result]:
+        """Return the replies of those running nodes that answer."""
+
+        def ask_one(peer: str) -> _Result | None:
+            with contextlib.suppress(NodeSilent):
+                return ask(peer)
+            return None
+
+        return [reply for reply in at_once(ask_one, running(self._cluster)) if reply is not None]
+
+    def _note_vote(self, node: str, *, votes: bool) -> None:
+        """Record in the roster that a node has a usable disk, and whether that disk votes."""
+        with self._answered:
+            roster = self._cluster.roster
+            voteless = set(roster.voteless) - {node} if votes else {*roster.voteless, node}
+            self._cluster.roster = replace(
+                roster,
+                out={one: absence for one, absence in roster.out.items() if one != node},
+                voteless=tuple(one for one in roster.members if one in voteless),
+            )
+
+    # --- calls ------------------------------------------------------------------------
+
+    def read_through(
+        self, node: str, timeout_s: float, answer: Callable[[NodeState | None], None]
+    ) -> None:
+        """Read a key at a node, and answer with the node's state."""
+        self._in_thread(lambda: self._read(node, timeout_s), answer, None)
+
+    def _read(self, node: str, timeout_s: float) -> NodeState | None:
+        replies: SimpleQueue[KvReply] = SimpleQueue()
+        self._clients._call_store(KvRequest(node, "get", READ_KEY, timeout_s), None, replies.put)
+        if replies.get().outcome != "ok":
+            return None
+        state = self._clients._replica_state(node, 0, CALL_TIMEOUT_S)
+        if state.voting_disks[node] == state.disk:
+            if state.durable_voting_disk != state.disk:
+                # The node was admitted just after the read, and is still syncing the checkpoint.
+                return None
+            self._note_vote(node, votes=True)
+        return NodeState(state.disk, state.epoch, dict(state.voting_disks))
+
+    def admit(
+        self,
+        via: str,
+        node: str,
+        disk: str,
+        epoch: int,
+        timeout_s: float,
+        answer: Callable[[bool], None],
+    ) -> None:
+        """Send ``admit`` to the node ``via``, and answer whether the disk now votes."""
+        is_admitted = False
+        self._in_thread(
+            lambda: self._clients._admit(via, node, disk, epoch, timeout_s), answer, is_admitted
+        )
+
+    def call_later(self, delay_s: float, callback: Callable[[], None]) -> None:
+        """Call a function after a delay."""
+        self._in_thread(lambda: time.sleep(delay_s), lambda _: callback(), None)
+
+    def _in_thread(
+        self, work: Callable[[], _Result], answer: Callable[[_Result], None], on_failure: _Result
+    ) -> None:
+        """Do blocking work in a thread, and pass on its result."""
+
+        def run() -> None:
+            result = on_failure
+            # gRPC raises ValueError if the run has ended and closed the channel.
+            with contextlib.suppress(NodeSilent, ValueError):
+                result = work()
+            with self._answered:
+                answer(result)
+                self._answered.notify_all()
+
+        # A daemon thread, so that an interrupted run does not wait for the reply.
+        threading.Thread(target=run, name="replacement", daemon=True).start()

@@ -1,0 +1,126 @@
+"""The `replace` command on a live Multi-Paxos cluster of local processes."""
+
+import os
+import shutil
+import signal
+
+import pytest
+
+from node.state._replacement import new_disk
+from orchestrator.admin.live_client import holders
+from orchestrator.utils.paths import Places
+from tests.support.multi.writers import read_all, writing
+from tests.support.terminal import UP, terminal
+
+__all__ = ["terminal"]
+
+UP_MULTI = f"{UP} --protocol multi"
+
+
+def disks_of(terminal):
+    """Return the parent of the state directories."""
+    return terminal.home / "state/local/3-multi"
+
+
+def disk_names(terminal):
+    """Return the name of each running node's disk."""
+    nodes = terminal.json("status")["nodes"]
+    return {one["node"]: one["in_memory"]["disk"] for one in nodes if "in_memory" in one}
+
+
+def test_replacing_all_nodes_under_load_loses_no_acknowledged_write(terminal):
+    """One disk is healthy, one lost and one damaged. Writes succeed between the replacements."""
+    terminal.done(UP_MULTI)
+    ports, disks = [terminal.port_base + number for number in (1, 2, 3)], disks_of(terminal)
+    with writing(ports) as writers:
+        writers.await_more()
+        assert "is kept in" in terminal.done("replace n1")
+        writers.await_more()
+        terminal.done("kill n2")
+        shutil.rmtree(disks / "n2")
+        assert "had no old disk" in terminal.done("replace n2")
+        writers.await_more()
+        terminal.done("power-loss n3")
+        max((disks / "n3").glob("segment-*")).write_text("damaged")
+        assert "aside-1" in terminal.done("replace n3")
+        writers.await_more()
+    state = terminal.json("state")
+    assert (state["epoch"], state["non_voting"]) == (3, [])
+    assert "original" not in state["voting_disks"].values()
+    for port in ports:
+        assert writers.acknowledged.items() <= read_all(port).items()
+    assert "Safety held." in terminal.done("down")
+    assert terminal.json("check")["verdict"] == "ok"
+
+
+@pytest.mark.slow
+def test_disk_that_up_found_lost_is_replaced_but_only_with_a_quorum(terminal):
+    """Every message about the lost disk names `replace`."""
+    terminal.done(UP_MULTI)
+    terminal.done("put fruit apple")
+    terminal.done("down")
+    shutil.rmtree(disks_of(terminal) / "n3")
+    assert "`make replace NODE=n3 WORLD=local NODES=3`" in terminal.done(UP_MULTI)
+    assert "replace n3" in terminal.done("state")
+    assert "make replace NODE=n3" in terminal.done("start n3", 2)
+    assert "make replace NODE=n3" in terminal.done("recover n3", 2)
+
+    assert "no quorum" in terminal.done("replace n1", 2)
+    assert disk_names(terminal) == {"n1": "original", "n2": "original"}
+    assert not list(disks_of(terminal).glob("n*/aside*"))
+
+    terminal.done("replace n3")
+    terminal.done("kill n1")
+    assert "'apple'" in terminal.done("get fruit --at n3")
+    assert "Safety held." in terminal.done("down")
+
+
+@pytest.mark.slow
+def test_old_disk_that_returns_does_not_vote(terminal):
+    """The same two nodes choose a value once n3 has its admitted disk again."""
+    terminal.done(UP_MULTI)
+    terminal.done("put fruit apple")
+    for words in ("replace n3", "kill n1 n3", "restore-disk n3", "start n3"):
+        terminal.done(words)
+    terminal.done("put fruit pear --at n2 --timeout-ms 2000", 3)
+    status = terminal.done("status")
+    assert "n3 original (does not vote)" in status
+    assert "make replace NODE=n3" in status
+    for words in ("kill n3", "restore-disk n3", "start n3", "put fruit plum --at n2"):
+        terminal.done(words)
+    assert "Safety held." in terminal.done("down")
+
+
+@pytest.mark.slow
+def test_interrupted_replacement_is_finished_by_running_it_again(terminal):
+    """It is interrupted after the admission, before it, and during the swap of the disks."""
+
+    def kill_daemon():
+        (daemon,) = holders(Places(terminal.home))
+        os.kill(daemon.process, signal.SIGKILL)
+        # The command fails once the daemon is gone, and removes its discovery file.
+        while holders(Places(terminal.home)):
+            terminal.begin("status").communicate()
+
+    terminal.done(UP_MULTI)
+    terminal.done("put fruit apple")
+    terminal.done("isolate n3")
+    assert "replace n3 again" in terminal.done("replace n3 --timeout-ms 1500", 3)
+    kill_daemon()
+    assert "n3 does not vote" in terminal.done(UP_MULTI)
+    terminal.done("replace n3")
+
+    terminal.done("stop n1")
+    epoch = terminal.json("status")["epoch"]
+    new_disk(disks_of(terminal), "paxos-lab-local-3", (1, 2, 3), 1, disk="b", epoch=epoch, above=0)
+    terminal.done("replace n1")
+    assert disk_names(terminal)["n1"] == "b"
+
+    terminal.done("stop n2")
+    (disks_of(terminal) / "n2/segment.recovering").touch()
+    kill_daemon()
+    assert "make replace NODE=n2" in terminal.done(UP_MULTI)
+    terminal.done("replace n2")
+    terminal.done("kill n1")
+    assert "'apple'" in terminal.done("get fruit --at n2")
+    assert "Safety held." in terminal.done("down")
