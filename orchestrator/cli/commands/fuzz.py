@@ -91,7 +91,6 @@ def fuzz_command(
             f"the simulator, not to --world {world}",
             "for the seed of real nodes, use --seed" if seeds else "leave out one of the two",
         )
-        _refuse({"replace": replace or None}, "the simulator", "leave out one of the two")
         from orchestrator.harness.variants import new_seed  # noqa: PLC0415
         from orchestrator.verification._real_fuzz import command, options  # noqa: PLC0415
 
@@ -106,6 +105,7 @@ def fuzz_command(
             clients or options.DEFAULT_CLIENT_COUNT,
             variant,
             protocol=protocol,
+            replaces=replace,
         )
         sys.exit(command.run_real_fuzz(chosen, Places.from_environment(), as_json=as_json))
     _refuse(

@@ -1,18 +1,22 @@
 """Applies planned faults with the scenario player's code, which confirms and logs each fault."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from dataclasses import replace
 from typing import Final
 
 from orchestrator.results._latency import FaultSpan
-from orchestrator.verification._real_fuzz.plan import CRASHES, Fault, Step
+from orchestrator.verification._real_fuzz.plan import CRASHES, PROCESS_FAULTS, REPLACE, Fault, Step
+from orchestrator.verification._real_fuzz.replacer import Replacer
 from paxos._multi.messages import KINDS as MULTI_KINDS
 from paxos.lab.faults import Faults
 from paxos.lab.world import World
 from paxos.scenario.model import Cut, GateRule
+from paxos.scenario.verb import PAUSED, RUNNING
 
 # The message kinds that a drop, delay, duplicate or reorder fault affects. Probes are left out,
 # because they must get through to confirm a cut that is made or healed during such a fault.
 _MESSAGES: Final = ("prepare", "promise", "accept", "accepted", "nack", "learn", "learned")
+_CUTS: Final = frozenset({"isolate", "partition", "cut_one_way"})
 _PERCENT: Final = 30
 _DELAY_MOST_MS: Final = 500
 """Longer than the default phase timeout, so that some replies arrive during the next ballot."""
@@ -24,18 +28,20 @@ class Injector:
 
     Args:
         clock: returns the seconds since the start of the run.
+        replaces: whether the plan includes replacements.
 
     Attributes:
         spans: the faults that have been healed, with their actual times.
     """
 
-    def __init__(self, world: World, clock: Callable[[], float]) -> None:
+    def __init__(self, world: World, clock: Callable[[], float], *, replaces: bool = False) -> None:
         self.spans: list[FaultSpan] = []
         self._world = world
         self._clock = clock
         self._messages = _MESSAGES if world._kv is None else tuple(MULTI_KINDS.values())
         self._faults = Faults(world)
         self._active: dict[Fault, float] = {}
+        self.replacer = Replacer(world, self._faults, clock, self.spans) if replaces else None
 
     @property
     def count(self) -> int:
@@ -44,13 +50,26 @@ class Injector:
 
     def perform(self, step: Step) -> None:
         """Inject or heal a fault, and return once that is confirmed."""
+        fault = step.fault
         if step.heals:
-            self._heal(step.fault)
-            self._record(step.fault)
-        else:
+            if fault in self._active:
+                self._heal(fault)
+                self._record(fault)
+        elif self.replacer is not None and fault.kind == REPLACE:
+            self.replacer.plan(fault)
+        elif nodes := self._targets(fault):
             start_s = self._clock()
-            self._inject(step.fault)
-            self._active[step.fault] = start_s
+            self._inject(replace(fault, nodes=nodes))
+            self._active[fault] = start_s
+        if self.replacer is not None:
+            # During a cut, the check for a quorum could hold up the plan until it times out.
+            self.replacer.advance(may_begin=all(one.kind not in _CUTS for one in self._active))
+
+    def _targets(self, fault: Fault) -> tuple[str, ...]:
+        """Return a fault's nodes, without those that are down because they are being replaced."""
+        if self.replacer is None or fault.kind not in PROCESS_FAULTS:
+            return fault.nodes
+        return tuple(node for node in fault.nodes if self._world.condition(node) == RUNNING)
 
     def crashed(self) -> list[str]:
         """Log the nodes that have exited without an injected fault, and describe each."""
@@ -67,9 +86,12 @@ class Injector:
         """Heal every fault, even one that was only partly applied, and restart every node."""
         try:
             self._faults.undo_all()
-            if self._faults.down:
-                self._faults.start(self._faults.down)
+            self._start(self._faults.down)
+            if self.replacer is not None:
+                self.replacer.finish()
         finally:
+            if self.replacer is not None:
+                self.replacer.abandon()
             for fault in list(self._active):
                 self._record(fault)
 
@@ -96,11 +118,17 @@ class Injector:
 
     def _heal(self, fault: Fault) -> None:
         if fault.kind in CRASHES:
-            self._faults.start(fault.nodes)
-        elif fault.kind == "pause":
-            self._faults.resume(fault.nodes)
-        else:
+            self._start(fault.nodes)
+        elif fault.kind != "pause":
             self._faults.heal([_name(fault)])
+        elif self.replacer is None or self._world.condition(fault.nodes[0]) == PAUSED:
+            self._faults.resume(fault.nodes)
+
+    def _start(self, nodes: Sequence[str]) -> None:
+        """Start nodes, except those that a replacement has started or that have no disk."""
+        diskless = self.replacer.diskless if self.replacer else ""
+        if due := [node for node in nodes if node in self._faults.down and node != diskless]:
+            self._faults.start(due)
 
 
 def _name(fault: Fault) -> str:

@@ -21,6 +21,7 @@ class Options:
         rate: the planned number of faults per second.
         seconds: for how long faults are injected.
         stall_limit_s: how long the healed cluster may go without any progress.
+        replaces: whether the faults include replacements of disks.
     """
 
     world: str
@@ -32,6 +33,7 @@ class Options:
     variant: str | None = None
     stall_limit_s: float = LIVENESS_S
     protocol: str = SINGLE
+    replaces: bool = False
 
     @property
     def is_multi(self) -> bool:
@@ -57,4 +59,5 @@ class Options:
             ("rate", self.rate, DEFAULT_RATES[self.world]),
             ("variant", self.variant, None),
         ]
-        return " ".join(f"--{name} {value}" for name, value, default in given if value != default)
+        flags = [f"--{name} {value}" for name, value, default in given if value != default]
+        return " ".join([*flags, *["--replace"] * self.replaces])

@@ -14,9 +14,12 @@ CRASHES: Final = ("kill", "power_loss", "long_absence", "cluster_power_loss")
 PROCESS_FAULTS: Final = (*CRASHES, "pause")
 MESSAGE_FAULTS: Final = ("drop", "delay", "duplicate", "reorder")
 KINDS: Final = (*PROCESS_FAULTS, "isolate", "partition", "cut_one_way", *MESSAGE_FAULTS)
+REPLACE: Final = "replace"
+"""An optional kind. It has no planned end: it lasts until the node votes again."""
 
 # Kinds are drawn like cards from a shuffled deck, so that even a short run has most of them.
 _DECK: Final = (*KINDS, *("kill", "power_loss", "pause", "isolate", "partition") * 3)
+_REPLACE_CARD_COUNT: Final = 4
 _ABSENCE_MS: Final = (5_000, 30_000)
 _SLOW_PERCENT: Final = 10
 _SLOW_MS: Final = (1_000, 3_000)
@@ -55,13 +58,16 @@ class Step:
     fault: Fault
 
 
-def plan_faults(seed: int, members: Sequence[str], rate: float) -> Iterator[Fault]:
+def plan_faults(
+    seed: int, members: Sequence[str], rate: float, *, replaces: bool = False
+) -> Iterator[Fault]:
     """Yield faults without end, ordered by their start, at about ``rate`` per second.
 
     Faults overlap, but a node has at most one process fault at a time.
     """
     chance = Chance(seed)
-    kinds = (kind for _ in itertools.count() for kind in _shuffled(chance, _DECK))
+    deck = (*_DECK, *[REPLACE] * _REPLACE_CARD_COUNT) if replaces else _DECK
+    kinds = (kind for _ in itertools.count() for kind in _shuffled(chance, deck))
     gap_ms = max(1, round(1000 / rate))
     free_at_ms = dict.fromkeys(members, 0)
     next_crash_ms = next_absence_ms = now_ms = 0
@@ -106,7 +112,7 @@ def _targets(
         return tuple(free)
     if kind in PROCESS_FAULTS:
         return (chance.among(free),)
-    if kind in {"isolate", "cut_one_way"}:
+    if kind in {"isolate", "cut_one_way", REPLACE}:
         return (chance.among(members),)
     count = len(members) // 2 if kind == "partition" else chance.between(1, len(members))
     return tuple(sorted(_shuffled(chance, members)[:count], key=node_key))

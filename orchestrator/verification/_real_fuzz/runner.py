@@ -41,6 +41,7 @@ class Outcome:
     Attributes:
         seconds: for how long faults were injected.
         events: how often the nodes logged each type of event.
+        replacements: the counts of ``Replacer``.
         healing_s: how long it took to heal the last faults, until every link was ready.
         first_decision_s: the time from the end of healing until a new value was chosen.
         expectations: the run's requirements, as in ``verdict.json``.
@@ -52,6 +53,7 @@ class Outcome:
     faults: Counter[str] = field(default_factory=Counter)
     instance_count: int = 0
     events: Counter[str] = field(default_factory=Counter)
+    replacements: Counter[str] = field(default_factory=Counter)
     healing_s: float | None = None
     first_decision_s: float | None = None
     expectations: list[dict[str, Any]] = field(default_factory=list)
@@ -95,7 +97,7 @@ class Runner:
         self._world = RealWorld(cluster, rpc, Watch({}), self._journal)
         workload_class = KvRequests if options.is_multi else Proposals
         self._workload: Workload = workload_class(cluster.members, rpc, self._journal)
-        self._injector = Injector(self._world, self._clock)
+        self._injector = Injector(self._world, self._clock, replaces=options.replaces)
         self._began = time.monotonic()
         self._outcome = Outcome()
         self._problems: list[str] = []
@@ -119,6 +121,8 @@ class Runner:
             write_latency(self._folder, clients.requests(), self._injector.spans, duration_s)
         outcome.requests = clients.outcomes
         outcome.faults = Counter(span.kind for span in self._injector.spans)
+        if self._injector.replacer is not None:
+            outcome.replacements = self._injector.replacer.counts
         outcome.instance_count = self._workload.instance_count
         outcome.events = self._log.counts
         self._progress("Merging the logs")
@@ -188,7 +192,9 @@ class Runner:
     def _inject_faults(self, clients: ClientPool) -> None:
         """Follow the plan in order. A slow machine falls behind, and gets less far in the plan."""
         options = self._options
-        for step in steps_of(plan_faults(options.seed, self._cluster.members, options.rate)):
+        members = self._cluster.members
+        plan = plan_faults(options.seed, members, options.rate, replaces=options.replaces)
+        for step in steps_of(plan):
             while True:
                 self._progress(
                     f"{self._clock():.0f} of {options.seconds:g} s: "

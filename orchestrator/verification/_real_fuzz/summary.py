@@ -13,7 +13,7 @@ from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
 from orchestrator.utils.wrapping import wrapped
 from orchestrator.verification._real_fuzz.options import Options
-from orchestrator.verification._real_fuzz.plan import KINDS
+from orchestrator.verification._real_fuzz.plan import KINDS, REPLACE
 from orchestrator.verification._real_fuzz.runner import Outcome
 from paxos.checker import OK, VIOLATED, Verdict
 from paxos.checker._multi.summary import counted
@@ -21,6 +21,8 @@ from paxos.checker._multi.summary import counted
 _WIDTH: Final = 80
 _LABEL_WIDTH: Final = 10
 _INTERRUPTED: Final = 130
+_OLD_DISKS: Final = ("healthy", "lost", "damaged", "returned")
+_ATTEMPTS: Final = ("refused", "repeated")
 _STYLES: Final = {0: "bold green", 1: "bold red"}
 
 
@@ -41,7 +43,16 @@ class Summary:
             return 1
         if outcome.is_interrupted:
             return _INTERRUPTED
-        return 0 if verdict.verdict == OK and outcome.faults and not outcome.timed_out else 3
+        is_complete = outcome.faults and not outcome.timed_out and not self._lacks_replacement
+        return 0 if verdict.verdict == OK and is_complete else 3
+
+    @property
+    def _lacks_replacement(self) -> bool:
+        return self.options.replaces and not self.outcome.faults[REPLACE]
+
+    @property
+    def _kinds(self) -> tuple[str, ...]:
+        return (*KINDS, REPLACE) if self.options.replaces else KINDS
 
     def as_json(self) -> dict[str, Any]:
         """Return the content of ``summary.json``."""
@@ -55,7 +66,7 @@ class Summary:
             "variant": options.variant,
             "seconds": _rounded(outcome.seconds),
             "requests": {name: outcome.requests[name] for name in OUTCOMES},
-            "faults": {kind: outcome.faults[kind] for kind in KINDS},
+            "faults": {kind: outcome.faults[kind] for kind in self._kinds},
             **(self._multi_json() if options.is_multi else {"instances": outcome.instance_count}),
             "healing_s": _rounded(outcome.healing_s),
             "first_decision_s": _rounded(outcome.first_decision_s),
@@ -72,6 +83,7 @@ class Summary:
 
     def _multi_json(self) -> dict[str, Any]:
         checked, events = self.verdict._multi, self.outcome.events
+        replacements = {one: self.outcome.replacements[one] for one in (*_OLD_DISKS, *_ATTEMPTS)}
         return {
             "protocol": self.options.protocol,
             "slots": checked.slot_count if checked else 0,
@@ -80,6 +92,7 @@ class Summary:
             "snapshots": events["snapshot_installed"],
             "operations_checked": checked.operation_count if checked else 0,
             "not_checked": checked.as_json()["not_checked"] if checked else [],
+            **({"replacements": replacements} if self.options.replaces else {}),
         }
 
     def save(self) -> None:
@@ -99,7 +112,9 @@ class Summary:
     def _figures(self, width: int) -> list[str]:
         outcome = self.outcome
         requests = [f"{outcome.requests[name]:,} {name}" for name in OUTCOMES]
-        faults = [f"{outcome.faults[kind]:,} {kind}" for kind in KINDS if outcome.faults[kind]]
+        faults = [
+            f"{outcome.faults[kind]:,} {kind}" for kind in self._kinds if outcome.faults[kind]
+        ]
         total = f"{outcome.requests.total():,}"
         if not self.options.is_multi:
             total += f" in {outcome.instance_count:,} instances"
@@ -109,6 +124,7 @@ class Summary:
                 "Faults", f"{outcome.faults.total():,} in {outcome.seconds:.0f} s", faults, width
             ),
             *(self._slots(width) if self.options.is_multi else ()),
+            *(self._replacements(width) if self.options.replaces else ()),
             *_row("Healing", self._healing(), [], width),
         ]
 
@@ -121,6 +137,12 @@ class Summary:
             f"{counted(counts['operations_checked'], 'operation')} checked",
         ]
         return _row("Slots", f"{counts['slots']:,}", parts, width)
+
+    def _replacements(self, width: int) -> list[str]:
+        counts = self.outcome.replacements
+        parts = [f"{counts[state]:,} {state}" for state in _OLD_DISKS]
+        parts += [f"{counted(counts[one], 'attempt')} {one}" for one in _ATTEMPTS]
+        return _row("Replaced", counted(self.outcome.faults[REPLACE], "disk"), parts, width)
 
     def _healing(self) -> str:
         healing_s, first_s = self.outcome.healing_s, self.outcome.first_decision_s
@@ -145,6 +167,8 @@ class Summary:
             sentences.append("Inconclusive: a step timed out, perhaps because the machine is busy.")
         elif not self.outcome.faults:
             sentences.append("Inconclusive: no fault was injected. Raise --time or --rate.")
+        elif self._lacks_replacement:
+            sentences.append("Inconclusive: no disk was replaced. Raise --time or --rate.")
         for one in self.outcome.expectations:
             unmet = f"NOT met: {one['expectation']}: {one['evidence']}."
             sentences.append(f"{one['expectation'].capitalize()}." if one["met"] else unmet)
