@@ -63,7 +63,7 @@ export const FIRST = {
   /** @type {{slot: number, at: number, by?: 1 | -1} | null} */ slotWanted: null,
   staysInSlot: false, // whether playback keeps the selected Multi-Paxos slot
   playing: false,
-  playTo: Infinity, // where playback stops; Infinity for the end
+  playTo: Infinity, // where playback stops; beyond the last event for the end of the run
   speed: 1,
   /** @type {"order" | "time"} */ axis: "order",
   left: 0, // the slot at the left edge
@@ -319,7 +319,7 @@ export function reached(app, at) {
   if (app.timeline === null || app.slotWanted !== null) return app;
   const end = Math.min(app.timeline.length - 1, app.playTo);
   // Playback to the end of a Multi-Paxos run changes slots on the way.
-  const exit = end === app.timeline.length - 1 ? slotExit(app) : null;
+  const exit = app.playTo > end ? slotExit(app) : null;
   if (exit !== null && (at > exit.cursor || app.cursor === end)) {
     const last = rushed(app, exit.cursor);
     return last.cursor === exit.cursor && last.playing === app.playing ? { ...last, slotWanted: { slot: exit.slot, at: exit.at } } : last;

@@ -77,7 +77,7 @@ export function slotGrid(app, acts) {
     });
 
   return html`
-    <div class="slot-grid ${rows.length > 3 ? "tall" : ""} ${rows.length > 5 ? "taller" : ""}">
+    <div class="slot-grid">
       <table aria-label=${words.label}>
         <thead @keydown=${walk}>
           <tr>

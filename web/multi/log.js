@@ -92,7 +92,7 @@ export class MultiLog {
   #isShared({ event, node, promised }) {
     if (event === "multi_recovered") this.promised.set(node, promised);
     if (event !== "multi_persisted" && event !== "checkpoint_persisted") {
-      return CLUSTER_EVENTS.has(event) || event === "multi_recovered" || event === "snapshot_installed" || event === "epoch_started";
+      return CLUSTER_EVENTS.has(event) || event === "multi_recovered" || event === "snapshot_installed";
     }
     const before = this.promised.get(node) ?? NO_BALLOT;
     this.promised.set(node, promised);
@@ -168,7 +168,7 @@ export class MultiLog {
     const steps = this.route.stepsOf(slot);
     const phaseOne = [...this.ballots.values()].filter((ballot) => ballot.slot <= slot).flatMap(({ positions }) => positions);
     const messages = [...(this.bySlot.get(slot) ?? []), ...phaseOne];
-    return inOrder([...this.shared, ...steps, ...messages, ...messages.flatMap((at) => this.fates.get(at) ?? [])]);
+    return inOrder([...this.shared, ...steps, ...this.route.notesOf(slot), ...messages, ...messages.flatMap((at) => this.fates.get(at) ?? [])]);
   }
 
   /** Return an event that is in memory. Without `file`, all are. @param {number} at */

@@ -59,7 +59,7 @@ export async function followRoute({ get, update, trouble }, settle) {
     const timeline = await run.open(wanted.slot, wanted.at);
     if (get().slotWanted !== wanted || get().timeline?.multi?.run !== run) return;
     const cursor = /** @type {SlotView} */ (timeline.multi).cursorAt(wanted.at);
-    update((now) => ({ ...slotShown(now, timeline, cursor), playing: now.playing, playTo: now.playTo === Infinity ? Infinity : timeline.length - 1 }));
+    update((now) => ({ ...slotShown(now, timeline, cursor), playing: now.playing, playTo: now.playTo === Infinity ? Infinity : timeline.length }));
     if (wanted.by !== undefined) settle(wanted.by, cursor);
   } catch (error) {
     if (!(error instanceof LogError)) throw error;

@@ -15,6 +15,11 @@ export class Route {
     this.prepared = new Set();
     /** The positions of the scenario's steps. @type {number[]} */
     this.steps = [];
+    /** The positions of the key moments that belong to no single slot: snapshots, new epochs and resignations. @type {number[]} */
+    this.notes = [];
+    /** The highest epoch so far, and the nodes that lead. */
+    this.epoch = 0;
+    this.leaders = new Set();
     /** The position of the last step with a caption, unless an event has led to a slot since. */
     this.openStep = -1;
     /** The last Prepare of each node, which is logged once for each receiver. @type {Map<string, string>} */
@@ -24,6 +29,7 @@ export class Route {
   /** Add the next event. @param {Line} line @param {number} at @param {boolean} isChoice whether the event makes a batch chosen */
   add(line, at, isChoice) {
     const { event, slot } = line;
+    if (this.#isNote(line)) this.notes.push(at);
     if (event === "step_started") {
       this.steps.push(at);
       if (line.say) this.openStep = at;
@@ -32,6 +38,17 @@ export class Route {
       if (this.stops.at(-1)?.slot !== slot) this.stops.push({ at: this.openStep >= 0 ? this.openStep : at, slot });
       this.openStep = -1;
     }
+  }
+
+  /** @param {Line} line */
+  #isNote({ event, node, epoch, reason }) {
+    if (event === "leader_elected") this.leaders.add(node);
+    // A candidate that gives up logs the same event as a leader. The end of an epoch has its own note.
+    if (event === "leader_resigned") return this.leaders.delete(node) && reason !== "the epoch ended";
+    if (event === "node_started" || event === "epoch_started") this.leaders.delete(node);
+    if (event !== "epoch_started" || epoch <= this.epoch) return event === "snapshot_installed";
+    this.epoch = epoch;
+    return true;
   }
 
   /** @param {Line} line */
@@ -76,6 +93,11 @@ export class Route {
     if (stop === undefined || stop.at >= at) return null;
     if (stop.slot !== slot) return { slot: stop.slot, at: at - 1 };
     return index === 0 ? null : { slot: this.stops[index - 1].slot, at: stop.at - 1 };
+  }
+
+  /** Return the positions of the notes that are shown in a slot. @param {number} slot */
+  notesOf(slot) {
+    return this.notes.filter((at) => this.slotAt(at) === slot);
   }
 
   /** Return the positions of the scenario's steps that are shown in a slot. @param {number} slot */

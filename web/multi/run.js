@@ -26,6 +26,8 @@ import { CAPTIONS, SENTENCES, multiWords as words } from "./words.js";
 
 /** @typedef {{at: number, id: string}} Anchor the position and ID of the event at which a slot was selected */
 
+/** The event that directly results from a kind of key moment, and is shown with it. @type {Record<string, string>} */
+const RESULTS = { quorum: "leader_elected", learned: "slot_applied", all_learned: "slot_applied" };
 const FAULTS = new Set(["kill", "restart", "pause", "resume", "wall", "heal"]);
 
 /** @param {any} value @returns {any[]} */
@@ -113,7 +115,7 @@ export class MultiRun {
   #timeline(slot, positions, real, shown, anchor) {
     const { replicas } = this.log;
     const findings = this.findingsFor(slot);
-    const cited = new Set([0, ...this.pinned, ...findings.flatMap(({ evidence }) => evidence)]);
+    const cited = new Set([0, ...this.pinned, ...this.log.route.notesOf(slot), ...findings.flatMap(({ evidence }) => evidence)]);
     const events = project(real, slot, (value) => replicas.nameOf(slot, value)).flatMap((projected, index) => {
       const line = projected ?? (cited.has(positions[index]) ? noteOf(real[index]) : null);
       if (line?.event === NOTE) line.text = narrate(this.catalogue, line.real);
@@ -260,7 +262,7 @@ export class SlotView {
   }
 
   /**
-   * Adapt the key moments: add each Prepare, and drop the faults that belong to other slots.
+   * Adapt the key moments: add each Prepare and the notes of the route, and drop the faults that belong to other slots.
    * @param {Turn[]} turns @param {number} after only moments after this cursor are added @returns {Turn[]}
    */
   turns(turns, after) {
@@ -268,7 +270,11 @@ export class SlotView {
     const isNear = (/** @type {number} */ at) => (at > previous && at <= Math.max(next, last)) || this.run.log.route.slotAt(at) === this.slot;
     const firsts = new Map(this.events.flatMap(({ line }, at) => (line.event === "prepare_sent" ? [/** @type {const} */ ([line.ballot, at])] : [])).reverse());
     const prepares = [...firsts.values()].filter((at) => at > after).map((at) => ({ at, kind: "prepare", say: "", rest: at }));
-    return [...turns.filter(({ kind, at }) => !FAULTS.has(kind) || isNear(this.positionAt(at))), ...prepares];
+    const noted = new Set(this.run.log.route.notesOf(this.slot));
+    const notes = this.events.flatMap(({ real, at: position }, at) => (at > after && noted.has(position) ? [{ at, kind: real.event, say: "", rest: at }] : []));
+    const hasResult = (/** @type {Turn} */ { kind, at }) => kind in RESULTS && this.events[at + 1]?.real.event === RESULTS[kind] && this.lastBeforeExit(at) > at;
+    const kept = turns.filter(({ kind, at }) => !FAULTS.has(kind) || isNear(this.positionAt(at)));
+    return [...kept.map((turn) => (hasResult(turn) ? { ...turn, rest: turn.at + 1 } : turn)), ...prepares, ...notes];
   }
 
   /** Return sentences about what the verdict covers: its size, and the parts that were not checked. */
@@ -278,12 +284,22 @@ export class SlotView {
     return [...size, ...list(not_checked).map((one) => words.notChecked(list(one?.rules).join(", "), String(one?.reason)))];
   }
 
+  /** Return the state of a node's disk if the node has just started without a vote, or else null. @param {string} node @param {number} position */
+  #otherDisk(node, position) {
+    const { replaced } = this.run.log.replicas.nodeAt(node, position);
+    return replaced === "new" ? null : replaced;
+  }
+
   /** Return the facts that the captions of a slot need, besides the usual ones. @param {Turn} turn */
   facts({ kind, at }) {
     const common = { slot: this.name, empty: this.run.log.slots.length === 0 };
     if (at < 0) return common;
     const { line, real, at: position } = this.events[at];
     if (kind === "prepare") return { ...common, ballot: line.ballot, first: slotName(real.slot) };
+    if (kind === "snapshot_installed") return { ...common, last: slotName(real.slot) };
+    if (kind === "epoch_started") return { ...common, first: slotName(real.slot + 1) };
+    if (kind === "leader_resigned") return { ...common, ballot: real.ballot };
+    if (kind === "restart") return { ...common, disk: this.#otherDisk(real.targets?.[0] ?? real.node, position) };
     if (kind === "propose") return { ...common, ballot: line.ballot, origin: line.origin };
     if (kind !== "violation") return { ...common, informed: line.informed };
     const finding = this.findings.find((one) => one.at === position);

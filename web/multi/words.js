@@ -37,7 +37,7 @@ export const multiWords = {
     chosen: "chosen",
     promised: "promised",
     states: { empty: "empty", accepted: "accepted", learned: "learned", applied: "applied", snapshot: "snapshot", gap: "gap", chosen: "chosen", conflict: "conflict", skipped: "skipped" },
-    legend: ["outlined: accepted", "filled: known to be chosen", "✓ applied", "arrow: promised", "★ leader"],
+    legend: ["outlined: accepted", "filled: learned", "✓ applied", "→ promised", "★ leader"],
     /** @param {string} ballot @param {string} slot */
     promise: (ballot, slot) => `promised ${ballot} for all slots from ${slot} on`,
     /** @param {string} name */
@@ -132,6 +132,41 @@ export const CAPTIONS = {
       text: "Now every node has learned that slot {slot} holds {value}.",
       label: "all learned",
       why: "The slot can never change. A node applies it to its store after all earlier slots.",
+    },
+  ],
+  restart: [
+    {
+      when: { disk: "waiting", several: false },
+      text: "{node} starts on a new disk, which may not vote yet.",
+      label: "{node}: new disk",
+      why: "The new disk has forgotten the old one's promises and votes. It may vote only after an admit command in the log has named it.",
+    },
+    {
+      when: { disk: "old", several: false },
+      text: "{node} starts on its old disk, which may no longer vote.",
+      label: "{node}: old disk",
+      why: "The log has admitted another disk for this node. The old disk has missed the promises and votes since then.",
+    },
+  ],
+  snapshot_installed: [
+    {
+      text: "{node} catches up from a snapshot of the store after slot {last}.",
+      label: "{node} gets a snapshot",
+      why: "Its peer has discarded the old slots, so it sends the store that results from them.",
+    },
+  ],
+  epoch_started: [
+    {
+      text: "{node} applies the admit command. A new epoch starts at slot {first}.",
+      label: "new epoch",
+      why: "The remaining slots of the old epoch are skipped. The new disk votes from here on, and the leader must run phase 1 again.",
+    },
+  ],
+  leader_resigned: [
+    {
+      text: "{node} stops leading with ballot {ballot}.",
+      label: "{node} resigns",
+      why: "A leader resigns when it hears of a higher ballot, or of a chosen batch that it did not propose. Until then it believes that it leads.",
     },
   ],
   violation: [

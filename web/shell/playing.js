@@ -41,13 +41,17 @@ export function makePlayer({ get, update }) {
       window.clearTimeout(ticking);
       tick();
     },
-    /** Play up to an event in response to the user. With reduced motion, jump there. @param {number} to */
-    on(to) {
+    /**
+     * Play up to an event in response to the user. With reduced motion, jump there.
+     * @param {number} to @param {boolean} [keepsSlot] otherwise the end of a Multi-Paxos slot stands for the end of the run
+     */
+    on(to, keepsSlot = false) {
       window.clearTimeout(ticking);
       if (calm.matches) return update((now) => change.rushed(now, to));
       const stops = change.stopsTo(get(), to);
       pace = Math.min(PLAY_MS, Math.max(BY_ITSELF_MS / Math.max(stops, 1), STEP_LEAST_MS));
-      update((now) => ({ ...now, playing: stops > 0 || (to === (now.timeline?.length ?? 0) - 1 && change.slotExit(now) !== null), playTo: to }));
+      const goesOn = !keepsSlot && to + 1 === get().timeline?.length && change.slotExit(get()) !== null;
+      update((now) => ({ ...now, playing: stops > 0 || goesOn, playTo: goesOn ? to + 1 : to }));
       tick();
     },
   };

@@ -33,18 +33,20 @@ const MAX_STRETCH = 1.2;
 
 /**
  * @param {number} width @param {number} height @param {string[]} lanes the nodes, in clockwise order
+ * @param {Size | null} [picker] the size of the slot picker, which takes the top right corner
  * @returns {Geometry}
  */
-export function geometry(width, height, lanes) {
+export function geometry(width, height, lanes, picker = null) {
   const side = Math.min(width, height);
   const small = side < SMALL_PX;
   const font = Math.max(MIN_FONT_PX, side * 0.0215);
   const margin = font * 1.05;
   const corner = { width: Math.min(font * 12.5, width * 0.35), height: font * 4.4 };
+  const right = picker ?? corner;
   /** @type {[Box, Box]} */
   const corners = [
     { ...corner, x: margin / 2 + corner.width / 2, y: corner.height / 2 },
-    { ...corner, x: width - margin / 2 - corner.width / 2, y: corner.height / 2 },
+    { ...right, x: width - margin / 2 - right.width / 2, y: right.height / 2 },
   ];
   const fraction = /** @type {[number, number]} */ (NODE_FRACTIONS.find(([most]) => lanes.length <= most))[1] + (small ? SMALL_EXTRA : 0);
   // Move the top of the ring down until the nodes and their tags clear both corners.
@@ -54,7 +56,7 @@ export function geometry(width, height, lanes) {
     const isClear = [...seats.spots.values()].every((spot) =>
       corners.every((box) => gapTo(box, spot) > margin / 2 && !overlap(box, { x: spot.x, y: spot.y - spot.r, width: tagWidth(spot), height: margin * 2 })),
     );
-    if (isClear || top > corner.height + margin) return { width, height, r, font, tagFont: Math.min(font * 0.88, r * 0.25), margin, small, corners, ...seats };
+    if (isClear || top > Math.max(corner.height, right.height) + margin) return { width, height, r, font, tagFont: Math.min(font * 0.88, r * 0.25), margin, small, corners, ...seats };
   }
 }
 

@@ -27,7 +27,7 @@ const LEAST_PX = 60;
 
 /**
  * @param {Store} store @param {Acts} acts
- * @param {{on: (to: number) => void, toggle: () => void}} player
+ * @param {{on: (to: number, keepsSlot: boolean) => void, toggle: () => void}} player
  * @param {{splits: (app: App) => boolean, split: SplitActs, heal: () => void, appliesTool: (node: string) => boolean, delivers: (flight: number) => boolean, waits: (flight: number) => boolean}} commands
  */
 export function makeStage(store, acts, player, commands) {
@@ -69,7 +69,8 @@ export function makeStage(store, acts, player, commands) {
     const { clientWidth: width, clientHeight: height } = element;
     // The first render creates the element, so it may have no size yet.
     if (Math.min(width, height) < LEAST_PX) return;
-    geo = { ...geometry(width, height, timeline.lanes), batches: timeline.multi !== null };
+    const picker = /** @type {HTMLElement | null} */ (timeline.multi && document.querySelector(".slot-picker"));
+    geo = { ...geometry(width, height, timeline.lanes, picker && { width: picker.offsetWidth + 4, height: picker.offsetHeight + 4 }), batches: timeline.multi !== null };
     element.setAttribute("viewBox", `0 0 ${width} ${height}`);
     const scene = sceneFor(app, geo, { ms, now }, { isManual: commands.waits, expanded });
     if (scene.count === null) expanded = false;
@@ -104,7 +105,7 @@ export function makeStage(store, acts, player, commands) {
     const next = app.cursor < rest && place > 0 ? rest : (turns[place + 1]?.rest ?? (app.timeline?.length ?? 1) - 1);
     // A second press during the animation skips to its end.
     if (app.playing && app.playTo === next) return acts.go(next);
-    player.on(next);
+    player.on(next, true);
   }
 
   /** Finish a Next or Back that has changed the Multi-Paxos slot. @param {1 | -1} direction @param {number} from a cursor */
@@ -112,7 +113,7 @@ export function makeStage(store, acts, player, commands) {
     const turns = turnsOf(get());
     const { at, rest } = turns[turnAt(turns, from)];
     const view = get().timeline?.multi;
-    if (view && at >= 0 && view.run.log.route.isInStop(view.positionAt(at), view.momentAt(from))) return direction > 0 ? player.on(rest) : acts.go(rest);
+    if (view && at >= 0 && view.run.log.route.isInStop(view.positionAt(at), view.momentAt(from))) return direction > 0 ? player.on(rest, true) : acts.go(rest);
     turned(direction);
   }
 

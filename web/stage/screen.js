@@ -5,6 +5,9 @@
 const [WIDTH_PX, HEIGHT_PX] = [1920, 1080];
 const TEXT_ZOOMS = [1, 0.92, 0.84, 0.76, 0.68, 0.6];
 
+/** multi/multi.css has the row heights of the grid for each density up to this one. */
+const MAX_DENSITY = 3;
+
 /** The caption and the window size for which the panel was last expanded. */
 let fittedFor = "";
 
@@ -12,7 +15,8 @@ let fittedFor = "";
 export function fitScreen() {
   const column = document.querySelector(".says");
   if (column === null) return;
-  if (document.fullscreenElement === null) return fitPanel(column);
+  if (document.fullscreenElement === null) return column.querySelector(".slot-grid") === null ? fitPanel(column) : fitGrid(column);
+  column.setAttribute("data-density", "1");
   const { style } = document.documentElement;
   style.setProperty("--screen-zoom", String(Math.min(innerWidth / WIDTH_PX, innerHeight / HEIGHT_PX)));
   for (const zoom of TEXT_ZOOMS) {
@@ -32,6 +36,24 @@ function fitPanel(column) {
   if (key !== fittedFor) column.toggleAttribute("data-compact", column.querySelector(".welcome") !== null);
   fittedFor = key;
   if (!fits(column)) column.setAttribute("data-compact", "");
+}
+
+/**
+ * Make room for the grid of a Multi-Paxos run: first the panel shrinks, and then the grid's rows.
+ * The rows do not grow again from caption to caption, so that the grid stays still during playback.
+ * @param {Element} column
+ */
+function fitGrid(column) {
+  const text = (/** @type {string} */ selector) => column.querySelector(selector)?.textContent?.trim() ?? "";
+  const shapes = [".algorithm.open", ".deep .says", ".go[hidden]"].map((selector) => document.querySelector(selector) === null);
+  const key = [innerWidth, innerHeight, document.fonts.status, column.querySelectorAll(".slot-grid tr").length, text(":scope > .stage"), text(".more") === "", ...shapes].join();
+  if (key !== fittedFor || !column.hasAttribute("data-density")) {
+    column.removeAttribute("data-compact");
+    column.setAttribute("data-density", "0");
+  }
+  fittedFor = key;
+  if (!fits(column)) column.setAttribute("data-compact", "");
+  for (let density = Number(column.getAttribute("data-density")) + 1; density <= MAX_DENSITY && !fits(column); density += 1) column.setAttribute("data-density", String(density));
 }
 
 /** @param {Element} column */

@@ -14,6 +14,8 @@ import { stage as said } from "./words.js";
 
 /** How many key moments are visible at once. */
 const IN_SIGHT = 11;
+/** The key moments that only a Multi-Paxos slot has, and whose signs they borrow. @type {Record<string, string>} */
+const SLOT_SIGNS = { prepare: "propose", snapshot_installed: "learned", epoch_started: "start", leader_resigned: "yield" };
 
 /** @param {App} app @param {{turn: (turn: Turn) => void}} act */
 export function strip(app, act) {
@@ -45,8 +47,7 @@ function point(app, turn, place, now, act) {
   const value = told.label.find((part) => typeof part !== "string");
   const colour = turn.kind === "violation" ? "bad" : turn.kind === "chosen" && value !== undefined ? `v${styleOf(timeline.values, value.value).index}` : "";
   const label = text(told.label);
-  // Only a Multi-Paxos slot has a separate moment for Prepare.
-  const sign = TURN_SIGNS[turn.kind === "prepare" ? "propose" : turn.kind];
+  const sign = TURN_SIGNS[SLOT_SIGNS[turn.kind] ?? turn.kind];
   return html`
     <button aria-current=${place === now ? "step" : "false"} aria-label=${label === "" ? text(told.parts) : label} @click=${() => act.turn(turn)}>
       <svg class="sign" viewBox="-7.5 -7.5 15 15" aria-hidden="true">

@@ -95,7 +95,7 @@ export function makeTime({ get, update }, paint) {
     if (reading > 0) reading -= passed;
     else now += passed;
     // The next event of a Multi-Paxos slot may be far ahead, so do not wait for it before changing slots.
-    const leaves = app.playTo >= ms.length - 1 && change.slotExit(app)?.cursor === app.cursor;
+    const leaves = app.playTo >= ms.length && change.slotExit(app)?.cursor === app.cursor;
     const turns = turnsOf(app);
     const place = turnAt(turns, app.cursor);
     const { rest } = turns[place];
