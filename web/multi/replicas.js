@@ -53,7 +53,7 @@ export class Replicas {
     this.indexes = new Map();
   }
 
-  /** Add the next event, and return whether it makes a batch chosen in its slot. @param {Line} line @param {number} at */
+  /** Add the next event, and return whether it makes a batch chosen, or known for the first time. @param {Line} line @param {number} at */
   add(line, at) {
     const { event, node, slot, promised } = line;
     switch (event) {
@@ -80,9 +80,11 @@ export class Replicas {
       case "slot_opened":
         batchIndex(this.#slot(slot).batches, line.value, line.commands);
         break;
-      case "slot_learned":
+      case "slot_learned": {
+        const isFirst = line.ballot !== undefined && this.marksOf(slot, at).every(({ state }) => state === "accepted");
         this.#mark(slot, at, node, "learned", line.value);
-        break;
+        return isFirst;
+      }
       case "slot_applied":
         this.#mark(slot, at, node, "applied", line.value);
         this.applied.set(node, slot);

@@ -26,14 +26,14 @@ export class Route {
     this.prepares = new Map();
   }
 
-  /** Add the next event. @param {Line} line @param {number} at @param {boolean} isChoice whether the event makes a batch chosen */
-  add(line, at, isChoice) {
+  /** Add the next event. @param {Line} line @param {number} at @param {boolean} isDecisive whether the event makes a batch chosen, or known for the first time */
+  add(line, at, isDecisive) {
     const { event, slot } = line;
     if (this.#isNote(line)) this.notes.push(at);
     if (event === "step_started") {
       this.steps.push(at);
       if (line.say) this.openStep = at;
-    } else if (isChoice || this.#leadsToSlot(line)) {
+    } else if (isDecisive || this.#leadsToSlot(line)) {
       // A step's caption announces what follows, so it is shown in the slot that comes next.
       if (this.stops.at(-1)?.slot !== slot) this.stops.push({ at: this.openStep >= 0 ? this.openStep : at, slot });
       this.openStep = -1;
@@ -53,7 +53,7 @@ export class Route {
 
   /** @param {Line} line */
   #leadsToSlot({ event, node, slot, ballot }) {
-    if (event !== "multi_prepare_sent") return event === "slot_opened" || event === "leader_elected" || (event === "slot_learned" && ballot !== undefined);
+    if (event !== "multi_prepare_sent") return event === "slot_opened" || event === "leader_elected";
     const isNew = this.prepares.get(node) !== `${ballot} ${slot}`;
     this.prepares.set(node, `${ballot} ${slot}`);
     this.prepared.add(slot);

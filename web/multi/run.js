@@ -206,6 +206,13 @@ export class SlotView {
     return stop === null ? null : { ...stop, cursor: Math.max(this.cursorAt(stop.at - 1), cursor) };
   }
 
+  /** Return the cursor at which playback enters this slot: its next key moment, so that no earlier caption flashes up. @param {Timeline} timeline @param {number} position */
+  entryAt(timeline, position) {
+    const cursor = this.cursorAt(position);
+    const turn = turnsOf({ timeline, instance: 0 }).find(({ at }) => this.positionAt(at) >= position);
+    return position > 0 && turn !== undefined && this.run.log.route.isInStop(this.positionAt(turn.at), position) ? turn.at : cursor;
+  }
+
   /** Return the last cursor to which playback can go on from an event without leaving this slot. @param {number} cursor */
   lastBeforeExit(cursor) {
     return this.cursorAt((this.run.log.route.after(this.positionAt(cursor), this.slot)?.at ?? Infinity) - 1);

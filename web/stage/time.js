@@ -95,7 +95,8 @@ export function makeTime({ get, update }, paint) {
     if (reading > 0) reading -= passed;
     else now += passed;
     // The next event of a Multi-Paxos slot may be far ahead, so do not wait for it before changing slots.
-    const leaves = app.playTo >= ms.length && change.slotExit(app)?.cursor === app.cursor;
+    const exit = (app.playTo >= ms.length ? change.slotExit(app)?.cursor : undefined) ?? Infinity;
+    const leaves = exit === app.cursor;
     const turns = turnsOf(app);
     const place = turnAt(turns, app.cursor);
     const { rest } = turns[place];
@@ -105,7 +106,7 @@ export function makeTime({ get, update }, paint) {
       reading = READ_MS + toldOf(app, turns[place]).parts.join(" ").split(" ").length * WORD_MS;
     }
     if (leaves) now = Math.min(now, restMs(ms, app.cursor));
-    const at = leaves ? app.cursor + Number(reading <= 0 && now >= restMs(ms, app.cursor)) : lineAt(ms, now);
+    const at = leaves ? app.cursor + Number(reading <= 0 && now >= restMs(ms, app.cursor)) : Math.min(lineAt(ms, now), exit);
     const over = app.playing && !leaves && app.cursor >= ms.length - 1;
     if (at > app.cursor || over) update((current) => change.reached(current, Math.max(at, current.cursor)));
     else paint(app, ms, now);

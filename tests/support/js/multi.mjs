@@ -10,10 +10,12 @@ import { toldOf, turnsOf } from "../../../web/stage/turns.js";
 // lit-html and the stage's modules look at the browser when they are loaded.
 globalThis.document ??= { createTreeWalker: () => ({}) };
 globalThis.matchMedia ??= () => ({ matches: false });
-const { startRun } = await import("../../../web/multi/growing.js");
+const { columnsAt, rowsAt } = await import("../../../web/multi/cells.js");
+const { grown, startRun } = await import("../../../web/multi/growing.js");
 const { Replicas } = await import("../../../web/multi/replicas.js");
 const { openFile, openLines } = await import("../../../web/multi/open.js");
 const { project } = await import("../../../web/multi/project.js");
+const { FIRST, reached } = await import("../../../web/state.js");
 const { parseSlot, slotName } = await import("../../../web/multi/slots.js");
 
 const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));
@@ -50,7 +52,35 @@ async function bySlot(opened, describe) {
   return Object.fromEntries(await Promise.all(run.log.slots.map(async (slot) => [slotName(slot), await describe(run, slot)])));
 }
 
+/** Return the grid at each requested position. By default that is the end, with slot 1 selected. */
+async function grids(opened) {
+  const { members, multi } = (await opened).timeline;
+  const { log } = multi.run;
+  return (request.positions ?? [log.length - 1]).map((at) => {
+    const { columns } = columnsAt(log, members, at, { selected: request.slot ?? 1, count: request.count ?? 4, start: 0 });
+    const { chosen, rows } = rowsAt(log, members, at, columns);
+    return { columns, chosen, ...Object.fromEntries(rows.map((row) => [row.node, row])) };
+  });
+}
+
 const ANSWERS = {
+  grids: () => grids(inMemory()),
+  gridsOfFile: () => grids(fromFile()),
+  route: async () => (await inMemory()).timeline.multi.run.log.route.stops.map(({ slot }) => slotName(slot)),
+  /** Follow a run that grows by one event at a time and is played at once, and return the moment shown after each. */
+  followed() {
+    const { lines } = read();
+    let app = { ...FIRST, timeline: startRun(catalogue, lines.slice(0, 1), null, {}), cursor: 0 };
+    return lines.slice(1).map((line) => {
+      app = grown(app, [line], {}, true, false);
+      const { run } = app.timeline.multi;
+      for (app = reached(app, Infinity); app.slotWanted !== null; app = reached(app, Infinity)) {
+        const timeline = run.openNow(app.slotWanted.slot, null, app.slotWanted.at);
+        app = { ...app, timeline, cursor: timeline.multi.cursorAt(app.slotWanted.at), slotWanted: null };
+      }
+      return app.timeline.multi.momentAt(app.cursor);
+    });
+  },
   projected: () => bySlot(inMemory(), async ({ log }, slot) => project(await log.read(log.positionsOf(slot)), slot).filter(Boolean)),
   slots: () => bySlot(inMemory(), async (run, slot) => shown(await run.open(slot))),
   slotsOfFile: () => bySlot(fromFile(), async (run, slot) => shown(await run.open(slot))),

@@ -41,10 +41,11 @@ def with_second_epoch():
     return cluster.lines
 
 
-def violating(variant):
+def violating(variant, rule=None):
     """Return the first random run of a broken variant that violates a rule, and its verdict."""
     for seed in range(50):
         lines = random_run(seed, VARIANTS[variant].replica).lines
-        if (verdict := check_lines(lines)).violations:
+        verdict = check_lines(lines)
+        if any(rule in (None, one.rule) for one in verdict.violations):
             return lines, verdict.as_json()
     raise AssertionError(f"no run of {variant} violates a rule")
