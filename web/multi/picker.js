@@ -6,7 +6,6 @@
 /** @import {SlotView} from "./run.js" */
 
 import { LogError } from "../log/files.js";
-import { restOf } from "../log/timeline.js";
 import * as change from "../state.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { parseSlot, slotName } from "./slots.js";
@@ -61,8 +60,7 @@ export async function followRoute({ get, update, trouble }, settle) {
     if (get().slotWanted !== wanted || get().timeline?.multi?.run !== run) return;
     const view = /** @type {SlotView} */ (timeline.multi);
     const cursor = wanted.by === undefined ? view.entryAt(timeline, wanted.at) : view.cursorAt(wanted.at);
-    const end = view.exitAfter(cursor) === null ? restOf(timeline) : timeline.length;
-    update((now) => ({ ...slotShown(now, timeline, cursor), playing: now.playing, playTo: now.playTo === Infinity ? Infinity : end }));
+    update((now) => ({ ...slotShown(now, timeline, cursor), playing: now.playing, playTo: now.playTo === Infinity ? Infinity : timeline.length }));
     if (wanted.by !== undefined) settle(wanted.by, cursor);
   } catch (error) {
     if (!(error instanceof LogError)) throw error;

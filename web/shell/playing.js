@@ -4,7 +4,6 @@
 /** @import {Command} from "../keys.js" */
 /** @import {Store} from "./store.js" */
 
-import { restOf } from "../log/timeline.js";
 import { speedChanged } from "../stage/speed.js";
 import * as change from "../state.js";
 import { seesFuture } from "../view/happening.js";
@@ -51,9 +50,8 @@ export function makePlayer({ get, update }) {
       if (calm.matches) return update((now) => change.rushed(now, to));
       const stops = change.stopsTo(get(), to);
       pace = Math.min(PLAY_MS, Math.max(BY_ITSELF_MS / Math.max(stops, 1), STEP_LEAST_MS));
-      const { timeline } = get();
-      const goesOn = !keepsSlot && timeline !== null && change.slotExit(get()) !== null && to >= restOf(timeline);
-      update((now) => ({ ...now, playing: stops > 0 || goesOn, playTo: goesOn ? timeline.length : to }));
+      const goesOn = !keepsSlot && to + 1 === get().timeline?.length && change.slotExit(get()) !== null;
+      update((now) => ({ ...now, playing: stops > 0 || goesOn, playTo: goesOn ? to + 1 : to }));
       tick();
     },
   };
