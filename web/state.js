@@ -92,6 +92,7 @@ export const FIRST = {
   find: FIND_FIRST,
   // The clients' operations and the store of a Multi-Paxos run.
   operations: {
+    /** @type {{index: number, at: number} | null} */ selected: null, // the operation that the user went to, and the position of that moment
     showsAll: false, // whether other operations are shown beside conflicting ones
     /** @type {string | null} */ storeNode: null, // whose store is shown; null for the node that has applied the most
     keyFilter: "", // the text that the store's listed keys contain

@@ -5,7 +5,9 @@ export { openFile, openLines } from "./open.js";
 export { parseSlot, slotFrom, viewAt } from "./sandbox.js";
 export { slotShown } from "./picker.js";
 
-const link = document.createElement("link");
-link.rel = "stylesheet";
-link.href = new URL("./multi.css", import.meta.url).href;
-document.head.append(link);
+for (const path of ["./multi.css", "./operations/operations.css"]) {
+  const link = document.createElement("link");
+  link.rel = "stylesheet";
+  link.href = new URL(path, import.meta.url).href;
+  document.head.append(link);
+}

@@ -59,10 +59,6 @@ export class MultiRun {
     this.findings = [];
     /** The data of the latency chart. @type {Timeline["core"]["latency"]} */
     this.latency = null;
-    /** The client operation that the user selected last. @type {import("./operations/history.js").Operation | null} */
-    this.operation = null;
-    /** The positions of that operation's events, which a slot's timeline includes so that the cursor can go there. @type {number[]} */
-    this.pinned = [];
   }
 
   /** Set the checker's results, which are untrusted. @param {any} verdict @param {any} why */
@@ -90,7 +86,7 @@ export class MultiRun {
   /** @param {number} slot */
   #positions(slot) {
     // The first event is always included, because a timeline cannot be empty.
-    return inOrder([0, ...this.pinned, ...this.log.positionsOf(slot), ...this.findingsFor(slot).flatMap(({ evidence }) => evidence)]);
+    return inOrder([0, ...this.log.positionsOf(slot), ...this.findingsFor(slot).flatMap(({ evidence }) => evidence)]);
   }
 
   /** Build the timeline of a slot. @param {number} slot @param {number} [position] a moment to keep exactly, although its event may belong to another slot */
@@ -115,7 +111,7 @@ export class MultiRun {
   #timeline(slot, positions, real, shown, anchor) {
     const { replicas } = this.log;
     const findings = this.findingsFor(slot);
-    const cited = new Set([0, ...this.pinned, ...this.log.route.notesOf(slot), ...findings.flatMap(({ evidence }) => evidence)]);
+    const cited = new Set([0, ...this.log.route.notesOf(slot), ...findings.flatMap(({ evidence }) => evidence)]);
     const events = project(real, slot, (value) => replicas.nameOf(slot, value)).flatMap((projected, index) => {
       const line = projected ?? (cited.has(positions[index]) ? noteOf(real[index]) : null);
       if (line?.event === NOTE) line.text = narrate(this.catalogue, line.real);

@@ -24,7 +24,8 @@ export const multiWords = {
   noExploring: "The model checker covers only single-decree Paxos, so it cannot explore a Multi-Paxos run.",
   noComparison: "Multi-Paxos runs cannot be compared.",
   /** @param {string} name */
-  exported: (name) => `The log covers the whole run; the other files show slot ${name} only.`,
+  exported: (name) => `The log and the scenario cover the whole run; the other files show slot ${name} only.`,
+  wholeSlot: "the whole slot",
   stay: "Stay in this slot",
   stayHow: "Play only the selected slot, instead of following the run from slot to slot",
   leader: "leader",

@@ -186,7 +186,7 @@ function picturePart(app, acts) {
     <p class="small muted">${words.pictureHow}</p>
     <fieldset class="share-choice">
       <legend class="visually-hidden">${words.whatPart}</legend>
-      ${choice(false, words.inSight)} ${choice(true, words.wholeRun)}
+      ${choice(false, words.inSight)} ${choice(true, app.timeline?.multi?.words.wholeSlot ?? words.wholeRun)}
     </fieldset>
     ${tight ? html`<p class="small">${words.narrowed(WIDTH_MOST)}</p>` : nothing}
     <ul class="plain share-files">

@@ -24,7 +24,9 @@ export function momentText(timeline, cursor) {
  * @param {boolean} [whole] whether to leave out the moment
  */
 export function fileName({ name, timeline, cursor }, extension, whole = false) {
-  const run = name.replace(/\.jsonl?$/, "");
+  // Of a Multi-Paxos run, only the log and the scenario cover more than the selected slot.
+  const slot = timeline?.multi && extension !== "jsonl" && extension !== "yaml" ? `-slot-${timeline.multi.name}` : "";
+  const run = name.replace(/\.jsonl?$/, "") + slot;
   const moment = timeline === null || whole ? "" : `-at-${timeline.nameOf(Math.max(cursor, 0))}`;
   const plain = `${run}${moment}`.replace(/[^A-Za-z0-9._-]+/g, "-").replace(/^[-.]+|-+$/g, "");
   return `${plain.slice(0, 120) || "run"}.${extension}`;

@@ -55,7 +55,7 @@ export function page(app, act) {
       ${act.stage(app)}
       ${timeline === null
         ? waits(app, aside)
-        : [stage(app, act.show, { picker: timeline.multi?.picker(timeline.multi, acts) ?? nothing, grid: timeline.multi?.grid(app, acts) ?? nothing, aside: aside || nothing, menu: act.menu(app), controls: act.controls(app), hint: act.hint(app), beside: [greeting, deep || change.tabOf(app.mode) === "replay" ? nothing : act.beside(app)] }), deep ? depth(app, act) : nothing]}
+        : [stage(app, act.show, { picker: timeline.multi?.picker(timeline.multi, acts) ?? nothing, grid: timeline.multi?.grid(app, acts) ?? nothing, clients: timeline.multi?.clients.summary(app, acts) ?? nothing, aside: aside || nothing, menu: act.menu(app), controls: act.controls(app), hint: act.hint(app), beside: [greeting, deep || change.tabOf(app.mode) === "replay" ? nothing : act.beside(app)] }), deep ? depth(app, act) : nothing]}
     </main>
     <div class="toast-place" role="status">${app.toast === null ? nothing : html`<p class="toast">${app.toast}</p>`}</div>
   `;

@@ -33,10 +33,10 @@ import { stage as said } from "./words.js";
 
 /**
  * @param {App} app @param {StageActs} act
- * @param {{picker: unknown, grid: unknown, aside: unknown, menu: unknown, controls: unknown, hint: string, beside: unknown}} more
- *   `picker` and `grid` select a Multi-Paxos slot, `aside` replaces the caption, `menu` opens at the selection, `controls` are below the ring, `hint` is below the buttons, and `beside` is at the bottom
+ * @param {{picker: unknown, grid: unknown, clients: unknown, aside: unknown, menu: unknown, controls: unknown, hint: string, beside: unknown}} more
+ *   `picker` and `grid` select a Multi-Paxos slot, `clients` is beside the buttons, `aside` replaces the caption, `menu` opens at the selection, `controls` are below the ring, `hint` is below the buttons, and `beside` is at the bottom
  */
-export function stage(app, act, { picker, grid, aside, menu, controls, hint, beside }) {
+export function stage(app, act, { picker, grid, clients, aside, menu, controls, hint, beside }) {
   return html`
     <section class="show" aria-label=${said.label}>
       <div class="ring">
@@ -45,7 +45,7 @@ export function stage(app, act, { picker, grid, aside, menu, controls, hint, bes
         ${menu === nothing ? nothing : html`<div id="at" class="at" role="dialog" aria-label=${said.commands} tabindex="-1">${menu}</div>`}
         ${controls}
       </div>
-      <div class="says">${aside === nothing ? sentence(app, act, hint || (act.heals(app) ? said.healHow : "")) : aside} ${grid} ${act.algorithm(app)} <div class="beside">${guessed(app.timeline)}${beside}</div></div>
+      <div class="says">${aside === nothing ? sentence(app, act, hint || (act.heals(app) ? said.healHow : ""), clients) : aside} ${grid} ${act.algorithm(app)} <div class="beside">${guessed(app.timeline)}${beside}</div></div>
       <div class="stage-foot">${strip(app, act)} ${app.details ? nothing : speedControl(app, act.speed)}</div>
     </section>
   `;
@@ -62,8 +62,8 @@ function entered({ key, target }) {
   if (key === "Enter") target?.dispatchEvent(new MouseEvent("click"));
 }
 
-/** @param {App} app @param {StageActs} act @param {string} hint */
-function sentence(app, act, hint) {
+/** @param {App} app @param {StageActs} act @param {string} hint @param {unknown} clients */
+function sentence(app, act, hint, clients) {
   const timeline = /** @type {Timeline} */ (app.timeline);
   const turns = turnsOf(app);
   const place = turnAt(turns, app.cursor);
@@ -82,6 +82,7 @@ function sentence(app, act, hint) {
       <button class="primary" @click=${act.play}>${app.playing ? said.pause : last ? said.again : breach === null ? said.play : said.goOn}</button>
       <button ?disabled=${last} @click=${act.next}>${said.next}</button>
       ${told.why.length === 0 || asks ? nothing : html`<button class="quiet" aria-expanded=${app.why} @click=${act.why}>${said.why}</button>`}
+      ${clients}
     </div>
     <div class="more" tabindex=${breach === null && (asks || app.why) ? 0 : nothing}>
       ${breach !== null

@@ -1,10 +1,13 @@
 """Multi-Paxos logs for the web UI's tests."""
 
+from orchestrator.scenarios.files import read_scenario
 from paxos._multi import effects, messages
 from paxos._multi.commands import Command
 from paxos.checker import check_lines
 from paxos.variants._multi import VARIANTS
 from tests.support.multi.cluster import Cluster, random_run
+from tests.support.multi.transcripts import events_of, run_of
+from tests.support.paths import ROOT
 
 
 def steady(values, key="fruit"):
@@ -49,3 +52,23 @@ def violating(variant, rule=None):
         if any(rule in (None, one.rule) for one in verdict.violations):
             return lines, verdict.as_json()
     raise AssertionError(f"no run of {variant} violates a rule")
+
+
+def broken_scenario(variant):
+    """Return the events of the stored scenario that catches a broken variant."""
+    return events_of(run_of(read_scenario(ROOT / f"scenarios/broken-multi/{variant}.yaml")))
+
+
+def with_every_outcome():
+    """Return a log in which external clients get replies, lose their calls and keep waiting."""
+    cluster = steady(["apple"])
+    cluster.request(2, "get", "fruit")
+    cluster.request(2, "get", "nut")
+    cluster.request(3, "cas", "fruit", "fig", compare="value", expected="x", session="me", number=1)
+    cluster.settle()
+    cluster.step(1, effects.Abandoned(cluster.request(1, "put", "fruit", "pear")))
+    cluster.request(2, "delete", "fruit")
+    cluster.take()
+    cluster.start(2)
+    cluster.request(3, "put", "nut", "pecan")
+    return cluster.lines

@@ -18,23 +18,21 @@ const CHAR_EM = 0.58;
 const PADDING_EM = 1.3;
 
 /** Return the position of the last event of an operation. @param {Operation} operation */
-export const lastEventOf = ({ start, arrived, answered, end }) => Math.max(start, arrived, answered, end === NEVER ? -1 : end);
+const lastEventOf = ({ start, arrived, answered, end }) => Math.max(start, arrived, answered, end === NEVER ? -1 : end);
 
 /** Go to an operation's last event, in its slot. @param {Acts} acts @param {Operation} operation */
-export function goToOperation(acts, operation) {
+export async function goToOperation(acts, operation) {
   const { run } = viewOf(acts.get());
   const position = lastEventOf(operation);
-  run.operation = operation;
-  run.pinned = [operation.start, operation.arrived, operation.answered, position].filter((one) => one >= 0);
-  return selectSlot(acts, run.log.bySlot.has(operation.slot) ? operation.slot : run.log.slotAt(position), position);
+  const selected = { index: run.log.history.operations.indexOf(operation), at: position };
+  await selectSlot(acts, run.log.hasSlot(operation.slot) ? operation.slot : run.log.route.slotAt(position), position);
+  acts.update((now) => ({ ...now, operations: { ...now.operations, selected } }));
 }
 
-/** Return the operation that the user selected, as long as the current moment is within it. @param {App} app */
+/** Return the operation that the user selected, until the moment changes. @param {App} app */
 export function selectedIn(app) {
-  const view = viewOf(app);
-  const { operation } = view.run;
-  const position = view.positionAt(app.cursor);
-  return operation !== null && operation.start <= position && position <= lastEventOf(operation) ? operation : null;
+  const { selected } = app.operations;
+  return selected?.at === momentOf(app) ? (viewOf(app).run.log.history.operations[selected.index] ?? null) : null;
 }
 
 /**
@@ -67,7 +65,7 @@ export function bars(app, acts, { operations, showsFuture = false } = {}) {
     const result = state === "future" ? "" : words.result(state === "pending" ? { ...operation, outcome: state } : operation);
     return html`<button
       class="operation ${state} ${letter ? "conflicting" : ""}"
-      data-start=${visible.indexOf(operation)}
+      data-index=${visible.indexOf(operation)}
       .style=${`left: ${percent(x(start))}; width: ${percent(x(end) - x(start))}`}
       title=${text}
       aria-label=${text}
@@ -80,7 +78,7 @@ export function bars(app, acts, { operations, showsFuture = false } = {}) {
     </button>`;
   };
   return html`
-    <div class="bars" role="group" aria-label=${words.title} data-moment="${moment} ${visible.length}" @keydown=${moveFocus}>
+    <div class="bars" role="group" aria-label=${words.title} data-moment="${moment} ${visible.length} ${visible.indexOf(tabStop)}" @keydown=${moveFocus}>
       <div class="bars-clients" aria-hidden="true">${rows.map((row) => html`<div><span title=${words.client(row)}>${words.client(row)}</span></div>`)}</div>
       <div class="bars-rows" .style=${`min-width: ${width.toFixed(1)}em`}>
         ${rows.map((row) => html`<div class="bars-row" role="group" aria-label=${words.client(row)}>${visible.filter((one) => one.row === row).map(bar)}</div>`)}
@@ -105,8 +103,8 @@ function moveFocus(event) {
   if (by === undefined || event.shiftKey) return;
   event.preventDefault();
   event.stopPropagation();
-  const index = Number(/** @type {HTMLElement} */ (event.target).dataset.start) + by;
-  /** @type {HTMLElement | null} */ (/** @type {HTMLElement} */ (event.currentTarget).querySelector(`[data-start="${index}"]`))?.focus();
+  const index = Number(/** @type {HTMLElement} */ (event.target).dataset.index) + by;
+  /** @type {HTMLElement | null} */ (/** @type {HTMLElement} */ (event.currentTarget).querySelector(`[data-index="${index}"]`))?.focus();
 }
 
 /** The moment that each chart was last scrolled to. Until it changes, the user's own scrolling is kept. @type {WeakMap<Element, string | null>} */
@@ -114,12 +112,15 @@ const revealed = new WeakMap();
 
 /** Scroll each chart so that the current moment is visible. Runs after rendering. */
 function revealMoment() {
-  for (const chart of document.querySelectorAll(".bars")) {
+  for (const chart of /** @type {NodeListOf<HTMLElement>} */ (document.querySelectorAll(".bars"))) {
     const moment = chart.getAttribute("data-moment");
     if (revealed.get(chart) === moment) continue;
     revealed.set(chart, moment);
     const boxOf = (/** @type {string} */ selector) => (chart.querySelector(selector) ?? chart).getBoundingClientRect();
     const [frame, names, marker, current] = [chart.getBoundingClientRect(), boxOf(".bars-clients"), boxOf(".bars-now"), boxOf('[tabindex="0"]')];
+    chart.style.setProperty("--names-width", `${names.width}px`);
+    // A button shows another operation after the selection has moved, so the focus must follow.
+    if (chart.contains(document.activeElement)) /** @type {HTMLElement | null} */ (chart.querySelector('[tabindex="0"]'))?.focus({ preventScroll: true });
     const room = frame.right - names.right;
     if (marker.left < names.right + 0.3 * room || marker.left > frame.right - 8) chart.scrollLeft += marker.left - (names.right + 0.8 * room);
     if (current.top < frame.top || current.bottom > frame.bottom) chart.scrollTop += current.top - (frame.top + frame.height / 2);

@@ -80,8 +80,9 @@ function wrongAnswer({ log }, { entry, at }) {
     text.includes(`answered ${op} '${key}' = '${value}'`),
   ]);
   if (wrong === undefined) return { operations: [], sentence: "" };
-  const earlier = all.filter((one) => one.start < wrong.start && one.number === wrong.number && one.session === wrong.session).slice(1 - MAX_MARKED_COUNT);
+  const earlier = all.filter((one) => one.start < wrong.start && one.arrived >= 0 && one.number === wrong.number && one.session === wrong.session).slice(1 - MAX_MARKED_COUNT);
   const isLocalRead = !wrong.isProposed && (wrong.op === "get" || wrong.op === "range") && wrong.answered === at;
-  const sentence = isLocalRead ? words.localRead(wrong) : words.asSentence(text);
-  return { operations: [...earlier, wrong], sentence: earlier.length === 0 ? sentence : `${words.retried} ${sentence}` };
+  // The verdict gives the node's result first, and the correct result last.
+  const ranTwice = earlier.length > 0 && text.endsWith("as a repeat]") && !text.includes("as a repeat] (");
+  return { operations: [...earlier, wrong], sentence: isLocalRead ? words.localRead(wrong) : ranTwice ? words.ranTwice(wrong) : words.asSentence(text) };
 }

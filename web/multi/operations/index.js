@@ -4,13 +4,18 @@
 /** @import {Acts} from "../../shell/acts.js" */
 
 import { drawn } from "../../field.js";
+import { breachAt } from "../../stage/proofs.js";
 import { html, nothing } from "../../vendor/lit-html/lit-html.js";
+import { selectSlot } from "../picker.js";
 import { bars, explanation, goToOperation, selectedIn } from "./bars.js";
 import { conflictAt } from "./conflicts.js";
 import { operationsAround } from "./layout.js";
 import { momentOf, viewOf } from "./moment.js";
 import { storeLine, storeTable } from "./store.js";
 import { operationWords as words } from "./words.js";
+
+/** A history of at most this many operations is always shown in full. */
+const FEW_COUNT = 5;
 
 /** The card in Details: the bars, and below them the store. @param {App} app @param {Acts} acts */
 function card(app, acts) {
@@ -20,7 +25,7 @@ function card(app, acts) {
   const around = operationsAround(history, moment);
   const latest = conflictAt(run, moment);
   const conflict = latest?.operations.some((one) => around.includes(one)) ? latest : null;
-  const canNarrow = conflict !== null && conflict.operations.length < history.operations.length;
+  const canNarrow = conflict !== null && conflict.operations.length > 1 && history.operations.length > FEW_COUNT;
   // Conflicting operations can be far apart, so they are shown by themselves while the cursor is at one of them.
   const selected = selectedIn(app);
   const isAtConflict = conflict !== null && (conflict.at === moment || conflict.operations.some((one) => one === selected));
@@ -62,14 +67,20 @@ function conflictLink(app, acts, violation) {
   const position = view.positionAt(violation.at);
   if (conflictAt(view.run, position)?.at !== position) return nothing;
   const show = async () => {
-    acts.go(violation.at);
+    await selectSlot(acts, view.slot, position);
     acts.update((now) => ({ ...now, details: true, operations: { ...now.operations, showsAll: false } }));
     await drawn();
     const section = document.getElementById("operations");
     section?.scrollIntoView({ block: "center" });
     section?.focus({ preventScroll: true });
   };
-  return html`<p><button class="link conflict-link" @click=${show}>${words.showConflict}</button></p>`;
+  return html`<button class="link conflict-link" @click=${show}>${words.showConflict}</button>`;
 }
 
-export const clientViews = { card, figure, conflictLink, storeLine };
+/** The line beside the stage's buttons: the link of the current violation, or else the store. @param {App} app @param {Acts} acts */
+function summary(app, acts) {
+  const link = conflictLink(app, acts, breachAt(app));
+  return link === nothing ? storeLine(app) : link;
+}
+
+export const clientViews = { card, figure, conflictLink, storeLine, summary };

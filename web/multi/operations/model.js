@@ -33,7 +33,7 @@ export class Model {
   /** @param {boolean} isPartial whether the store had contents before the first command that this model runs */
   constructor(isPartial) {
     this.isPartial = isPartial;
-    /** @type {Map<string, Entry>} */
+    /** In the order of their last writes. @type {Map<string, Entry>} */
     this.entries = new Map();
     /** The key of the last write that took effect. @type {string | null} */
     this.lastKey = null;
@@ -64,8 +64,8 @@ export class Model {
     this.byteCount += growth;
     this.revision += 1;
     this.lastKey = key;
-    if (value === null) this.entries.delete(key);
-    else this.entries.set(key, { value, slot, bytes, created: old?.created ?? this.revision, modified: this.revision, version: (old?.version ?? 0) + 1 });
+    this.entries.delete(key);
+    if (value !== null) this.entries.set(key, { value, slot, bytes, created: old?.created ?? this.revision, modified: this.revision, version: (old?.version ?? 0) + 1 });
   }
 
   /** Record a write in its session. Return false if it is a repeat, or if its session is refused. @param {Write} write */

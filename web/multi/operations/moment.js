@@ -1,4 +1,4 @@
-// The moment of the whole run that the cursor of one slot stands for.
+// The slot and the moment that the page shows.
 
 /** @import {App} from "../../state.js" */
 /** @import {SlotView} from "../run.js" */

@@ -3,6 +3,7 @@
 /** @import {App} from "../../state.js" */
 /** @import {Acts} from "../../shell/acts.js" */
 /** @import {Timeline} from "../../log/timeline.js" */
+/** @import {Entry} from "./model.js" */
 
 import { typed } from "../../field.js";
 import { html, nothing } from "../../vendor/lit-html/lit-html.js";
@@ -18,9 +19,8 @@ const MAX_PAIR_COUNT = 2;
 function nodeOf(app) {
   const { members } = /** @type {Timeline} */ (app.timeline);
   const { stores } = viewOf(app).run.log;
-  const slotOf = (/** @type {string} */ node) => stores.versionOf(node, momentOf(app))?.slot ?? 0;
   const chosen = [app.node, app.operations.storeNode].find((node) => node !== null && members.includes(node));
-  return chosen ?? members.toSorted((one, other) => slotOf(other) - slotOf(one))[0] ?? "";
+  return chosen ?? stores.furthestAt(momentOf(app)) ?? members[0] ?? "";
 }
 
 /** Render a line such as `store at n2: x = 2`, which begins with the key that was written last. @param {App} app */
@@ -35,7 +35,7 @@ export function storeLine(app) {
     keys.add(key);
   }
   const pairs = [...keys].map((key) => words.pair(key, entries.get(key)?.value ?? null));
-  return html`<span class="store-line">${words.storeLine(node, pairs, entries.size - keys.size)}</span>`;
+  return html`<span class="store-line"><span>${words.storeLine(node, pairs, entries.size - keys.size)}</span></span>`;
 }
 
 /** @param {App} app @param {Acts} acts */
@@ -46,8 +46,8 @@ export function storeTable(app, acts) {
   const size = store?.model.entries.size ?? 0;
   const isSearchable = size > MAX_ROW_COUNT;
   const filter = isSearchable ? app.operations.keyFilter : "";
-  const matches = [...(store?.model.entries ?? [])].filter(([key]) => key.includes(filter));
-  const rows = matches.sort(([, one], [, other]) => other.slot - one.slot).slice(0, MAX_ROW_COUNT);
+  const matches = [...(store?.model.entries.keys() ?? [])].filter((key) => key.includes(filter));
+  const rows = matches.slice(-MAX_ROW_COUNT).reverse().map((key) => ({ key, .../** @type {Entry} */ (store?.model.entries.get(key)) }));
   const mayDiffer = run.findings.some(({ at, entry }) => at <= moment && (entry?.rule === "L2" || entry?.rule === "L3"));
   /** @param {Partial<App["operations"]>} part */
   const set = (part) => acts.update((now) => ({ ...now, operations: { ...now.operations, ...part } }));
@@ -63,7 +63,7 @@ export function storeTable(app, acts) {
         <select id="store-node" @change=${choose}>
           ${app.timeline?.members.map((one) => html`<option .selected=${one === node}>${one}</option>`)}
         </select>
-        <span class="muted">${store === null || store.slot === 0 ? words.nothingApplied(node) : words.storeSize(store.slot, size)}</span>
+        <span class="muted">${store === null ? words.nothingApplied(node) : words.storeSize(store.slot, size)}</span>
         ${isSearchable ? html`<input type="search" maxlength="80" placeholder=${words.findKey} aria-label=${words.findKey} .value=${filter} @input=${(/** @type {Event} */ event) => set({ keyFilter: typed(event) })} />` : nothing}
       </div>
       ${rows.length === 0
@@ -72,7 +72,7 @@ export function storeTable(app, acts) {
             <thead><tr><th scope="col">${words.key}</th><th scope="col">${words.value}</th><th scope="col">${words.writtenIn}</th></tr></thead>
             <tbody>
               ${rows.map(
-                ([key, { value, slot }]) => html`<tr>
+                ({ key, value, slot }) => html`<tr>
                   <th scope="row">${words.whole(key)}</th>
                   <td>${value === null ? html`<i class="muted">${words.unknownValue}</i>` : words.whole(value)}</td>
                   <td><button class="link" @click=${() => void selectSlot(acts, slot)}>${slotName(slot)}</button></td>
@@ -84,7 +84,7 @@ export function storeTable(app, acts) {
         isSearchable && rows.length === 0 && words.noMatch,
         matches.length > rows.length && words.moreKeys(matches.length - rows.length),
         store?.model.isPartial && words.partial,
-        mayDiffer && words.computed,
+        mayDiffer && store !== null && words.computed,
       ].map((note) => (note ? html`<p class="small muted">${note}</p>` : nothing))}
     </div>
   `;

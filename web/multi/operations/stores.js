@@ -52,16 +52,23 @@ export class Stores {
     }
   }
 
-  /** Return the version of a node's store at a position. @param {string} node @param {number} position @returns {Version | undefined} */
-  versionOf(node, position) {
-    const { positions = [], versions = [] } = this.nodes.get(node) ?? {};
-    return versions[countWhile(positions.length, (index) => positions[index] <= position) - 1];
+  /** Return the node that was the first to apply the highest slot at a position. That is usually the leader. @param {number} position @returns {string | undefined} */
+  furthestAt(position) {
+    const all = [...this.nodes.keys()].flatMap((node) => this.#reached(node, position) ?? []);
+    return all.sort((one, other) => other.version.slot - one.version.slot || one.at - other.at)[0]?.node;
   }
 
   /** Return a node's store at a position, or null if the log shows none yet. The model is valid until the next call. @param {string} node @param {number} position */
   at(node, position) {
-    const version = this.versionOf(node, position);
+    const version = this.#reached(node, position)?.version;
     return version === undefined ? null : { slot: version.slot, model: this.#contents(version) };
+  }
+
+  /** Return the version that a node had at a position, and where it reached that version. @param {string} node @param {number} position */
+  #reached(node, position) {
+    const { positions = [], versions = [] } = this.nodes.get(node) ?? {};
+    const index = countWhile(positions.length, (one) => positions[one] <= position) - 1;
+    return index < 0 ? null : { node, version: versions[index], at: positions[index] };
   }
 
   /** @param {Version} version */

@@ -54,7 +54,7 @@ export const operationWords = {
   next: "Next operation",
   legend: "A bar runs from call to reply, in the order of events. Striped: pending. Dashed: outcome unknown. Select a bar to go to its slot.",
   onlyConflict: "Only the conflicting operations",
-  showConflict: "Show the conflicting operations",
+  showConflict: "Show the operations",
   call,
   result,
   client,
@@ -70,14 +70,15 @@ export const operationWords = {
   },
   /** @param {string} letter */
   conflicting: (letter) => `Conflicting operation ${letter}.`,
-  /** @param {string} text a sentence of the verdict */
-  asSentence: (text) => `${text.slice(0, 1).toUpperCase()}${text.slice(1)}.`,
+  /** @param {string} text a sentence of the verdict, which may begin with a node's name */
+  asSentence: (text) => `${text.replace(/^[a-z](?!\d)/, (letter) => letter.toUpperCase())}.`,
   /** @param {Operation} read @param {Operation} write */
   staleRead: (read, write) =>
     `Stale read: the get (C) returned ${shown(read.seen ?? "", 40)}, which A wrote. But ${call(write, 40)} (B) replaced that value, and was acknowledged before the get began.`,
   /** @param {Operation} read */
   localRead: (read) => `${read.node} answered ${call(read, 40)} from its own store. The read is in no slot, so ${read.node} cannot know that the result is up to date.`,
-  retried: "The marked calls sent the same command, which must take effect only once.",
+  /** @param {Operation} retry */
+  ranTwice: (retry) => `The marked calls sent the same command, which must take effect only once. But ${retry.node} ran ${call(retry, 40)} again instead of returning its first result.`,
 
   store: "Store at",
   key: "Key",
@@ -89,11 +90,11 @@ export const operationWords = {
   /** @param {string} node */
   nothingApplied: (node) => `${node} has not applied a slot in this log yet.`,
   /** @param {number} slot @param {number} keys */
-  storeSize: (slot, keys) => `${keys === 0 ? "No keys" : keys === 1 ? "1 key" : `${count(keys)} keys`} after slot ${slotName(slot)}`,
+  storeSize: (slot, keys) => (slot === 0 ? "Empty: no slot is applied" : `${count(keys)} ${keys === 1 ? "key" : "keys"} after slot ${slotName(slot)}`),
   /** @param {number} keys */
   moreKeys: (keys) => `${count(keys)} more not shown.`,
   partial: "The log does not show all earlier slots, so keys that they wrote are missing here.",
-  computed: "These contents follow from the commands that the node applied. The checker found a violation of L2 or L3, so the node's real store may differ.",
+  computed: "Computed from the applied commands. L2 or L3 is violated, so the node's real store may differ.",
   /** @param {string} node @param {string[]} pairs @param {number} more */
   storeLine: (node, pairs, more) => `store at ${node}: ${pairs.length === 0 ? "empty" : pairs.join(", ")}${more > 0 ? ` +${count(more)}` : ""}`,
   /** @param {string} key @param {string | null} value */

@@ -1,0 +1,194 @@
+"""The clients' operations and the stores that the web UI derives from a Multi-Paxos log."""
+
+import random
+from itertools import combinations
+
+import pytest
+
+from paxos.checker import check_lines
+from paxos.events import line_id
+from paxos.variants._multi import VARIANTS
+from tests.support.multi import logs
+from tests.support.multi.cluster import Cluster, random_run
+from tests.support.multi.transcripts import events_of, run_of, scenario_of
+from tests.support.web.multi_runs import broken_scenario, steady, with_every_outcome
+from tests.support.web.nodejs import ask_node
+from tests.support.web.server import text_of
+
+
+def ask(what, lines, **more):
+    """Return what the web UI's modules answer about a log."""
+    return ask_node("multi_operations.mjs", {"ask": what, "text": text_of(lines), **more})
+
+
+def conflicts_of(lines, verdict, rule):
+    """Return the conflict that is shown at each violation of a rule."""
+    positions = {line_id(line): at for at, line in enumerate(lines)}
+    wanted = [positions[one["at"]] for one in verdict["violations"] if one["rule"] == rule]
+    return ask("conflicts", lines, verdict=verdict, positions=wanted)
+
+
+def test_external_clients_get_rows_and_outcomes_from_the_nodes_events():
+    """Concurrent calls get separate rows. A call that ends without an answer is unknown."""
+    found = ask("operations", with_every_outcome())
+    assert [(one["client"], one["row"], one["label"]) for one in found] == [
+        ("external, n1", 0, "put fruit=apple → OK"),
+        ("external, n2", 1, "get fruit → apple"),
+        ("external, n2", 2, "get nut → not found"),
+        ("me", 3, "cas fruit=fig → mismatch"),
+        ("external, n1", 0, "put fruit=pear ? unknown"),
+        ("external, n2", 1, "delete fruit ? unknown"),
+        ("external, n3", 4, "put nut=pecan pending"),
+    ]
+    assert "if value = x at n3" in found[3]["text"]
+    assert found[4]["text"].endswith("may or may not take effect. It was proposed in slot 5.")
+
+
+def test_each_call_of_the_orchestrator_is_one_bar_in_the_slot_of_its_command():
+    """The node's events of the same call do not add an external client."""
+    lines = events_of(run_of(scenario_of({"workload": {"clients": 3, "operations": 30}})))
+    found = ask("operations", lines)
+    calls = [at for at, line in enumerate(lines) if line["event"] == "command_invoked"]
+    assert [one["start"] for one in found] == calls
+    assert len({one["row"] for one in found}) == 3
+    for one in found:
+        assert lines[one["end"]]["operation"] == lines[one["start"]]["operation"]
+        batch = logs.first(lines, "slot_opened", slot=one["slot"])["commands"]
+        assert (one["session"], one["number"]) in [(c["session"], c["number"]) for c in batch]
+
+
+def test_a_stale_read_marks_both_writes_and_the_read_from_the_violation_on():
+    """Before the violation nothing is marked."""
+    lines = broken_scenario("leader-reads-alone")
+    verdict = check_lines(lines).as_json()
+    [conflict] = conflicts_of(lines, verdict, "linearizable")
+    assert conflict["labels"] == ["put fruit=apple → OK", "put fruit=pear → OK", "get fruit → apple"]
+    assert conflict["sentence"].startswith("Stale read: the get (C) returned apple")
+    before = conflict["operations"][-1]["answered"] - 1
+    assert ask("conflicts", lines, verdict=verdict, positions=[before]) == [None]
+    only_l3 = verdict | {"violations": verdict["violations"][:1]}
+    [conflict] = conflicts_of(lines, only_l3, "L3")
+    assert conflict["sentence"].startswith("n1 answered get fruit from its own store.")
+
+
+def test_a_repeated_write_marks_both_of_its_calls():
+    """The variant without sessions runs the retry again, which violates L3."""
+    lines = broken_scenario("no-sessions")
+    conflict = conflicts_of(lines, check_lines(lines).as_json(), "L3")[0]
+    assert "n1 ran put fruit=apple again" in conflict["sentence"]
+    first, retry = conflict["operations"]
+    assert (first["session"], first["number"]) == (retry["session"], retry["number"])
+    assert first["end"] < retry["start"]
+
+
+def test_the_wrong_answer_is_found_among_several_in_one_event():
+    """The verdict cites only the event, which holds a whole batch."""
+    cluster = steady(["apple"])
+    for key in "abcde":
+        cluster.request(1, "get", key)
+    cluster.settle()
+    results = logs.first(cluster.lines, "commands_answered", slot=4)["results"]
+    assert len(results) == 3
+    results[1]["found"] = True
+    verdict = check_lines(cluster.lines).as_json()
+    for rule in ("L3", "linearizable"):
+        alone = [one for one in verdict["violations"] if one["rule"] == rule]
+        [conflict] = conflicts_of(cluster.lines, verdict | {"violations": alone}, rule)
+        assert conflict["labels"] == ["get d → found"]
+
+
+@pytest.mark.parametrize("conflicts", [None, 7, [None], [{"sentence": "X.", "operations": [3]}]])
+def test_malformed_conflicts_in_a_verdict_mark_nothing(conflicts):
+    """A verdict is untrusted input."""
+    lines = steady(["apple"]).lines
+    violation = {"rule": "linearizable", "at": line_id(lines[-1]), "sentence": "x"}
+    verdict = {"violations": [violation], "conflicts": conflicts}
+    assert conflicts_of(lines, verdict, "linearizable") == [None]
+
+
+class WatchedCluster(Cluster):
+    """A cluster that records the real contents of a node's store after each of its steps."""
+
+    def __init__(self, *arguments, **settings):
+        super().__init__(*arguments, **settings)
+        self.stores = []
+
+    def step(self, node, *arguments, **options):
+        """Take the step, and record the store with the position of the last event."""
+        done = super().step(node, *arguments, **options)
+        entries = {key: entry.value for key, entry in self[node].learner.store.entries.items()}
+        self.stores.append(((f"n{node}", len(self.lines) - 1), entries))
+        return done
+
+
+def assert_stores_match(cluster):
+    """Compare the computed stores with the real ones, in random order. Long values are cut."""
+    random.Random(0).shuffle(cluster.stores)
+    found = ask("stores", cluster.lines, moments=[moment for moment, _ in cluster.stores])
+    for store, (moment, real) in zip(found, cluster.stores, strict=True):
+        assert not store["isPartial"], moment
+        shown = {key: value[:39] for key, value in store["entries"].items()}
+        assert shown == {key: value[:39] for key, value in real.items()}, moment
+
+
+def test_the_computed_store_equals_each_nodes_real_store_at_every_step(monkeypatch):
+    """The runs include restarts, snapshots, new disks, compare-and-swap and long values."""
+    monkeypatch.setattr(logs, "Cluster", WatchedCluster)
+    events = set()
+    for seed in range(8):
+        cluster = logs.run_with_disks(seed)
+        assert_stores_match(cluster)
+        events |= {line["event"] for line in cluster.lines}
+    assert {"snapshot_installed", "epoch_started"} <= events
+
+
+def test_nodes_that_apply_different_batches_show_different_stores(monkeypatch):
+    """A broken variant lets the stores diverge."""
+    monkeypatch.setattr("tests.support.multi.cluster.Cluster", WatchedCluster)
+    runs = (random_run(seed, VARIANTS["votes-after-compaction"].replica) for seed in range(50))
+    assert_stores_match(next(run for run in runs if "L1" in logs.violated(check_lines(run.lines))))
+
+
+def test_a_write_that_is_chosen_twice_changes_the_store_once():
+    """The second slot with the same session and number has no effect."""
+    cluster = WatchedCluster()
+    for value, session in (("apple", "a"), ("pear", "b")):
+        cluster.request(1, "put", "fruit", value, session=session, number=1)
+        cluster.settle()
+    repeat = [
+        logs.first(cluster.lines, event, slot=1, node="n1") | {"slot": 3, "seq": 900 + index}
+        for index, event in enumerate(("slot_opened", "slot_applied"))
+    ]
+    [store] = ask("stores", cluster.lines + repeat, moments=[("n1", 10**6)])
+    assert store["entries"] == {"fruit": "pear"}
+
+
+def test_a_log_that_starts_in_the_middle_claims_only_what_it_shows():
+    """A compare-and-swap of an earlier key has an unknown result."""
+    cluster = steady(["apple"])
+    start = len(cluster.lines)
+    cluster.request(1, "put", "nut", "pecan")
+    cluster.request(1, "cas", "fruit", "pear", compare="value", expected="apple")
+    cluster.settle()
+    [store] = ask("stores", cluster.lines[start:], moments=[("n2", 10**6)])
+    assert store == {"isPartial": True, "entries": {"nut": "pecan", "fruit": None}}
+
+
+def test_a_long_history_draws_few_bars_that_overlap_exactly_if_their_calls_did():
+    """A call that has been pending since long before the moment is among them."""
+    cluster = Cluster()
+    cluster.request(3, "get", "slow")
+    cluster.take()
+    cluster.kill(3)
+    for number in range(100):
+        cluster.request(1, "put", "a", str(number))
+        cluster.request(1, "get", "a")
+        cluster.settle()
+    position = len(cluster.lines) * 2 // 3
+    bars = ask("bars", cluster.lines, position=position)
+    assert len(bars) <= 50
+    assert cluster.lines[bars[0]["start"]]["node"] == "n3"
+    assert bars[1]["start"] < position < bars[-1]["start"]
+    assert all(bar["right"] - bar["left"] > 9.99 for bar in bars)
+    for one, later in combinations(bars, 2):
+        assert (one["end"] < later["start"]) == (one["right"] < later["left"])
