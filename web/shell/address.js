@@ -79,7 +79,12 @@ export function makeAddress(acts, live, lists, welcome) {
     // A comparison may name any run in the list.
     if (fields.has("compare")) await lists().runs;
     if (!wanting()) return;
-    if ((await learnFollow(fields, acts)) || compareFollow(fields, acts)) return wanting() ? standBehind(wanting) : undefined;
+    if ((await learnFollow(fields, acts)) || compareFollow(fields, acts)) {
+      if (!wanting()) return;
+      // A list is usable before the run behind it has loaded, and opening an entry must add to the history.
+      if (learnHash(get()) !== "" && wanted(get()) === known) [settled, isFollowed] = [true, false];
+      return standBehind(wanting);
+    }
     if (!wanting()) return;
     const recipe = fields.get("sandbox");
     if (recipe === "") return acts.openSandbox(recipeOfForm({}));
