@@ -33,7 +33,9 @@ function colourOf(text) {
 
 /** Assigns a colour and a letter to each value of a run. In a conflict, the value that appeared first wins. */
 export class ValueColours {
-  constructor() {
+  /** @param {(text: string) => string} [hashedPart] returns the part of a value's text that determines its colour */
+  constructor(hashedPart = (text) => text) {
+    this.hashedPart = hashedPart;
     /** @type {ValueStyles} */
     this.styles = new Map();
     this.letters = new Set();
@@ -55,7 +57,7 @@ export class ValueColours {
           : [...text.toLowerCase()].find((letter) => /[a-z0-9]/.test(letter) && !this.letters.has(letter));
       const letter = free ?? String((this.styles.size + 1) % 100);
       this.letters.add(letter);
-      const index = this.#freeFrom(colourOf(text));
+      const index = this.#freeFrom(colourOf(this.hashedPart(text)));
       this.styles.set(valueKey(values[this.count]), { index, colour: VALUE_COLOURS[index], letter, text });
     }
   }

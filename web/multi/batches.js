@@ -53,7 +53,8 @@ export function colourAt(index) {
 
 /** Return the style of each batch of one slot, by the key of its name. No two get the same colour. @param {Batch[]} batches @returns {ValueStyles} */
 export function batchStyles(batches) {
-  const colours = new ValueColours();
+  // A write has the colour of its value, so fruit=apple and fruit=pear differ as apple and pear do.
+  const colours = new ValueColours((name) => name.slice(name.indexOf("=") + 1));
   colours.add([...batches.map(({ name }) => name).filter((name) => name !== words.noOp), words.noOp]);
   return new Map(
     [...colours.styles].map(([key, style], rank) => {
