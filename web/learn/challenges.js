@@ -30,7 +30,7 @@ export function challengeOf(id) {
 }
 
 /** The recipe fields that, with the commands, determine how a run starts. */
-const BEGINNING = /** @type {const} */ (["seed", "nodes", "variant", "manual", "scenario", "settings"]);
+const BEGINNING = /** @type {const} */ (["seed", "nodes", "protocol", "variant", "manual", "scenario", "settings"]);
 
 /**
  * Return the challenge of the current sandbox run; undefined if there is none or the user hid it.

@@ -4,7 +4,7 @@
 /** @import {App} from "../state.js" */
 /** @import {Acts} from "../shell/acts.js" */
 
-import { framed, isShown, refitted, staged } from "./scenes.js";
+import { cursorIn, framed, isShown, refitted, staged } from "./scenes.js";
 import { learned, sceneOf } from "./state.js";
 import { storyOf, variantOf, violationAt } from "./variants.js";
 import { words } from "./words.js";
@@ -53,12 +53,13 @@ export function learnDrawn(app, acts) {
     return;
   }
   fitted = app.width;
-  const from = !reducedMotion.matches && arrived !== "" && app.cursor < cursor && shown.instance === app.instance ? app.cursor : cursor;
+  const before = cursorIn(app, shown);
+  const from = !reducedMotion.matches && arrived !== "" && before < cursor && shown.instance === app.instance ? before : cursor;
   acts.update((now) => learned({ ...staged(now, scene).app, cursor: from }, { arrived: key, trouble: null }));
   if (from !== cursor) glide(acts, key, from, cursor);
   if (key.endsWith("!")) requestAnimationFrame(reveal);
   // On a phone, the previous answer may have scrolled the ring out of view.
-  else if (!app.details) window.scrollTo(0, 0);
+  else if (!app.details) for (const scrolled of [window, document.querySelector(".guide")]) scrolled?.scrollTo(0, 0);
 }
 
 /** Scroll to the answer. */

@@ -1,13 +1,22 @@
 // Finds the glossary's terms in a text.
 
-import { glossary } from "./glossary_words.js";
+import { glossary, multiGlossary } from "./glossary_words.js";
 
 /** @typedef {(typeof glossary)[number]} Entry */
 
 /** Everyday words, which would be underlined in almost every caption. */
 const UNMARKED = new Set(["node", "client", "crash", "link", "held"]);
 
-const ENTRIES = glossary.filter(({ term }) => !UNMARKED.has(term));
+const ENTRIES = [...glossary, ...multiGlossary].filter(({ term }) => !UNMARKED.has(term));
+
+/**
+ * Return the terms that a new caption does not mark. Words such as "leader" and "applied" have their
+ * glossary meaning only in Multi-Paxos.
+ * @param {boolean} isMulti whether the caption is about Multi-Paxos
+ */
+export function skippedTerms(isMulti) {
+  return new Set(isMulti ? [] : multiGlossary.map(({ term }) => term));
+}
 
 /**
  * Return the pattern for a term, with its plural. A message's name matches only

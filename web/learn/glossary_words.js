@@ -36,3 +36,20 @@ export const glossary = [
   {"term": "phase timeout", "meaning": "How long a proposer waits for a majority before it tries a higher ballot. The setting is `patience_ms`."},
   {"term": "non-voting node", "meaning": "A node whose disk was replaced. It learns values, but never sends a Promise or an Accepted."},
 ];
+
+/** @type {{term: string, meaning: string, paper?: string}[]} */
+export const multiGlossary = [
+  {"term": "replicated log", "meaning": "A sequence of chosen values. Every node applies them in order to its own copy of the store."},
+  {"term": "slot", "meaning": "One position of the replicated log. Each slot is one Paxos instance."},
+  {"term": "batch", "meaning": "The value of a slot: a list of client commands."},
+  {"term": "leader", "meaning": "A node that has completed phase 1 for all later slots, and so needs only phase 2 for each."},
+  {"term": "election", "meaning": "Phase 1 for all later slots. The node that runs it is a candidate."},
+  {"term": "gap", "meaning": "A slot without an accepted value, below a slot that has one. A new leader fills it with a no-op."},
+  {"term": "no-op", "meaning": "An empty batch, which leaves the store unchanged."},
+  {"term": "applied", "meaning": "A node has run a slot's commands on its store."},
+  {"term": "Commit", "meaning": "The leader's message that its proposals are chosen up to a given slot."},
+  {"term": "snapshot", "meaning": "A copy of the store after a given slot, for a node that is far behind."},
+  {"term": "checkpoint", "meaning": "A record with a snapshot and the acceptor's state. It replaces all older records on the disk."},
+  {"term": "session", "meaning": "A client's name. With a sequence number, it lets the store recognise a repeated write."},
+  {"term": "linearizable", "meaning": "Each operation appears to take effect at one instant between its call and its reply."},
+];

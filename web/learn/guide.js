@@ -8,8 +8,10 @@
 import { violationsUpTo } from "../log/timeline.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { durable } from "./figure.js";
+import { skippedTerms } from "./glossary.js";
 import { exhibitAfter, placeIndex, placesOf, stepsOf } from "./guides.js";
 import { openVariant } from "./list.js";
+import { gridInGuide, operationsInGuide } from "./multi/figures.js";
 import { guided, learned, left, mayGoOn, placeOf, predicted, sceneOf, turned, wentOn } from "./state.js";
 import { withTerms } from "./terms.js";
 import { words } from "./words.js";
@@ -23,10 +25,11 @@ export function guide(app, acts) {
   const { room, exhibit } = app.learn;
   const answered = here.beat.question === undefined ? undefined : app.learn.answers[here.key];
   const text = wordsOf(room, here);
+  const asked = text.questions?.[here.beatNumber] ?? text.question;
   // The answer moves the scene on, so it has its own caption.
-  const [headline, caption] = splitHeadline(answered === undefined ? text.beats[here.beatNumber - 1] : (text.question?.then ?? ""));
+  const [headline, caption] = splitHeadline(answered === undefined ? text.beats[here.beatNumber - 1] : (asked?.then ?? ""));
   // A term that occurs in both is marked in the body, where an underline is less intrusive.
-  const marked = new Set();
+  const marked = skippedTerms(here.beat.slot !== undefined);
   const body = withDefinitions(caption, marked);
   return html`
     <section class="stage guide" aria-labelledby="guide-title" data-place=${here.key} ?data-simplified=${here.beat.simplified} ?data-arrived=${app.learn.arrived === sceneOf(app)?.key}>
@@ -39,10 +42,12 @@ export function guide(app, acts) {
       <h2 id="guide-title" class="say" tabindex="-1" aria-live="polite">${withDefinitions(headline, marked)}</h2>
       <div class="guide-text" id="guide-text">
         ${caption === "" ? nothing : html`<p class="caption" aria-live="polite">${body}</p>`} ${here.beat.figure === "durable" ? durable() : nothing}
-        ${here.beat.question === undefined || text.question === undefined ? nothing : question(app, acts, here, text.question)}
+        ${operationsInGuide(app, acts)}
+        ${here.beat.question === undefined || asked === undefined ? nothing : question(app, acts, here, asked)}
         <div role="status">
-          ${answered === undefined ? nothing : revealed(here, text, answered)} ${trouble(app)} ${here.beat.simplified ? nothing : brokenSoFar(app)}
+          ${answered === undefined || asked === undefined ? nothing : revealed(here, asked, answered)} ${trouble(app)} ${here.beat.simplified ? nothing : brokenSoFar(app)}
         </div>
+        ${gridInGuide(app, acts)}
         ${here.beat.open === undefined ? nothing : opening(acts, here, text, exhibit)}
       </div>
       ${buttons(app, acts, here)}
@@ -61,13 +66,15 @@ const HEADLINE = /^(.+?[.?])\s+(.*)$/s;
 
 /** Split a caption into its headline, the first sentence, and the rest. @param {string} text @returns {[string, string]} */
 function splitHeadline(text) {
-  const [, headline = text, rest = ""] = HEADLINE.exec(text) ?? [];
+  // A line must not break between "slot" and its number.
+  const joined = text.replace(/\b(slots?) (?=\d)/gi, "$1\u00a0");
+  const [, headline = joined, rest = ""] = HEADLINE.exec(joined) ?? [];
   return [headline, rest];
 }
 
 /** Mark the glossary's terms, and emphasise those that the text introduces between asterisks. @param {string} text @param {Set<string>} marked */
 function withDefinitions(text, marked) {
-  return text.split(/\*([\w-]+)\*/).map((piece, index) => (index % 2 === 0 ? withTerms(piece, marked) : html`<dfn>${withTerms(piece, marked)}</dfn>`));
+  return text.split(/\*([\w -]+)\*/).map((piece, index) => (index % 2 === 0 ? withTerms(piece, marked) : html`<dfn>${withTerms(piece, marked)}</dfn>`));
 }
 
 /** @param {string | null} room @param {Place} place */
@@ -118,16 +125,14 @@ function question(app, acts, here, asked) {
           ${mark === "right" ? html`<span class="muted small">${words.rightAnswer}</span>` : nothing}
           ${answer === index ? html`<span class="muted small">${words.chosenAnswer}</span>` : nothing}
         </button>
-        ${answer === undefined ? nothing : html`<p class="reason">${withTerms(asked.why[index])}</p>`}`;
+        ${answer === undefined ? nothing : html`<p class="reason">${withTerms(asked.why[index], skippedTerms(here.beat.slot !== undefined))}</p>`}`;
       })}
     </fieldset>
   `;
 }
 
-/** @param {Place} here @param {import("./tour_words.js").StepWords} text @param {number} answer */
-function revealed(here, text, answer) {
-  const { question: asked } = text;
-  if (asked === undefined) return nothing;
+/** @param {Place} here @param {import("./tour_words.js").Asked} asked @param {number} answer */
+function revealed(here, asked, answer) {
   const right = here.beat.question?.right;
   const verdict = html`<strong class=${right === answer ? "good" : "bad"}>${right === answer ? `✓ ${words.right}` : `✗ ${words.wrong}`}</strong>`;
   // A skipped question gets no verdict. The reason is visible below the answer, and repeated here for screen readers.

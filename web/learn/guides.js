@@ -5,6 +5,7 @@
 
 import { EXHIBITS } from "./exhibits.js";
 import { INTRO } from "./intro.js";
+import { MULTI_LESSONS } from "./multi/lessons.js";
 import { TOUR } from "./tour.js";
 
 /**
@@ -23,6 +24,9 @@ export const TOURS = new Map([
   ["tour", TOUR],
 ]);
 
+/** The lessons on both protocols, in teaching order. */
+export const LESSONS = [...EXHIBITS, ...MULTI_LESSONS];
+
 /** The tour that the navigation and the welcome screen start. */
 export const MAIN_TOUR = "intro";
 
@@ -35,7 +39,7 @@ const cache = new Map();
  * @returns {Step[]}
  */
 export function stepsOf(room, name) {
-  return room === "tour" ? (TOURS.get(name) ?? []) : EXHIBITS.filter((one) => one.id === name);
+  return room === "tour" ? (TOURS.get(name) ?? []) : LESSONS.filter((one) => one.id === name);
 }
 
 /**
@@ -69,15 +73,15 @@ export function placeIndex(tour, step, beat = 1) {
 
 /** @param {string} id */
 export function exhibitOf(id) {
-  return EXHIBITS.find((one) => one.id === id);
+  return LESSONS.find((one) => one.id === id);
 }
 
 /** Return the lesson that follows a guide; undefined after the last one. @param {string | null} room @param {string} exhibit */
 export function exhibitAfter(room, exhibit) {
-  return room === "tour" ? EXHIBITS[0] : EXHIBITS[EXHIBITS.findIndex((one) => one.id === exhibit) + 1];
+  return room === "tour" ? LESSONS[0] : LESSONS[LESSONS.findIndex((one) => one.id === exhibit) + 1];
 }
 
 /** Return every place of every guide, for the tests. @returns {Place[]} */
 export function allPlaces() {
-  return [...[...TOURS.keys()].flatMap((name) => placesOf("tour", name)), ...EXHIBITS.flatMap(({ id }) => placesOf("exhibit", id))];
+  return [...[...TOURS.keys()].flatMap((name) => placesOf("tour", name)), ...LESSONS.flatMap(({ id }) => placesOf("exhibit", id))];
 }

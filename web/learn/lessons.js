@@ -5,6 +5,7 @@
 
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { EXHIBITS } from "./exhibits.js";
+import { MULTI_LESSONS } from "./multi/lessons.js";
 import { guided, left } from "./state.js";
 import { words } from "./words.js";
 
@@ -18,8 +19,13 @@ export function lessonList(app, acts) {
         <button class="guide-close" @click=${() => acts.update(left)}>${words.leave}</button>
       </div>
       <p class="muted">${words.exhibitsIntro}</p>
+      <h3>${words.singleLessons}</h3>
       <ol class="plain gallery-cards lesson-list">
         ${EXHIBITS.map(({ id }, index) => card(app, acts, id, index + 1))}
+      </ol>
+      <h3>${words.multiLessons}</h3>
+      <ol class="plain gallery-cards lesson-list" start=${EXHIBITS.length + 1}>
+        ${MULTI_LESSONS.map(({ id }, index) => card(app, acts, id, EXHIBITS.length + index + 1))}
       </ol>
     </section>
   `;

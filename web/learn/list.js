@@ -7,7 +7,7 @@
 import { typed } from "../field.js";
 import { getJson } from "../log/source.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { EXHIBITS } from "./exhibits.js";
+import { LESSONS } from "./guides.js";
 import { learned, left } from "./state.js";
 import { filtered, storyOf } from "./variants.js";
 import { words } from "./words.js";
@@ -42,7 +42,7 @@ export async function readVariants(acts) {
     const table = await getJson("variants.json");
     const found = /** @type {unknown} */ (table?.variants);
     if (!Array.isArray(found)) throw new Error(words.noVariants);
-    acts.update((now) => learned(now, { variants: found, trouble: null }));
+    acts.update((now) => learned(now, { variants: [...found, ...(table.multi_variants ?? [])], trouble: null }));
   } catch (error) {
     const sentence = error instanceof Error && error.message !== "" ? error.message : words.noVariants;
     acts.update((now) => learned(now, { trouble: sentence }));
@@ -92,7 +92,7 @@ function filters(app, acts, variants) {
   const set = (/** @type {Partial<typeof filter>} */ part) =>
     acts.update((now) => learned(now, { filter: { ...now.learn.filter, ...part } }));
   const rules = [...new Map(variants.map((one) => [one.breaks, one.rule_label]))].sort();
-  const lessons = EXHIBITS.filter(({ id }) => variants.some((one) => one.lesson === id));
+  const lessons = LESSONS.filter(({ id }) => variants.some((one) => one.lesson === id));
   return html`
     <div class="variant-filter">
       <span class="field">
@@ -125,9 +125,10 @@ function filters(app, acts, variants) {
 
 /** Render variants as cards. @param {Variant[]} variants @param {Acts} acts */
 export function offered(variants, acts) {
-  return html`<ul class="plain variant-list">
-    ${variants.map((one) => entry(one, acts))}
-  </ul>`;
+  const cards = (/** @type {Variant[]} */ some) => html`<ul class="plain variant-list">${some.map((one) => entry(one, acts))}</ul>`;
+  const single = variants.filter((one) => one.protocol !== "multi");
+  const multi = variants.filter((one) => one.protocol === "multi");
+  return html`${single.length === 0 ? nothing : cards(single)} ${multi.length === 0 ? nothing : html`<h3>${words.multiVariants}</h3>${cards(multi)}`}`;
 }
 
 /** @param {Variant} variant @param {Acts} acts */
@@ -137,17 +138,17 @@ function entry(variant, acts) {
       <strong>${variant.name}</strong>
       <span>${variant.change}</span>
       <span class="small variant-facts">${facts(variant)}</span>
-      <span class="small muted">${words.seenIn} ${variant.seen_in}</span>
+      <span class="small muted">${variant.protocol === "multi" ? variant.consequence : `${words.seenIn} ${variant.seen_in}`}</span>
     </button>
   </li>`;
 }
 
-/** Render the violated rule and the length of the shortest counterexample. @param {Variant} variant */
+/** Render the violated rule, and the protocol or the length of the shortest counterexample. @param {Variant} variant */
 export function facts(variant) {
-  return html`<span class="chip violation">${words.violatesRule(variant.rule_label)}</span> <span class="chip">${counterexample(variant)}</span>`;
+  return html`<span class="chip violation">${words.violatesRule(variant.rule_label)}</span> <span class="chip">${variant.protocol === "multi" ? words.multiPaxos : counterexample(variant)}</span>`;
 }
 
-/** @param {Variant} variant */
+/** @param {import("./variants.js").SingleVariant} variant */
 function counterexample({ steps, breaks, bounds }) {
   if (steps !== null) return words.shortest(steps);
   if (breaks !== "liveness") return words.notReached;

@@ -42,13 +42,28 @@ export function find(timeline, moment) {
 }
 
 /**
+ * Find an event in the real log of a Multi-Paxos run that is in memory.
+ * @param {import("../multi/log.js").MultiLog} log @param {Pattern} pattern
+ * @returns {number} its position; -1 when the run has no such event
+ */
+export function findInLog(log, pattern) {
+  const positions = [...Array(log.length).keys()].filter((at) => fits(log.event(at), pattern, () => 0));
+  return nthOf(positions, pattern);
+}
+
+/** @param {number[]} positions of the matches @param {Pattern | Turn} pattern */
+function nthOf(positions, pattern) {
+  const nth = /** @type {number | undefined} */ (pattern.nth) ?? 1;
+  return positions.at(nth < 0 ? nth : nth - 1) ?? -1;
+}
+
+/**
  * Find the first, or nth, match after `from`.
  * @param {Timeline} timeline @param {Pattern | Turn} pattern @param {number} from
  */
 function after(timeline, pattern, from) {
   const places = "point" in pattern ? turns(timeline, /** @type {Turn} */ (pattern), from) : matchingEvents(timeline, pattern, from);
-  const nth = /** @type {number | undefined} */ (pattern.nth) ?? 1;
-  const at = places.at(nth < 0 ? nth : nth - 1) ?? -1;
+  const at = nthOf(places, pattern);
   return at < 0 || ("only" in pattern && pattern.only === true) ? at : endOfBroadcast(timeline, at);
 }
 
@@ -62,22 +77,25 @@ function turns(timeline, { point, instance }, from) {
 
 /** @param {Timeline} timeline @param {Pattern} pattern @param {number} from */
 function matchingEvents(timeline, pattern, from) {
-  const conditions = Object.entries(pattern).filter(([field]) => !NO_CONDITIONS.has(field));
   const found = [];
   for (let at = from + 1; at < timeline.length; at += 1) {
-    const line = timeline.line(at);
-    if (conditions.every(([path, wanted]) => matches(timeline, line, path, wanted))) found.push(at);
+    if (fits(timeline.line(at), pattern, (name) => numberOf(timeline, name))) found.push(at);
   }
   return found;
 }
 
-/** @param {Timeline} timeline @param {Line} line @param {string} path @param {unknown} wanted */
-function matches(timeline, line, path, wanted) {
+/** @param {Line} line @param {Pattern} pattern @param {(name: string) => number} instanceOf */
+function fits(line, pattern, instanceOf) {
+  return Object.entries(pattern).every(([path, wanted]) => NO_CONDITIONS.has(path) || matches(line, path, wanted, instanceOf));
+}
+
+/** @param {Line} line @param {string} path @param {unknown} wanted @param {(name: string) => number} instanceOf */
+function matches(line, path, wanted, instanceOf) {
   let field = /** @type {any} */ (line);
   for (const part of path.split(".")) field = field?.[part];
   if (wanted === null) return field === undefined || field === null;
   if (wanted === "*") return field !== undefined && field !== null;
-  if (path === "instance") return field === numberOf(timeline, /** @type {string} */ (wanted));
+  if (path === "instance") return field === instanceOf(/** @type {string} */ (wanted));
   return Array.isArray(wanted) ? wanted.includes(field) : field === wanted;
 }
 

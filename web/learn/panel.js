@@ -4,8 +4,7 @@
 /** @import {Acts} from "../shell/acts.js" */
 
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { EXHIBITS } from "./exhibits.js";
-import { MAIN_TOUR, placeIndex, stepsOf } from "./guides.js";
+import { LESSONS, MAIN_TOUR, placeIndex, stepsOf } from "./guides.js";
 import { guided, placeOf } from "./state.js";
 import { openKnownBugs } from "./list.js";
 import { words } from "./words.js";
@@ -37,7 +36,7 @@ export function learnPanel(app, acts) {
         <h3 id="contents-exhibits">${words.exhibitsTitle}</h3>
         <p class="small muted">${words.exhibitsIntro}</p>
         <ol class="plain contents-list">
-          ${EXHIBITS.map(({ id }) => {
+          ${LESSONS.map(({ id }) => {
             const current = room === "exhibit" && exhibit === id;
             return html`<li>
               <button class="link ${current ? "current" : ""}" aria-current=${current ? "true" : "false"} @click=${go("exhibit", id, 0)}>

@@ -3,7 +3,7 @@
 
 /** @import {App} from "../state.js" */
 /** @import {Acts} from "../shell/acts.js" */
-/** @import {Variant} from "./variants.js" */
+/** @import {SingleVariant} from "./variants.js" */
 /** @import {Repair} from "./state.js" */
 
 import { typed } from "../field.js";
@@ -23,7 +23,7 @@ function change(acts, step) {
   });
 }
 
-/** @param {App} app @param {Acts} acts @param {Variant} variant */
+/** @param {App} app @param {Acts} acts @param {SingleVariant} variant */
 export function repairButton(app, acts, variant) {
   if (!repairable(variant)) return html`<p class="small muted">${words.noRepair}</p>`;
   const { open } = app.learn.repair;
@@ -38,7 +38,7 @@ export function repairButton(app, acts, variant) {
   </p>`;
 }
 
-/** @param {App} app @param {Acts} acts @param {Variant} variant */
+/** @param {App} app @param {Acts} acts @param {SingleVariant} variant */
 export function repair(app, acts, variant) {
   const { repair: now } = app.learn;
   if (!now.open || !repairable(variant)) return nothing;
@@ -127,7 +127,7 @@ function scrollToElement(selector) {
 
 const showAnswer = () => scrollToElement(".repair [role=status]");
 
-/** @param {Acts} acts @param {Variant} variant @param {string} source */
+/** @param {Acts} acts @param {SingleVariant} variant @param {string} source */
 async function run(acts, variant, source) {
   stopping = new AbortController();
   const { signal } = stopping;
@@ -148,7 +148,7 @@ async function run(acts, variant, source) {
 /**
  * Store the result of a check. It is discarded if the user has since edited
  * the source or opened another variant.
- * @param {Acts} acts @param {Variant} variant @param {string} source @param {Partial<Repair>} what
+ * @param {Acts} acts @param {SingleVariant} variant @param {string} source @param {Partial<Repair>} what
  */
 function storeResult(acts, variant, source, what) {
   acts.update((now) => {

@@ -2,16 +2,19 @@
 // here are pure; drawn.js applies them.
 
 /** @import {App} from "../state.js" */
-/** @import {Moment} from "./moments.js" */
+/** @import {Timeline} from "../log/timeline.js" */
+/** @import {Moment, Pattern} from "./moments.js" */
 
 import { SCALE_LEAST, SCALE_MOST, laneWidth, layout } from "../view/layout.js";
-import { find, numberOf } from "./moments.js";
+import { find, findInLog, numberOf } from "./moments.js";
 
 /**
  * @typedef {object} Scene
  * @property {string} story
  * @property {string} [instance] by name; all of them when not given
- * @property {Moment} at the cursor
+ * @property {number} [slot] for a Multi-Paxos story, the slot that the ring shows
+ * @property {boolean} [operations] true shows the clients' operations of a Multi-Paxos story
+ * @property {Moment} at the cursor; with `slot`, one pattern for an event of the real log
  * @property {boolean} [algorithm] false hides the algorithm panel: before Paxos is introduced, or while it would give away an answer
  * @property {boolean} [timeouts] false hides the proposers' phase timeouts, for a guide that does not explain them
  * @property {[Moment, Moment]} [window] what the space-time view shows; all when not given
@@ -53,25 +56,43 @@ export function isShown(app, story) {
  * @returns {{app: App, cursor: number}} cursor -1: the story has no such moment
  */
 export function staged(app, scene) {
-  const timeline = /** @type {import("../log/timeline.js").Timeline} */ (app.timeline);
-  const cursor = find(timeline, scene.at);
+  const { timeline, cursor } = located(/** @type {Timeline} */ (app.timeline), scene);
   if (cursor < 0) return { app, cursor };
   const instance = scene.instance === undefined ? 0 : numberOf(timeline, scene.instance);
-  const shown = { ...app, instance, node: null, selected: -1, hover: -1, causes: false, playing: false };
+  const shown = { ...app, timeline, instance, node: null, selected: -1, hover: -1, causes: false, playing: false };
   const picked = { ...shown, axis: /** @type {const} */ ("order"), filter: { ...app.filter, node: "", text: "" } };
-  return { app: framed(picked, windowOf(app, scene, cursor)), cursor };
+  return { app: framed(picked, windowOf(picked, scene, cursor)), cursor };
+}
+
+/**
+ * Return the timeline and the cursor of a scene. Each slot of a Multi-Paxos story has its own timeline.
+ * @param {Timeline} shown a timeline of the scene's story @param {Scene} scene
+ */
+export function located(shown, { slot, at }) {
+  if (shown.multi === null || slot === undefined) return { timeline: shown, cursor: find(shown, at) };
+  const { run } = shown.multi;
+  const position = findInLog(run.log, /** @type {Pattern} */ (at));
+  if (position < 0) return { timeline: shown, cursor: -1 };
+  const timeline = run.openNow(slot, null, position);
+  return { timeline, cursor: timeline.multi?.cursorAt(position) ?? -1 };
+}
+
+/** Return the cursor that the present moment has in the next scene, which may show another slot. @param {App} app @param {App} next */
+export function cursorIn({ timeline, cursor }, next) {
+  const [from, to] = [timeline?.multi, next.timeline?.multi];
+  return from && to ? to.cursorAt(from.momentAt(cursor)) : cursor;
 }
 
 /** Fit a scene's window to the view again, and change nothing else. @param {App} app its story is shown @param {Scene} scene @returns {App} */
 export function refitted(app, scene) {
   if (app.timeline === null) return app;
-  const cursor = find(app.timeline, scene.at);
+  const cursor = scene.slot === undefined ? find(app.timeline, scene.at) : app.cursor;
   return cursor < 0 ? app : framed(app, windowOf(app, scene, cursor));
 }
 
 /** @param {App} app @param {Scene} scene @param {number} cursor @returns {[number, number]} */
 function windowOf(app, scene, cursor) {
-  const timeline = /** @type {import("../log/timeline.js").Timeline} */ (app.timeline);
+  const timeline = /** @type {Timeline} */ (app.timeline);
   if (scene.window === undefined) return [0, timeline.length - 1];
   const [from, to] = scene.window.map((moment) => find(timeline, moment));
   return [from < 0 ? cursor : Math.min(from, cursor), to < 0 ? cursor : Math.max(to, cursor)];

@@ -1,7 +1,7 @@
 // Glossary terms in captions. A term is explained on hover, on keyboard focus and on tap.
 
 import { html } from "../vendor/lit-html/lit-html.js";
-import { splitAtTerms } from "./glossary.js";
+import { skippedTerms, splitAtTerms } from "./glossary.js";
 import { tooltipActs } from "./tooltip.js";
 
 /**
@@ -10,7 +10,7 @@ import { tooltipActs } from "./tooltip.js";
  * @param {Set<string>} [marked] terms to skip; pass one set for all the pieces of a caption
  * @returns {unknown[]} content for a template
  */
-export function withTerms(text, marked = new Set()) {
+export function withTerms(text, marked = skippedTerms(false)) {
   return splitAtTerms(text, marked).map(({ text: piece, entry }) => {
     if (entry === undefined) return piece;
     const { show, leave, hide } = tooltipActs(entry);

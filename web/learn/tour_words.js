@@ -14,6 +14,7 @@
  * @property {string} [insight]
  * @property {string[]} beats a caption for each; its first sentence is the headline, and asterisks mark a term that it introduces
  * @property {Asked} [question] for the step's beat that has a question
+ * @property {Record<number, Asked>} [questions] for a step with several questions: each one, by its beat's number from 1
  * @property {string} [section] of "Paxos Made Simple"
  * @property {string} [challenge] what to try in the sandbox
  */

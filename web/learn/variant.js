@@ -4,7 +4,7 @@
 /** @import {App} from "../state.js" */
 /** @import {Acts} from "../shell/acts.js" */
 /** @import {Timeline} from "../log/timeline.js" */
-/** @import {Variant, DiffRow} from "./variants.js" */
+/** @import {DiffRow, SingleVariant, Variant} from "./variants.js" */
 
 import { narrate } from "../log/narration.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
@@ -38,20 +38,26 @@ export function variantStage(app, acts) {
 
 /** @param {App} app @param {Acts} acts @param {Variant} variant */
 function description(app, acts, variant) {
-  const openLesson = () => acts.update((now) => guided(now, "exhibit", variant.lesson, 0));
+  const isMulti = variant.protocol === "multi";
   return html`
     <p class="variant-change">${variant.change}</p>
     <p class="small variant-facts">${facts(variant)}</p>
     <div class="variant-columns">
-      <div>${change(variant)} ${repairButton(app, acts, variant)} ${repair(app, acts, variant)}</div>
+      <div>${change(variant)} ${isMulti ? nothing : [repairButton(app, acts, variant), repair(app, acts, variant)]}</div>
       <div>
-        <h3>${words.seenIn} ${variant.seen_in}</h3>
+        ${isMulti ? html`<h3>${words.consequenceTitle}</h3><p class="small">${variant.consequence}</p>` : html`<h3>${words.seenIn} ${variant.seen_in}</h3>`}
         <p class="small">${variant.story}</p>
-        <p class="small"><button class="link" @click=${openLesson}>${words.relatedLesson(words.exhibits[variant.lesson].title)}</button></p>
+        ${variant.lesson === null ? nothing : lessonLink(acts, variant.lesson)}
       </div>
-      <div>${stories(app, acts, variant)} ${evidence(app, acts)} ${modelResults(variant)}</div>
+      <div>${stories(app, acts, variant)} ${evidence(app, acts)} ${isMulti ? nothing : modelResults(variant)}</div>
     </div>
   `;
+}
+
+/** @param {Acts} acts @param {string} lesson its ID */
+function lessonLink(acts, lesson) {
+  const openLesson = () => acts.update((now) => guided(now, "exhibit", lesson, 0));
+  return html`<p class="small"><button class="link" @click=${openLesson}>${words.relatedLesson(words.exhibits[lesson].title)}</button></p>`;
 }
 
 /** The sign and the screen-reader text of each kind of diff row, so that colour is not the only cue. @type {Record<DiffRow[0], [string, string]>} */
@@ -61,8 +67,9 @@ const MARKS = { same: [" ", words.sameAs], add: ["+", words.added], del: ["−",
 function change(variant) {
   const count = (/** @type {DiffRow[0]} */ kind) => variant.diff.filter(([one]) => one === kind).length;
   const note = noteOn(variant);
+  const where = variant.protocol === "multi" ? null : variant.where;
   return html`
-    <h3>${words.changeTitle} ${variant.where === null ? nothing : html`<span class="muted small">${variant.where}</span>`}</h3>
+    <h3>${words.changeTitle} ${where === null ? nothing : html`<span class="muted small">${where}</span>`}</h3>
     <div class="diff" role="region" tabindex="0" aria-label=${words.diffLabel(count("add"), count("del"))}>
       ${variant.diff.map(([kind, text]) => {
         const [mark, said] = MARKS[kind];
@@ -74,12 +81,12 @@ function change(variant) {
 }
 
 /** Explain when the changed code runs, unless it simply replaces a handler. @param {Variant} variant @returns {string | undefined} */
-function noteOn({ handlers, diff }) {
-  if (diff.some(([kind, text]) => kind === "add" && text.includes("super()."))) return words.wraps;
-  return words.hooks[handlers?.[0]?.correct?.name ?? ""];
+function noteOn(variant) {
+  if (variant.diff.some(([kind, text]) => kind === "add" && text.includes("super()."))) return words.wraps;
+  return variant.protocol === "multi" ? undefined : words.hooks[variant.handlers?.[0]?.correct?.name ?? ""];
 }
 
-/** @param {Variant} variant */
+/** @param {SingleVariant} variant */
 function modelResults(variant) {
   const sentences = variant.smallest ?? [];
   if (sentences.length === 0) return nothing;
@@ -128,7 +135,8 @@ function recipeOf(app, variant, shown) {
   return {
     v: 1,
     seed: story?.seed ?? 7,
-    nodes: story?.nodes ?? variant.bounds?.nodes ?? 5,
+    nodes: story?.nodes ?? (variant.protocol === "multi" ? undefined : variant.bounds?.nodes) ?? 5,
+    ...(variant.protocol === "multi" ? { protocol: variant.protocol } : {}),
     variant: variant.name,
     manual: scenario === null ? false : manual,
     scenario,

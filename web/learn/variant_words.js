@@ -24,6 +24,8 @@ export const variantWords = {
   /** @param {string} rule with its name */
   violatesRule: (rule) => `Violates ${rule}`,
   seenIn: "Seen in",
+  multiPaxos: "Multi-Paxos",
+  multiVariants: "Bugs in Multi-Paxos",
 
   // One variant
   backToVariants: "All known bugs",
@@ -34,6 +36,7 @@ export const variantWords = {
   neverChosen: "Safe, but no value is ever chosen",
   mayStall: "Safe, but may never finish",
   notReached: "Shortest counterexample: unknown",
+  consequenceTitle: "What goes wrong",
   changeTitle: "The change",
   /** When the driver calls a hook of `Roles`, by the hook's name. @type {Record<string, string>} */
   hooks: {
@@ -52,7 +55,7 @@ export const variantWords = {
   storyName: (name) => {
     if (name.endsWith("-shortest")) return "Shortest counterexample";
     if (name.endsWith("-by-hand")) return "Step by step";
-    return name.startsWith("broken--") ? "Full scenario" : `Scenario “${name.split("--")[0]}”`;
+    return name.startsWith("broken-") ? "Full scenario" : `Scenario “${name.split("--")[0]}”`;
   },
   atViolation: "Go to the violation",
   atStart: "Go to the start",

@@ -9,7 +9,8 @@ import { find } from "./moments.js";
 /** @typedef {{name: string, class: string | null, source: string, correct?: {where: string, class: string | null, name: string, source: string} | null}} Handler */
 
 /**
- * @typedef {object} Variant
+ * @typedef {object} SingleVariant a variant of single-decree Paxos
+ * @property {undefined} [protocol]
  * @property {string} name
  * @property {string} change
  * @property {string} breaks a rule, or `liveness`
@@ -29,6 +30,13 @@ import { find } from "./moments.js";
  * @property {number | null} [safe_ballots] the number of ballots with which agreement still holds in the message-set model
  * @property {string[]} stories
  */
+
+/**
+ * A variant of Multi-Paxos. Its `story` describes its one run, and only some have a lesson.
+ * @typedef {Pick<SingleVariant, "name" | "change" | "breaks" | "rule_label" | "story" | "diff" | "stories"> & {protocol: "multi", consequence: string, lesson: string | null}} MultiVariant
+ */
+
+/** @typedef {SingleVariant | MultiVariant} Variant */
 
 /** Return the open variant; undefined if the list has not loaded or the name is unknown. @param {App} app */
 export function variantOf(app) {
@@ -73,26 +81,32 @@ export function filtered(variants, { text, rule, insight }) {
     (one) =>
       (rule === "" || one.breaks === rule) &&
       (insight === "" || one.lesson === insight) &&
-      (wanted === "" || [one.name, one.change, one.seen_in, one.story, one.insight, one.rule_label].some((part) => part.toLowerCase().includes(wanted))),
+      (wanted === "" || searchedTexts(one).some((part) => part.toLowerCase().includes(wanted))),
   );
 }
 
-/** Return the editor's initial text. @param {Variant} variant */
+/** @param {Variant} variant */
+function searchedTexts(variant) {
+  const own = variant.protocol === "multi" ? ["Multi-Paxos", variant.consequence] : [variant.seen_in, variant.insight];
+  return [variant.name, variant.change, variant.story, variant.rule_label, ...own];
+}
+
+/** Return the editor's initial text. @param {SingleVariant} variant */
 export function brokenSource(variant) {
   return variant.handler ?? "";
 }
 
-/** Return the correct handlers, renamed so that they can replace the broken ones. @param {Variant} variant */
+/** Return the correct handlers, renamed so that they can replace the broken ones. @param {SingleVariant} variant */
 export function correctSource(variant) {
   return variant.repair ?? "";
 }
 
-/** Return whether the variant changes a setting instead of a handler. @param {Variant} variant */
+/** Return whether the variant changes a setting instead of a handler. @param {SingleVariant} variant */
 export function isSetting(variant) {
   return variant.handlers?.length === 0;
 }
 
-/** Return whether the variant has code to edit. @param {Variant} variant */
+/** Return whether the variant has code to edit. @param {SingleVariant} variant */
 export function repairable(variant) {
   return brokenSource(variant).trim() !== "" && correctSource(variant) !== "";
 }

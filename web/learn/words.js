@@ -4,6 +4,7 @@
 import { words as base } from "../words.js";
 import { exhibits } from "./exhibit_words.js";
 import { intro } from "./intro_words.js";
+import { multiLessons } from "./multi/words.js";
 import { tour } from "./tour_words.js";
 import { variantWords } from "./variant_words.js";
 
@@ -12,7 +13,7 @@ const { joined } = base;
 export const words = {
   joined,
   tour: { ...intro, ...tour },
-  exhibits,
+  exhibits: { ...exhibits, ...multiLessons },
   ...variantWords,
 
   // Controls and labels
@@ -21,6 +22,8 @@ export const words = {
   exhibitsTitle: "Lessons",
   exhibitsIntro: "Each lesson covers one idea of Paxos. Predict what happens, watch the run, then try it yourself in the sandbox.",
   exhibit: "Lesson",
+  singleLessons: "Paxos: choosing one value",
+  multiLessons: "Multi-Paxos: a replicated log",
   /** @param {number} beat @param {number} count */
   beat: (beat, count) => `${beat} of ${count}`,
   progress: "Steps of the tour",

@@ -9,6 +9,7 @@ import { comparePanel } from "../compare/index.js";
 import { latencySheet } from "../latency/index.js";
 import { learnStage } from "../learn/index.js";
 import { isList } from "../learn/list.js";
+import { gridPlace } from "../learn/multi/figures.js";
 import { learnPanel } from "../learn/panel.js";
 import { stateAt } from "../log/timeline.js";
 import { shareMenu } from "../share/index.js";
@@ -55,7 +56,7 @@ export function page(app, act) {
       ${act.stage(app)}
       ${timeline === null
         ? waits(app, aside)
-        : [stage(app, act.show, { picker: timeline.multi?.picker(timeline.multi, acts) ?? nothing, grid: timeline.multi?.grid(app, acts) ?? nothing, clients: timeline.multi?.clients.summary(app, acts) ?? nothing, aside: aside || nothing, menu: act.menu(app), controls: act.controls(app), hint: act.hint(app), beside: [greeting, deep || change.tabOf(app.mode) === "replay" ? nothing : act.beside(app)] }), deep ? depth(app, act) : nothing]}
+        : [stage(app, act.show, { picker: timeline.multi?.picker(timeline.multi, acts) ?? nothing, grid: timeline.multi?.grid(app, acts) ?? nothing, gridPlace: gridPlace(app), clients: timeline.multi?.clients.summary(app, acts) ?? nothing, aside: aside || nothing, menu: act.menu(app), controls: act.controls(app), hint: act.hint(app), beside: [greeting, deep || change.tabOf(app.mode) === "replay" ? nothing : act.beside(app)] }), deep ? depth(app, act) : nothing]}
     </main>
     <div class="toast-place" role="status">${app.toast === null ? nothing : html`<p class="toast">${app.toast}</p>`}</div>
   `;

@@ -3,6 +3,7 @@
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Part} from "./turns.js" */
 
+import { skippedTerms } from "../learn/glossary.js";
 import { withTerms } from "../learn/terms.js";
 import { MAX_BATCH_CHARS, shortText, styleOf } from "../log/values.js";
 import { html } from "../vendor/lit-html/lit-html.js";
@@ -11,8 +12,7 @@ const MAX_VALUE_CHARS = 24;
 
 /** Render a caption, with its glossary terms marked. @param {Timeline} timeline @param {Part[]} parts */
 export function styledParts(timeline, parts) {
-  /** @type {Set<string>} */
-  const marked = new Set();
+  const marked = skippedTerms(timeline.multi !== null);
   return parts.map((part) => (typeof part === "string" ? withTerms(part, marked) : styledValue(timeline, part.value, timeline.multi ? MAX_BATCH_CHARS : MAX_VALUE_CHARS)));
 }
 

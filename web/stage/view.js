@@ -33,10 +33,11 @@ import { stage as said } from "./words.js";
 
 /**
  * @param {App} app @param {StageActs} act
- * @param {{picker: unknown, grid: unknown, clients: unknown, aside: unknown, menu: unknown, controls: unknown, hint: string, beside: unknown}} more
- *   `picker` and `grid` select a Multi-Paxos slot, `clients` is beside the buttons, `aside` replaces the caption, `menu` opens at the selection, `controls` are below the ring, `hint` is below the buttons, and `beside` is at the bottom
+ * @param {{picker: unknown, grid: unknown, gridPlace: string, clients: unknown, aside: unknown, menu: unknown, controls: unknown, hint: string, beside: unknown}} more
+ *   `picker` and `grid` select a Multi-Paxos slot, `gridPlace` is "beside" or "below" the ring unless a guide draws the grid,
+ *   `clients` is beside the buttons, `aside` replaces the caption, `menu` opens at the selection, `controls` are below the ring, `hint` is below the buttons, and `beside` is at the bottom
  */
-export function stage(app, act, { picker, grid, clients, aside, menu, controls, hint, beside }) {
+export function stage(app, act, { picker, grid, gridPlace, clients, aside, menu, controls, hint, beside }) {
   return html`
     <section class="show" aria-label=${said.label}>
       <div class="ring">
@@ -45,7 +46,8 @@ export function stage(app, act, { picker, grid, clients, aside, menu, controls, 
         ${menu === nothing ? nothing : html`<div id="at" class="at" role="dialog" aria-label=${said.commands} tabindex="-1">${menu}</div>`}
         ${controls}
       </div>
-      <div class="says">${aside === nothing ? sentence(app, act, hint || (act.heals(app) ? said.healHow : ""), clients) : aside} ${grid} ${act.algorithm(app)} <div class="beside">${guessed(app.timeline)}${beside}</div></div>
+      ${gridPlace === "below" && grid !== nothing ? html`<div class="below-ring">${grid}</div>` : nothing}
+      <div class="says">${aside === nothing ? sentence(app, act, hint || (act.heals(app) ? said.healHow : ""), clients) : aside} ${gridPlace === "beside" ? grid : nothing} ${act.algorithm(app)} <div class="beside">${guessed(app.timeline)}${beside}</div></div>
       <div class="stage-foot">${strip(app, act)} ${app.details ? nothing : speedControl(app, act.speed)}</div>
     </section>
   `;

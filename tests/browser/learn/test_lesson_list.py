@@ -5,6 +5,7 @@ import re
 import pytest
 from playwright.sync_api import expect
 
+from tests.support.multi.stories import MULTI_LESSONS
 from tests.support.web.accessibility import assert_accessible
 from tests.support.web.lessons import EXHIBITS, VISIT, stage
 from tests.support.web.page import Visit, in_both_themes
@@ -14,7 +15,7 @@ def test_list_opens_a_lesson_and_marks_it_once_answered(visit: Visit) -> None:
     """The browser's Back button returns to the list."""
     page = visit("#lessons", details=False, **VISIT)
     cards = stage(page).locator(".lesson")
-    expect(cards).to_have_count(len(EXHIBITS))
+    expect(cards).to_have_count(len(EXHIBITS) + len(MULTI_LESSONS))
     expect(cards.filter(has_text="answered")).to_have_count(0)
     cards.filter(has_text="Majorities overlap").click()
     expect(page).to_have_url(re.compile("#exhibit=majorities$"))

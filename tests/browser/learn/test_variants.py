@@ -20,6 +20,8 @@ from tests.support.web.page import VIEWPORT, awaited, visiting
 
 __all__ = ["VISIT"]
 
+ALL_VARIANTS = [*variants_json()["variants"], *variants_json()["multi_variants"]]
+
 
 @pytest.fixture(scope="module")
 def wide(browser: Browser, address: str) -> Iterator[Page]:
@@ -44,9 +46,9 @@ def test_the_list_of_variants_is_filtered(wide: Page) -> None:
     """By rule, by lesson and by keyword."""
     page = go(wide, "#variants")
     entries = stage(page).locator(".variant-list li")
-    expect(entries).to_have_count(len(variants_json()["variants"]))
+    expect(entries).to_have_count(len(ALL_VARIANTS))
     page.get_by_label("Violates").select_option("R3")
-    wanted = [one["name"] for one in variants_json()["variants"] if one["breaks"] == "R3"]
+    wanted = [one["name"] for one in ALL_VARIANTS if one["breaks"] == "R3"]
     expect(entries.locator("strong")).to_have_text(wanted)
     page.get_by_label("Violates").select_option("")
     page.locator("#variant-text").fill("scylladb")
@@ -57,7 +59,7 @@ def test_the_list_of_variants_is_filtered(wide: Page) -> None:
     page.get_by_label("Lesson", exact=True).select_option("Ballots must not run out")
     expect(entries).to_have_count(1)
     page.get_by_label("Lesson", exact=True).select_option("")
-    expect(entries).to_have_count(len(variants_json()["variants"]))
+    expect(entries).to_have_count(len(ALL_VARIANTS))
 
 
 def test_a_variant_shows_its_change_at_the_violation(wide: Page) -> None:
@@ -90,6 +92,7 @@ def test_every_card_names_its_rule_and_gives_one_figure(wide: Page) -> None:
     """Ballot counts from two different models would seem to contradict each other."""
     cards = stage(go(wide, "#variants")).locator(".variant-list li")
     labels = [f"Violates {rule_label(variant.breaks)}" for variant in VARIANTS.values()]
+    labels += [f"Violates {one['rule_label']}" for one in variants_json()["multi_variants"]]
     expect(cards.locator(".chip.violation")).to_have_text(labels)
     expect(cards.filter(has_text="promise-not-raised").locator(".chip")).to_have_text(
         ["Violates R1 (promise kept)", "Shortest counterexample: 8 steps"]
@@ -428,7 +431,7 @@ def test_a_link_to_the_variants_has_a_run_behind_it(
     page = visit(f"#{room}")
     expect(stage(page)).to_contain_text(said)
     entries = stage(page).locator(".variant-list li")
-    expect(entries).to_have_count(len(variants_json()["variants"]))
+    expect(entries).to_have_count(len(ALL_VARIANTS))
     expect(page.get_by_text("Loading")).to_have_count(0)
     assert page.evaluate("location.hash") == f"#{room}"
     stage(page).get_by_role("button", name="Close").click()

@@ -1,5 +1,5 @@
-// Reports the texts of the tour and the exhibits, and the position of each text in its story. Reads
-// the path of a directory of stories as JSON from standard input.
+// Reports the texts of the tour and the single-decree lessons, and the position of each in its story.
+// Reads the path of a directory of stories as JSON from standard input.
 import { readFileSync } from "node:fs";
 import { EXHIBITS } from "../../../web/learn/exhibits.js";
 import { allPlaces } from "../../../web/learn/guides.js";
@@ -55,7 +55,7 @@ const told = ({ id, beats }, all) => ({
 
 process.stdout.write(
   JSON.stringify({
-    places: await Promise.all(allPlaces().map(async ({ key, beat }) => {
+    places: await Promise.all(allPlaces().filter(({ beat }) => beat.slot === undefined).map(async ({ key, beat }) => {
       const { question, open } = beat;
       return {
         key,

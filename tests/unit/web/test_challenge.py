@@ -4,6 +4,7 @@ from typing import Any
 
 import pytest
 
+from tests.support.multi.stories import MULTI_LESSONS
 from tests.support.web.lessons import EXHIBITS
 from tests.support.web.nodejs import ask_node
 
@@ -27,7 +28,7 @@ def recipe_of(challenge: str) -> dict[str, Any]:
     return recipe
 
 
-@pytest.mark.parametrize("challenge", ["intro", "tour", *EXHIBITS])
+@pytest.mark.parametrize("challenge", ["intro", "tour", *EXHIBITS, *MULTI_LESSONS])
 def test_a_challenge_is_shown_beside_its_run_and_whatever_becomes_of_it(challenge: str) -> None:
     """While the run is made, when it is there, and after commands at its end or in its past."""
     recipe = recipe_of(challenge)

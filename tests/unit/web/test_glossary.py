@@ -43,3 +43,14 @@ def test_each_term_is_marked_once_and_the_text_is_kept(text: str, marked: dict[s
     assert "".join(piece["text"] for piece in pieces) == text
     found = [(piece["text"], piece["entry"]["term"]) for piece in pieces if "entry" in piece]
     assert found == list(marked.items())
+
+
+def test_multi_paxos_terms_are_marked_only_in_multi_paxos_captions() -> None:
+    """In a single-decree caption, a leader or a gap is an ordinary word."""
+    found = ask_node("terms.mjs", ["The leader's ballot fills gaps in the replicated log."])
+    single, multi = (
+        [piece["entry"]["term"] for piece in found[name][0] if "entry" in piece]
+        for name in ("pieces", "multiPieces")
+    )
+    assert single == ["ballot"]
+    assert multi == ["leader", "ballot", "gap", "replicated log"]

@@ -1,0 +1,99 @@
+"""The Multi-Paxos lessons, stories and known bugs in a browser."""
+
+import re
+
+import pytest
+from playwright.sync_api import Page, expect
+
+from tests.support.multi.stories import MULTI_LESSONS, multi_lessons
+from tests.support.thorough import THOROUGH
+from tests.support.web.accessibility import assert_accessible
+from tests.support.web.lessons import stage
+from tests.support.web.page import Visit
+from tests.support.web.stage import CALM, SIZES, flaws, guided
+
+WALKS = [("log", "projector"), ("gaps", "small"), ("reads", "phone"), ("reads", "laptop")]
+
+
+def cell(page: Page, row: str, slot: int):
+    """Return a cell of the grid."""
+    return page.locator(f'.slot-grid [data-row="{row}"] [data-slot="{slot}"] .cell')
+
+
+@pytest.mark.parametrize(("lesson", "size"), WALKS if THOROUGH else WALKS[1:3])
+def test_every_screen_shows_its_caption_and_slot(visit: Visit, lesson: str, size: str) -> None:
+    """Nothing on the ring overlaps, and only the lesson on reads has the bars."""
+    page = visit(f"#exhibit={lesson}", viewport=SIZES[size], **CALM)
+    expect(page.locator(".guide[data-arrived]")).to_be_visible()
+    for _, screen in zip(guided(page), multi_lessons()[lesson]["screens"], strict=True):
+        headline = re.split(r"(?<=\.) ", screen["caption"].replace("*", ""))[0]
+        expect(page.locator("#guide-title")).to_have_text(headline)
+        expect(page.locator(".slot-grid thead .selected")).to_have_text(str(screen["slot"]))
+        expect(page.locator(".bars")).to_have_count(int(lesson == "reads"))
+        expect(stage(page).locator(".warn")).to_have_count(0)
+        assert flaws(page) == []
+
+
+def test_grid_shows_the_no_op_only_after_the_prediction(visit: Visit) -> None:
+    """A wrong answer is explained, and a new term has a tooltip."""
+    page = visit("#exhibit=gaps.4", viewport=SIZES["laptop"], **CALM)
+    expect(cell(page, "n1", 2)).to_contain_text("color=red")
+    expect(page.locator(".show")).not_to_contain_text("no-op")
+    page.get_by_role("button", name="color=red", exact=True).click()
+    expect(stage(page).locator(".reveal")).to_contain_text("incorrect. Only n1 has that value")
+    expect(page.locator("#ring")).to_contain_text("no-op")
+    page.locator("#guide-title .term", has_text="no-op").hover()
+    expect(page.locator(".term-tip")).to_contain_text("An empty batch")
+    page.mouse.move(0, 0)
+    assert_accessible(page)
+
+
+def test_bars_mark_the_stale_read_only_after_the_prediction(visit: Visit) -> None:
+    """Until then the read is pending."""
+    page = visit("#exhibit=reads.3", **CALM)
+    expect(page.locator(".operation.pending")).to_contain_text("get fruit")
+    expect(page.locator(".operation.conflicting")).to_have_count(0)
+    page.keyboard.press("Shift+B")
+    expect(page.locator(".operation.conflicting").last).to_contain_text("apple")
+
+
+@pytest.mark.parametrize("lesson", MULTI_LESSONS if THOROUGH else MULTI_LESSONS[1:2])
+def test_challenge_opens_in_the_sandbox_and_leads_back(visit: Visit, lesson: str) -> None:
+    """The challenge's text stays beside a Multi-Paxos run."""
+    words = multi_lessons()[lesson]["words"]
+    link = f"#exhibit={lesson}.{len(words['beats'])}"
+    page = visit(link, **CALM)
+    stage(page).locator("[data-learn=sandbox]").click()
+    expect(page.locator(".mode-sandbox .slot-grid")).to_be_visible(timeout=180_000)
+    expect(page.locator(".challenge-card")).to_contain_text(words["challenge"])
+    page.get_by_role("button", name="Back to the lesson").click()
+    expect(page.locator(".guide[data-arrived]")).to_be_visible()
+    assert page.evaluate("location.hash") == link
+
+
+def test_known_bug_shows_its_diff_evidence_and_lesson(visit: Visit) -> None:
+    """The list's search finds the bugs of Multi-Paxos."""
+    page = visit("#variants", **CALM)
+    page.locator("#variant-text").fill("multi-paxos")
+    stage(page).get_by_role("button", name=re.compile("^leader-reads-alone")).click()
+    expect(stage(page).locator(".diff-row.add").first).to_contain_text("on_requested")
+    expect(stage(page).locator(".violations")).to_contain_text("linearizable")
+    expect(page.locator(".slot-grid")).to_be_visible()
+    stage(page).get_by_role("button", name="Lesson: A leader must not read alone").click()
+    expect(page).to_have_url(re.compile("#exhibit=reads$"))
+
+
+def test_multi_paxos_code_is_loaded_only_when_its_story_is_opened(visit: Visit) -> None:
+    """The first screen and the list of runs do not need it."""
+    urls: list[str] = []
+    page = visit(
+        "", prepare=lambda new: new.on("request", lambda one: urls.append(one.url)), **CALM
+    )
+    page.get_by_role("button", name="Runs", exact=True).click()
+    story = page.locator(".chooser .story", has_text="multi-leader-crash")
+    expect(story).to_be_visible()
+    needed = re.compile(r"/multi/run\.js|/stories/multi-")
+    assert not any(map(needed.search, urls))
+    story.click()
+    expect(page.locator(".slot-grid")).to_be_visible()
+    assert any(map(needed.search, urls))

@@ -1,0 +1,29 @@
+// Reports each screen of the Multi-Paxos lessons: its texts, and its position in its story's log.
+// Reads each story's events, by the story's name, as JSON from standard input.
+import { readFileSync } from "node:fs";
+import { findInLog } from "../../../web/learn/moments.js";
+import { MULTI_LESSONS } from "../../../web/learn/multi/lessons.js";
+import { multiLessons } from "../../../web/learn/multi/words.js";
+
+const stories = JSON.parse(readFileSync(0, "utf-8"));
+
+function screen(key, { story, slot, at }, caption) {
+  const lines = stories[story];
+  return { key, story, slot, caption, at: findInLog({ length: lines.length, event: (position) => lines[position] }, at) };
+}
+
+/** The screens of one beat: its caption, and the caption after its question. */
+function screensOf(id, beat, number) {
+  const key = `${id}.${number}`;
+  const first = screen(key, beat, multiLessons[id].beats[number - 1]);
+  if (beat.question === undefined) return [first];
+  const asked = multiLessons[id].questions[number];
+  const question = { ...asked, count: beat.question.answers, right: beat.question.right };
+  return [{ ...first, question }, screen(`${key}!`, { ...beat, ...beat.question.then }, asked.then)];
+}
+
+const lessons = MULTI_LESSONS.map(({ id, beats }) => [
+  id,
+  { words: multiLessons[id], open: beats.at(-1).open, screens: beats.flatMap((beat, index) => screensOf(id, beat, index + 1)) },
+]);
+process.stdout.write(JSON.stringify(Object.fromEntries(lessons)));

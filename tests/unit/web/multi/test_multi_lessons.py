@@ -1,0 +1,330 @@
+"""Every caption of the Multi-Paxos lessons is true of its run, and every challenge can be solved."""
+
+import json
+import re
+from collections import defaultdict
+
+import pytest
+
+from orchestrator.web.assets.core_archive import scenario_data
+from orchestrator.web.assets.stories import story_files, variants_json
+from paxos.sandbox import run
+from tests.support.multi.stories import MULTI_LESSONS, events_of, multi_lessons
+
+ALL = ("n1", "n2", "n3")
+
+
+def command_name(command):
+    """Return a command as the captions write it."""
+    key = command["key"]
+    return f"get {key}" if command["op"] == "get" else f"{key}={command['value']}"
+
+
+def batch_name(value):
+    """Return the commands of a batch, or "no-op"."""
+    return " ".join(map(command_name, json.loads(value))) or "no-op"
+
+
+class Facts:
+    """What is true after a list of events. This shares no code with the web UI."""
+
+    def __init__(self, events):
+        self.events = events
+        self.promised = {one["node"]: one["promised"] for one in self.all("multi_persisted")}
+        self.prepares = {(one["ballot"], one["slot"]) for one in self.all("multi_prepare_sent")}
+        self.elected = {one["ballot"]: one["acceptors"] for one in self.all("leader_elected")}
+        resigned = {one["ballot"] for one in self.all("leader_resigned")}
+        self.leading = set(self.elected) - resigned
+        self.proposed = [
+            (one["ballot"], one["slot"], batch_name(one["value"]))
+            for one in self.all("slot_opened")
+        ]
+        self.last_proposed = self.proposed[-1] if self.proposed else None
+        self.forwards = [(one["node"], one["to"]) for one in self.all("multi_forward_sent")]
+        self.informed = {one["node"] for one in self.all("multi_commit_received")}
+        self.lost = {
+            (one["kind"], one["instance"], one["to"]) for one in self.all("message_dropped")
+        }
+        self.active_faults = {one["fault"] for one in self.all("fault_applied")}
+        self.active_faults -= {one["fault"] for one in self.all("fault_undone")}
+        self.lost_links = {one["node"] for one in self.all("link_down")}
+        self.reports = {
+            one["source"]: {pair["slot"]: batch_name(pair["value"]) for pair in one["accepted"]}
+            for one in self.all("multi_promise_received")
+        }
+        self.recovered = {
+            (one["node"], pair["slot"]): batch_name(pair["value"])
+            for one in self.all("multi_recovered")
+            for pair in one["accepted"]
+        }
+        self._read_votes()
+        self._read_logs()
+        self._read_operations()
+
+    def all(self, name):
+        """Return the events of one name."""
+        return [one for one in self.events if one["event"] == name]
+
+    def _read_votes(self):
+        votes = defaultdict(set)
+        for one in self.all("multi_persisted"):
+            if pair := one["accepted"]:
+                votes[one["slot"], pair["ballot"], batch_name(pair["value"])].add(one["node"])
+        self.chosen = sorted({(slot, name) for (slot, _, name), by in votes.items() if len(by) > 1})
+        self.slot_2 = {name: by for (slot, _, name), by in votes.items() if slot == 2}
+
+    def _read_logs(self):
+        self.learned_by_n1 = {
+            one["slot"] for one in self.all("slot_learned") if one["node"] == "n1"
+        }
+        logs = {node: {} for node in ALL}
+        for one in self.all("slot_applied"):
+            logs[one["node"]][one["slot"]] = batch_name(one["value"])
+        self.applied = {node: list(log.values()) for node, log in logs.items()}
+
+    def _read_operations(self):
+        """List the operations in the order of their calls, as (command, node, result)."""
+        results = {
+            one["operation"]: one.get("value", "none") if one["outcome"] == "ok" else "unknown"
+            for one in self.all("command_completed")
+        }
+        self.operations = []
+        for call in self.all("command_invoked"):
+            result = results.get(call["operation"], "waiting")
+            is_done_write = call["op"] != "get" and result not in {"waiting", "unknown"}
+            self.operations.append(
+                (command_name(call), call["to"], "ok" if is_done_write else result)
+            )
+        self.last_operation = self.operations[-1]
+
+
+def logs(n1, n2=None, n3=None):
+    """Return each node's applied batches. A node that is not given equals the one before it."""
+    n2 = n1 if n2 is None else n2
+    return {"n1": n1, "n2": n2, "n3": n2 if n3 is None else n3}
+
+
+ONE_ELECTION = {"prepares": {("1.n1", 1)}}
+APPLE, PEAR, RED, LARGE = "fruit=apple", "fruit=pear", "color=red", "size=large"
+REPAIRED = [APPLE, "no-op", LARGE, "get size", "get color"]
+WRITES = [(APPLE, "n1", "ok"), (PEAR, "n2", "ok")]
+UNANSWERED = [(APPLE, "n1", "ok"), (RED, "n1", "unknown"), (LARGE, "n1", "unknown")]
+TWO_LEADERS = {"active_faults": {"partition"}, "leading": {"1.n1", "2.n2"}}
+READ_WAITS = {"operations": [*WRITES, ("get fruit", "n1", "waiting")]}
+STALE_READ = {"operations": [*WRITES, ("get fruit", "n1", "apple")]}
+
+FACTS = {
+    "log.1": {"operations": [("x=1", "n1", "waiting")], "prepares": set()},
+    "log.2": ONE_ELECTION | {"elected": {"1.n1": ["n1", "n2"]}, "proposed": []},
+    "log.3": {"chosen": [(1, "x=1")], "informed": {"n2", "n3"}, "applied": logs(["x=1"])},
+    "log.4": {"last_operation": ("y=2", "n1", "waiting"), "last_proposed": ("1.n1", 1, "x=1")},
+    "log.4!": ONE_ELECTION
+    | {"last_proposed": ("1.n1", 2, "y=2"), "reports": {node: {} for node in ALL}},
+    "log.5": {
+        "last_operation": ("x=3", "n3", "waiting"),
+        "promised": dict.fromkeys(ALL, "1.n1"),
+        "forwards": [],
+    },
+    "log.5!": {
+        "forwards": [("n3", "n1")],
+        "last_proposed": ("1.n1", 3, "x=3"),
+        "last_operation": ("x=3", "n3", "waiting"),
+    },
+    "log.6": ONE_ELECTION | {"applied": logs(["x=1", "y=2", "x=3"])},
+    "log.7": {
+        "prepares": {("1.n1", 1), ("2.n2", 1)},
+        "promised": {"n1": "1.n1", "n2": "2.n2", "n3": "2.n2"},
+        "slot_2": {"lock=alice": {"n1"}, "lock=bob": {"n2", "n3"}},
+    },
+    "log.8": {"slot_2": {"lock=alice": {"n1", "n3"}, "lock=bob": {"n2", "n3"}}},
+    "gaps.1": {
+        "leading": {"1.n1"},
+        "lost": {("accept", 2, "n2"), ("accept", 2, "n3")},
+        "slot_2": {RED: {"n1"}},
+    },
+    "gaps.2": {
+        "chosen": [(1, APPLE), (3, LARGE)],
+        "learned_by_n1": {1, 3},
+        "slot_2": {RED: {"n1"}},
+    },
+    "gaps.2!": {
+        "active_faults": {"cut one way", "kill"},
+        "applied": logs([APPLE]),
+        "operations": UNANSWERED,
+        "slot_2": {RED: {"n1"}},
+    },
+    "gaps.3": {
+        "last_operation": ("get size", "n2", "waiting"),
+        "lost_links": {"n2", "n3"},
+        "applied": logs([APPLE]),
+        "prepares": {("1.n1", 1), ("2.n2", 2)},
+    },
+    "gaps.4": {
+        "elected": {"1.n1": ["n1", "n2"], "2.n2": ["n2", "n3"]},
+        "reports": {"n1": {}, "n2": {3: LARGE}, "n3": {3: LARGE}},
+        "last_proposed": ("1.n1", 3, LARGE),
+    },
+    "gaps.4!": {"last_proposed": ("2.n2", 2, "no-op"), "applied": logs([APPLE])},
+    "gaps.5": {"last_proposed": ("2.n2", 3, LARGE), "chosen": [(1, APPLE), (3, LARGE)]},
+    "gaps.6": {
+        "applied": logs([APPLE], REPAIRED[:3], REPAIRED[:2]),
+        "operations": [*UNANSWERED, ("get size", "n2", "waiting")],
+        "last_proposed": ("2.n2", 4, "get size"),
+    },
+    "gaps.7": {
+        "active_faults": set(),
+        "recovered": {("n1", 1): APPLE, ("n1", 2): RED, ("n1", 3): LARGE},
+        "applied": logs([APPLE], REPAIRED),
+    },
+    "gaps.7!": {"applied": logs(REPAIRED[:2], REPAIRED)},
+    "gaps.8": {
+        "applied": logs(REPAIRED),
+        "operations": [*UNANSWERED, ("get size", "n2", "large"), ("get color", "n2", "none")],
+    },
+    "reads.1": {"leading": {"1.n1"}, "operations": WRITES[:1]},
+    "reads.2": TWO_LEADERS
+    | {
+        "last_operation": (PEAR, "n2", "waiting"),
+        "promised": {"n1": "1.n1", "n2": "2.n2", "n3": "2.n2"},
+    },
+    "reads.3": TWO_LEADERS | READ_WAITS,
+    "reads.3!": TWO_LEADERS | STALE_READ | {"last_proposed": ("2.n2", 2, PEAR)},
+    "reads.4": STALE_READ | {"chosen": [(1, APPLE), (2, PEAR)]},
+    "reads.5": TWO_LEADERS | READ_WAITS | {"applied": logs([APPLE], [APPLE, PEAR])},
+    "reads.5!": TWO_LEADERS | READ_WAITS | {"slot_2": {PEAR: {"n2", "n3"}, "get fruit": {"n1"}}},
+    "reads.6": READ_WAITS
+    | {"active_faults": set(), "leading": {"2.n2"}, "applied": logs([APPLE, PEAR])},
+    "reads.7": {
+        "last_operation": ("get fruit", "n1", "pear"),
+        "forwards": [("n1", "n2")],
+        "applied": logs([APPLE, PEAR, "get fruit"], None, [APPLE, PEAR]),
+    },
+}
+"""What each caption states. The key of the caption after a question ends in ``!``."""
+
+RIGHT_ANSWERS = {
+    "log.4": "Accept, without a new Prepare",
+    "log.5": "It forwards the write to n1",
+    "gaps.2": "No, it must wait for slot 2",
+    "gaps.4": "A value that changes nothing",
+    "gaps.7": "The no-op",
+    "reads.3": "apple",
+    "reads.5": "It waits",
+}
+"""The answers that the facts after each question confirm."""
+
+
+@pytest.fixture(scope="module")
+def screens():
+    """Every screen of the three lessons, by its key."""
+    return {one["key"]: one for lesson in multi_lessons().values() for one in lesson["screens"]}
+
+
+def facts_at(screen):
+    """Return the facts of a screen's story, up to and including its moment."""
+    assert screen["at"] >= 0, f"the moment of {screen['key']} is not in its story"
+    return Facts(events_of(screen["story"])[: screen["at"] + 1])
+
+
+def test_every_screen_has_facts(screens):
+    """A new caption needs an entry in ``FACTS``."""
+    assert list(screens) == list(FACTS)
+    assert tuple(multi_lessons()) == MULTI_LESSONS
+    for name, lesson in multi_lessons().items():
+        captions = [key for key in screens if re.fullmatch(rf"{name}\.\d+", key)]
+        assert len(captions) == len(lesson["words"]["beats"])
+
+
+@pytest.mark.parametrize("key", FACTS)
+def test_caption_is_true_of_its_moment(screens, key):
+    """Its facts hold, and every ballot, write and Accept that it names has occurred."""
+    facts, caption = facts_at(screens[key]), screens[key]["caption"]
+    assert {name: getattr(facts, name) for name in FACTS[key]} == FACTS[key]
+    assert set(re.findall(r"\d+\.n\d", caption)) <= {ballot for ballot, _ in facts.prepares}
+    assert set(re.findall(r"\w+=\w+", caption)) <= {name for name, _, _ in facts.operations}
+    accepts = {(ballot, name) for ballot, _, name in facts.proposed}
+    assert set(re.findall(r"Accept\((\S+), (\S+)\)", caption)) <= accepts
+
+
+def test_questions_explain_every_answer_and_ask_about_a_later_moment(screens):
+    """The answer that is marked as right is the one that the run shows."""
+    questions = {key: one["question"] for key, one in screens.items() if "question" in one}
+    assert {key: one["answers"][one["right"]] for key, one in questions.items()} == RIGHT_ANSWERS
+    for key, question in questions.items():
+        assert len(question["answers"]) == len(question["why"]) == question["count"], key
+        assert screens[f"{key}!"]["at"] > screens[key]["at"], key
+
+
+def test_captions_are_a_headline_and_at_most_two_sentences(screens):
+    """The grid and the question need the rest of the screen."""
+    for key, screen in screens.items():
+        headline, *rest = re.split(r"(?<=[.?]) ", screen["caption"].replace("*", ""))
+        assert len(headline) <= 70, key
+        assert 1 <= len(rest) <= 2, key
+
+
+@pytest.mark.parametrize(
+    ("key", "rules"),
+    [("log.8", {"agreement", "R1"}), ("reads.4", {"L3", "linearizable"}), ("reads.7", set())],
+)
+def test_checker_agrees_with_the_caption(screens, key, rules):
+    """The broken runs violate what their captions say, and the correct run violates nothing."""
+    verdict = json.loads(story_files(screens[key]["story"])["verdict.json"])
+    found = {violation["rule"] for violation in verdict["violations"]}
+    assert found >= rules
+    assert bool(found) == bool(rules)
+
+
+def test_stale_read_sends_no_message(screens):
+    """Between the call and the reply, n1 only receives the request and answers it."""
+    call, reply = screens["reads.3"], screens["reads.3!"]
+    between = events_of(call["story"])[call["at"] : reply["at"] + 1]
+    at_n1 = [one["event"] for one in between if one["node"] == "n1"]
+    assert at_n1 == ["commands_received", "commands_answered"]
+
+
+def test_known_bugs_link_to_lessons_that_exist():
+    """The server names the lessons, which are defined in JavaScript."""
+    linked = {one["lesson"] for one in variants_json()["multi_variants"]}
+    assert linked - {None} == set(MULTI_LESSONS)
+
+
+def solve(lesson, *steps, **changes):
+    """Run a lesson's challenge with these steps, each after the cluster has become idle."""
+    recipe = multi_lessons()[lesson]["open"]["recipe"] | changes
+    commands = [*recipe["commands"], *({"after": 9_999, "do": step} for step in steps)]
+    result = run(recipe | {"commands": commands}, scenario_data())
+    assert result["refused"] == []
+    return Facts([json.loads(row) for row in result["lines"].splitlines()])
+
+
+def put(key, value, node):
+    """Return the step of a write."""
+    return {"put": {"key": key, "value": value, "at": node}}
+
+
+def test_challenge_on_the_log_needs_phase_1_only_after_the_kill():
+    """The put at n3 uses the first ballot."""
+    first = solve("log", put("y", "2", "n3"))
+    assert (first.prepares, first.last_proposed) == ({("1.n1", 1)}, ("1.n1", 2, "y=2"))
+    second = solve("log", put("y", "2", "n3"), {"kill": "n1"}, put("z", "3", "n2"))
+    assert second.last_proposed == ("2.n2", 3, "z=3")
+
+
+def test_challenge_on_gaps_ends_with_a_no_op():
+    """The gap stays open until the student kills the leader."""
+    start = solve("gaps")
+    assert (start.chosen, start.slot_2) == ([(1, "x=1"), (3, "z=3")], {"y=2": {"n1"}})
+    end = solve("gaps", {"kill": "n1"}, {"get": {"key": "z", "at": "n2"}})
+    assert end.applied["n2"] == ["x=1", "no-op", "z=3", "get z"]
+
+
+@pytest.mark.parametrize(
+    ("variant", "result"), [("leader-reads-alone", "apple"), (None, "waiting")]
+)
+def test_challenge_on_reads_gives_a_stale_value_only_with_the_bug(variant, result):
+    """The challenge's own recipe has the bug."""
+    assert multi_lessons()["reads"]["open"]["recipe"]["variant"] == "leader-reads-alone"
+    steps = {"isolate": "n1"}, put("fruit", "pear", "n2"), {"get": {"key": "fruit", "at": "n1"}}
+    facts = solve("reads", *steps, variant=variant)
+    assert facts.operations == [*WRITES, ("get fruit", "n1", result)]

@@ -1,0 +1,30 @@
+// Where a Multi-Paxos lesson shows the grid and the clients' operations. A question fills the column
+// beside the ring, so the grid goes below the ring instead. A phone has one column, in which the
+// grid follows the lesson's text.
+
+/** @import {App} from "../../state.js" */
+/** @import {Acts} from "../../shell/acts.js" */
+
+import { nothing } from "../../vendor/lit-html/lit-html.js";
+import { isShown } from "../scenes.js";
+import { sceneOf } from "../state.js";
+
+const phone = matchMedia("(max-width: 760px)");
+
+/** Return the grid's place on the stage. @param {App} app @returns {"beside" | "below" | "guide"} */
+export function gridPlace(app) {
+  if (app.details || sceneOf(app)?.scene.slot === undefined) return "beside";
+  return phone.matches && document.fullscreenElement === null ? "guide" : "below";
+}
+
+/** Render the grid if it belongs in the guide. @param {App} app @param {Acts} acts */
+export function gridInGuide(app, acts) {
+  return gridPlace(app) === "guide" ? (app.timeline?.multi?.grid(app, acts) ?? nothing) : nothing;
+}
+
+/** Render the clients' operations if the scene asks for them. Details has its own chart. @param {App} app @param {Acts} acts */
+export function operationsInGuide(app, acts) {
+  const scene = sceneOf(app)?.scene;
+  if (app.details || !scene?.operations || !isShown(app, scene.story)) return nothing;
+  return app.timeline?.multi?.clients.figure(app, acts) ?? nothing;
+}
