@@ -138,13 +138,13 @@ export const CAPTIONS = {
   restart: [
     {
       when: { disk: "waiting", several: false },
-      text: "{node} starts on a new disk, which may not vote yet.",
+      text: "{node} starts on a new disk, which cannot vote yet.",
       label: "{node}: new disk",
       why: "The new disk has forgotten the old one's promises and votes. It may vote only after an admit command in the log has named it.",
     },
     {
       when: { disk: "old", several: false },
-      text: "{node} starts on its old disk, which may no longer vote.",
+      text: "{node} starts on its old disk, which can no longer vote.",
       label: "{node}: old disk",
       why: "The log has admitted another disk for this node. The old disk has missed the promises and votes since then.",
     },
