@@ -10,6 +10,7 @@ from node.state._replacement import with_replace_advice
 from orchestrator.admin import _replicas
 from orchestrator.admin._replicas import Data
 from orchestrator.admin.state import _KEY_LIMIT, ClusterState, _promised, show_state
+from orchestrator.console._multi.labels import slot_name
 from orchestrator.console.report import new_table, paragraph, show_table
 from orchestrator.utils._protocols import MULTI
 from orchestrator.utils.command_hints import typed
@@ -79,12 +80,11 @@ def show(console: Console, state: ClusterState, data: Data) -> None:
         table.add_row(
             node["node"],
             _promised(disk["promised"]) if disk else "-",
-            str(disk["checkpoint_slot"] or "-") if disk else "-",
+            slot_name(disk["checkpoint_slot"]) if disk and disk["checkpoint_slot"] else "-",
             _ranges(disk["accepted_slots"]) if disk else "-",
-            *(
-                str(memory[name]) if memory else "-"
-                for name in ("role", "applied_slot", "revision")
-            ),
+            memory["role"] if memory else "-",
+            slot_name(memory["applied_slot"]) if memory else "-",
+            str(memory["revision"]) if memory else "-",
         )
     show_table(console, table)
     _show_slots(console, data)
@@ -105,7 +105,7 @@ def _show_slots(console: Console, data: Data) -> None:
             holders.setdefault((one["ballot"], one["value"]), []).append(node)
         for (ballot, value), nodes in holders.items():
             by = " ".join(nodes) + (" (chosen)" if value == slot["chosen"] else "")
-            table.add_row(str(slot["slot"]), ballot, by, Text(_batch(value)))
+            table.add_row(slot_name(slot["slot"]), ballot, by, Text(_batch(value)))
     show_table(console, table)
 
 
@@ -117,7 +117,7 @@ def _show_store(console: Console, store: Data) -> None:
     more = f" The first {len(shown)} (--json lists more):" if len(shown) < count else ""
     paragraph(
         console,
-        f"Store after slot {store['slot']}, {source}: revision {store['revision']}, "
+        f"Store after slot {slot_name(store['slot'])}, {source}: revision {store['revision']}, "
         f"{count:,} key{'s' * (count != 1)}.{more}",
     )
     if shown:
@@ -162,4 +162,4 @@ def _ranges(slots: Sequence[int]) -> str:
             runs[-1][1] = slot
         else:
             runs.append([slot, slot])
-    return " ".join(str(low) if low == high else f"{low}-{high}" for low, high in runs) or "-"
+    return " ".join("-".join(map(slot_name, dict.fromkeys(run))) for run in runs) or "-"

@@ -25,6 +25,7 @@ from orchestrator.backends.docker.volumes import survey_volumes
 from orchestrator.backends.membership import Membership
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
 from orchestrator.backends.state_directory import read_state_directory
+from orchestrator.console._multi.labels import slot_name
 from orchestrator.console.report import new_table, paragraph, show_table
 from orchestrator.utils._protocols import MULTI, make_setting
 from orchestrator.utils.command_hints import typed
@@ -278,7 +279,8 @@ def show_status(console: Console, status: dict[str, Any]) -> None:
         paragraph(
             console,
             f"Store in memory: revision {newest['revision']}, {newest['key_count']:,} "
-            f"key{'s' * (newest['key_count'] != 1)}, after slot {newest['applied_slot']}.",
+            f"key{'s' * (newest['key_count'] != 1)}, "
+            f"after slot {slot_name(newest['applied_slot'])}.",
         )
     if disks := {node: one["disk"] for node, one in _reports(status["nodes"]).items()}:
         paragraph(console, _replicas.disks_sentence(status["epoch"], disks, status["non_voting"]))
@@ -333,9 +335,9 @@ def _row(node: dict[str, Any]) -> list[Text]:
 def _progress(node: dict[str, Any]) -> str:
     """Return a node's highest instance, or its Multi-Paxos role and last slot."""
     if memory := node.get("in_memory"):
-        return f"{memory['role']} {memory['applied_slot']}"
+        return f"{memory['role']} {slot_name(memory['applied_slot'])}"
     if disk := node.get("on_disk"):
-        return f"on disk {max([disk['checkpoint_slot'], *disk['accepted_slots']])}"
+        return f"on disk {slot_name(max([disk['checkpoint_slot'], *disk['accepted_slots']]))}"
     return str(node.get("highest_instance", "-"))
 
 

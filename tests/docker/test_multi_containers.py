@@ -1,5 +1,7 @@
 """Multi-Paxos on containers: a session with the real etcdctl, and the scenarios."""
 
+from dataclasses import replace
+
 import pytest
 
 from orchestrator.backends.docker.engine import layouts_of, volumes_of
@@ -50,6 +52,25 @@ def test_etcdctl_session_is_checked_and_its_volumes_are_kept(lab):
     assert lab.json("get", "fruit")["answers"][0]["value"] == "apple"
     lab.done("clean", "--nodes", "3", "--force")
     assert volumes_of(lab.api, lab.layout) == []
+
+
+@needs_etcdctl
+def test_running_node_and_removed_volume_are_replaced(lab):
+    """The two new disks alone then serve the write that only the old ones had accepted."""
+    port, layout = lab.layout.paxos_port, lab.layout
+    lab.done(*UP)
+    etcdctl(port(1), "put", "fruit", "apple")
+    assert "aside-1/ of the volume" in one_line(lab.done("replace", "n3"))
+    for name in (layout.container_name(2), f"{layout.project}_format"):
+        lab.api.remove_container(name, force=True)
+    lab.api.remove_volume(replace(layout, protocol="multi").volume_name(2))
+    assert "replace NODE=n2" in lab.json("status")["out"][0]["next"]
+    assert "votes again" in one_line(lab.done("replace", "n2"))
+    status = lab.json("status")
+    assert (status["epoch"], status["voters"]) == (2, ["n1", "n2", "n3"])
+    lab.done("kill", "n1")
+    assert etcdctl(port(2), "get", "fruit") == ["fruit", "apple"]
+    assert "Safety held" in one_line(lab.done("down", "--nodes", "3"))
 
 
 @pytest.mark.parametrize("name", _multi_paths())

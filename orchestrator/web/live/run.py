@@ -369,9 +369,10 @@ class LiveRun(Runner):
             if isinstance(failed.__cause__, NoQuorum):
                 reason = str(failed.__cause__)
                 raise Refusal(409, sentence(reason[0].upper() + reason[1:])) from failed
-            raise Refusal(
-                500, sentence(f"The command failed: {failed.__cause__ or failed}")
-            ) from failed
+            text = sentence(f"The command failed: {failed.__cause__ or failed}")
+            if isinstance(action, Replace):
+                text += " The replacement is unfinished, and it is safe to run it again."
+            raise Refusal(500, text) from failed
         except Exception:
             # This is a bug in Paxos Lab. The fault may be partly active without being recorded.
             self._undo_unconfirmed(action)

@@ -44,6 +44,7 @@ def test_replacing_all_nodes_under_load_loses_no_acknowledged_write(terminal):
         max((disks / "n3").glob("segment-*")).write_text("damaged")
         assert "aside-1" in terminal.done("replace n3")
         writers.await_more()
+    assert "Epoch 3. Disks: n1 " in terminal.done("state")
     state = terminal.json("state")
     assert (state["epoch"], state["non_voting"]) == (3, [])
     assert "original" not in state["voting_disks"].values()

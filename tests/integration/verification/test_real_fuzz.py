@@ -15,7 +15,7 @@ from orchestrator.utils.paths import HOME_VARIABLE, Places
 from orchestrator.verification._real_fuzz.command import run_real_fuzz
 from orchestrator.verification._real_fuzz.injector import Injector
 from orchestrator.verification._real_fuzz.options import Options
-from orchestrator.verification._real_fuzz.plan import KINDS
+from orchestrator.verification._real_fuzz.plan import KINDS, Fault
 from orchestrator.web.files import list_runs
 from paxos.judging import judge_path
 from tests.support.terminal import terminal_in
@@ -158,3 +158,27 @@ def test_multi_paxos_nodes_pass_with_every_rule_checked(tmp_path):
     assert sum(bucket["chosen"] for bucket in buckets) == summary["requests"]["chosen"]
     history = (folder / "history.jsonl").read_text().splitlines()
     assert len(history) == 2 * len(logged(tmp_path, "command_invoked"))
+
+
+def test_disks_in_every_state_are_replaced(tmp_path, monkeypatch):
+    """The plan has only replacements, and each is awaited, so the counts do not depend on time."""
+    plan = [Fault(n, "replace", (f"n{n % 3 + 1}",), n, n) for n in range(1, 5)]
+    monkeypatch.setattr(
+        "orchestrator.verification._real_fuzz.runner.plan_faults", lambda *_, **__: iter(plan)
+    )
+    perform = Injector.perform
+
+    def perform_and_finish(injector, step):
+        perform(injector, step)
+        injector.replacer.finish()
+
+    monkeypatch.setattr(Injector, "perform", perform_and_finish)
+    summary = run(tmp_path, protocol="multi", replaces=True, seconds=300, client_count=2)
+    assert (summary["exit_code"], summary["not_checked"], summary["faults"]["replace"]) == (
+        0,
+        [],
+        5,
+    )
+    disks = {"healthy": 2, "lost": 1, "damaged": 1, "returned": 1}
+    assert disks.items() <= summary["replacements"].items()
+    assert (tmp_path / "logs/latest/summary.txt").read_text().endswith(" --replace\n")

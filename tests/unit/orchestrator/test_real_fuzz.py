@@ -36,6 +36,14 @@ def plan(seed, seconds, members=NODES, rate=5):
     return list(takewhile(lambda fault: fault.start_ms < seconds * 1000, faults))
 
 
+def test_plan_has_replacements_only_on_request():
+    """Each replacement has one node."""
+    members = ("n1", "n2", "n3")
+    assert "replace" not in {one.kind for one in islice(plan_faults(1, members, 5), 100)}
+    faults = islice(plan_faults(1, members, 5, replaces=True), 100)
+    assert {len(one.nodes) for one in faults if one.kind == "replace"} == {1}
+
+
 def test_seed_fixes_the_plan():
     """The pinned fault shows that the plan is the same in every process."""
     assert plan(1, 60) == plan(1, 60) != plan(2, 60)
