@@ -1,6 +1,6 @@
-// Where a Multi-Paxos lesson shows the grid and the clients' operations. A question fills the column
-// beside the ring, so the grid goes below the ring instead. A phone has one column, in which the
-// grid follows the lesson's text.
+// Where a Multi-Paxos lesson shows the grid and the clients' operations. A question, or the page of a
+// known bug, fills the column beside the ring, so the grid goes below the ring instead. A phone has
+// one column, in which the grid follows the text.
 
 /** @import {App} from "../../state.js" */
 /** @import {Acts} from "../../shell/acts.js" */
@@ -13,8 +13,10 @@ const phone = matchMedia("(max-width: 760px)");
 
 /** Return the grid's place on the stage. @param {App} app @returns {"beside" | "below" | "guide"} */
 export function gridPlace(app) {
-  if (app.details || sceneOf(app)?.scene.slot === undefined) return "beside";
-  return phone.matches && document.fullscreenElement === null ? "guide" : "below";
+  const isLesson = sceneOf(app)?.scene.slot !== undefined;
+  if (app.details || !(isLesson || app.learn.room === "variant")) return "beside";
+  if (!phone.matches || document.fullscreenElement !== null) return "below";
+  return isLesson ? "guide" : "beside";
 }
 
 /** Render the grid if it belongs in the guide. @param {App} app @param {Acts} acts */

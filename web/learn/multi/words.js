@@ -47,7 +47,7 @@ export const multiLessons = {
   },
   gaps: {
     title: "A new leader fills the gaps",
-    insight: "A new leader proposes every reported value again, and a no-op in each gap between them.",
+    insight: "A new leader proposes every reported value again, and a no-op in each gap.",
     beats: [
       "The leader n1 proposes color=red in slot 2. Its Accepts to n2 and n3 are lost, so only n1 accepts it. A leader may start the next slot without waiting for this one.",
       "size=large is chosen in slot 3, and n1 knows it. n2 and n3 have accepted nothing in slot 2, so their logs have a *gap*.",
@@ -77,7 +77,7 @@ export const multiLessons = {
           "It may be chosen in slot 3, so it must stay there.",
           "Any value is safe in slot 2, and later slots wait for one.",
         ],
-        then: "No Promise reported slot 2, so n2 proposes a *no-op* there. If a value were chosen in that slot, one acceptor of every majority would report it. Slot 3 cannot be applied until slot 2 is filled.",
+        then: "No Promise reported slot 2, so n2 proposes a *no-op* there. If a value were chosen in that slot, at least one acceptor of every majority would report it. Slot 3 cannot be applied until slot 2 is filled.",
       },
       7: {
         ask: "What does n1 apply in slot 2?",
