@@ -462,7 +462,9 @@ export function makeSandbox(acts, catalogue, give) {
     hint(app) {
       const branch = shownBranch(app);
       if (branch === null || !isByHand(branch.recipe)) return "";
-      return atEnd(app) ? (branch.timeline.multi ? said.listToDeliver : said.clickToDeliver) : said.heldPast;
+      // The list of held messages is in view, and the grid needs the room.
+      if (branch.timeline.multi) return "";
+      return atEnd(app) ? said.clickToDeliver : said.heldPast;
     },
     /** Deliver a clicked message, if it is waiting for manual delivery. @param {number} flight @returns {boolean} whether it was waiting */
     delivers(flight) {

@@ -88,7 +88,6 @@ export const sandbox = {
   heldNone: "No messages or timers are pending.",
   ownRun: "You are now in the sandbox. The browser's Back button returns to the recorded run.",
   clickToDeliver: "Manual delivery: click a message to deliver it, or click a node to fire its timers.",
-  listToDeliver: "Manual delivery: deliver or drop each message in the list, or press Automatic to let the nodes go on.",
   heldHow: "Messages wait until you deliver them, and timers until you fire them. The oldest is listed first.",
   heldByGate: "A hold fault keeps these messages back. All others are delivered normally.",
   heldPast: "This is an earlier event. To deliver the messages that were held here, start a new branch from it.",

@@ -100,10 +100,12 @@ const weight = ({ kind }) => WEIGHTS[kind] ?? 3;
 /** Merge turns that belong to the same moment. @param {Timeline} timeline @param {Turn[]} settled @param {Turn[]} found @returns {Turn[]} */
 function joined(timeline, settled, found) {
   const turns = settled.length > 0 ? [...settled] : [{ at: -1, kind: "start", say: "", rest: 0 }];
+  // A scenario's step announces what follows. In a Multi-Paxos sandbox, a step only switches the delivery.
+  const stepsAnnounce = !(timeline.multi && timeline.run?.scenario === "sandbox");
   for (const turn of found) {
     const last = turns[turns.length - 1];
     const sameNode = last.at >= 0 && timeline.nodeOf(last.at) === timeline.nodeOf(turn.at);
-    if (last.kind === "step" && OPENS.has(turn.kind)) turns[turns.length - 1] = { ...turn, say: last.say };
+    if (last.kind === "step" && OPENS.has(turn.kind) && stepsAnnounce) turns[turns.length - 1] = { ...turn, say: last.say };
     else if (last.at === turn.at) turns[turns.length - 1] = weight(turn) >= weight(last) ? { ...turn, say: turn.say || last.say } : last;
     // A node replies to its client right after it learns. That is a separate turn only if another
     // client's value was chosen.
