@@ -47,7 +47,7 @@ export function requestInputs(verb, app, act) {
   );
 }
 
-/** Describe the latest request up to the cursor and its reply, or return "" if there is none. @param {App} app */
+/** Describe the latest request or replacement up to the cursor with its result, or return "" if there is none. @param {App} app */
 export function latestRequest({ timeline, cursor, mode, live }) {
   const view = timeline?.multi;
   if (!view) return "";
@@ -58,6 +58,8 @@ export function latestRequest({ timeline, cursor, mode, live }) {
   for (let at = last; at >= Math.max(last - SEARCHED_COUNT, 0); at -= 1) {
     const line = log.event(at);
     if (line?.event === "command_completed") replies.set(line.operation, line);
+    if (line?.event === "replacement_started") return said.replacing(line.of);
+    if (line?.event === "replacement_finished") return said.replaced(line.of, line.outcome === "ok");
     if (line?.event !== "command_invoked") continue;
     const request = said.request(line.op, shortened(line.key), line.value === undefined ? null : shortened(line.value), line.to);
     return `${request}: ${replyText(line.op, replies.get(line.operation))}`;

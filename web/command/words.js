@@ -53,6 +53,10 @@ export const command = {
   requestSent: "The request was sent.",
   /** @param {string} op @param {string} key @param {string | null} value @param {string} node */
   request: (op, key, value, node) => `${op} ${key}${value === null ? "" : `=${value}`} at ${node}`,
+  /** @param {string} node */
+  replacing: (node) => `replace ${node}: in progress`,
+  /** @param {string} node @param {boolean} isDone */
+  replaced: (node, isDone) => `replace ${node}: ${isDone ? `done, and ${node} votes again` : "not finished; check that the other nodes are running, and try again"}`,
   replies: {
     waiting: "no reply yet",
     ok: "done",

@@ -58,7 +58,7 @@ export function makeCommands(acts, live, sandbox) {
     if (mode === "live" && change.isStaged(get()) && !get().live.following) live.goLive();
     const answer = await (mode === "live" ? live.command(step) : sandbox.command(step, cursor)).catch((error) => ({ ok: false, sentence: sentenceOf(error) }));
     // The server's sentence about a request is for the CLI. Here the reply appears by itself.
-    const isSent = mode === "live" && answer.ok && Object.keys(REQUESTS).some((verb) => verb in step);
+    const isSent = mode === "live" && answer.ok && [...Object.keys(REQUESTS), "workload", "replace"].some((verb) => verb in step);
     set((now) => answered(now, id, answer.ok, isSent ? said.requestSent : answer.sentence));
     // The stage shows a command's effect, so only a refusal needs a message.
     if (change.isStaged(get()) && !answer.ok) acts.announce(answer.sentence);

@@ -136,6 +136,14 @@ class TestInTheBrowser:
         expect(page.locator("#ring .result-chosen")).to_contain_text(value)
         expect(page.locator(".verdict-sign")).to_have_text("Safe so far")
 
+    def test_its_sandbox_runs_multi_paxos(self, opened: Published) -> None:
+        """A put is chosen in the first slot."""
+        page = opened.page
+        opened.follow("#sandbox=multi")
+        page.locator("#tool-put").click(timeout=180_000)
+        page.locator(".tool-nodes").get_by_role("button", name="n1").click()
+        expect(page.locator("#ring .result-chosen")).to_contain_text("x=")
+
     def test_its_engine_gives_the_bytes_of_cpython(self, opened: Published) -> None:
         """Of a fork of a scenario."""
         told = opened.page.evaluate(

@@ -1,0 +1,68 @@
+"""The choice of a live run's protocol: by ``web --protocol``, and in the request that starts it."""
+
+import pytest
+
+from orchestrator.admin.live_client import LiveClient
+from orchestrator.backends.base import Condition
+from orchestrator.backends.membership import Membership
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import Places
+from orchestrator.web.live import backend
+from orchestrator.web.live._choice import Choice
+from orchestrator.web.live.commands import Situation, read_orders
+from orchestrator.web.security import Refusal
+from tests.support.web.server import Listener, lab_web
+
+MEMBERS = ("n1", "n2", "n3")
+
+
+def test_flag_selects_multi_paxos_and_the_request_a_variant(tmp_path):
+    """A bad choice is refused, and starts no nodes."""
+    with lab_web(tmp_path, "--world", "local", "--nodes", "3", "--protocol", "multi") as (site, _):
+        assert (site.live()["protocol"], site.live()["has_choice"]) == ("multi", True)
+        for body in ({"protocol": []}, {"variant": "x"}, {"protocol": "multi", "variant": "x"}):
+            assert site.post("live/begin", body)[0] == 400
+        assert site.live()["run"] is None
+        assert site.post("live/begin", {"protocol": "multi", "variant": "no-sessions"})[0] == 200
+        with Listener(site) as events:
+            events.until("run_started", protocol="multi", variant="no-sessions")
+            site.command(put={"key": "x", "value": "1"})
+            events.until("command_completed", outcome="ok")
+
+
+@pytest.mark.parametrize(("is_strict", "attaches"), [(False, True), (True, False)])
+def test_server_attaches_to_the_other_protocol_only_without_the_flag(tmp_path, is_strict, attaches):
+    """The server's own protocol is single-decree Paxos."""
+    world = backend.LabWorld(Places(tmp_path), None, None, is_strict=is_strict)
+    holder = LiveClient("run", "local", 3, None, True, 1, 1, "token", "", protocol="multi")
+    assert world.means(holder) is attaches
+
+
+def test_containers_that_are_up_keep_their_protocol(tmp_path, monkeypatch):
+    """Docker is replaced by a stand-in that reports three Multi-Paxos containers."""
+    monkeypatch.setattr(backend, "engine_answers", lambda: True)
+    monkeypatch.setattr(backend, "clusters_up", lambda: [3])
+    monkeypatch.setattr(backend, "_containers_protocol", lambda _count: "multi")
+    offer = backend.LabWorld(Places(tmp_path), None, None).offer()
+    assert (offer.world, offer.protocol, offer.has_choice) == ("docker", "multi", False)
+    strict = backend.LabWorld(Places(tmp_path), None, None, is_strict=True).offer()
+    assert (strict.world, strict.protocol, strict.has_choice) == ("local", "single", True)
+    backend._need_containers_to_run(3, Choice("multi"))
+    with pytest.raises(LabError, match="run correct Multi-Paxos"):
+        backend._need_containers_to_run(3, Choice("multi", "no-sessions"))
+
+
+@pytest.mark.parametrize(
+    ("step", "hint"),
+    [
+        ({"fire": {"node": "n1", "timer": "election"}}, "up --protocol multi --manual`"),
+        ({"disk_fault": {"node": "n1", "fault": "tear"}}, "`make web PROTOCOL=multi WORLD=local`"),
+    ],
+)
+def test_hints_keep_the_protocol(step, hint):
+    """Otherwise the advised command would start a single-decree cluster."""
+    roster = Membership("docker", MEMBERS, protocol="multi")
+    situation = Situation(MEMBERS, {}, hurts_disks=False, roster=roster)
+    with pytest.raises(Refusal) as refused:
+        read_orders(step, situation, dict.fromkeys(MEMBERS, Condition.RUNNING))
+    assert hint in refused.value.sentence
