@@ -20,7 +20,7 @@ export function heldList(app, act) {
   if (branch === null || (!isByHand(branch.recipe) && branch.held.length === 0)) return nothing;
   return html`
     <section class="held" aria-labelledby="held-title">
-      <h3 id="held-title">${said.held}${branch.timeline.multi && atEnd(app) ? ` (${branch.held.length})` : nothing}</h3>
+      <h3 id="held-title" aria-level=${app.details ? nothing : 2}>${said.held}${branch.timeline.multi && atEnd(app) ? ` (${branch.held.length})` : nothing}</h3>
       ${atEnd(app) ? waiting(branch, act) : past(branch, act)}
     </section>
   `;

@@ -222,7 +222,7 @@ function factsOf(timeline, { kind, at, rest, more = [] }) {
   const state = stateAt(timeline, Math.max(at, rest), timeline.instanceOf(at) || undefined);
   const instance = timeline.instanceOf(at) || timeline.current[at];
   const nodes = [...new Set([at, ...more].flatMap((one) => subjectsOf(timeline.told(one))))];
-  const common = { node: nodes, count: nodes.length, several: nodes.length > 1, all: state.members.length, need: quorum(state), witnessed: timeline.witnessed };
+  const common = { node: nodes, count: nodes.length, several: nodes.length > 1, all: state.members.length, need: quorum(state), witnessed: timeline.witnessed && !timeline.multi };
   const view = instanceOf(state, instance);
   switch (kind) {
     case "propose": {

@@ -55,7 +55,8 @@ export function stage(app, act, { picker, grid, gridPlace, clients, aside, menu,
 
 /** For a run recorded from network traffic, say which state is inferred. @param {Timeline | null} timeline */
 function guessed(timeline) {
-  if (!timeline?.witnessed) return nothing;
+  // The verdict of a later part of a Multi-Paxos run is partial too, but all its events come from the nodes.
+  if (!timeline?.witnessed || timeline.multi) return nothing;
   return html`<p class="guessed muted small">${words.fromTheWire(timeline.members.filter((node) => timeline.witnessedAs(node) === "played"))}</p>`;
 }
 
