@@ -48,7 +48,7 @@ export const command = {
   numberedValue: (number) => `value-${number}`,
   valueNeeded: "A value needs at least one letter, digit or symbol.",
   requestFields: /** @type {Record<string, string>} */ ({ key: "Key", expected: "Expected", value: "Value" }),
-  noValue: "no such key",
+  noValue: "no key",
   keyNeeded: "A request needs a key.",
   requestSent: "The request was sent.",
   /** @param {string} op @param {string} key @param {string | null} value @param {string} node */

@@ -115,7 +115,8 @@ export function makeLive(acts, catalogue) {
 
   /** @param {"live" | "verdict" | "why" | "ended"} name @param {any} content */
   function told(name, content) {
-    if (name === "live") return set({ info: content });
+    // An ended part reports no run, although the run may continue. `ended` follows, and asks the server.
+    if (name === "live") return content.run === null ? undefined : set({ info: content });
     if (name === "ended") return void ended(content);
     early = { ...early, [name]: content };
     update((now) => {

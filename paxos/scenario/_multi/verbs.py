@@ -31,7 +31,7 @@ _CLIENT: Final = (
 
 def _request(op: str, does: str, content: Shape, told: str) -> Verb:
     """Define a client's request. The web UI has its own form for the requests."""
-    button = Button("node", f"{op.capitalize() if op != 'cas' else 'Compare-and-swap'}…", shown=UP)
+    button = Button("node", f"{op.capitalize() if op != 'cas' else 'CAS'}…", shown=UP)
     told += "[ at {at}]"
     return Verb(op, Role.COMMAND, does, content, actions.Request, {"op": op}, told, button)
 

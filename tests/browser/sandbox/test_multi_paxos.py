@@ -115,7 +115,7 @@ def test_playback_goes_through_the_slots_to_the_end(visit):
 def test_menu_has_the_other_requests_and_the_replacement(visit):
     """Keys and values stay text, and the run can be exported as a scenario."""
     page = opened(visit)
-    from_menu(page, "n2", "Compare-and-swap…", Key="<b>k", Value="<img src=x>")
+    from_menu(page, "n2", "CAS…", Key="<b>k", Value="<img src=x>")
     expect_reply(page, "cas <b>k=<img src=x> at n2: done")
     from_menu(page, "n3", "Delete…", Key="other")
     expect_reply(page, "delete other at n3: the key does not exist")
