@@ -31,6 +31,7 @@ export function findPanel(app, acts) {
   return html`
     <section class="find stack" aria-labelledby="find-title">
       <h2 id="find-title">${words.title}</h2>
+      ${timeline.multi ? html`<p class="small muted">${timeline.multi.words.searched(timeline.multi.name)}</p>` : nothing}
       <label class="visually-hidden" for="find-text">${words.query}</label>
       <input
         id="find-text"

@@ -26,6 +26,8 @@ export const multiWords = {
   /** @param {string} name */
   exported: (name) => `The log and the scenario cover the whole run; the other files show slot ${name} only.`,
   wholeSlot: "the whole slot",
+  /** @param {string} name */
+  searched: (name) => `The search covers slot ${name} only.`,
   stay: "Stay in this slot",
   stayHow: "Play only the selected slot, instead of following the run from slot to slot",
   leader: "leader",

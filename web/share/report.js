@@ -91,6 +91,7 @@ function facts({ name, timeline, cursor, meta }) {
     ["seed", meta?.seed],
     ["variant", meta?.variant],
     ["members", base.joined(timeline.members)],
+    ["slot", timeline.multi?.name],
     ["events", count.toLocaleString("en")],
     ["lasted", base.ms(timeline.ms[restOf(timeline)])],
     ["moment", momentText(timeline, cursor)],

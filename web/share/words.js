@@ -92,6 +92,7 @@ export const shareWords = {
     variant: "Variant",
     members: "Members",
     events: "Events",
+    slot: "Shown slot",
     lasted: "Duration",
     moment: "Shown moment",
   }),

@@ -10,6 +10,7 @@ from tests.support.multi.cluster import Cluster
 from tests.support.web.accessibility import assert_accessible
 from tests.support.web.multi_runs import broken_scenario, steady, with_every_outcome
 from tests.support.web.page import MARKUP, choose, visiting
+from tests.support.web.python_alone import hide_pyodide
 from tests.support.web.sandbox import nothing_ran
 from tests.support.web.server import serving, write_run
 from tests.support.web.stage import SIZES
@@ -29,7 +30,8 @@ def address(tmp_path_factory):
         cluster.request(1, "put", f"k{number}", f"v{number}")
         cluster.settle()
     write_run(folder, "many", cluster.lines)
-    with serving(folder) as url:
+    with pytest.MonkeyPatch.context() as patch, serving(folder) as url:
+        hide_pyodide(patch)
         yield url
 
 
@@ -110,15 +112,28 @@ def test_the_stage_gives_the_store_in_one_line(visit):
     expect(page.locator(".store-line")).to_contain_text("store at n1: k69 = v69")
 
 
-def test_exports_of_one_slot_are_named_after_it(visit):
+def test_search_and_exports_of_one_slot_name_that_slot(visit):
     """Otherwise the files of two slots would have the same name."""
     page = visit("#run=stale&slot=2")
+    page.locator("#tab-find").click()
+    expect(page.locator("#panel")).to_contain_text("The search covers slot 2 only.")
     choose(page, "Export")
     expect(page.get_by_label("the whole slot")).to_be_visible()
     for what, name in (("trace", "stale-slot-2.trace.json"), ("log", "stale.jsonl")):
         with page.expect_download() as download:
             page.locator(f"[aria-describedby=share-{what}]").click()
         assert download.value.suggested_filename == name
+
+
+def test_a_put_in_the_sandbox_gets_a_bar(visit):
+    """The bar stays selected after a click, although the run can grow."""
+    page = visit("#sandbox=multi", details=False, **VISIT)
+    for name in ("Put", "n1"):
+        page.locator(".stage-controls").get_by_role("button", name=name, exact=True).click()
+    expect(page.locator(".store-line")).to_contain_text("=")
+    choose(page, "Details")
+    bar(page, "OK").click()
+    expect(page.locator(".operation-text")).to_contain_text("It is in slot 1.")
 
 
 def test_a_live_operation_is_pending_until_its_answer_arrives(browser, tmp_path):

@@ -62,7 +62,11 @@ def test_a_stale_read_marks_both_writes_and_the_read_from_the_violation_on():
     lines = broken_scenario("leader-reads-alone")
     verdict = check_lines(lines).as_json()
     [conflict] = conflicts_of(lines, verdict, "linearizable")
-    assert conflict["labels"] == ["put fruit=apple → OK", "put fruit=pear → OK", "get fruit → apple"]
+    assert conflict["labels"] == [
+        "put fruit=apple → OK",
+        "put fruit=pear → OK",
+        "get fruit → apple",
+    ]
     assert conflict["sentence"].startswith("Stale read: the get (C) returned apple")
     before = conflict["operations"][-1]["answered"] - 1
     assert ask("conflicts", lines, verdict=verdict, positions=[before]) == [None]
@@ -147,6 +151,16 @@ def test_nodes_that_apply_different_batches_show_different_stores(monkeypatch):
     monkeypatch.setattr("tests.support.multi.cluster.Cluster", WatchedCluster)
     runs = (random_run(seed, VARIANTS["votes-after-compaction"].replica) for seed in range(50))
     assert_stores_match(next(run for run in runs if "L1" in logs.violated(check_lines(run.lines))))
+
+
+def test_the_store_of_a_long_log_is_right_after_steps_back():
+    """Such steps start from a saved copy of an earlier store, which must not change."""
+    lines = steady(map(str, range(1, 301))).lines
+    applied = [at for at, one in enumerate(lines) if one["event"] == "slot_applied"]
+    applied = [at for at in applied if lines[at]["node"] == "n1"]
+    slots = [300, 299, 100, 44, 43, 290]
+    found = ask("stores", lines, moments=[("n1", applied[slot - 1]) for slot in slots])
+    assert [int(store["entries"]["fruit"]) for store in found] == slots
 
 
 def test_a_write_that_is_chosen_twice_changes_the_store_once():

@@ -13,9 +13,9 @@ import { operationsAround, placed } from "./layout.js";
 import { momentOf, viewOf } from "./moment.js";
 import { operationWords as words } from "./words.js";
 
-/** The estimated width of a character, and the padding of a bar, in em. */
-const CHAR_EM = 0.58;
-const PADDING_EM = 1.3;
+/** The padding and borders of a bar, and the font size of its second line, in em. */
+const PADDING_EM = 1.4;
+const RESULT_EM = 0.92;
 
 /** Return the position of the last event of an operation. @param {Operation} operation */
 const lastEventOf = ({ start, arrived, answered, end }) => Math.max(start, arrived, answered, end === NEVER ? -1 : end);
@@ -91,10 +91,13 @@ export function bars(app, acts, { operations, showsFuture = false } = {}) {
 /** Render the sentence that explains a conflict. @param {Conflict | null} conflict */
 export const explanation = (conflict) => (conflict === null ? nothing : html`<p class="conflict-sentence">${conflict.sentence}</p>`);
 
-/** @param {Operation} operation */
+/** Estimate the width of a text in em. @param {string} text */
+const textWidth = (text) => [...text].reduce((sum, one) => sum + (/[ fijlrt.,]/.test(one) ? 0.35 : /[^mwA-Z@%]/.test(one) && one <= "~" ? 0.64 : 0.95), 0);
+
+/** Return the width in em that a bar needs for its label, whether it is pending or has ended. @param {Operation} operation */
 function widthOf(operation) {
-  const result = Math.max(words.result(operation).length, words.result({ ...operation, outcome: "pending" }).length);
-  return PADDING_EM + CHAR_EM * Math.max(words.call(operation).length, 0.85 * (result + 1 + words.at(operation.node).length));
+  const results = [words.result(operation), words.result({ ...operation, outcome: "pending" })];
+  return PADDING_EM + Math.max(textWidth(words.call(operation)), ...results.map((text) => RESULT_EM * textWidth(`${text} ${words.at(operation.node)}`)));
 }
 
 /** Move the focus between the bars with the arrow keys, in the order of their calls. @param {KeyboardEvent} event */
@@ -107,13 +110,13 @@ function moveFocus(event) {
   /** @type {HTMLElement | null} */ (/** @type {HTMLElement} */ (event.currentTarget).querySelector(`[data-index="${index}"]`))?.focus();
 }
 
-/** The moment that each chart was last scrolled to. Until it changes, the user's own scrolling is kept. @type {WeakMap<Element, string | null>} */
+/** The moment and width with which each chart was last scrolled. Until they change, the user's own scrolling is kept. @type {WeakMap<Element, string>} */
 const revealed = new WeakMap();
 
 /** Scroll each chart so that the current moment is visible. Runs after rendering. */
 function revealMoment() {
   for (const chart of /** @type {NodeListOf<HTMLElement>} */ (document.querySelectorAll(".bars"))) {
-    const moment = chart.getAttribute("data-moment");
+    const moment = `${chart.dataset.moment} ${chart.offsetWidth}`;
     if (revealed.get(chart) === moment) continue;
     revealed.set(chart, moment);
     const boxOf = (/** @type {string} */ selector) => (chart.querySelector(selector) ?? chart).getBoundingClientRect();

@@ -13,7 +13,7 @@ const WINDOW_COUNT = 4 * STEP_COUNT;
 /** The most operations that are added because they began before the window and reach into it. */
 const MAX_EARLIER_COUNT = 32;
 /** The least distance between two calls or replies, in the unit of the bars' widths. */
-const GAP = 0.9;
+const GAP = 0.7;
 
 /** Return a bounded number of operations around a position, in the order of their calls. @param {History} history @param {number} position */
 export function operationsAround(history, position) {

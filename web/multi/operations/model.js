@@ -47,6 +47,11 @@ export class Model {
     this.clientCount = 0;
   }
 
+  /** @returns {Model} */
+  copy() {
+    return Object.assign(new Model(this.isPartial), this, { entries: new Map(this.entries), sessions: new Map(this.sessions), disks: new Map(this.disks) });
+  }
+
   /** @param {Write} write @param {number} slot */
   run(write, slot) {
     if (write.op === "admit") return this.#admit(write);

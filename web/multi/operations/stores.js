@@ -22,6 +22,7 @@ import { hashOf } from "./text.js";
  * @property {Version | null} other another version at this slot, which only a broken variant or an incomplete log produces
  */
 
+const SAVED_SLOTS_BACK = 256;
 /** @type {Write[]} */
 const NO_WRITES = [];
 /** @param {number} slot @returns {Version} */
@@ -37,6 +38,8 @@ export class Stores {
     this.nodes = new Map();
     /** The contents that were computed last. @type {{version: Version, model: Model} | null} */
     this.computed = null;
+    /** Somewhat older contents, so that a step back does not run the whole log again. @type {{version: Version, model: Model} | null} */
+    this.saved = null;
   }
 
   /** Take the next event. @param {Line} line @param {number} at its position */
@@ -75,9 +78,13 @@ export class Stores {
   #contents(version) {
     const path = [];
     let base = version;
-    for (; base !== this.computed?.version && base.parent !== null; base = base.parent) path.push(base);
-    const model = base === this.computed?.version ? this.computed.model : new Model(base.slot > 0);
-    for (const { writes, slot } of path.reverse()) for (const write of writes) model.run(write, slot);
+    const { computed, saved } = this;
+    for (; base !== computed?.version && base !== saved?.version && base.parent !== null; base = base.parent) path.push(base);
+    const model = base === computed?.version ? computed.model : base === saved?.version ? saved.model.copy() : new Model(base.slot > 0);
+    for (let index = path.length - 1; index >= 0; index -= 1) {
+      for (const write of path[index].writes) model.run(write, path[index].slot);
+      if (index === SAVED_SLOTS_BACK) this.saved = { version: path[index], model: model.copy() };
+    }
     this.computed = { version, model };
     return model;
   }

@@ -12,6 +12,8 @@ const shown = (text, most) => (text === "" ? '""' : shortText(text, most));
 
 /** @param {Operation} operation @param {number} most characters of each key and value */
 function call({ op, key, value }, most = LABEL_CHARS) {
+  // etcd's clients send a zero byte for the lowest key.
+  if (op === "range") return key === "\0" ? "range" : `range from ${shown(key, most)}`;
   if (op === "admit") return `admit a disk of ${shown(key, most)}`;
   return `${shortText(op)} ${shown(key, most)}${value === null ? "" : `=${shown(value, most)}`}`;
 }
