@@ -92,6 +92,14 @@ def tab(browser: Browser, address: str) -> Iterator[Tab]:
 
 
 class TestSameBytes:
+    def test_multi_paxos_gives_the_bytes_of_cpython(self, tab: Tab) -> None:
+        """A fork of a scenario, with both kinds of delivery and a replacement."""
+        steps = [{"by_hand": True}, {"get": "fruit"}, {"automatic": True}, {"replace": "n3"}]
+        made = recipe(*((70, step) for step in steps), scenario="multi/leader-crash", nodes=3)
+        here = run(made, scenario_data())
+        assert here["refused"] == []
+        assert tab.ask("run", made)["result"] == here
+
     @pytest.mark.parametrize("name", MANY)
     def test_log_has_the_same_hash_as_in_cpython(self, tab: Tab, name: str) -> None:
         """The protocol, chance, storage and encoding are the same on every Python."""
