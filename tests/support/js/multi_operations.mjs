@@ -9,7 +9,7 @@ const { MultiLog } = await import("../../../web/multi/log.js");
 const { MultiRun } = await import("../../../web/multi/run.js");
 const { conflictAt } = await import("../../../web/multi/operations/conflicts.js");
 const { operationsAround, placed } = await import("../../../web/multi/operations/layout.js");
-const { operationWords: words } = await import("../../../web/multi/operations/words.js");
+const { callLabel, clientLabel, described, resultLabel } = await import("../../../web/multi/operations/labels.js");
 
 const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));
 const request = JSON.parse(readFileSync(0, "utf-8"));
@@ -18,10 +18,10 @@ for (const row of request.text.split("\n")) if (row !== "") run.log.add(JSON.par
 run.judge(request.verdict, null);
 const { history, stores } = run.log;
 
-const label = (operation) => `${words.call(operation)} ${words.result(operation)}`;
+const label = (operation) => `${callLabel(operation)} ${resultLabel(operation)}`;
 
 const ANSWERS = {
-  operations: () => history.operations.map((one) => ({ ...one, row: one.row.index, client: words.client(one.row), label: label(one), text: words.described(one, true) })),
+  operations: () => history.operations.map((one) => ({ ...one, row: one.row.index, client: clientLabel(one.row), label: label(one), text: described(one, true) })),
   stores: () =>
     request.moments.map(([node, position]) => {
       const model = stores.at(node, position)?.model;

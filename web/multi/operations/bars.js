@@ -9,6 +9,7 @@ import { html, nothing } from "../../vendor/lit-html/lit-html.js";
 import { selectSlot } from "../picker.js";
 import { conflictAt } from "./conflicts.js";
 import { NEVER } from "./history.js";
+import { callLabel, clientLabel, described, resultLabel } from "./labels.js";
 import { operationsAround, placed } from "./layout.js";
 import { momentOf, viewOf } from "./moment.js";
 import { operationWords as words } from "./words.js";
@@ -61,8 +62,8 @@ export function bars(app, acts, { operations, showsFuture = false } = {}) {
     const state = start > moment ? "future" : end > moment ? "pending" : operation.outcome;
     // Letters, because the events of a proof have numbers.
     const letter = "ABCDEFGH".charAt(conflict?.operations.indexOf(operation) ?? -1);
-    const text = `${letter ? `${words.conflicting(letter)} ` : ""}${words.described(operation, end <= moment)}`;
-    const result = state === "future" ? "" : words.result(state === "pending" ? { ...operation, outcome: state } : operation);
+    const text = `${letter ? `${words.conflicting(letter)} ` : ""}${described(operation, end <= moment)}`;
+    const result = state === "future" ? "" : resultLabel(state === "pending" ? { ...operation, outcome: state } : operation);
     return html`<button
       class="operation ${state} ${letter ? "conflicting" : ""}"
       data-index=${visible.indexOf(operation)}
@@ -74,14 +75,14 @@ export function bars(app, acts, { operations, showsFuture = false } = {}) {
       @click=${() => void goToOperation(acts, operation)}
     >
       ${letter ? html`<span class="operation-letter">${letter}</span>` : nothing}
-      <span class="operation-label"><b>${words.call(operation)}</b> <span>${result} <i>${words.at(node)}</i></span></span>
+      <span class="operation-label"><b>${callLabel(operation)}</b> <span>${result} <i>${words.at(node)}</i></span></span>
     </button>`;
   };
   return html`
     <div class="bars" role="group" aria-label=${words.title} data-moment="${moment} ${visible.length} ${visible.indexOf(tabStop)}" @keydown=${moveFocus}>
-      <div class="bars-clients" aria-hidden="true">${rows.map((row) => html`<div><span title=${words.client(row)}>${words.client(row)}</span></div>`)}</div>
+      <div class="bars-clients" aria-hidden="true">${rows.map((row) => html`<div><span title=${clientLabel(row)}>${clientLabel(row)}</span></div>`)}</div>
       <div class="bars-rows" .style=${`min-width: ${width.toFixed(1)}em`}>
-        ${rows.map((row) => html`<div class="bars-row" role="group" aria-label=${words.client(row)}>${visible.filter((one) => one.row === row).map(bar)}</div>`)}
+        ${rows.map((row) => html`<div class="bars-row" role="group" aria-label=${clientLabel(row)}>${visible.filter((one) => one.row === row).map(bar)}</div>`)}
         <div class="bars-now" aria-hidden="true" .style=${`left: ${percent(now)}`}><span>${words.now}</span></div>
       </div>
     </div>
@@ -96,8 +97,8 @@ const textWidth = (text) => [...text].reduce((sum, one) => sum + (/[ fijlrt.,]/.
 
 /** Return the width in em that a bar needs for its label, whether it is pending or has ended. @param {Operation} operation */
 function widthOf(operation) {
-  const results = [words.result(operation), words.result({ ...operation, outcome: "pending" })];
-  return PADDING_EM + Math.max(textWidth(words.call(operation)), ...results.map((text) => RESULT_EM * textWidth(`${text} ${words.at(operation.node)}`)));
+  const results = [resultLabel(operation), resultLabel({ ...operation, outcome: "pending" })];
+  return PADDING_EM + Math.max(textWidth(callLabel(operation)), ...results.map((text) => RESULT_EM * textWidth(`${text} ${words.at(operation.node)}`)));
 }
 
 /** Move the focus between the bars with the arrow keys, in the order of their calls. @param {KeyboardEvent} event */

@@ -4,14 +4,21 @@
 /** @import {Finding, MultiRun} from "../run.js" */
 /** @import {Operation} from "./history.js" */
 
+import { callLabel, shown } from "./labels.js";
 import { operationWords as words } from "./words.js";
 
 /** @typedef {{at: number, operations: Operation[], sentence: string}} Conflict `at` is the violation's position; the last operation has the wrong result */
 
 const MAX_MARKED_COUNT = 8;
+/** The most characters of a key or value in an explanation. */
+const MAX_CHARS = 40;
 
 /** @param {any} value @returns {any[]} */
 const list = (value) => (Array.isArray(value) ? value : []);
+/** Quote a key or value as the verdict does. @param {string | null} text */
+const quoted = (text) => `'${text}'`;
+/** Complete a sentence of the verdict, which may begin with a node's name. @param {string} text */
+const asSentence = (text) => `${text.replace(/^[a-z](?!\d)/, (letter) => letter.toUpperCase())}.`;
 /** @param {Finding} finding */
 const concernsClients = ({ entry, at }) => at >= 0 && (entry?.rule === "linearizable" || entry?.rule === "L3");
 
@@ -42,7 +49,7 @@ function best(candidates, tests) {
 
 /** @param {MultiRun} run @param {Finding} finding */
 function notLinearizable({ log, verdict }, { entry }) {
-  const sentence = words.asSentence(String(entry.sentence));
+  const sentence = asSentence(String(entry.sentence));
   const conflict = list(verdict.conflicts).find((one) => one?.sentence === sentence && list(one.operations).some((cited) => list(cited?.lines).includes(entry.at)));
   const operations = list(conflict?.operations).slice(-MAX_MARKED_COUNT).flatMap((cited) => {
     const [positions, text] = [list(cited?.lines).map((id) => log.positionOf(id)).filter((at) => at >= 0), String(cited?.text)];
@@ -53,8 +60,8 @@ function notLinearizable({ log, verdict }, { entry }) {
       positions.includes(arrived),
       positions.includes(answered),
       answered === positions.at(-1),
-      text.includes(` of '${value}'`),
-      text.endsWith(seen === null ? " value" : `found '${seen}'`),
+      text.includes(` of ${quoted(value)}`),
+      text.endsWith(seen === null ? " value" : `found ${quoted(seen)}`),
     ]);
   });
   return { operations: [...new Set(operations)], sentence: staleRead(operations) ?? sentence };
@@ -67,7 +74,7 @@ function staleRead(operations) {
   const isWrite = (/** @type {Operation} */ one) => one.outcome === "ok" && one.status !== "mismatch";
   const isInOrder = old.end < newer.start && newer.end < read.start;
   const isStale = read.op === "get" && read.seen !== null && read.seen === old.value && newer.value !== old.value;
-  return isInOrder && isStale && isWrite(old) && isWrite(newer) ? words.staleRead(read, newer) : null;
+  return isInOrder && isStale && isWrite(old) && isWrite(newer) ? words.staleRead(shown(read.seen ?? "", MAX_CHARS), callLabel(newer, MAX_CHARS)) : null;
 }
 
 /** @param {MultiRun} run @param {Finding} finding */
@@ -75,14 +82,15 @@ function wrongAnswer({ log }, { entry, at }) {
   const text = String(entry.sentence);
   const all = log.history.operations;
   const [wrong] = best(all.filter(({ answered, end }) => answered === at || end === at), ({ op, key, value, session, number }) => [
-    text.includes(`command ${number} of session '${session}'`),
-    text.includes(`answered ${op} '${key}'`),
-    text.includes(`answered ${op} '${key}' = '${value}'`),
+    text.includes(`command ${number} `) && text.includes(`session ${quoted(session)}`),
+    text.includes(`answered ${op} ${quoted(key)}`),
+    text.includes(`answered ${op} ${quoted(key)} = ${quoted(value)}`),
   ]);
   if (wrong === undefined) return { operations: [], sentence: "" };
   const earlier = all.filter((one) => one.start < wrong.start && one.arrived >= 0 && one.number === wrong.number && one.session === wrong.session).slice(1 - MAX_MARKED_COUNT);
   const isLocalRead = !wrong.isProposed && (wrong.op === "get" || wrong.op === "range") && wrong.answered === at;
   // The verdict gives the node's result first, and the correct result last.
-  const ranTwice = earlier.length > 0 && text.endsWith("as a repeat]") && !text.includes("as a repeat] (");
-  return { operations: [...earlier, wrong], sentence: isLocalRead ? words.localRead(wrong) : ranTwice ? words.ranTwice(wrong) : words.asSentence(text) };
+  const ranTwice = earlier.length > 0 && text.endsWith(" repeat]") && !text.includes(" repeat] (");
+  const call = callLabel(wrong, MAX_CHARS);
+  return { operations: [...earlier, wrong], sentence: isLocalRead ? words.localRead(wrong.node, call) : ranTwice ? words.ranTwice(wrong.node, call) : asSentence(text) };
 }

@@ -9,6 +9,7 @@ import { html, nothing } from "../../vendor/lit-html/lit-html.js";
 import { selectSlot } from "../picker.js";
 import { bars, explanation, goToOperation, selectedIn } from "./bars.js";
 import { conflictAt } from "./conflicts.js";
+import { described } from "./labels.js";
 import { operationsAround } from "./layout.js";
 import { momentOf, viewOf } from "./moment.js";
 import { storeLine, storeTable } from "./store.js";
@@ -46,7 +47,7 @@ function card(app, acts) {
         <span class="operations-steps">${stepper(-1, words.previous, "‹")} ${stepper(1, words.next, "›")}</span>
       </div>
       ${bars(app, acts, { operations, showsFuture: app.future })} ${explanation(conflict)}
-      <p class="small operation-text ${selected === null ? "muted" : ""}">${selected === null ? words.legend : words.described(selected, selected.end <= moment)}</p>
+      <p class="small operation-text ${selected === null ? "muted" : ""}">${selected === null ? words.legend : described(selected, selected.end <= moment)}</p>
       ${storeTable(app, acts)}
     </section>
   `;

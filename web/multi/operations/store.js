@@ -9,6 +9,7 @@ import { typed } from "../../field.js";
 import { html, nothing } from "../../vendor/lit-html/lit-html.js";
 import { selectSlot } from "../picker.js";
 import { slotName } from "../slots.js";
+import { shown } from "./labels.js";
 import { momentOf, viewOf } from "./moment.js";
 import { operationWords as words } from "./words.js";
 
@@ -34,7 +35,7 @@ export function storeLine(app) {
     if (keys.size === MAX_PAIR_COUNT) break;
     keys.add(key);
   }
-  const pairs = [...keys].map((key) => words.pair(key, entries.get(key)?.value ?? null));
+  const pairs = [...keys].map((key) => `${shown(key)} = ${shown(entries.get(key)?.value ?? "?")}`).join(", ");
   return html`<span class="store-line"><span>${words.storeLine(node, pairs, entries.size - keys.size)}</span></span>`;
 }
 
@@ -63,7 +64,7 @@ export function storeTable(app, acts) {
         <select id="store-node" @change=${choose}>
           ${app.timeline?.members.map((one) => html`<option .selected=${one === node}>${one}</option>`)}
         </select>
-        <span class="muted">${store === null ? words.nothingApplied(node) : words.storeSize(store.slot, size)}</span>
+        <span class="muted">${store === null ? words.nothingApplied(node) : store.slot === 0 ? words.emptyStore : words.storeSize(slotName(store.slot), size)}</span>
         ${isSearchable ? html`<input type="search" maxlength="80" placeholder=${words.findKey} aria-label=${words.findKey} .value=${filter} @input=${(/** @type {Event} */ event) => set({ keyFilter: typed(event) })} />` : nothing}
       </div>
       ${rows.length === 0
@@ -73,8 +74,8 @@ export function storeTable(app, acts) {
             <tbody>
               ${rows.map(
                 ({ key, value, slot }) => html`<tr>
-                  <th scope="row">${words.whole(key)}</th>
-                  <td>${value === null ? html`<i class="muted">${words.unknownValue}</i>` : words.whole(value)}</td>
+                  <th scope="row">${shown(key, Infinity)}</th>
+                  <td>${value === null ? html`<i class="muted">${words.unknownValue}</i>` : shown(value, Infinity)}</td>
                   <td><button class="link" @click=${() => void selectSlot(acts, slot)}>${slotName(slot)}</button></td>
                 </tr>`,
               )}
