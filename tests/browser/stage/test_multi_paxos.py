@@ -108,7 +108,8 @@ def test_dropped_logs_open_and_only_they_load_the_code(visit):
     page = visit("#story=basic", prepare=record)
     expect(page.locator("#say")).to_be_visible()
     assert any(url.endswith("/main.js") for url in urls)
-    assert [url for url in urls if "/multi/" in url] == []
+    # The sandbox's texts need the small module that names slots.
+    assert [url for url in urls if re.search(r":\d+/multi/(?!slots\.js)", url)] == []
     drop(page, {"epochs.jsonl": text_of(with_second_epoch())})
     enter_slot(page, "1.1")
     expect_slot(page, "1.1")
