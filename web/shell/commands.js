@@ -210,7 +210,7 @@ function worldOf(app) {
     const { members = [], commands = [], world = "local", instances = {}, faults = [] } = info;
     return {
       ...{ members, protocol, real: world === "docker", kind: world ?? "local", instances: Object.keys(instances), manual: false },
-      knows: (verb) => commands.includes(verb),
+      knows: (verb) => commands.includes(verb) && !(verb === "propose" && protocol === "multi"),
       faults: faults.map(asFault),
     };
   }
