@@ -50,7 +50,8 @@ export function slotGrid(app, acts) {
   const { run, slot: selected } = view;
   const at = view.momentAt(app.cursor);
   const { columns, start } = columnsAt(run.log, timeline.members, at, { selected, count: columnCount(), start: starts.get(run) ?? 0 });
-  starts.set(run, start);
+  // The first drawing has too few columns, so its window must not be kept.
+  if (document.querySelector(".slot-grid") !== null) starts.set(run, start);
   const { chosen, rows } = rowsAt(run.log, timeline.members, at, columns);
   defineColours(Math.max(...columns.map(({ slot }) => run.log.replicas.batchesOf(slot).length)));
   const { nodes } = stateAt(timeline, app.cursor);
