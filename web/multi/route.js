@@ -44,7 +44,8 @@ export class Route {
   #isNote({ event, node, epoch, reason }) {
     if (event === "leader_elected") this.leaders.add(node);
     // A candidate that gives up logs the same event as a leader. The end of an epoch has its own note.
-    if (event === "leader_resigned") return this.leaders.delete(node) && reason !== "the epoch ended";
+    const hasEpochEnded = reason === "the epoch ended";
+    if (event === "leader_resigned") return this.leaders.delete(node) && !hasEpochEnded;
     if (event === "node_started" || event === "epoch_started") this.leaders.delete(node);
     if (event !== "epoch_started" || epoch <= this.epoch) return event === "snapshot_installed";
     this.epoch = epoch;

@@ -5,6 +5,7 @@
 /** @import {Branch} from "./state.js" */
 
 import { stateAt } from "../log/timeline.js";
+import { slotName } from "../multi/slots.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { positionOf } from "./positions.js";
 import { isByHand, isByHandAt } from "./recipe.js";
@@ -39,7 +40,7 @@ function waiting(branch, act) {
     <ul class="plain">
       ${can.map((one) => {
         const why = whyNot(one, nodes, steps);
-        const text = one.what === "timer" ? said.heldTimer(one) : said.heldMessage(withPayload(branch.timeline, one));
+        const text = one.what === "timer" ? said.heldTimer(one) : said.heldMessage(withPayload(branch.timeline, one), one.slot ? slotName(one.slot) : "");
         return html`<li class="held-${one.what} ${one.kind ?? ""}">
           <span>${text}${why === "" ? nothing : html` <span class="muted small">(${why})</span>`}</span>
           <button aria-disabled=${why !== ""} @click=${() => why === "" && act.give(one.step)}>${one.what === "timer" ? said.fire : said.deliver}</button>

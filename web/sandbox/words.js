@@ -1,6 +1,5 @@
 // The texts of the sandbox.
 
-import { slotName } from "../multi/slots.js";
 import { words } from "../words.js";
 
 const { counted } = words;
@@ -100,9 +99,9 @@ export const sandbox = {
   receiverDown: (node) => `${node} is down`,
   olderFirst: "deliver the older one first",
   fire: "Fire",
-  /** @param {any} one */
-  heldMessage: (one) =>
-    `${words.kinds[one.kind] ?? one.kind[0].toUpperCase() + one.kind.slice(1)} ${one.from} → ${one.to}${one.slot ? `, slot ${slotName(one.slot)}` : ""}${one.ballot ? `, ${one.ballot}` : ""}${one.value ? `, ${typeof one.value === "string" ? `'${one.value}'` : "a long value"}` : ""}${
+  /** @param {any} one @param {string} slot the name of its slot, or "" */
+  heldMessage: (one, slot) =>
+    `${words.kinds[one.kind] ?? one.kind[0].toUpperCase() + one.kind.slice(1)} ${one.from} → ${one.to}${slot ? `, slot ${slot}` : ""}${one.ballot ? `, ${one.ballot}` : ""}${one.value ? `, ${typeof one.value === "string" ? `'${one.value}'` : "a long value"}` : ""}${
       one.accepted ? `, reports ${one.accepted}` : ""
     }`,
   /** @param {any} one */
