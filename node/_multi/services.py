@@ -71,7 +71,7 @@ class MultiControl(BaseControl):
         """Reject the call, which only a single-decree node answers."""
         raise _another_protocol(self._log.node, "call ConfigureReplica instead of Configure")
 
-    async def replica_state(
+    async def _replica_state(
         self, request: wire.ReplicaStateRequest, _context: Context
     ) -> wire.ReplicaStateReply:
         """Report the replica's state from memory, which may be one batch ahead of the disk."""
@@ -101,7 +101,7 @@ class MultiControl(BaseControl):
             durable_voting_disk=voting_disk_in(self._driver.durable_store, self._log.node),
         )
 
-    async def admit(self, request: wire.AdmitRequest, _context: Context) -> wire.AdmitReply:
+    async def _admit(self, request: wire.AdmitRequest, _context: Context) -> wire.AdmitReply:
         """Give a member's vote to a new disk, and reply when this node has applied the command."""
         if request.node_id not in self._config.members:
             raise WireError("bad node", f"n{request.node_id} is not a member of this cluster")
@@ -120,7 +120,7 @@ class MultiControl(BaseControl):
             raise Refused(grpc.StatusCode.UNKNOWN, "no result", text, told=True) from error
         return wire.AdmitReply(admitted=result.status is Status.OK, revision=result.revision)
 
-    async def configure_replica(
+    async def _configure_replica(
         self, request: wire.ConfigureReplicaRequest, _context: Context
     ) -> wire.ConfigureReplicaReply:
         """Change or restore the replica's settings. An invalid request changes nothing."""

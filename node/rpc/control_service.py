@@ -123,19 +123,19 @@ class ControlService(BaseControl):
             }
         )
 
-    async def replica_state(
+    async def _replica_state(
         self, _request: wire.ReplicaStateRequest, _context: Context
     ) -> wire.ReplicaStateReply:
         """Reject the call, which only a Multi-Paxos node answers."""
         raise _needs_multi_paxos("ReplicaState")
 
-    async def configure_replica(
+    async def _configure_replica(
         self, _request: wire.ConfigureReplicaRequest, _context: Context
     ) -> wire.ConfigureReplicaReply:
         """Reject the call, which only a Multi-Paxos node answers."""
         raise _needs_multi_paxos("ConfigureReplica")
 
-    async def admit(self, _request: wire.AdmitRequest, _context: Context) -> wire.AdmitReply:
+    async def _admit(self, _request: wire.AdmitRequest, _context: Context) -> wire.AdmitReply:
         """Reject the call, which only a Multi-Paxos node answers."""
         raise _needs_multi_paxos("Admit")
 

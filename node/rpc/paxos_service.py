@@ -36,11 +36,17 @@ PAXOS: Final = wire.DESCRIPTOR.services_by_name["Paxos"]
 
 
 def behaviours_of(servicer: object, service: ServiceDescriptor) -> dict[str, Behaviour]:
-    """Map each method of a service to the servicer's handler: ``SetGate`` to ``set_gate``."""
-    return {
-        name: getattr(servicer, re.sub(r"\B([A-Z])", r"_\1", name).lower())
-        for name in service.methods_by_name
-    }
+    """Map each method of a service to the servicer's handler: ``SetGate`` to ``set_gate``.
+
+    A handler may also be private, such as ``_admit``.
+    """
+
+    def handler(method: str) -> Behaviour:
+        name = re.sub(r"\B([A-Z])", r"_\1", method).lower()
+        found: Behaviour = getattr(servicer, name if hasattr(servicer, name) else f"_{name}")
+        return found
+
+    return {method: handler(method) for method in service.methods_by_name}
 
 
 def handlers(
