@@ -93,6 +93,26 @@ def test_old_disk_that_returns_does_not_vote(terminal):
 
 
 @pytest.mark.slow
+def test_old_disk_that_an_operator_copies_back_does_not_vote(terminal):
+    """The disk repeats an incarnation number, but safety holds and `replace` restores the vote."""
+    for words in (UP_MULTI, "put fruit apple", "replace n3", "put fruit pear", "down"):
+        terminal.done(words)
+    folder = disks_of(terminal) / "n3"
+    for segment in folder.glob("segment-*"):
+        segment.unlink()
+    shutil.copytree(folder / "aside-1", folder, dirs_exist_ok=True)
+    assert "n3 does not vote" in terminal.done(UP_MULTI)
+    assert "'pear'" in terminal.done("get fruit --at n3")
+    terminal.done("kill n1")
+    terminal.done("put drink tea --at n2 --timeout-ms 2000", 3)
+    terminal.done("start n1")
+    assert "aside-2" in terminal.done("replace n3")
+    terminal.done("kill n1")
+    assert "'pear'" in terminal.done("get fruit --at n3")
+    assert "Safety held." in terminal.done("down")
+
+
+@pytest.mark.slow
 def test_interrupted_replacement_is_finished_by_running_it_again(terminal):
     """It is interrupted after the admission, before it, and during the swap of the disks."""
 
