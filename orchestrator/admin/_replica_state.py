@@ -10,11 +10,11 @@ from node.state._replacement import with_replace_advice
 from orchestrator.admin import _replicas
 from orchestrator.admin._replicas import Data
 from orchestrator.admin.state import _KEY_LIMIT, ClusterState, _promised, show_state
-from orchestrator.console._multi.labels import slot_name
 from orchestrator.console.report import new_table, paragraph, show_table
 from orchestrator.utils._protocols import MULTI
 from orchestrator.utils.command_hints import typed
 from paxos._multi.commands import InvalidCommand, decode_batch
+from paxos.events._slots import slot_name
 
 _SHOWN_KEY_COUNT: Final = 20
 _TEXT_WIDTH: Final = 40

@@ -25,7 +25,6 @@ from orchestrator.backends.docker.volumes import survey_volumes
 from orchestrator.backends.membership import Membership
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
 from orchestrator.backends.state_directory import read_state_directory
-from orchestrator.console._multi.labels import slot_name
 from orchestrator.console.report import new_table, paragraph, show_table
 from orchestrator.utils._protocols import MULTI, make_setting
 from orchestrator.utils.command_hints import typed
@@ -33,6 +32,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import in_use
 from orchestrator.utils.paths import Places
 from paxos.events import node_key
+from paxos.events._slots import slot_name
 
 _OUT = "unavailable"
 _STYLES = {

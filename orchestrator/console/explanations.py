@@ -11,11 +11,12 @@ from paxos.checker import LogFormatError
 from paxos.checker._multi.kinds import is_multi
 from paxos.checker.reader import load
 from paxos.checker.why import ALSO, explain_log
+from paxos.events._slots import EPOCH_SLOT_COUNT, slot_name
 from paxos.events.rules import rule_label
 from paxos.judging import _why_of_slot
 
 ALL: Final = "all"
-_SLOT: Final = re.compile(r"slot:([0-9]{1,18})")
+_SLOT: Final = re.compile(r"slot:(?:([0-9]{1,9})\.([0-9]{1,9})|([0-9]{1,18}))")
 _INDENT: Final = " " * 13
 
 
@@ -24,13 +25,15 @@ def why_text(paths: Sequence[str | Path], wanted: str, width: int = WIDTH) -> st
 
     Args:
         paths: as for ``check``.
-        wanted: an event ID such as ``n1/2/41``, a slot such as ``slot:3``, or ``all``.
+        wanted: an event ID such as ``n1/2/41``, a slot such as ``slot:3`` or ``slot:1.15``,
+            or ``all``.
 
     Raises:
         LabError: the paths are not a log, or there is no explanation for that event.
     """
     if slot := _SLOT.fullmatch(wanted):
-        return _slot_text(paths, int(slot[1]), width)
+        number = int(slot[3]) if slot[3] else int(slot[1]) * EPOCH_SLOT_COUNT + int(slot[2])
+        return _slot_text(paths, number, width)
     try:
         log = load(*paths, also=ALSO)
     except LogFormatError as error:
@@ -65,12 +68,14 @@ def _slot_text(paths: Sequence[str | Path], slot: int, width: int) -> str:
     if found is None:
         raise LabError("only the log of one Multi-Paxos run has slots; give an event ID or `all`")
     if not found["whys"]:
-        raise LabError(f"no event of slot {slot} has an explanation; `--why all` lists the slots")
-    return "\n".join([f"Slot {slot}:", *(_row(why, width) for why in found["whys"])])
+        raise LabError(
+            f"no event of slot {slot_name(slot)} has an explanation; `--why all` lists the slots"
+        )
+    return "\n".join([f"Slot {slot_name(slot)}:", *(_row(why, width) for why in found["whys"])])
 
 
 def _row(why: dict[str, Any], width: int, *, has_slots: bool = False) -> str:
-    slot = f"slot {why['instance']}: " if has_slots and why["instance"] else ""
+    slot = f"slot {slot_name(why['instance'])}: " if has_slots and why["instance"] else ""
     sign = " " if why["ok"] else "!"
     rule = f" [{rule_label(why['rule'])}]" if why["rule"] else ""
     text = f"{why['line']:<10} {sign} {slot}{why['sentence']}{rule}"

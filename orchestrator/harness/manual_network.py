@@ -18,6 +18,7 @@ from orchestrator.backends.base import Cluster, Condition
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent
 from orchestrator.utils.errors import LabError
 from paxos.events import node_key
+from paxos.events._slots import slot_name
 from paxos.recorder import carried_by
 from paxos.scenario.model import Deliver, Fire
 
@@ -155,7 +156,7 @@ def in_words(message: control_pb2.HandedMessage) -> str:
     if message.HasField("ballot"):
         words.append(_ballot(message.ballot))
     if message.multi:
-        words.append(f"for slot {message.instance}")
+        words.append(f"for slot {slot_name(message.instance)}")
     if message.value:
         words.append(message.value.decode("utf-8"))
     if message.HasField("accepted"):

@@ -27,6 +27,7 @@ from paxos.checker.rules import RULES, Violation
 from paxos.checker.sight import why_not_judged
 from paxos.checker.table import Run
 from paxos.events import Line, line_id, node_key, show
+from paxos.events._slots import slot_name
 from paxos.events.rules import _LOG_RULES, rule_label
 from paxos.events.witnessed import NOT_JUDGED
 
@@ -659,7 +660,7 @@ def _violation_text(violation: Violation, width: int, multi: Summary | None = No
     rule = rule_label(violation.rule) + (f", part {violation.part}," if violation.part else "")
     heading = f"{rule} was violated in instance {violation.instance}"
     if multi is not None:
-        heading = f"{rule} was violated" + f" in slot {violation.instance}" * bool(
+        heading = f"{rule} was violated" + f" in slot {slot_name(violation.instance)}" * bool(
             violation.instance
         )
     rows = [_wrapped(f"{heading}: {violation.sentence}.", width, "  ")]

@@ -11,6 +11,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import Any, Final
 
+from paxos.events._slots import slot_name
 from paxos.events.lines import CATALOGUE, Line, node_key
 
 _PLACEHOLDER: Final = re.compile(r"\{([a-z_.]+)\}")
@@ -18,6 +19,7 @@ _TURN_PLACEHOLDER: Final = re.compile(r"\{([A-Za-z_]+)\}")
 # Values are always quoted. They come from untrusted clients, and must not be able
 # to imitate one of these sentences.
 _QUOTED: Final = frozenset({"value", "wanted", "key"})
+_SLOTS: Final = frozenset({"slot", "last"})
 # A log is untrusted input, so bound the time that a regular expression can take.
 _MAX_REWORDED_CHARS: Final = 300
 
@@ -101,7 +103,8 @@ def show(path: str, field: Any) -> str:
     if isinstance(field, list):
         names = [str(name) for name in field]
         return names[0] if len(names) == 1 else ", ".join(names[:-1]) + " and " + names[-1]
-    return _printable(str(field))
+    is_slot = path in _SLOTS and isinstance(field, int)
+    return slot_name(field) if is_slot else _printable(str(field))
 
 
 def _batch(path: str, entries: list[Line]) -> str:

@@ -3,6 +3,7 @@
 
 /** @import {Line, Catalogue} from "./types.d.ts" */
 
+import { slotName } from "../multi/slots.js";
 import { equal, nodeKey } from "./lines.js";
 import { logWords } from "./words.js";
 
@@ -10,6 +11,7 @@ const HOLE = /\{([a-z_.]+)\}/g;
 // Values are untrusted, so they are always quoted. Otherwise a value could be mistaken for part of
 // the narration.
 const QUOTED = new Set(["value", "wanted", "key"]);
+const SLOTS = new Set(["slot", "last"]);
 const UNPRINTABLE = /\p{C}|(?! )\p{Z}/gu;
 // A log is untrusted input, so bound the time that a regular expression can take.
 const MAX_REWORDED_CHARS = 300;
@@ -71,7 +73,7 @@ export function show(path, field) {
     const names = field.map(String);
     return names.length === 1 ? names[0] : logWords.both(names.slice(0, -1).join(", "), names[names.length - 1]);
   }
-  return printable(String(field));
+  return SLOTS.has(path) && typeof field === "number" ? slotName(field) : printable(String(field));
 }
 
 /**

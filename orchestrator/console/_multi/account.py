@@ -14,11 +14,11 @@ from orchestrator.console._flow_text import (
 )
 from orchestrator.console._multi.facts import Facts
 from orchestrator.console._multi.flow import MultiFlow, SlotRow
-from orchestrator.console._multi.labels import slot_name
 from orchestrator.console._multi.table import closing_table
 from orchestrator.utils.wrapping import wrapped
 from paxos.checker import merge
 from paxos.events import Line, line_id
+from paxos.events._slots import slot_name
 from paxos.scenario import Scenario
 
 

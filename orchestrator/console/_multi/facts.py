@@ -4,8 +4,9 @@ from collections import Counter
 from collections.abc import Sequence
 from typing import Final
 
-from orchestrator.console._multi.labels import batch_label, counted, slot_name, slot_range
+from orchestrator.console._multi.labels import batch_label, counted, slot_range
 from paxos.events import Line, line_id
+from paxos.events._slots import slot_name
 from paxos.lab._replacing import READ_KEY
 from paxos.lab._workload import CLIENT_PREFIX
 

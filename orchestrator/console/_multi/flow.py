@@ -14,7 +14,6 @@ from typing import Final
 from orchestrator.console._flow import _CRASHES, Kind, Row, names
 from orchestrator.console._multi import labels
 from orchestrator.console._multi.facts import FATES, REPLACEMENT, Facts, kind_of, workload_of
-from orchestrator.console._multi.labels import slot_name
 from orchestrator.console._multi.texts import (
     disk_text,
     failure_text,
@@ -22,6 +21,7 @@ from orchestrator.console._multi.texts import (
     replacement_text,
 )
 from paxos.events import Line, line_id, narrate
+from paxos.events._slots import slot_name
 
 _REPLIES: Final = frozenset({"promise", "accepted", "nack"})
 _PHASE_2: Final = frozenset({"accept", "accepted", "commit"})
@@ -63,6 +63,7 @@ class MultiFlow:
         self._has_step_just_started = False
         self._fault_count = 0
         self._down: set[str] = set()
+        self._with_unused_disk: set[str] = set()
         # The latest crash, and the calls that have failed since the scenario last did something.
         self._crash: SlotRow | None = None
         self._failures: list[SlotRow] = []
@@ -288,6 +289,10 @@ class MultiFlow:
                 return self._note(narrate(event))
             case "replacement_started" | "disk_changed" | "replacement_finished":
                 self._workloads.add(REPLACEMENT)
+                if event.get("change") == "new":
+                    self._with_unused_disk.add(event["of"])
+                elif event.get("change") == "restored":
+                    self._with_unused_disk.discard(event["of"])
                 self._sections.append([SlotRow(Kind.FAULT, replacement_text(event))])
                 return self._sections[-1][0]
             case "epoch_started":
@@ -381,6 +386,9 @@ class MultiFlow:
         else:
             self._down.discard(node)
             text = f"restarted from disk: {disk_text(event)}"
+            if node in self._with_unused_disk:
+                self._with_unused_disk.remove(node)
+                text = "started on the new disk, with no record of earlier promises or votes"
         return self._group(SlotRow(Kind.NOTE, text, peers={node}))
 
     def _fault(self, event: Line) -> SlotRow | None:

@@ -4,9 +4,9 @@ import re
 from collections.abc import Sequence
 from typing import Final
 
-from paxos._multi.messages import EPOCH_SLOT_COUNT
 from paxos._multi.records import ORIGINAL_DISK
 from paxos.events import Line
+from paxos.events._slots import slot_name
 from paxos.events.narration import show
 
 _BARE: Final = re.compile(r"[A-Za-z0-9_./-]+")
@@ -32,12 +32,6 @@ def word(text: object) -> str:
 def counted(count: int, noun: str) -> str:
     """Return a number with its noun, such as ``2 slots``."""
     return f"{count:,} {noun}{'s' * (count != 1)}"
-
-
-def slot_name(slot: int) -> str:
-    """Return a slot's number, or after a replacement its epoch and number, such as ``2.17``."""
-    epoch, number = divmod(slot, EPOCH_SLOT_COUNT)
-    return f"{epoch}.{number}" if epoch else str(number)
 
 
 def slot_range(first: int, last: int) -> str:

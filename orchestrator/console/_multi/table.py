@@ -9,12 +9,13 @@ from rich.text import Text
 
 from orchestrator.console._flow import names
 from orchestrator.console._multi.facts import REPLACEMENT, Facts
-from orchestrator.console._multi.labels import counted, slot_name, word
+from orchestrator.console._multi.labels import counted, word
 from orchestrator.utils.wrapping import wrapped
 from paxos._multi.commands import Command
 from paxos._multi.messages import epoch_of
 from paxos._multi.store import Store
 from paxos.events import Line
+from paxos.events._slots import slot_name
 
 _MAX_ROW_COUNT: Final = 12
 """With more rows than this, consecutive slots share a row if their cells are the same."""

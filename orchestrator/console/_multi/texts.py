@@ -5,6 +5,7 @@ from typing import Final
 from orchestrator.console._multi import labels
 from orchestrator.console._multi.facts import Facts
 from paxos.events import Line, narrate
+from paxos.events._slots import slot_name
 from paxos.events.narration import show
 
 _MAX_REPORTED_COUNT: Final = 3
@@ -12,7 +13,7 @@ _MAX_REPORTED_COUNT: Final = 3
 
 def message_text(event: Line, kind: str, facts: Facts) -> str:
     """Return a message with its ballot, slot and contents."""
-    slot, ballot = labels.slot_name(event["slot"]), event.get("ballot")
+    slot, ballot = slot_name(event["slot"]), event.get("ballot")
     match kind:
         case "prepare":
             return f"Prepare({ballot}) for all slots from {slot}"
@@ -39,10 +40,10 @@ def message_text(event: Line, kind: str, facts: Facts) -> str:
 def _report_text(promise: Line, facts: Facts) -> str:
     pairs = promise["accepted"]
     if len(pairs) > _MAX_REPORTED_COUNT:
-        first, last = (labels.slot_name(pairs[index]["slot"]) for index in (0, -1))
+        first, last = (slot_name(pairs[index]["slot"]) for index in (0, -1))
         return f"reports {len(pairs)} slots, {first} to {last}"
     reports = (
-        f"({one['ballot']}, slot {labels.slot_name(one['slot'])}, {facts.label(one['value'])})"
+        f"({one['ballot']}, slot {slot_name(one['slot'])}, {facts.label(one['value'])})"
         for one in pairs
     )
     return f"reports {', '.join(reports)}" if pairs else "nothing accepted"
@@ -64,7 +65,9 @@ def replacement_text(event: Line) -> str:
         case None:
             return f"Replacing {node}: reads through the other nodes check for a quorum."
         case "new":
-            return f"{node} gets the empty {disk}, which cannot vote; the old one is set aside."
+            return (
+                f"{node} gets the empty {disk}, which may not vote yet; the old one is set aside."
+            )
         case "kept":
             return f"{node} keeps {disk} from an unfinished replacement."
         case "restored":
@@ -79,7 +82,7 @@ def disk_text(recovered: Line) -> str:
     """Describe what a node found on its disk."""
     slots = [pair["slot"] for pair in recovered["accepted"]]
     parts = [
-        f"checkpoint at slot {labels.slot_name(recovered['slot'])}"
+        f"checkpoint at slot {slot_name(recovered['slot'])}"
         if recovered["slot"]
         else "no checkpoint"
     ]
@@ -87,4 +90,6 @@ def disk_text(recovered: Line) -> str:
         parts.append(f"accepted {len(slots)} of {labels.slot_range(slots[0], slots[-1])}")
     elif slots:
         parts.append(f"accepted {labels.slot_range(slots[0], slots[-1])}")
+    elif not recovered["slot"]:
+        parts.append("nothing accepted")
     return ", ".join(parts)

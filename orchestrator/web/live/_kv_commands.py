@@ -8,6 +8,7 @@ from typing import Any, Final
 
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
 from orchestrator.web.security import sentence
+from paxos.events._slots import slot_name
 from paxos.lab._kv import KvReply, KvRequest
 from paxos.lab._kv_operations import KvOperation
 from paxos.scenario._multi.actions import Applied
@@ -107,8 +108,10 @@ def await_applied(clients: Clients, up: Sequence[str], wanted: Applied, limit_s:
     nodes, slot = wanted.by or up, wanted.slot or max(at_once(slot_of, up), default=0)
     while min(slots := at_once(slot_of, nodes), default=slot) < slot:
         if time.monotonic() > deadline:
-            found = ", ".join(f"{node} is at {at}" for node, at in zip(nodes, slots, strict=True))
+            found = ", ".join(
+                f"{node} is at {slot_name(at)}" for node, at in zip(nodes, slots, strict=True)
+            )
             raise TimeoutError(
-                f"after {limit_s:g} s not every node had applied slot {slot}: {found}"
+                f"after {limit_s:g} s not every node had applied slot {slot_name(slot)}: {found}"
             )
         time.sleep(_POLL_EVERY_S)

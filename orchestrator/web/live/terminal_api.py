@@ -23,6 +23,7 @@ from orchestrator.web.live.backend import LabWorld
 from orchestrator.web.live.controller import AtWork, LiveController, Offer
 from orchestrator.web.live.feed import Bells
 from orchestrator.web.security import Refusal, sentence
+from paxos.events._slots import slot_name
 from paxos.events.narration import _plain
 from paxos.lab.script import row_names
 from paxos.scenario import model as do
@@ -231,7 +232,7 @@ def _wait(run: "LiveRun", data: Mapping[str, Any]) -> Answer:
             reply = f"{who} learned {repr(value) if value else 'a value'} in {instance}."
         case Applied(by=by, slot=slot):
             who = f"{', '.join(by) or 'Every running node'} {'have' if len(by) > 1 else 'has'}"
-            reply = f"{who} applied {f'slot {slot}' if slot else 'the latest slot'}."
+            reply = f"{who} applied {f'slot {slot_name(slot)}' if slot else 'the latest slot'}."
         case do.Exits(node=node, code=code):
             reply = f"{node} exited with code {code}."
         case _:

@@ -3,8 +3,8 @@
 from typing import Final
 
 from paxos.checker.log import Log
+from paxos.events._slots import EPOCH_SLOT_COUNT
 
-EPOCH_SLOT_COUNT: Final = 1_000_000_000
 ORIGINAL_DISK: Final = "original"
 NO_PROMISE: Final = "0.n0"
 

@@ -1,11 +1,11 @@
 """The checks of one node across slots: it applies them in order (L1) and recovers state (R6)."""
 
-from paxos.checker._multi.kinds import EPOCH_SLOT_COUNT
 from paxos.checker._multi.projection import Placed
 from paxos.checker._multi.survey import Process, process_of
 from paxos.checker._multi.tally import Tally
 from paxos.checker.history import order_of
 from paxos.events import Line, line_id
+from paxos.events._slots import EPOCH_SLOT_COUNT, slot_name
 
 
 class NodeRules:
@@ -63,11 +63,11 @@ class NodeRules:
         else:
             return
         deed = {
-            "slot_applied": f"applied slot {slot}",
-            "snapshot_installed": f"installed a snapshot of slot {slot}",
-        }.get(event, f"moved to slot {slot}")
+            "slot_applied": f"applied slot {slot_name(slot)}",
+            "snapshot_installed": f"installed a snapshot of slot {slot_name(slot)}",
+        }.get(event, f"moved to slot {slot_name(slot)}")
         sentence = (
-            f"{line['node']} {case}: it had reached slot {before['slot']} ({line_id(before)}), "
+            f"{line['node']} {case}: it had reached slot {slot_name(before['slot'])} ({line_id(before)}), "
             f"then {deed} ({line_id(line)})"
         )
         tally.broken("L1", case, placed, sentence, before)
@@ -77,8 +77,8 @@ class NodeRules:
         before = self._positions.get(process_of(line))
         if before and line["slot"] > before["slot"] and self._tally.is_whole_until(line):
             sentence = (
-                f"{line['node']} {deed} as of slot {line['slot']} ({line_id(line)}), but it had "
-                f"only reached slot {before['slot']} ({line_id(before)})"
+                f"{line['node']} {deed} as of slot {slot_name(line['slot'])} ({line_id(line)}), but it had "
+                f"only reached slot {slot_name(before['slot'])} ({line_id(before)})"
             )
             self._tally.broken(rule, "ahead", placed, sentence, before)
 
@@ -101,8 +101,8 @@ class NodeRules:
             self._tally.broken("R6", "promise", placed, sentence, promise, slot=line["slot"] + 1)
         if line["slot"] < checkpoint["slot"]:
             sentence = (
-                f"{subject} the store of slot {line['slot']} ({line_id(line)}), but its disk had "
-                f"held a checkpoint of slot {checkpoint['slot']} ({line_id(checkpoint)})"
+                f"{subject} the store of slot {slot_name(line['slot'])} ({line_id(line)}), but its disk had "
+                f"held a checkpoint of slot {slot_name(checkpoint['slot'])} ({line_id(checkpoint)})"
             )
             self._tally.broken(
                 "R6", "checkpoint", placed, sentence, checkpoint, slot=checkpoint["slot"]

@@ -12,17 +12,11 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from paxos.checker._multi.kinds import (
-    EPOCH_SLOT_COUNT,
-    NO_PROMISE,
-    PHASE_1,
-    PHASE_2,
-    WHOLE_DISK,
-    epoch_of,
-)
+from paxos.checker._multi.kinds import NO_PROMISE, PHASE_1, PHASE_2, WHOLE_DISK, epoch_of
 from paxos.checker._multi.survey import Process, Survey, process_of
 from paxos.checker.history import order_of
 from paxos.events import Line
+from paxos.events._slots import EPOCH_SLOT_COUNT
 
 Placed = tuple[int, Line]
 """An event's index in the merged log, and the event."""

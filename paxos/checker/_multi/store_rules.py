@@ -3,7 +3,6 @@
 from collections import defaultdict
 from typing import Final
 
-from paxos.checker._multi.kinds import EPOCH_SLOT_COUNT
 from paxos.checker._multi.labels import command_text, name_text, result_text, with_batch_labels
 from paxos.checker._multi.model import Model, can_run, sha256
 from paxos.checker._multi.projection import Placed
@@ -11,6 +10,7 @@ from paxos.checker._multi.survey import Survey, process_of
 from paxos.checker._multi.tally import Tally
 from paxos.checker.history import quoted, value_key
 from paxos.events import Line, line_id
+from paxos.events._slots import EPOCH_SLOT_COUNT, slot_name
 
 STORES: Final = "store"
 ANSWERS: Final = "answer"
@@ -89,7 +89,7 @@ class StoreRules:
         if slot <= self._at and (end := self._epoch_end) is not None:
             for placed in applied:
                 sentence = (
-                    f"{self._applied_text(placed[1])}, but the epoch ended with slot {end['slot']}, "
+                    f"{self._applied_text(placed[1])}, but the epoch ended with slot {slot_name(end['slot'])}, "
                     f"which admitted a disk ({line_id(end)})"
                 )
                 self._tally.broken("L1", "past the end", placed, sentence, end)
@@ -115,7 +115,7 @@ class StoreRules:
         for placed in claims:
             line, first = placed[1], claims[0][1]
             deed = _STORE_DEEDS.get(line["event"], "started an epoch")
-            subject = f"{line['node']} {deed} at slot {slot} ({line_id(line)})"
+            subject = f"{line['node']} {deed} at slot {slot_name(slot)} ({line_id(line)})"
             if slot != self._at:
                 if "digest" in line and line["digest"] != first["digest"]:
                     sentence = f"{subject} that differs from {first['node']}'s ({line_id(first)})"
@@ -171,7 +171,7 @@ class StoreRules:
             tally.broken("L3", "wrong", placed, sentence, *evidence)
         else:
             sentence = (
-                f"{subject} as of slot {line['slot']}, but that request is not in that slot, "
+                f"{subject} as of slot {slot_name(line['slot'])}, but that request is not in that slot, "
                 "and is not a write that was applied earlier"
             )
             tally.broken("L3", "not in the log", placed, sentence, *evidence)

@@ -7,6 +7,7 @@ from click.testing import CliRunner
 
 from orchestrator.cli.main import app
 from orchestrator.console._multi import labels
+from orchestrator.console.explanations import why_text
 from orchestrator.scenarios.catalog import _broken_multi_names, _multi_paths, scenario_names
 from orchestrator.scenarios.files import find_scenario, read_scenario
 from paxos.checker import OK, check_lines
@@ -112,3 +113,30 @@ def test_result_of_a_cas_that_changed_nothing(result, text):
     """The row gives the reason."""
     command = {"op": "cas", "key": "k", "value": "b", "compare": "value", "expected": "a"}
     assert labels.result_label(command, result) == f"cas k=b if a: {text}"
+
+
+def test_a_start_on_a_new_disk_is_not_called_a_restart_from_disk():
+    """The node that kept its own empty disk is described differently."""
+    text = transcript_of(run_of(read_scenario(find_scenario("new-disk-votes"))))
+    assert "n2 started on the new disk, with no record of earlier promises or votes" in text
+    assert "n3 restarted from disk: no checkpoint, nothing accepted" in text
+
+
+def test_slots_of_later_epochs_have_short_names_in_sentences(tmp_path):
+    """Events, violations and `--why` all show slot 1,000,000,002 as 1.2. JSON keeps the number."""
+    events = events_of(run_of(scenario_of({"replace": "n3"}, {"put": {"key": "a", "value": "1"}})))
+    applied = next(e for e in events if e["event"] == "slot_applied" and e["slot"] == 10**9 + 2)
+    assert "slot 1.2 " in narrate(applied)
+    assert [text for text in map(narrate, events) if "1000000" in text] == []
+
+    paths = [tmp_path / "run.jsonl"]
+    paths[0].write_text("".join(f"{json.dumps(event)}\n" for event in events), "utf-8")
+    assert why_text(paths, "slot:1.2").startswith("Slot 1.2:")
+    assert why_text(paths, "slot:1000000002") == why_text(paths, "slot:1.2")
+    assert "1000000" not in why_text(paths, "all")
+
+    verdict = check_lines([e | {"slot": 10**9 + 1} if e is applied else e for e in events])
+    assert "it had reached slot 1.1 " in " ".join(verdict.as_text().split())
+    assert "was violated in slot 1.1:" in verdict.as_text()
+    assert "1000000" not in verdict.as_text()
+    assert verdict.violations[0].instance > 10**9

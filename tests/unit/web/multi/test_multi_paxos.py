@@ -196,6 +196,7 @@ def test_validation_and_narration_of_the_new_events_agree_with_python():
         compared = {"value": "v", "compare": "value", "expected": expected}
         header = {"v": 1, "node": "orchestrator", "incarnation": 1, "seq": 1, "at_ns": 0}
         samples.append(header | {"event": "command_invoked"} | invoked | compared)
+    samples += [one | {"slot": 10**9 + 15} for one in samples if "slot" in one]
     assert [text for _, text in page("narrate", samples)] == [narrate(one) for one in samples]
     pair = {"slot": 1, "ballot": "1.n1", "value": "v"}
     command = {"session": "s", "number": 1, "op": "cas", "key": "k"}
