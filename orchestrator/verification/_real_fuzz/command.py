@@ -3,6 +3,7 @@
 import contextlib
 import time
 from collections.abc import Callable, Iterator
+from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
@@ -27,6 +28,7 @@ from orchestrator.utils.signals import interruptible, undisturbed
 from orchestrator.verification._real_fuzz.options import Options
 from orchestrator.verification._real_fuzz.runner import Outcome, Runner
 from orchestrator.verification._real_fuzz.summary import Summary
+from paxos.simulator._multi.fuzz import needs_replacement
 
 _PRINT_EVERY_S: Final = 10.0
 
@@ -37,7 +39,8 @@ def run_real_fuzz(options: Options, places: Places, *, as_json: bool) -> int:
     Raises:
         LabError: there is no such variant, or the cluster cannot be started.
     """
-    parts_of(options.variant, protocol=options.protocol)
+    if needs_replacement(parts_of(options.variant, protocol=options.protocol)):
+        options = replace(options, replaces=True)
     console = make_console(stderr=as_json)
     nodes = "containers" if options.world == "docker" else "local processes"
     nodes += " that run Multi-Paxos" if options.is_multi else ""

@@ -184,6 +184,21 @@ def test_unsuitable_option_is_refused(words, error, tmp_path):
 
 
 @pytest.mark.parametrize(
+    ("variant", "replaces"), [("new-disk-votes", True), ("no-sessions", False)]
+)
+def test_variant_that_needs_replacements_gets_them(variant, replaces, tmp_path, monkeypatch):
+    """Without a replacement, such a variant behaves correctly and the run passes."""
+
+    def stop(options, *_):
+        raise LabError(f"replaces={options.replaces}")
+
+    monkeypatch.setattr("orchestrator.verification._real_fuzz.command._record", stop)
+    words = f"fuzz --protocol multi --world local --variant {variant}"
+    result = CliRunner().invoke(app, words, env={"PAXOS_LAB_HOME": str(tmp_path)})
+    assert str(result.exception) == f"replaces={replaces}"
+
+
+@pytest.mark.parametrize(
     ("variables", "expected"),
     [
         ("TIME=5 SEED=1", "--time '5'"),
