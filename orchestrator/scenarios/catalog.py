@@ -125,7 +125,7 @@ def print_scenarios(*, as_json: bool) -> None:
     if broken_multi:
         print("\nScenarios for deliberately broken variants of Multi-Paxos:\n")
     for entry in broken_multi:
-        print(f"{entry['name']:<23} {entry['title']}")
+        print(f"{entry['name']:<25} {entry['title']}")
 
 
 def _entry(path: Path) -> dict[str, Any]:
