@@ -34,7 +34,7 @@ export const glossary = [
   {"term": "held", "meaning": "A message that the message filter keeps back until a step releases it."},
   {"term": "manual delivery", "meaning": "A mode in which no message is delivered and no timer fires without a command."},
   {"term": "phase timeout", "meaning": "How long a proposer waits for a majority before it tries a higher ballot. The setting is `patience_ms`."},
-  {"term": "non-voting node", "meaning": "A node whose disk was replaced. It learns values, but never sends a Promise or an Accepted."},
+  {"term": "non-voting node", "meaning": "A node on a new disk. It learns values, but sends no Promise or Accepted. Only Multi-Paxos can give it a vote again."},
 ];
 
 /** @type {{term: string, meaning: string, paper?: string}[]} */
@@ -50,6 +50,7 @@ export const multiGlossary = [
   {"term": "Commit", "meaning": "The leader's message that its proposals are chosen up to a given slot."},
   {"term": "snapshot", "meaning": "A copy of the store after a given slot, for a node that is far behind."},
   {"term": "checkpoint", "meaning": "A record with a snapshot and the acceptor's state. It replaces all older records on the disk."},
+  {"term": "epoch", "meaning": "A range of slots in which each node has one voting disk. Admitting a new disk starts the next epoch."},
   {"term": "session", "meaning": "A client's name. With a sequence number, it lets the store recognise a repeated write."},
   {"term": "linearizable", "meaning": "Each operation appears to take effect at one instant between its call and its reply."},
 ];
