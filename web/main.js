@@ -44,10 +44,11 @@ const store = makeStore({ ...change.FIRST, theme: firstTheme(), details: kept("l
 const { get, update } = store;
 /** @type {Catalogue} */
 let catalogue;
+const catalogueLoaded = Promise.all([getJson("catalogue.json"), getJson("verbs.json").then(setVerbs)]).then(([loaded]) => loaded);
 /** Each promise resolves when its list has loaded. */
 let offers = { runs: Promise.resolve(), stories: Promise.resolve() };
 
-const opener = makeOpener(store, () => catalogue);
+const opener = makeOpener(store, () => catalogueLoaded);
 const base = {
   ...plainActs(store),
   ...opener,
@@ -216,7 +217,7 @@ async function begin() {
   update((now) => ({ ...now, busy: words.loadingPage }));
   draw(get());
   try {
-    [catalogue] = await Promise.all([getJson("catalogue.json"), getJson("verbs.json").then(setVerbs)]);
+    catalogue = await catalogueLoaded;
     offers = fetchOffers();
     await address.follow();
     void live.ask();

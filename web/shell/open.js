@@ -17,7 +17,7 @@ import { words } from "../words.js";
 export const FIRST_STORY = "tour";
 
 /**
- * @param {Store} store @param {() => Catalogue} catalogue available once it has loaded
+ * @param {Store} store @param {() => Promise<Catalogue>} catalogue the user may open a run before it has loaded
  */
 export function makeOpener({ get, update }, catalogue) {
   /** Counts the requests. Only the latest may change the page. */
@@ -31,11 +31,11 @@ export function makeOpener({ get, update }, catalogue) {
       const story = stories?.find((one) => one.name === name);
       // A linked story may be opened before the list of stories has loaded.
       if (stories !== null && story === undefined) throw new LogError(words.noSuchStory(name));
-      return openAt(catalogue(), folderOf(kind, name), story?.files ?? [MERGED, ...COMPANIONS], name);
+      return openAt(await catalogue(), folderOf(kind, name), story?.files ?? [MERGED, ...COMPANIONS], name);
     }
     const entry = runs?.find((one) => one.run === name);
     if (entry === undefined) throw new LogError(words.noSuchRun(name));
-    return openAt(catalogue(), folderOf(kind, name), entry.files, name, progress, entry.bytes);
+    return openAt(await catalogue(), folderOf(kind, name), entry.files, name, progress, entry.bytes);
   }
 
   /**
@@ -95,12 +95,12 @@ export function makeOpener({ get, update }, catalogue) {
   function openPicked(files) {
     if (files.length === 0) return Promise.resolve();
     const { name } = named(files);
-    return show(name, () => openDropped(catalogue(), files, name, progress), "file");
+    return show(name, async () => openDropped(await catalogue(), files, name, progress), "file");
   }
 
   /** @param {DataTransfer} transfer */
   function openTransfer(transfer) {
-    const load = () => droppedFiles(transfer).then(({ files, name }) => openDropped(catalogue(), files, name, progress));
+    const load = () => droppedFiles(transfer).then(async ({ files, name }) => openDropped(await catalogue(), files, name, progress));
     return show(words.droppedLogs(transfer.items.length), load, "file");
   }
 

@@ -93,6 +93,27 @@ def test_the_loading_message_is_centred(browser: Browser, address: str, held: st
     assert 250 < box["y"] < 450
 
 
+def test_a_lesson_opened_while_the_page_loads_waits_for_the_catalogue(
+    browser: Browser, address: str
+) -> None:
+    """No run can be read without the event catalogue, which a busy server is slow to send."""
+    held: list[Route] = []
+
+    def hold(route: Route) -> None:
+        held.append(route)
+
+    with browser.new_context() as context:
+        page = context.new_page()
+        page.route("**/catalogue.json", hold)
+        with page.expect_request("**/catalogue.json"):
+            page.goto(address, wait_until="commit")
+        page.evaluate("location.hash = '#exhibit=gaps.4'")
+        expect(page.locator("main")).to_contain_text("multi-leader-crash")
+        held[0].continue_()
+        expect(page.locator(".slot-grid").or_(page.get_by_role("alert")).first).to_be_visible()
+        assert page.get_by_role("alert").all_inner_texts() == []
+
+
 class TestNoScript:
     """No script of the page has come that could say why."""
 
