@@ -49,7 +49,9 @@ def answer_of_replacement(operation: KvOperation, kept: str | None) -> dict[str,
     if outcome == "ok":
         text = f"{node} has a new disk and votes again; its vote is durable."
         if kept is not None:
-            text += f" Its old disk is kept in {kept}." if kept else " It had no old disk to keep."
+            text += (
+                f" Its old disk is kept in {kept}." if kept else " There was no disk to set aside."
+            )
     else:
         text = sentence(operation.reason[:1].upper() + operation.reason[1:])
         text = (
