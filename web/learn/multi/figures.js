@@ -9,13 +9,13 @@ import { nothing } from "../../vendor/lit-html/lit-html.js";
 import { isShown } from "../scenes.js";
 import { sceneOf } from "../state.js";
 
-const phone = matchMedia("(max-width: 760px)");
+const isPhone = () => matchMedia("(max-width: 760px)").matches;
 
 /** Return the grid's place on the stage. @param {App} app @returns {"beside" | "below" | "guide"} */
 export function gridPlace(app) {
   const isLesson = sceneOf(app)?.scene.slot !== undefined;
   if (app.details || !(isLesson || app.learn.room === "variant")) return "beside";
-  if (!phone.matches || document.fullscreenElement !== null) return "below";
+  if (!isPhone() || document.fullscreenElement !== null) return "below";
   return isLesson ? "guide" : "beside";
 }
 
