@@ -62,7 +62,8 @@ class Unsafe:
         """Return the settings of a live run.
 
         Args:
-            flag: ``disk-faults``, ``manual`` or empty. `` --variant NAME`` may follow either.
+            flag: ``disk-faults``, ``manual`` or empty. A non-empty flag may end with `` --variant
+                NAME``.
         """
         if not flag:
             return SAFE

@@ -48,7 +48,7 @@ class Rate:
 def rates(
     contenders: Sequence[Contender], burst_s: float, progress: Callable[[int], None]
 ) -> list[list[Rate]]:
-    """Return each contender's median rate for each client count. Their bursts alternate."""
+    """Return each contender's median rate for each client count. The contenders take turns."""
     found: list[list[Rate]] = [[] for _ in contenders]
     for client_count in CLIENT_COUNTS:
         turns = []

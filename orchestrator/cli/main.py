@@ -297,13 +297,14 @@ def broken(detail: int, *, as_json: bool, protocol: str = "single") -> None:
 @click.option(
     "--why",
     metavar="EVENT",
-    help="Explain why an event happened: an ID (n1/1/20), a Multi-Paxos slot (slot:3), or all.",
+    help="Explain why an event happened. EVENT is an event ID such as n1/1/20, a Multi-Paxos "
+    "slot such as slot:3, or 'all'.",
 )
 @JSON
 def check(path: tuple[Path, ...], why: str | None, *, as_json: bool) -> None:
     """Check a run directory or log files against the safety rules.
 
-    PATH defaults to the latest run; - reads standard input. The log may come from any
+    PATH defaults to the latest run. Use '-' to read standard input. The log may come from any
     implementation.
     """
     with Loading():
@@ -365,7 +366,7 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool) -> None:
 @click.option(
     "--protocol",
     type=click.Choice(["single", "multi"]),
-    help="Protocol of the live cluster (default: that of the cluster that is up, or else single).",
+    help="Protocol of the live cluster (default: single, unless Multi-Paxos is already running).",
 )
 @NODES
 def web(
@@ -503,10 +504,10 @@ def _without_protocol(command: str | None) -> str:
     if command in _SINGLE_ONLY:
         return f"{command} does not support Multi-Paxos, so it has no --protocol option"
     if command == "variant":
-        return "variant has no --protocol option, because NAME determines it; leave it out"
+        return "variant has no --protocol option, because the variant determines the protocol"
     return (
         f"{command} has no --protocol option, because the cluster, the scenario or the log "
-        "determines the protocol; leave it out"
+        "determines the protocol; omit the option"
     )
 
 
@@ -523,7 +524,7 @@ def _end_early(error: BaseException) -> NoReturn:
 
 
 def _print_in_any_encoding() -> None:
-    """Print unencodable characters as JSON escapes, which unlike "?" lose nothing."""
+    """Print unencodable characters as JSON escapes, so that no information is lost."""
     codecs.register_error(_ESCAPED, _escaped)
     for stream in (sys.stdout, sys.stderr):
         if isinstance(stream, io.TextIOWrapper):

@@ -1,7 +1,8 @@
-"""A ``dataclasses.replace`` that takes half the time; every step calls it several times.
+"""A version of ``dataclasses.replace`` that is twice as fast. The protocol calls it very often.
 
-This module is not about Paxos. It copies this package's classes slot by slot. Classes
-with a ``__post_init__`` and subclasses defined elsewhere use the standard function.
+This module is not about Paxos. It copies an instance of this package's dataclasses by setting each
+attribute directly. The standard function is used if a class has a ``__post_init__``, or if it is a
+subclass that is defined elsewhere.
 """
 
 import dataclasses
@@ -30,7 +31,7 @@ def _replace(old: Any, /, **changes: Any) -> Any:
 
 
 if TYPE_CHECKING:
-    # Let mypy see the standard function, for which it checks the changes against the fields.
+    # Let mypy see `dataclasses.replace`, because it checks that function's keyword arguments.
     from dataclasses import replace as replace  # noqa: PLC0414 - exported
 else:
     replace = _replace

@@ -52,7 +52,7 @@ class Network:
 
     Attributes:
         cuts: the blocked directions, by the name of the cut. Cuts may overlap.
-        rules: the message filter rules, by the name of the scenario's rule.
+        rules: maps the name of each rule in the scenario to the filter rules that implement it.
         sent: with manual delivery, every message ever sent.
         awaited: maps a message ID to the message's receiver and a callback. The callback runs
             when the message has been handled or lost.
@@ -171,7 +171,7 @@ class Network:
         return tuple(peer for peer in peers if self.linked(node, peer))
 
     def voters(self, node: NodeId) -> tuple[NodeId, ...]:
-        """Return the reachable voters; none with manual delivery, which cannot forward requests."""
+        """Return the voters to which a request can be forwarded. Manual delivery allows none."""
         world = self._world
         peers = () if world.manual else self.reachable(node)
         return tuple(peer for peer in peers if world.nodes[peer].votes)

@@ -13,13 +13,15 @@ from paxos.storage.segments import _segment_indexes, segment_name
 STARTS: Final = "starts"
 """The file that records how often the node was started. Only a replacement disk has it.
 
-It models knowledge kept outside the disk. A node that starts from such a disk continues
+The file stands in for a start count that a real system would store elsewhere. A node that starts
+from such a disk continues
 its incarnation numbers from that count, so event IDs are never reused. A directory with
 only this file counts as empty.
 """
 
 _INCARNATION: Final = re.compile(rb',"(?:incarnation|starts)":([0-9]{1,10})\}')
-# A checkpoint's store follows its incarnation. The store is left out of the search for
+# In a checkpoint record, the field ``store`` comes after the field ``incarnation``. The store is
+# left out of the search for
 # incarnations, because it holds clients' keys, which can be any text.
 _STORE: Final = re.compile(rb',"store":[^\n]*')
 _PROMISED: Final = re.compile(

@@ -1,7 +1,7 @@
-"""Detection of events before the starting point that are missing from the log.
+"""Detection of gaps in the log before the event at which a what-if search starts.
 
 The checker finds the gaps (:mod:`paxos.checker.gaps`), and this module decides which of them lie
-before the starting point. A log that is still being written lacks only future events, which does
+before the starting point. If a log is still being written, the events that are yet to be written do
 not count as a gap.
 """
 
@@ -58,10 +58,12 @@ def missing_lines(
             found += _gaps_of_silent_node(node, own, merged, log.manifest)
             continue
         for key, reason in own.gaps:
-            # A gap just before the node's next event may precede the starting point, so it counts.
+            # A gap may span the starting point. Report that gap too, because some of its missing
+            # events may have happened before the starting point.
             is_past = node not in ahead or key < ahead[node]
-            # A log that ends early has a gap only if the run has finished, or if another event
-            # cites an event past that end. Otherwise the log may still be being written.
+            # Events that are missing from the end of a node's log count as a gap only if the run
+            # has finished, or if some event names one of them as its cause. Otherwise the log may
+            # still be being written.
             is_end = key > own.ends_at
             goes_on = is_finished or (node in quoted and quoted[node][0] > own.ends_at)
             if is_past and (goes_on or not is_end):
@@ -73,7 +75,7 @@ def missing_lines(
 
 
 def _last_quoted(merged: Sequence[Line]) -> dict[str, tuple[Key, Line]]:
-    """Return each node's last event that is cited as a cause, with the event that cites it."""
+    """For each node, find the latest of its events that another event cites as a cause."""
     quoted: dict[str, tuple[Key, Line]] = {}
     for line in merged:
         if "cause" in line:
@@ -86,9 +88,10 @@ def _last_quoted(merged: Sequence[Line]) -> dict[str, tuple[Key, Line]]:
 def _gaps_of_silent_node(
     node: str, own: NodeLog, merged: Sequence[Line], manifest: Manifest
 ) -> Iterator[str]:
-    """Report a gap if a node without events evidently ran. Otherwise the node counts as new."""
+    """Report a gap if a node has no events, although ``run.json`` or a peer shows that it ran."""
     if node in manifest.begins:
-        # ``run.json`` lists a log for this node from the start of the run, so it cannot be empty.
+        # ``run.json`` says that this node had a log when the run started. So if the node has no
+        # events, some are missing.
         yield own.gaps[0][1]
         return
     for line in merged:
@@ -98,7 +101,7 @@ def _gaps_of_silent_node(
 
 
 def _shows_that_it_ran(line: Line, node: str) -> bool:
-    """Return whether an event of another node, or of the orchestrator, shows that a node ran."""
+    """Return whether this event, which another process logged, shows that ``node`` ran."""
     if line["event"] == "fault_applied":
         return line["fault"] in _NEEDS_A_PROCESS and node in line["targets"]
     if line["event"] in _ENDED:

@@ -1,7 +1,8 @@
 """A digest of the files that the node images are built from.
 
 An image carries the digest as a label, so an image that is up to date need not be built again.
-Compose cannot compute that label, so the Dockerfile also lists the files' checksums in the image.
+Compose cannot compute that label, so the Dockerfile also writes the files' checksums to a file in
+the image, which can be checked instead.
 """
 
 import hashlib

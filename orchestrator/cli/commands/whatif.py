@@ -15,7 +15,7 @@ from orchestrator.utils.startup import Loading
     "--at",
     required=True,
     metavar="EVENT",
-    help="Where to start: an event ID (n1/1/20), an event count, chosen, or end.",
+    help="Where to start: an event ID such as n1/1/20, an event count, 'chosen' or 'end'.",
 )
 @click.option("--instance", help="Number or name of the instance, if there are several.")
 @click.option("--ballots", type=int, help="Maximum number of further ballots. Default: 2.")

@@ -58,7 +58,7 @@ TABLES: Final[dict[str, dict[str, str]]] = {
     "shared": {"at": "i32"},
     "sharedText": {"byte": "u8"},
 }
-"""The tables and the types of their columns, in the order of the file; as in ``columns.js``."""
+"""The tables and their column types, in the order of ``columns.bin``. ``columns.js`` has a copy."""
 
 FATES: Final = ("received", "walled", "dropped", "failed", "died", "open")
 ENDS: Final = ("open", "refused", "chosen")

@@ -1,4 +1,4 @@
-"""A proxy for one call that runs a callback after the reply is sent and before it is received."""
+"""A proxy for one call. It runs a callback before it passes the node's reply to the caller."""
 
 import contextlib
 import socket

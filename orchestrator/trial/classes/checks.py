@@ -48,7 +48,7 @@ _MODELS: Final = (
 )
 """The models, smallest first. With the built-in roles, the first one is searched completely."""
 _LATE: Final = explorer.Model(3, proposing=1, values=1, ballots=3, whole_steps=True)
-"""For this model, only the orders in which requests reach n3 are searched."""
+"""For this model, the search varies only the order in which n3 receives requests."""
 _STATE_LIMIT_COUNT: Final = 100_000
 """After visiting this many states, the search finishes its current depth and stops.
 
@@ -106,7 +106,7 @@ class Judges:
         self._places = Places.from_environment()
 
     def explore(self) -> Result:
-        """Search the interleavings of some small models, shortest first."""
+        """Model-check several small models. In each model, try the shortest interleavings first."""
         searched: list[explorer.Explored] = []
         unconfirmed: list[str] = []
         for model in (*_MODELS, _LATE):
@@ -160,9 +160,7 @@ class Judges:
             sentence = f"The fuzzer reported {rule_label(str(least.rule))}, but a replay did not."
             return Result(Outcome.UNUSABLE, detail, sentence=sentence, run=run.folder)
         is_chosen = all(run.verdict.chosen.values())
-        lack = (
-            "not every node learns the value" if is_chosen else "no value is chosen in an instance"
-        )
+        lack = "not every node learns the value" if is_chosen else "an instance is still undecided"
         sentence = f"All faults have ended and a majority is up, but {lack}."
         story = _story(played.record, run)
         return Result(Outcome.BROKEN, detail, least.rule, sentence, story, run.folder)

@@ -29,7 +29,8 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
     stack = os.open(folder / launcher.STACK, os.O_WRONLY | os.O_CREAT)
     faulthandler.enable(stack)
     threading.Thread(target=_watch, args=(guard, time_s * _HANG_SHARE, stack), daemon=True).start()
-    # A real os._exit would leave no traceback from which to report the source line.
+    # If the user's code calls os._exit, raise SystemExit instead, so that the traceback shows which
+    # line made the call.
     os._exit = sys.exit  # type: ignore[assignment]
     try:
         classes = guard.load()

@@ -34,7 +34,8 @@ class Trouble(LabError):
     """An error that stops the trial, with an excerpt of the program's output.
 
     Attributes:
-        ends_trial: whether the remaining parts are skipped even if this is only a timeout.
+        ends_trial: only the subclass :class:`TimeIsUp` uses this. If it is false, a timeout stops
+            only the current part of the trial.
     """
 
     ends_trial = False
@@ -63,8 +64,9 @@ class ProgramNode(Protocol):
         """Start the node without waiting for it. Use :meth:`await_ready` to wait.
 
         Args:
-            acceptors: the address at which it reaches each member, including itself. By default
-                the members are :data:`MEMBERS`, and the others never answer.
+            acceptors: maps each member, including this node, to the address at which this node
+                reaches that member. By default the members are :data:`MEMBERS`, and the node's
+                peers are unreachable.
         """
 
     def kill(self) -> None:
@@ -134,7 +136,7 @@ def contract(
 
 @contextlib.contextmanager
 def connected(address: str) -> Iterator[paxos_pb2_grpc.PaxosStub]:
-    """Open a stub on a new connection, so that a failure before a restart does not affect it."""
+    """Open a stub on a new connection, because an old one may have failed when the node died."""
     with grpc.insecure_channel(address, CHANNEL_OPTIONS) as channel:
         yield paxos_pb2_grpc.PaxosStub(channel)
 

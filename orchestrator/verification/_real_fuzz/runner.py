@@ -62,7 +62,7 @@ class Outcome:
 
     @property
     def has_failed(self) -> bool:
-        """Whether a requirement was not met. A timeout alone may be due to a slow machine."""
+        """Whether a requirement was not met. A timeout does not count: the machine may be slow."""
         unmet = {one["expectation"] for one in self.expectations if not one["met"]}
         return bool(unmet - {_FAULTS_DONE} if self.timed_out else unmet)
 
@@ -260,7 +260,7 @@ class Runner:
         )
 
     def _end(self, follower: Follower) -> None:
-        """Stop the nodes, so that every log has a last event, and complete the run's files."""
+        """Stop the nodes, so that their logs are complete, and finish writing the run's files."""
         self._progress("Stopping the nodes")
         with self._noting_errors():
             self._note_crashes()

@@ -91,8 +91,9 @@ class Proposals:
         at_once(lambda retry: self._propose(*retry), retries)
         if self._undecided:
             count, first = len(self._undecided), min(self._undecided)
-            # The caller treats a falling count as progress. Count every instance as unlearned at
-            # every node for now, so that the count cannot rise once all instances are decided.
+            # The caller treats a falling count as progress. Once all instances are decided, this
+            # method returns how many the nodes have not learned. Add the maximum of that number
+            # now, so that the result does not rise at that point.
             left = count + self.instance_count * len(self._members)
             return left, f"undecided instances: {count:,} (the first is {first})"
         for node in self._members:

@@ -30,7 +30,7 @@ class Workers(Protocol):
     """A pool of local or remote worker processes."""
 
     def ahead(self) -> int:
-        """Return how many tasks to keep outstanding, so that no worker idles and few are wasted."""
+        """Return how many tasks to submit in advance: just enough to keep every worker busy."""
 
     def submit(self, task: Callable[[], T]) -> Future[T]:
         """Submit a task."""

@@ -91,7 +91,8 @@ def _effect(request: KvRequest, reply: KvReply) -> str:
 def await_applied(clients: Clients, up: Sequence[str], wanted: Applied, limit_s: float) -> None:
     """Poll the nodes until they have applied a slot.
 
-    Searching the log would not work, because the events may be in an earlier part of the run.
+    Searching the event log would not work, because a long run is split into parts, and the events
+    may not be in the current part.
 
     Args:
         up: the running nodes.

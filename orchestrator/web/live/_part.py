@@ -46,7 +46,7 @@ class Part:
 
     Attributes:
         instances: the named instances that were created in this part.
-        extras: the keys of ``run.json`` that only a part of a split run has.
+        extras: additional keys for ``run.json``, present only if the run is split into parts.
     """
 
     def __init__(

@@ -95,7 +95,7 @@ class AtWork(Protocol):
 
         Returns:
             ``run``, ``verdict``, ``sentence``, and ``is_undone``, which is true if no fault
-            remains on anything that outlives the run.
+            remains on the containers, networks or disks that are kept after the run.
         """
 
 

@@ -18,7 +18,7 @@ _PAGE_SIZE: Final = 32
 
 
 class SpooledOrder(ShardedOrder):
-    """The order of a long log. Its ``of_event`` leaves out the events specific to Multi-Paxos.
+    """The merged order of a long log's events. ``of_event`` omits the Multi-Paxos events.
 
     Attributes:
         merged: all events, in a temporary file.

@@ -21,7 +21,7 @@ from paxos.events._spool import Spool
 
 
 def spooled(file: IO[bytes], lines: Iterable[Line]) -> list[Line]:
-    """Store events in a file. The result has the methods of a list that the checker uses."""
+    """Store events in a file. The result has every list method that the checker calls."""
     return cast("list[Line]", Spool(file, lines))
 
 
@@ -77,7 +77,10 @@ class _ShardHistory(History):
         return self._surveyed
 
     def find(self, name: str) -> Line | None:
-        """Return the used event with this ID. In a faulty log it may be in another shard."""
+        """Return the event with this ID, if the checker uses its type.
+
+        In a faulty log, the event may be in another shard.
+        """
         if (line := super().find(name)) is not None:
             return line
         if name not in self._found:

@@ -142,7 +142,7 @@ _TABLE: Final = (
     Verb(
         "new_disk",
         Role.FAULT,
-        "Restart a node on a new disk that is not admitted (Multi-Paxos).",
+        "Restart a node on a new disk, without letting it vote (Multi-Paxos).",
         _NODE,
         actions.NewDisk,
         told="restart {node} on a new disk",

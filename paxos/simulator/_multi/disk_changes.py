@@ -1,4 +1,4 @@
-"""The replacements of a fuzz plan, and the limit on how many disks the plan may take away."""
+"""Disk replacements during a fuzz run, and the limit on how many disks the run may lose."""
 
 from paxos.lab._replacement import NoQuorum, Replacement
 from paxos.lab.faults import Faults
@@ -8,10 +8,12 @@ from paxos.scenario._multi.actions import Replace
 
 
 class DiskChanges:
-    """The nodes that may lack a vote, and the attempts to replace their disks.
+    """The nodes that may be unable to vote, and the attempts to replace their disks.
 
-    No protocol survives the loss of a majority of its disks, so a plan must not cause one. A node
-    counts as *unsettled* from the first change to its disk until a later replacement succeeds.
+    No protocol survives the loss of a majority of its disks, so a run must never lose that many. A
+    node becomes *unsettled* when a fault destroys or damages its disk, or swaps in an empty or
+    older disk. The node is settled again when a replacement of its disk succeeds, provided that the
+    replacement began after the fault.
     """
 
     def __init__(self, world: World, faults: Faults) -> None:
@@ -23,7 +25,7 @@ class DiskChanges:
 
     @property
     def unsettled(self) -> list[str]:
-        """The nodes whose disk may have no durable vote, in the order of their first change."""
+        """The unsettled nodes, in the order in which they first became unsettled."""
         attempts = self._changed.items()
         return [node for node, one in attempts if one is None or one.operation.outcome != "ok"]
 
@@ -44,9 +46,13 @@ class DiskChanges:
             self._restored.add(node)
 
     def may_replace(self, node: str) -> bool:
-        """Return whether a replacement may be tried. It checks for a quorum by itself.
+        """Return whether a replacement may be tried.
 
-        That check cannot know that a restored disk is about to lose its vote to a delayed ``admit``.
+        A replacement does its own quorum check, which can be wrong in one case. Suppose that the
+        replacement of another node was interrupted, and that node's old disk was restored. The
+        check counts that node as a voter. But the ``admit`` from the interrupted replacement may
+        still take effect and give the vote to the new disk. The node, which runs on its old disk,
+        then cannot vote. In this case, a replacement is allowed only if :meth:`can_spare` is true.
         """
         return self.can_spare(node) or not (self._restored - {node}) & set(self.unsettled)
 
@@ -62,7 +68,11 @@ class DiskChanges:
         return True
 
     def interrupt(self) -> bool:
-        """End all attempts, as a kill of their command would. Return whether there were any."""
+        """End all attempts, as if each ``replace`` command had been killed.
+
+        Returns:
+            Whether an attempt was in progress.
+        """
         was_replacing = self.is_replacing
         for attempt in self._attempts:
             attempt.end("unknown", "it was interrupted")
