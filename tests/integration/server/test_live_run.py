@@ -489,7 +489,7 @@ class TestInternalErrors:
         """The run was saved, but the remaining fault needs the user's attention."""
 
         def served(_logs: Path, _port: int, desk: LiveController, *_: object, **__: object) -> None:
-            desk._begin()
+            desk._begin(None)
             desk.command({"pause": "n1"})
             monkeypatch.setattr(Ledger, "undo_all", not_undone)
             desk.close()
