@@ -22,9 +22,9 @@ def parts_of(variant: str | None, *, protocol: str = "single") -> Parts:
         if variant not in _MULTI_VARIANTS:
             names = ", ".join(_MULTI_VARIANTS)
             raise UnknownVariant(f"Multi-Paxos has no variant {variant!r}; choose from: {names}")
-        found = _MULTI_VARIANTS[variant]
+        multi = _MULTI_VARIANTS[variant]
         return MultiParts(
-            name=variant, replica=found.replica, needs_replacement=found.needs_replacement
+            name=variant, replica=multi.replica, needs_replacement=multi.needs_replacement
         )
     if variant in _MULTI_VARIANTS:
         raise UnknownVariant(

@@ -10,6 +10,7 @@ from playwright.sync_api import Browser, Page, expect
 from orchestrator.web.assets.core_archive import scenario_data
 from paxos.sandbox import run
 from paxos.variants import VARIANTS
+from paxos.variants._multi import VARIANTS as MULTI_VARIANTS
 from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible
 from tests.support.web.lessons import (
@@ -298,7 +299,7 @@ def test_a_link_leads_back_into_tour_exhibit_and_variant(
     expect(stage(page)).to_contain_text("Never reuse a ballot")
     at_event(page, places_of(room, "exhibit/numbers")[0]["scene"]["at"])
     page.evaluate("location.hash = '#variants'")
-    expect(stage(page)).to_contain_text(f"{len(VARIANTS)} variants")
+    expect(stage(page)).to_contain_text(f"{len(VARIANTS) + len(MULTI_VARIANTS)} variants")
     page.evaluate("location.hash = '#tour=99'")
     at_step(page, 1)
     page.evaluate("location.hash = '#variant=no-such'")
@@ -468,7 +469,7 @@ def test_the_side_tab_lists_tour_exhibits_and_variants(wide: Page) -> None:
     expect(stage(page)).to_contain_text("Ballots must not run out")
     page.keyboard.press("Escape")
     contents.get_by_role("button", name="See the known bugs").click()
-    expect(stage(page)).to_contain_text(f"{len(VARIANTS)} variants")
+    expect(stage(page)).to_contain_text(f"{len(VARIANTS) + len(MULTI_VARIANTS)} variants")
 
 
 def test_the_algorithm_is_hidden_while_it_would_give_the_answer_away(

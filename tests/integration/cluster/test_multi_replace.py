@@ -38,7 +38,7 @@ def test_replacing_all_nodes_under_load_loses_no_acknowledged_write(terminal):
         writers.await_more()
         terminal.done("kill n2")
         shutil.rmtree(disks / "n2")
-        assert "had no old disk" in terminal.done("replace n2")
+        assert "no disk to set aside" in terminal.done("replace n2")
         writers.await_more()
         terminal.done("power-loss n3")
         max((disks / "n3").glob("segment-*")).write_text("damaged")
