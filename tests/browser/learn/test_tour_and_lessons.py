@@ -464,7 +464,7 @@ def test_the_side_tab_lists_tour_exhibits_and_variants(wide: Page) -> None:
     page.get_by_role("tab", name="Learn").click()
     contents = page.locator(".contents")
     expect(contents.get_by_role("list").nth(0).get_by_role("listitem")).to_have_count(11)
-    expect(contents.get_by_role("list").nth(1).get_by_role("listitem")).to_have_count(10)
+    expect(contents.get_by_role("list").nth(1).get_by_role("listitem")).to_have_count(13)
     contents.get_by_role("button", name="Ballots must not run out").click()
     expect(stage(page)).to_contain_text("Ballots must not run out")
     page.keyboard.press("Escape")
