@@ -157,9 +157,10 @@ def test_the_next_key_continues_from_the_end_of_a_guide(shared: Page) -> None:
     expect(guide.locator("[aria-current=step]")).to_have_text("6")
     page.keyboard.press("n")
     expect(page).to_have_url(re.compile("#exhibit=two-phases"))
-    page.evaluate("location.hash = '#exhibit=degradation'")
+    page.evaluate("location.hash = '#exhibit=reads'")
+    expect(guide).to_contain_text("A leader must not read alone")
     done = guide.get_by_role("button", name="Done")
-    for _ in range(4):
+    for _ in range(10):
         if done.is_visible():
             break
         if guide.locator(".guess").count():
