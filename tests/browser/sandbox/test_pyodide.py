@@ -7,7 +7,9 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser, Page, Route
 
+from orchestrator.web.assets import pyodide_snapshot
 from orchestrator.web.assets.core_archive import scenario_data
+from orchestrator.web.assets.pyodide import FOLDER as PYODIDE_FOLDER
 from paxos.sandbox import run, whatif
 from tests.support.core.sandbox_recipes import ACCEPT, MANY, PEAR, need_pyodide, recipe
 from tests.support.thorough import THOROUGH
@@ -306,6 +308,19 @@ class TestTrouble:
         pattern = "**/started.bin"
         told = self.start(browser, address, pattern, lambda route: route.fulfill(body=memory))
         assert told == "it started"
+
+    def test_real_snapshot_is_accepted(self, browser: Browser, address: str) -> None:
+        """A rejected snapshot makes the tab load Pyodide a second time, which takes seconds."""
+        pyodide_snapshot.make(PYODIDE_FOLDER)
+        assert pyodide_snapshot.started_python(PYODIDE_FOLDER) is not None
+        loads = []
+
+        def counted(route):
+            loads.append(route)
+            route.continue_()
+
+        assert self.start(browser, address, "**/pyodide.asm.wasm", counted) == "it started"
+        assert len(loads) == 1
 
     def test_next_request_retries_a_failed_start(self, tab: Tab) -> None:
         """Who asks meanwhile is told why; nobody waits for ever."""
