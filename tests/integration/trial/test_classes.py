@@ -268,7 +268,7 @@ def test_class_that_prevents_any_choice_does_not_pass(judges):
     """Doing nothing violates no safety rule, but must not pass."""
     mine = judges(preparing("return self, []"))
     assert mine.explore().outcome == "not judged"
-    assert "no value is chosen" in mine.fuzz().sentence
+    assert "an instance is still undecided" in mine.fuzz().sentence
 
 
 FORGETFUL = preparing("self = replace(self, promised=max(self.promised, message.ballot))")
