@@ -317,7 +317,7 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool) -> None:
 
     given = path or (Places.from_environment().logs / "latest",)
     if given[0].is_symlink() and given[0].is_dir() and not as_json:
-        # Name the run, because a link such as `latest` will soon point to another one.
+        # Print the run's real name, because the `latest` symlink changes with every new run.
         print(f"Run: {given[0].resolve().name}")
     with kept(given) as paths:
         try:

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 @lru_cache(maxsize=256)
 def _setters(kind: Any) -> dict[str, Callable[[Any, Any], None]]:
-    """Return a setter for each slot, or none if the constructor may do more than set slots."""
+    """Return a setter for each field, or an empty dict if the standard function must be used."""
     if not kind.__module__.startswith(f"{__package__}.") or hasattr(kind, "__post_init__"):
         return {}
     return {field.name: getattr(kind, field.name).__set__ for field in dataclasses.fields(kind)}
@@ -31,7 +31,7 @@ def _replace(old: Any, /, **changes: Any) -> Any:
 
 
 if TYPE_CHECKING:
-    # Let mypy see `dataclasses.replace`, because it checks that function's keyword arguments.
+    # mypy can check keyword arguments only for the standard function, so give mypy that one.
     from dataclasses import replace as replace  # noqa: PLC0414 - exported
 else:
     replace = _replace

@@ -1,8 +1,8 @@
-"""Detection of gaps in the log before the event at which a what-if search starts.
+"""Detection of events that are missing from a recorded run.
 
-The checker finds the gaps (:mod:`paxos.checker.gaps`), and this module decides which of them lie
-before the starting point. If a log is still being written, the events that are yet to be written do
-not count as a gap.
+``paxos-lab whatif`` starts a search from one event of a run, and needs all earlier events to
+rebuild the nodes' state. A sequence of missing events is called a *gap*. The checker finds all gaps
+(:mod:`paxos.checker.gaps`), and this module selects those that lie before the starting event.
 """
 
 from collections.abc import Iterator, Sequence
@@ -61,9 +61,9 @@ def missing_lines(
             # A gap may span the starting point. Report that gap too, because some of its missing
             # events may have happened before the starting point.
             is_past = node not in ahead or key < ahead[node]
-            # Events that are missing from the end of a node's log count as a gap only if the run
-            # has finished, or if some event names one of them as its cause. Otherwise the log may
-            # still be being written.
+            # If a node's log ends early, the node may simply still be writing it. Report an early
+            # end as a gap only if the run has finished, or if another event refers to one of the
+            # missing events.
             is_end = key > own.ends_at
             goes_on = is_finished or (node in quoted and quoted[node][0] > own.ends_at)
             if is_past and (goes_on or not is_end):
@@ -75,7 +75,7 @@ def missing_lines(
 
 
 def _last_quoted(merged: Sequence[Line]) -> dict[str, tuple[Key, Line]]:
-    """For each node, find the latest of its events that another event cites as a cause."""
+    """Collect the event IDs in all ``cause`` fields, and return the highest ID for each node."""
     quoted: dict[str, tuple[Key, Line]] = {}
     for line in merged:
         if "cause" in line:
@@ -90,8 +90,7 @@ def _gaps_of_silent_node(
 ) -> Iterator[str]:
     """Report a gap if a node has no events, although ``run.json`` or a peer shows that it ran."""
     if node in manifest.begins:
-        # ``run.json`` says that this node had a log when the run started. So if the node has no
-        # events, some are missing.
+        # ``run.json`` shows that this node took part in the run, so its events must have been lost.
         yield own.gaps[0][1]
         return
     for line in merged:
@@ -101,7 +100,7 @@ def _gaps_of_silent_node(
 
 
 def _shows_that_it_ran(line: Line, node: str) -> bool:
-    """Return whether this event, which another process logged, shows that ``node`` ran."""
+    """Return whether ``line``, an event from another process, shows that ``node`` ran."""
     if line["event"] == "fault_applied":
         return line["fault"] in _NEEDS_A_PROCESS and node in line["targets"]
     if line["event"] in _ENDED:

@@ -15,18 +15,22 @@ from orchestrator.utils.startup import Loading
     "--at",
     required=True,
     metavar="EVENT",
-    help="Where to start: an event ID such as n1/1/20, an event count, 'chosen' or 'end'.",
+    help="Start after this event. Give an event ID such as n1/1/20, a number N for the Nth event, "
+    "'chosen' for the moment when a value is chosen, or 'end'.",
 )
 @click.option("--instance", help="Number or name of the instance, if there are several.")
 @click.option("--ballots", type=int, help="Maximum number of further ballots. Default: 2.")
 @click.option("--crashes", type=int, help="Maximum number of kills and power losses.")
 @click.option("--disk-faults", type=int, help="Maximum number of disk faults.")
 @click.option("--limit", type=click.IntRange(min=1), help="Stop after this many states.")
-@click.option("--variant", help="The broken variant that ran, if the log does not name it.")
+@click.option(
+    "--variant",
+    help="Name of the broken variant that the nodes ran, if the log does not record it.",
+)
 @click.option(
     "--save",
     type=click.Path(path_type=Path, dir_okay=False),
-    help="Save the run up to EVENT, followed by the counterexample, as a scenario.",
+    help="Scenario file to create if a violation is found. It reproduces the violation.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
 def whatif_command(

@@ -1,6 +1,7 @@
-"""The columns of ``columns.bin``, and the numeric codes that they use.
+"""The layout of ``columns.bin``, the index file that lets the web UI open a long log quickly.
 
-``web/log/columns.js`` has the same tables in the same order.
+The file holds tables of numbers, so names such as event types are stored as numeric codes.
+``web/log/columns.js`` defines the same tables in the same order.
 """
 
 from array import array
@@ -11,7 +12,7 @@ from paxos.events.lines import node_key
 from paxos.events.messages import KINDS
 
 OPEN: Final = 0x7FFFFFFF
-"""The end of a range that is still open when the log ends."""
+"""Means "not finished when the log ends". For example, it marks a message still in transit."""
 
 NUMBER_LIMIT: Final = 0x7FFFFFFF
 _NODE_LIMIT: Final = 255
@@ -79,7 +80,10 @@ _MULTI_KINDS: Final = [
     for event in CATALOGUE["events"]
     if event.startswith("multi_") and event.endswith("_sent")
 ]
-"""The Multi-Paxos messages. They get the last codes, so that stored indexes stay valid."""
+"""The Multi-Paxos message types.
+
+They are numbered after the single-decree types, whose codes are already used in saved index files.
+"""
 KIND: Final = {name: code for code, name in enumerate([*KINDS, *_MULTI_KINDS])}
 POINT: Final = {name: code for code, name in enumerate(POINTS)}
 RANKS: Final = {"story": 0, "detail": 1, "quiet": 2}

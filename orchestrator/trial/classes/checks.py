@@ -1,8 +1,8 @@
 """Tests of the user's classes with the model checker, the fuzzer and real processes.
 
-A counterexample from the model checker is not enough to fail a class. The model omits behaviour
-that the built-in roles do not need, but a user's class may depend on it. So each counterexample is
-replayed in the simulator, and the class fails only if the log checker finds a violation there.
+A counterexample from the model checker is not enough to fail a class. The model is simplified: for
+example, it omits some timers, and a user's class may rely on those timers. So each counterexample
+is replayed in the simulator, and the class fails only if the log checker finds a violation there.
 """
 
 import contextlib
@@ -46,16 +46,22 @@ _MODELS: Final = (
     explorer.Model(3, proposing=1, values=1, ballots=2, whole_steps=True),
     explorer.Model(3, proposing=2, values=2, ballots=2, whole_steps=True),
 )
-"""The models, smallest first. With the built-in roles, the first one is searched completely."""
+"""The models to search, smallest first. Usually only the smallest fits within the state limit."""
 _LATE: Final = explorer.Model(3, proposing=1, values=1, ballots=3, whole_steps=True)
-"""For this model, the search varies only the order in which n3 receives requests."""
+"""A model with three ballots.
+
+It is too large for a full search, so the search tries different delivery orders only at node n3.
+"""
 _STATE_LIMIT_COUNT: Final = 100_000
 """After visiting this many states, the search finishes its current depth and stops.
 
-A limit is needed because a class that counts its calls has infinitely many states.
+A user's class may have infinitely many states, for example if it keeps a counter.
 """
 _SEED_COUNT: Final = 200
-"""Enough seeds to catch each built-in variant except ``most-reported`` (see ``_five_members``)."""
+"""The number of random runs. It is enough to catch all but one of the built-in broken variants.
+
+The remaining variant, ``most-reported``, is caught by the scripted runs in ``_five_members``.
+"""
 _SHRINK_LINE_COUNT: Final = 50_000
 """Roughly how many events may be simulated in total while a failing run is shrunk.
 
@@ -92,7 +98,7 @@ _ON_PROCESSES: Final = {
 class Judges:
     """The checks that are run on a user's role classes.
 
-    Their work is limited by counts and not by time, so machine load does not change a verdict.
+    Each check stops after a fixed number of states or runs, so a slow machine gets the same result.
 
     Args:
         folder: the directory for the nodes' disks. The caller removes it.
@@ -138,9 +144,9 @@ class Judges:
         return Result(Outcome.KEPT, _extent(searched))
 
     def fuzz(self) -> Result:
-        """Simulate runs with random faults. After the faults end, a value must be learned.
+        """Simulate runs with random faults, and then some scripted scenarios on five nodes.
 
-        Then run the scripted cases with five members.
+        A random run also fails if the nodes do not learn a value after the faults have ended.
         """
         tally = fuzz.Tally()
         found = fuzz.find(range(1, _SEED_COUNT + 1), self._parts, tally=tally)
@@ -168,7 +174,8 @@ class Judges:
     def processes(self) -> Result:
         """Run one scenario on real node processes, with real disks and gRPC."""
         if self._guard.replies_unasked:
-            return Result(Outcome.NOT_JUDGED, "a class sends replies that no gRPC call waits for")
+            reason = "your class sends a reply without a request, which is impossible over gRPC"
+            return Result(Outcome.NOT_JUDGED, reason)
         scenario = replace(parse(OWN_CLASSES, _ON_PROCESSES), variant=OWN_CLASSES)
         unsafe = Unsafe(OWN_CLASSES, classes=str(self._guard.path))
         with contextlib.closing(LocalCluster(Places(self._folder), 3, unsafe)) as cluster:
@@ -203,11 +210,15 @@ class Judges:
         return Result(Outcome.KEPT, scenario.title, run=run.folder)
 
     def _scripted(self, fuzzed: str) -> Result:
-        """Run the cases with five members. ``fuzzed`` describes the runs that passed before."""
+        """Run the scripted scenarios on five nodes.
+
+        Args:
+            fuzzed: a summary of the random runs, to include in the result.
+        """
         complete_count, node_count = 0, len(_five_members.MEMBERS)
         for scenario in _five_members.scenarios():
-            # The script might try to deliver a message that the user's class never sent. The case
-            # then ends early, which is not a failure.
+            # The scenario might try to deliver a message that the user's class never sent. The
+            # scenario then ends early, which is not a failure.
             played = play(scenario, node_count, 1, self._parts)
             if check_lines(played.world.lines).violations:
                 run = self._saved(simulation.Place(played.members), played.record)
@@ -256,8 +267,8 @@ def _story(played: RunRecord, run: writer.Result) -> list[str]:
     def request_of(line: Line) -> tuple[object, ...]:
         return tuple(map(line.get, ("event", "node", "instance", "ballot", "value")))
 
-    # An `accept_sent` event includes the proposer's reason for its value. If the Accept violates a
-    # rule, that reason is wrong, so leave it out.
+    # An `accept_sent` event also explains why the proposer picked the value. If the Accept violates
+    # a rule, that explanation is wrong, so leave it out.
     wrong = {request_of(violation.at) for violation in run.verdict.violations}
     lines = [
         {name: field for name, field in line.items() if name not in _REASON}
@@ -279,7 +290,7 @@ def _extent(searched: Sequence[explorer.Explored]) -> str:
         if model.proposing > 1:
             ballots = "competing proposers"
         if model is _LATE:
-            ballots = "3 ballots at one acceptor"
+            ballots = "3 ballots that reach one acceptor in any order"
         crash = " and a crash" if model.crashes else ""
         depth = "all interleavings" if found.complete else f"up to {found.progress.depth - 1} steps"
         summary.append(f"{ballots}{crash}: {depth}")

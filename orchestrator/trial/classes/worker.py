@@ -1,4 +1,7 @@
-"""The process that runs the user's classes. Its arguments are ``FILE SECONDS PART...``."""
+"""The child process in which ``paxos-lab try FILE.py`` tests the user's Python classes.
+
+Its arguments are the file, the time limit in seconds, and the names of the checks to run.
+"""
 
 import faulthandler
 import json
@@ -17,7 +20,7 @@ from orchestrator.trial.report import Outcome, Result
 from orchestrator.utils.errors import LabError
 
 _HANG_SHARE: Final = 1 / 6
-"""The fraction of the trial's time limit that one call may take."""
+"""A method of the user's class counts as hung if it runs for this fraction of the time limit."""
 
 
 def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
@@ -57,9 +60,9 @@ def _main(folder: Path, path: Path, time_s: int, parts: list[str]) -> None:
 
 
 def _watch(guard: Guard, limit_s: float, stack: int) -> None:
-    """Exit with a stack dump if one call takes too long.
+    """Exit with a stack dump if a method of the user's class does not return within ``limit_s``.
 
-    The timer is reset while calls keep returning. It fires even if a call holds the GIL.
+    This uses the timer of ``faulthandler``, which fires even if the hung method holds the GIL.
     """
     seen = None
     while True:

@@ -13,7 +13,7 @@ from orchestrator.utils.errors import LabError
 
 MEMBERS: Final = ("n1", "n2", "n3")
 MECHANISMS: Final = {"local": "signal", "docker": "docker"}
-"""The log's ``mechanism`` value for killing and pausing nodes in each world."""
+"""How nodes are killed and paused in each world. The log records it in the ``mechanism`` field."""
 CHANNEL_OPTIONS: Final = (
     ("grpc.use_local_subchannel_pool", 1),
     ("grpc.enable_http_proxy", 0),
@@ -27,18 +27,14 @@ _SILENCE: Final = (
     grpc.StatusCode.DEADLINE_EXCEEDED,
     grpc.StatusCode.CANCELLED,
 )
-"""The status codes of a call that the program has not answered."""
+"""The gRPC status codes which mean that the program did not reply."""
 
 
 class Trouble(LabError):
-    """An error that stops the trial, with an excerpt of the program's output.
-
-    Attributes:
-        ends_trial: only the subclass :class:`TimeIsUp` uses this. If it is false, a timeout stops
-            only the current part of the trial.
-    """
+    """An error that stops a test of the user's program, with an excerpt of the program's output."""
 
     ends_trial = False
+    """Whether to skip the remaining tests, whatever the outcome of the current test."""
 
     def __init__(self, sentence: str, output: str = "") -> None:
         super().__init__(sentence)
@@ -64,9 +60,8 @@ class ProgramNode(Protocol):
         """Start the node without waiting for it. Use :meth:`await_ready` to wait.
 
         Args:
-            acceptors: maps each member, including this node, to the address at which this node
-                reaches that member. By default the members are :data:`MEMBERS`, and the node's
-                peers are unreachable.
+            acceptors: the address of each cluster member, including this node. If it is omitted,
+                the node runs alone: it is told about :data:`MEMBERS`, but cannot reach the others.
         """
 
     def kill(self) -> None:
@@ -82,13 +77,13 @@ class ProgramNode(Protocol):
         """Send SIGCONT."""
 
     def ended(self) -> str | None:
-        """Return why the node is not running, such as ``ended with exit code 1``, or ``None``."""
+        """Return ``None`` while the node runs, and then a text like ``ended with exit code 1``."""
 
     def output(self) -> str:
         """Return the first and last lines of the node's output, made safe for a terminal."""
 
     def await_ready(self, deadline: float) -> None:
-        """Wait until a call gets any answer. An open port is not enough.
+        """Wait until the node replies to a gRPC call. An open port is not enough.
 
         Raises:
             Trouble: the node has exited.

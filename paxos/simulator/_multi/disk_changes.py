@@ -10,16 +10,16 @@ from paxos.scenario._multi.actions import Replace
 class DiskChanges:
     """The nodes that may be unable to vote, and the attempts to replace their disks.
 
-    No protocol survives the loss of a majority of its disks, so a run must never lose that many. A
-    node becomes *unsettled* when a fault destroys or damages its disk, or swaps in an empty or
-    older disk. The node is settled again when a replacement of its disk succeeds, provided that the
-    replacement began after the fault.
+    No protocol survives the loss of a majority of its disks, so a run must never lose that many.
+    This class calls a node *unsettled* if a fault has destroyed or damaged its disk, or swapped in
+    an empty or older disk. The node stays unsettled until a ``replace`` command, started after that
+    fault, succeeds.
     """
 
     def __init__(self, world: World, faults: Faults) -> None:
         self._world, self._faults = world, faults
         self._attempts: list[Replacement] = []
-        # The attempt that can settle each changed node, or None if there is none yet.
+        # For each node whose disk changed: the latest replacement since then, or None.
         self._changed: dict[str, Replacement | None] = {}
         self._restored: set[str] = set()
 
@@ -46,13 +46,18 @@ class DiskChanges:
             self._restored.add(node)
 
     def may_replace(self, node: str) -> bool:
-        """Return whether a replacement may be tried.
+        """Return whether the fuzzer may try to replace this node's disk.
 
-        A replacement does its own quorum check, which can be wrong in one case. Suppose that the
-        replacement of another node was interrupted, and that node's old disk was restored. The
-        check counts that node as a voter. But the ``admit`` from the interrupted replacement may
-        still take effect and give the vote to the new disk. The node, which runs on its old disk,
-        then cannot vote. In this case, a replacement is allowed only if :meth:`can_spare` is true.
+        Trying is usually harmless, because the ``replace`` command refuses to run without a quorum.
+        But its quorum may include a node that is about to lose its vote. For example:
+
+        1. The command ``replace n1`` gives n1 a new disk. It then submits a log entry that says
+           "from now on, n1 may vote only if it has the new disk".
+        2. The command is interrupted, and a fault gives n1 its old disk back.
+        3. The command ``replace n2`` starts, and counts n1 as part of its quorum.
+        4. The log entry from step 1 is chosen. Now n1 has the wrong disk and cannot vote.
+
+        To prevent step 3, the fuzzer replaces n2 only if there is a quorum without n1 and n2.
         """
         return self.can_spare(node) or not (self._restored - {node}) & set(self.unsettled)
 
