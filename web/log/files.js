@@ -6,7 +6,7 @@
 
 /** @import {Catalogue, Line} from "./types.d.ts" */
 
-import { LineLimits, exceeded, rowsOf } from "./limits.js";
+import { LINE_BYTES, LineLimits, exceeded, rowsOf } from "./limits.js";
 import { lineId, lineOf, problem } from "./lines.js";
 import { merge } from "./order.js";
 import { logWords } from "./words.js";
@@ -23,6 +23,9 @@ export const LATENCY = "latency.json";
 
 /** @param {string} file */
 export const isCompanion = (file) => file === LATENCY || COMPANIONS.includes(file);
+
+const SCAN_BYTES = 8 << 20;
+const NEWLINE = 10;
 
 /** Select the log files of a run: the merged log if there is one, or else the per-node logs. @param {string[]} files */
 export function logsAmong(files) {
@@ -43,6 +46,29 @@ export function limitedRows(name, text, convert = (row) => row) {
   });
 }
 
+/**
+ * Throw if a line of a long log exceeds a limit. This takes a small fraction of the time to parse
+ * the log, so an error near its end is reported early.
+ * @param {Blob} log @param {string} name
+ */
+export async function checkLimits(log, name) {
+  const limits = new LineLimits();
+  const read = async (/** @type {number} */ from, /** @type {number} */ size) => new Uint8Array(await log.slice(from, from + size).arrayBuffer());
+  let number = 0;
+  for (let start = 0; start < log.size; ) {
+    // Each piece starts with a line. If that line is longer than the piece, read up to the limit.
+    let bytes = await read(start, SCAN_BYTES);
+    if (!bytes.includes(NEWLINE)) bytes = await read(start, LINE_BYTES + 1);
+    let from = 0;
+    for (let to = bytes.indexOf(NEWLINE); to >= 0; to = bytes.indexOf(NEWLINE, from)) {
+      refuseOverLimit(limits.exceededIn(bytes, from, to), name, ++number);
+      from = to + 1;
+    }
+    if (from === 0) return refuseOverLimit(limits.exceededIn(bytes, 0, bytes.length), name, number + 1);
+    start += from;
+  }
+}
+
 /** @param {string | null} limit the limit that is exceeded, if any @param {string} name @param {number} [line] */
 export function refuseOverLimit(limit, name, line) {
   if (limit !== null) throw new LogError(logWords.overLimit(line === undefined ? name : logWords.atLine(name, line), limit));
@@ -50,11 +76,10 @@ export function refuseOverLimit(limit, name, line) {
 
 /**
  * Parse and validate one log file.
- * @param {Catalogue} catalogue @param {string} name @param {string} text
+ * @param {Catalogue} catalogue @param {string} name @param {string[]} rows
  * @returns {{lines: Line[], torn: boolean}} `torn` is true if a truncated last line was skipped
  */
-function readLog(catalogue, name, text) {
-  const rows = limitedRows(name, text);
+function readLog(catalogue, name, rows) {
   /** @type {Line[]} */
   const lines = [];
   for (const [index, row] of rows.entries()) {
@@ -89,7 +114,9 @@ export function parsed(row, parse = JSON.parse) {
 export function openFiles(catalogue, files, name) {
   const logs = logsAmong([...files.keys()]);
   if (logs.length === 0) throw new LogError(words.noLog(name));
-  const read = logs.map((file) => readLog(catalogue, file, /** @type {string} */ (files.get(file))));
+  // Apply the limits to every file before parsing the first.
+  const rows = logs.map((file) => limitedRows(file, /** @type {string} */ (files.get(file))));
+  const read = logs.map((file, at) => readLog(catalogue, file, rows[at]));
   const all = read.flatMap((log) => log.lines);
   const lines = logs.length > 1 || isJumbled(all) ? merge(all) : all;
   if (lines.length === 0) throw new LogError(words.emptyLog(name));

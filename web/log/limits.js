@@ -8,7 +8,11 @@ const ENTRIES = 2_000_000;
 const DEPTH = 200;
 const SKIPPED_LINES = 100_000;
 
+const OPEN_BRACKET = 0x5b;
+const OPEN_BRACE = 0x7b;
+
 const { limits } = logWords;
+const decoder = new TextDecoder();
 
 /**
  * Describe the limit that a JSON text exceeds, or return null.
@@ -46,6 +50,29 @@ export class LineLimits {
     // Each event allows one more blank line, so that a double-spaced log of any length opens.
     return this.skipped > SKIPPED_LINES + this.events ? limits.blank(SKIPPED_LINES) : exceeded(row);
   }
+
+  /**
+   * Like `exceeded`, for a line that is not decoded yet. Ordinary events are never decoded.
+   * @param {Uint8Array} bytes @param {number} from @param {number} to
+   */
+  exceededIn(bytes, from, to) {
+    if (to - from > LINE_BYTES) return limits.long(LINE_BYTES);
+    if (!isOrdinary(bytes, from, to)) return this.exceeded(decoder.decode(bytes.subarray(from, to)));
+    this.events += 1;
+    return null;
+  }
+}
+
+/**
+ * Return whether a line starts like an event, and has too few bytes and brackets to exceed a limit.
+ * @param {Uint8Array} bytes @param {number} from @param {number} to
+ */
+function isOrdinary(bytes, from, to) {
+  if (bytes[from] !== OPEN_BRACE || to - from > ENTRIES) return false;
+  if (to - from <= 2 * DEPTH) return true;
+  let brackets = 0;
+  for (let at = from; at < to; at += 1) if (bytes[at] === OPEN_BRACE || bytes[at] === OPEN_BRACKET) brackets += 1;
+  return brackets <= DEPTH;
 }
 
 /** Yield the same rows as `split("\n")`, without building them all first. @param {string} text */

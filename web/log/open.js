@@ -7,7 +7,7 @@
 /** @import {Timeline} from "./timeline.js" */
 
 import { Core, namesIn } from "./core.js";
-import { LATENCY, LogError, MERGED, companion, isCompanion, logsAmong, membersOf, openFiles, runTable } from "./files.js";
+import { LATENCY, LogError, MERGED, checkLimits, companion, isCompanion, logsAmong, membersOf, openFiles, runTable } from "./files.js";
 import { plainFiles } from "./forms.js";
 import { readLatency } from "./latency.js";
 import { isMulti, loadMulti, startsAsMulti } from "./protocol.js";
@@ -95,6 +95,7 @@ export function openTexts(catalogue, texts, name, run = openFiles(catalogue, tex
 
 /** @param {Catalogue} catalogue @param {File} log @param {Map<string, string>} given @param {string} name @param {Progress} progress */
 async function openLong(catalogue, log, given, name, progress) {
+  await checkLimits(log, log.name);
   if (await startsAsMulti(log)) return (await loadMulti()).openFile(catalogue, log, given, name, progress);
   const index = decodeColumns(await madeIndex({ blob: log, name: log.name, catalogue, members: membersOf(runTable(given)) }, progress));
   if (index === null) throw new LogError(logWords.notIndexed);

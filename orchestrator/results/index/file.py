@@ -11,6 +11,8 @@ import os
 import tempfile
 import zlib
 from collections.abc import Callable
+from functools import partial
+from itertools import compress, count
 from pathlib import Path
 from typing import Any, BinaryIO, Final
 
@@ -18,6 +20,7 @@ from orchestrator.results.index.indexer import Indexer
 from orchestrator.results.index.tables import EVENTS, TABLES, TooLarge
 from orchestrator.utils.json_io import object_in
 from paxos import _limits
+from paxos.checker import _blocks
 from paxos.events import Line, problems
 from paxos.events.lines import CATALOGUE, INT_LIMIT, KINDS, SCHEMA_VERSION
 
@@ -39,7 +42,6 @@ def write_columns(folder: Path) -> Path:
     """Write the index next to a run's merged log, and return its path.
 
     The file is written under another name and renamed, so readers never see a partial file.
-    Indexing takes one pass, at about ten microseconds an event.
 
     Raises:
         ColumnsError: the log is missing or malformed. The message names the line.
@@ -89,23 +91,17 @@ def encode_columns(data: bytes, members: list[str], name: str) -> bytes:
         name: the name of the log in error messages.
 
     Raises:
-        ColumnsError: a line is not a valid event.
+        ColumnsError: a line is not a valid event, or the log exceeds a limit.
     """
+    _check_limits(data, name)
     indexer = Indexer(members)
     passes = _checker()
     # A blank line is added to the size of the next line.
     blank, torn = 0, False
-    skipped = _limits.SkippedLines()
     for number, row in enumerate(io.BytesIO(data), start=1):
-        try:
-            _limits.check_length(row)
-            _limits.check_json(row)
-            if row.isspace():
-                skipped.add(number, row)
-                blank += len(row)
-                continue
-        except _limits.LimitError as error:
-            raise ColumnsError(f"{name}, line {number}: {error}") from error
+        if row.isspace():
+            blank += len(row)
+            continue
         line, wrong = _parsed(row, passes)
         if wrong is not None and number > 1 and not row.endswith(b"\n"):
             # A complete line ends in a newline, so text after the last newline is a truncated line.
@@ -117,6 +113,24 @@ def encode_columns(data: bytes, members: list[str], name: str) -> bytes:
         raise ColumnsError(f"{name} contains no events")
     indexer.clocks.settle()
     return _file(indexer, len(data), _digest(len(data), io.BytesIO(data)), torn=torn)
+
+
+def _check_limits(data: bytes, name: str) -> None:
+    """Apply the limits to the whole log, which takes a small fraction of the time to index it."""
+    blocks = iter(partial(io.BytesIO(data).read, _blocks.BLOCK_BYTES), b"")
+    skipped = _limits.SkippedLines()
+    first = number = 1
+    try:
+        for rows in _blocks.split_lines(blocks, _limits.scaled(_limits.JSON_BYTES)):
+            for index in _limits.lines_to_measure(rows, _limits.JSON_BYTES):
+                number = first + index
+                _limits.check_length(rows[index])
+                _limits.check_json(rows[index])
+            for number in compress(count(first), map(bytes.isspace, rows)):
+                skipped.add(number, rows[number - first])
+            first += len(rows)
+    except _limits.LimitError as error:
+        raise ColumnsError(f"{name}, line {number}: {error}") from error
 
 
 def _add(indexer: Indexer, line: Line, row: bytes, blank: int) -> str | None:

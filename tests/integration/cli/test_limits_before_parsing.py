@@ -5,10 +5,13 @@ import json
 import re
 
 import pytest
+from click.testing import CliRunner
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from ruamel.yaml import YAML
 
+from orchestrator.cli.main import app
+from orchestrator.results.index import file as index_file
 from orchestrator.scenarios import _yaml_limits, _yaml_outline, yaml_parser
 from orchestrator.scenarios.catalog import FOLDER
 from orchestrator.scenarios.files import read_scenario
@@ -175,10 +178,7 @@ FORMS = {
     "utf-16": lambda data: data.decode().encode("utf-16"),
     "compose": lambda data: b"".join(b"n1-1  | " + row for row in data.splitlines(keepends=True)),
 }
-
-
-@pytest.mark.parametrize("form", FORMS)
-@pytest.mark.parametrize(
+LOG_EXCESS = pytest.mark.parametrize(
     ("excess", "expected"),
     [
         (b'{"v":' + b"[" * 200 + b"]" * 200 + b"}\n", "nested too deeply"),
@@ -187,6 +187,31 @@ FORMS = {
     ],
     ids=["nesting", "entries", "blank"],
 )
+
+
+@LOG_EXCESS
+def test_web_server_finds_an_excess_before_indexing(monkeypatch, excess, expected):
+    """The error names the line, also past the first block."""
+    monkeypatch.setattr(_blocks, "BLOCK_BYTES", 4096)
+    parsed = calls_of(monkeypatch, index_file, "_parsed")
+    event_count = LOG.count(b"\n")
+    line = event_count + 1 + (100_000 + event_count if excess.isspace() else 0)
+    with pytest.raises(index_file.ColumnsError, match=f"^log, line {line}: .*{expected}"):
+        index_file.encode_columns(LOG + excess, [], "log")
+    assert not parsed
+
+
+@LOG_EXCESS
+def test_excess_in_a_pipe_is_found_before_parsing(monkeypatch, excess, expected):
+    """``check`` copies a pipe to a file, and scans the copy."""
+    parsed = calls_of(monkeypatch, collector.Collector, "take_file")
+    result = CliRunner().invoke(app, ["check", "-"], input=LOG + excess)
+    assert re.match(rf"standard input:\d+.*{expected}", str(result.exception))
+    assert not parsed
+
+
+@pytest.mark.parametrize("form", FORMS)
+@LOG_EXCESS
 def test_excess_in_the_last_file_is_found_before_parsing(
     tmp_path, monkeypatch, form, excess, expected
 ):

@@ -78,6 +78,31 @@ class TestLimits:
         assert said.startswith("a.jsonl.gz, line ")
         assert expected in said
 
+    @pytest.mark.parametrize(
+        ("excess", "line", "expected"),
+        [
+            (b"{" + b"[" * 500 + b"\n", 1, "nested more than 200 levels"),
+            (b"[" * 500, 1, "nested more than 200 levels"),
+            (b"{}," * 1_100_000 + b"\n", 1, "2,000,000 entries"),
+            (b"x" * 40_000_000, 1, "longer than 32 MB"),
+            (b"\n" * 200_000, 180_001, "100,000 lines are blank"),
+        ],
+        ids=["nesting", "no newline", "entries", "length", "blank"],
+    )
+    def test_long_log_is_scanned_before_it_is_parsed(
+        self, excess: bytes, line: int, expected: str
+    ) -> None:
+        """No line is a valid event, so parsing would have stopped at the first."""
+        count = 80_000  # more than one piece of the scan
+        said = dropped("a.jsonl", b'{"v":"%s"}\n' % (b"x" * 100) * count + excess)["said"]
+        assert said.replace(",", "").startswith(f"a.jsonl line {count + line} ")
+        assert expected in said
+
+    def test_all_files_are_scanned_before_the_first_is_parsed(self) -> None:
+        """The first file is invalid, so parsing would have stopped there."""
+        said = ask("files", files={"a.jsonl": "{}\n", "b.jsonl": "[" * 500})
+        assert said.startswith("b.jsonl, line 1, exceeds a limit")
+
     def test_deep_run_description_is_refused(self) -> None:
         """The error names run.json, not the log."""
         said = dropped("a.jsonl", PLAIN, **{"run.json": b"[" * 300 + b"]" * 300})["said"]
