@@ -6,13 +6,18 @@ Start with ``acceptor``, then read ``proposer`` and ``learner``.
 
 Why it is safe. A value is *chosen* when a majority of acceptors has accepted it
 at one ballot. A proposer sends Accept at ballot b only after a majority has
-promised to reject every ballot below b and has reported what it accepted. That
-majority shares an acceptor with any majority that could choose a value below b.
-If the shared acceptor accepted first, its Promise reports that proposal or a
-later one; the proposer takes the highest reported proposal, which by induction
-carries the chosen value. If the shared acceptor promised b first, it rejects the lower ballot, so
-the other majority never forms. So once a value is chosen, every higher ballot proposes the same
-value.
+promised to reject every ballot below b and has reported what it accepted. Now
+take any majority that could choose a value v at a lower ballot a. The two
+majorities share an acceptor, and there are two cases:
+
+- The shared acceptor promised b before it could accept at a. Then it rejects
+  ballot a, so that majority never chooses v at a.
+- The shared acceptor accepted v at a before it promised b. Then its Promise
+  reports a proposal at a or higher. If v is chosen at a, then by induction every
+  proposal from a up to b carries v. The proposer takes the value of the highest
+  reported proposal, so it proposes v too.
+
+So once a value is chosen, every higher ballot proposes the same value.
 
 Every module in this package follows these rules:
 
@@ -23,8 +28,8 @@ Every module in this package follows these rules:
 3. Handlers are named ``on_<message>`` or ``on_<timer>``, return
    ``(state, effects)``, and never raise because of what a peer sent.
 4. Effects run in list order, and a ``Persist`` precedes every ``Send`` that
-   relies on it (§2.5). A crash can stop the list at any position. The node, the simulator and the
-   model checker all use these positions as their crash points.
+   relies on it (§2.5). A crash can stop the list before or after any effect. The node, the
+   simulator and the model checker all inject their crashes at these points.
 5. A handler that ignores an input returns ``Ignore`` with the reason.
 6. Effects never depend on set or dict order, on ``hash()`` or on floats, so two
    runs print the same bytes on every Python version.
@@ -39,7 +44,7 @@ Modules:
 - ``messages``, ``kinds``: the messages, and a table of their names and fields.
 - ``effects``: inputs, effects, timers and disk records.
 - ``ballot``, ``quorum``, ``config``: proposal numbers, majorities and settings.
-- ``voteless``: the roles of a non-voting node, which once lost its disk.
+- ``voteless``: the roles of a node that no longer votes because it lost its disk.
 - ``copying``: a faster ``dataclasses.replace``.
 """
 

@@ -76,9 +76,9 @@ class Acceptor:
         """
         if message.ballot < self.promised:
             return self, [self._nack(source, message.ballot)]
-        # Accepting ballot b also promises b, as in Phase2b of Paxos.tla. If
-        # `promised` stayed below b, a delayed Accept for a ballot in between could
-        # overwrite this proposal with an older one.
+        # Accepting ballot b also promises b, as in Phase2b of Paxos.tla. Suppose that
+        # `promised` stayed at 1 after the acceptor accepted ballot 3. A delayed Accept
+        # for ballot 2 could then overwrite the proposal of ballot 3 with an older one.
         accepted = replace(
             self, promised=message.ballot, accepted=Proposal(message.ballot, message.value)
         )

@@ -17,7 +17,7 @@ GUESTS: Final = range(101, 110)
 RANGE_SIZE: Final = 1000
 """How many rounds a proposer owns under :attr:`NumberScheme.RANGES`."""
 MOST_ROUND: Final = 2**53 - 1
-"""The highest round allowed. Above it, a log reader that uses doubles (JavaScript) is inexact."""
+"""The highest round allowed. JavaScript reads a log's numbers as doubles, exact only up to here."""
 
 _NAMES: Final = {one: f"g{one - 100}" if one in GUESTS else f"n{one}" for one in range(GUESTS.stop)}
 
@@ -96,11 +96,11 @@ def next_round(
     Raises:
         RangeExhausted: no such round is left. Under ``RANGES`` the limit is the end
             of the proposer's block, because the next block belongs to another node.
-            Under the other schemes the limit is ``MOST_ROUND``. It can be reached at once, because
-            a guest may send a ballot with that round.
+            Under the other schemes the limit is ``MOST_ROUND``. A single message can reach
+            that limit, because a guest may send a ballot whose round is ``MOST_ROUND``.
     """
-    # If this node's ID is higher than that of `highest`, the same round would already give
-    # a higher ballot. But a new round is easier to follow and costs nothing.
+    # A new round is not always necessary: n5 could outbid 3.n2 with 3.n5. But a new round
+    # (4.n5) is easier for a reader to follow and costs nothing.
     least = max(last_round, highest.round) + 1
     blocker = str(highest)
     if last_round > highest.round:

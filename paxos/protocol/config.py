@@ -24,8 +24,8 @@ class Settings:
         learn_interval_ms: the interval for resending an unacknowledged Learn, and
             the delay before a node's first Status request.
         learn_timeout_ms: how long a node that has accepted a proposal waits to learn
-            the outcome. It then starts a ballot without a client request (an *own
-            ballot*) to find out. The actual wait is random, up to twice this long.
+            the outcome. The node then starts a ballot without a client request (an *own
+            ballot*) to learn the outcome. The actual wait is random, up to twice this long.
         own_ballots: whether a node starts own ballots at all.
     """
 

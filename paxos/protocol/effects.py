@@ -149,10 +149,10 @@ class Answer:
 class Ignore:
     """Log that the input was ignored, and why. The driver has nothing to execute.
 
-    The state normally stays the same, with three exceptions:
+    An ignored input leaves the state unchanged, with three exceptions:
 
-    - A ballot that was scheduled only to learn the outcome (``Timer.OWN_BALLOT``) is
-      cancelled if the setting ``own_ballots`` is off.
+    - If ``Timer.OWN_BALLOT`` fires after the setting ``own_ballots`` was turned off, the
+      learner drops its plan to start a ballot.
     - A proposer stops if it has used up its range of ballots and no client is waiting.
     - A non-voting node that ignores a Prepare or an Accept schedules a Status request.
     """

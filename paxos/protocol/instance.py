@@ -76,7 +76,8 @@ class Stored:
 class Roles:
     """The classes that implement the roles, and two hooks between them and the driver.
 
-    The defaults are the correct protocol. A broken variant replaces one field.
+    The defaults are the correct protocol. A *variant*, a version of Paxos with a deliberate
+    bug, replaces one field.
 
     Attributes:
         config: the configuration class, which defines the quorum size.
@@ -95,7 +96,10 @@ class Roles:
     relay: type[Proposer] = Relay
 
     def of_node(self, *, votes: bool) -> "Roles":
-        """Return the roles for one node. ``votes`` comes from its disk, not from a setting."""
+        """Return these roles, with the non-voting acceptor and proposer if ``votes`` is false.
+
+        Whether a node votes is recorded on the node's disk; it is not a setting.
+        """
         return self if votes else replace(self, acceptor=self.abstainer, proposer=self.relay)
 
 
@@ -138,10 +142,11 @@ class Instance:
         stored: Stored,
         roles: Roles = ROLES,
     ) -> "Instance":
-        """Restore an instance from its stored state. Pass ``Started`` when the node is up.
+        """Restore an instance from its stored state.
 
-        The caller applies ``roles.recover`` to ``stored`` first, so that the log
-        shows the state that the roles really start with.
+        The caller must apply ``roles.recover`` to ``stored`` first. This method does not, so
+        that the caller can log the state that the roles really start with. Once the node is
+        up, the caller passes ``Started`` to :meth:`step`.
         """
         config = roles.config(number, node_id, members, settings)
         return cls(

@@ -66,7 +66,10 @@ def message_kind(message: Message) -> str:
 
 
 def input_kind(given: Input) -> str:
-    """Return the name by which failpoints select an input. For a message it is its kind."""
+    """Return an input's name, such as ``prepare`` for a Prepare or ``timeout`` for a timer.
+
+    A failpoint (a point at which a node can be made to crash) selects inputs by this name.
+    """
     return message_kind(given.message) if isinstance(given, Received) else OTHER_INPUTS[type(given)]
 
 
@@ -76,5 +79,8 @@ def instance_of(given: Input) -> int:
 
 
 def answers(reply: Message, request: Message) -> bool:
-    """Return whether the kind of ``reply`` is a reply to the kind of ``request``."""
+    """Return whether ``reply`` can answer ``request``, as a Promise can answer a Prepare.
+
+    Only the kinds of the two messages are compared, not their instances or ballots.
+    """
     return message_kind(reply) in ANSWERED_BY.get(message_kind(request), ())

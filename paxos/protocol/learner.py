@@ -118,8 +118,8 @@ class Learner:
             return self, [Ignore("its evidence is no quorum")]
         confirm: list[Effect] = [] if answer else [Send(source, Learned(message.instance))]
         if self.learned is not None:
-            # A different value can be chosen only if the protocol is broken. The reason in
-            # ``Ignore`` then puts the conflict in the log.
+            # This Learn can name a different value only if the protocol is broken. ``Ignore``
+            # then gets a different reason, so that the conflict shows in the log.
             news = message.value != self.learned.value
             known = "it has learned another value" if news else "it has learned already"
             return self, [Ignore(known), *confirm]
@@ -177,7 +177,7 @@ class Learner:
 
         Args:
             accepted: whether this node's acceptor has accepted a proposal. Only
-                then may it start a ballot of its own to learn the outcome.
+                then may the node start a ballot of its own to learn the outcome.
 
         Returns:
             The next state and a ``SetTimer`` for each timer that is not running yet.
@@ -209,7 +209,7 @@ class Learner:
         """Handle the timer after which this node starts a ballot to learn the outcome.
 
         This method only sets the timer again, in case that ballot fails. ``Instance``
-        then has the proposer start the ballot.
+        then calls ``Proposer.begin`` to start the ballot, if the proposer is idle.
         """
         if self.learned is not None:
             return self, [Ignore("it has learned already")]

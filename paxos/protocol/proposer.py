@@ -44,8 +44,8 @@ class Wish:
 
     Attributes:
         request: the number that the driver gave the request.
-        sent: whether an Accept was ever sent for this value. After that the value may be chosen, so
-            the client must not be told that the request failed.
+        sent: whether this proposer remembers sending an Accept with this value. If so, the value
+            may be chosen, so the client must not be told that the request failed.
         answered: whether the request timed out and the client got ``UNKNOWN``.
             The proposer keeps proposing the value.
     """
@@ -116,7 +116,7 @@ class Proposer:
         return begun, [timer, *effects]
 
     def begin(self) -> tuple["Proposer", list[Effect]]:
-        """Start phase 1 with a ballot above every ballot used or seen so far.
+        """Start phase 1 with a ballot above all that this proposer has used or seen in a Nack.
 
         Phase 1(a) of §2.2: "a proposer selects a proposal number n and sends a
         prepare request with number n to a majority of acceptors". This proposer
@@ -294,9 +294,9 @@ class Proposer:
     def on_give_up(self, request: int) -> tuple["Proposer", list[Effect]]:
         """Handle a client request's timeout: reply ``FAILED`` or ``UNKNOWN``.
 
-        If no Accept was ever sent for the value, the proposer drops the request and replies
-        ``FAILED``. Otherwise the value may still be chosen, so the reply is ``UNKNOWN`` and the
-        proposer keeps proposing the value.
+        If the proposer has sent no Accept for the request (see ``Wish.sent``), it drops the request
+        and replies ``FAILED``. Otherwise the value may still be chosen, so the reply is ``UNKNOWN``
+        and the proposer keeps proposing the value.
 
         Returns:
             The next state and the effects: the ``Answer``, then ``CancelTimer``
@@ -361,8 +361,8 @@ class Proposer:
         if not self.wishes or (
             self.attempt >= settings.attempt_limit and all(wish.answered for wish in self.wishes)
         ):
-            # No client is waiting, so stop. If this node has accepted a proposal,
-            # its learner starts another ballot later.
+            # No client is waiting, so stop. If this node has accepted a proposal and
+            # `own_ballots` is on, `Timer.OWN_BALLOT` starts another ballot later.
             return replace(self, phase=Phase.IDLE, wishes=()), []
         most_ms = 0
         if settings.backoff:

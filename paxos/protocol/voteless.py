@@ -3,9 +3,10 @@
 "An acceptor must remember this information even if it fails and then
 restarts" ("Paxos Made Simple" §2.2), and a proposer must remember its highest
 ballot (§2.5). A node that has forgotten this state is safe only if its acceptor and its proposer
-act as though the node had stayed down. To the other nodes it looks like a member that is
-permanently down and, because it forwards requests, like a client. Quorums remain majorities of all
-members, so the proof is unchanged.
+act as though the node had stayed down. The other nodes get no votes from it, as if it were
+permanently down. They get only forwarded requests and its learner's messages, and they treat a
+forwarded request like any client's. Quorums remain majorities of all members, so the proof is
+unchanged.
 """
 
 from dataclasses import dataclass
@@ -69,7 +70,9 @@ class Relay(Proposer):
         ]
 
     def on_pass(self, request: int, voters: tuple[NodeId, ...]) -> tuple[Proposer, list[Effect]]:
-        """Forward a request to the next voter in turn, and give that voter two phase timeouts.
+        """Forward a request to the next reachable voter, in round-robin order.
+
+        If the request is still pending after two phase timeouts, it is forwarded again.
 
         Returns:
             The next state and the effects: ``Pass`` if a voter is reachable, then
