@@ -11,12 +11,13 @@ Read the modules in this order. ``docs/explanation/multi-paxos.md`` gives the re
 - ``leader``: phase 1 once, no-ops in gaps, batching and pipelining.
 - ``learner``: applies slots in order; catch-up, snapshots and checkpoints.
 - ``store``: the state machine, with the sessions that make a write take effect at most once.
-- ``clients``: keeps a command until it is applied, and decides when to start an election.
+- ``clients``: keeps a command until it is applied, and decides when to start an *election*, in
+  which this node runs phase 1 as a *candidate* for leader.
 - ``replica``: one node with all of these roles; the driver's entry point.
 - ``messages``, ``effects``, ``records``, ``commands``, ``context``: data types and settings.
 - ``invariants``: what must hold after every step.
-- ``calls``, ``recorder``: the table of open client calls, and the log events. All drivers share
-  both.
+- ``calls``, ``recorder``: the table of open client calls, and the conversion of inputs and effects
+  to log events. Every driver uses these two modules.
 
 The rules of :mod:`paxos.protocol` apply: no I/O, clock or randomness, and a driver carries out
 the effects in order. But the state is changed in place, because a store is too large to copy at

@@ -63,7 +63,7 @@ class Acceptor:
         self.context.send(source, Accepted(message.slot, message.ballot))
 
     def is_too_low(self, request: Prepare | Accept) -> bool:
-        """Return whether the promise forbids this request, whichever slot it is for."""
+        """Return whether the request's ballot is below the promise, which covers every slot."""
         return request.ballot < self.promised
 
     def accepted_from(self, first: int) -> Pairs:

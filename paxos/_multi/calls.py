@@ -1,4 +1,7 @@
-"""The open client calls of one node. Every driver uses this table to name their commands."""
+"""The table of one node's open client calls: those that have no reply yet.
+
+Every driver uses this table to give each call's command a *name*: a session and a number.
+"""
 
 from typing import Final, Generic, TypeVar
 
@@ -20,14 +23,17 @@ class TooManyCalls(CallRefused):
 
 
 class Calls(Generic[_Call]):
-    """The calls that wait for each command. A driver chooses what represents a call.
+    """The calls that wait for each command. A call is any object of the driver's, such as a future.
 
     The store uses a command's session and number to recognise a repeat. If a write has no session,
-    the node lends it one, so the write takes effect at most once even if the node sends it to
-    several leaders. Sessions are reused, also after a restart, so their count never exceeds the
-    peak number of open calls. The command numbers in a lent session include the node's incarnation
-    (its count of starts). Otherwise an old command that is chosen late could be mistaken for a new
-    one.
+    the node *lends* it one of the node's own, such as ``n1/original/7`` (node, disk, counter). The
+    write then takes effect at most once even if the node sends it to several leaders. The node
+    reuses these sessions, also after a restart, so it never has more of them than its peak number
+    of open calls.
+
+    The command numbers in a lent session start above ``incarnation * NUMBERS_PER_INCARNATION``,
+    where the incarnation is the node's count of starts. Otherwise a command from before a restart
+    that is chosen late could be mistaken for a new command with the same number.
     """
 
     def __init__(self, node: str, disk: str, incarnation: int) -> None:
@@ -44,7 +50,7 @@ class Calls(Generic[_Call]):
         return self._count
 
     def open(self, request: Command, call: _Call, *, votes: bool) -> Command:
-        """Register a call, and return its command under the name that it has in the log.
+        """Register a call, and return its command with the session and number to use in the log.
 
         Args:
             request: the command, with an empty session if the client has none.

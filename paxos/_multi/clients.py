@@ -5,8 +5,9 @@ command to the leader, and again to each new leader. So a client need not find t
 change of leader loses no command. Reads go through the log too, which makes them linearizable
 without a clock.
 
-There are no heartbeats. A node starts an election only when a client waits and the log does not
-grow, so an idle cluster sends nothing. Nothing in this module affects safety.
+There are no heartbeats. A node starts an election when a command waits and either the node knows of
+no leader that it can reach, or the log has not grown for a timeout. So an idle cluster sends
+nothing. Nothing in this module affects safety.
 """
 
 from collections.abc import Iterable, Sequence
@@ -72,7 +73,7 @@ class Clients:
                 self._restart_timer()
 
     def answer_from_sessions(self, commands: Iterable[Command]) -> None:
-        """Answer those writes whose result the store's sessions hold."""
+        """Answer each write that must not run (again). See ``Store.earlier_result``."""
         store = self.learner.store
         earlier = [(one.name, store.earlier_result(one)) for one in commands if one.op in WRITES]
         self.answer([(name, result) for name, result in earlier if result is not None])
@@ -84,9 +85,10 @@ class Clients:
             self.context.emit(Answer(self.learner.applied, due))
 
     def on_applied(self, value: str) -> None:
-        """Send the new slots to each peer whose relayed command is in the applied batch.
+        """Send a peer the slots that it lacks, if this batch holds a command relayed for that peer.
 
-        Such a peer may be cut off from the leader, and would then not learn the result.
+        For example, n3 is cut off from the leader n1, so this node relayed n3's command to n1.
+        n1's Commit cannot reach n3, so n3 would otherwise not learn the result.
         """
         self._election_count = 0
         if not self._relayed:
@@ -145,7 +147,7 @@ class Clients:
                 self._restart_timer()
 
     def hear_of(self, ballot: Ballot) -> None:
-        """Follow the owner of a ballot, if it is the highest so far."""
+        """If this ballot is the highest so far, treat the node that owns it as the leader."""
         if ballot > self.highest:
             self.highest = ballot
             self._has_lost_leader, self._detour_count = False, 0
@@ -153,7 +155,7 @@ class Clients:
             self.resign(f"it heard of the higher ballot {ballot}")
 
     def resign(self, reason: str) -> None:
-        """Give up this node's ballot, if any, and submit all commands again after this step."""
+        """Give up this node's ballot, if any, and resubmit all commands at the end of this step."""
         self.leader.resign(reason)
         self._must_resubmit = True
 
@@ -165,7 +167,11 @@ class Clients:
         self._must_resubmit = False
 
     def on_link_changed(self, peer: NodeId, *, is_up: bool) -> None:
-        """Note the state of a link. If the leader's link is down, an election needs no timeout."""
+        """Record that the link to a peer came up or went down.
+
+        If the link to the leader goes down, this node may start an election as soon as it has a
+        command, without waiting for the election timeout.
+        """
         is_leader = peer == self.highest.node_id
         if is_up:
             self._links_down.discard(peer)
@@ -200,7 +206,8 @@ class Clients:
             if self.leader.election is not None:
                 self.leader.resign("its election timed out, and none of its clients is waiting")
             elif self._relayed and should_take_over:
-                # The peer that sent these commands cannot start an election if it does not vote.
+                # This node relayed a peer's commands, and the log has not grown. That peer may be
+                # a non-voting node, which cannot start an election, so this node starts one.
                 self.start_election()
             return
         overdue = [one for name, one in self.waiting.items() if name in self._waiting_before]
@@ -212,18 +219,23 @@ class Clients:
             for peer in context.peers:
                 context.send(peer, Have(self.learner.applied, lacks=True))
         elif overdue:
-            # This node's leader may have dropped the commands because its queue was full.
+            # This node is the leader, and may have dropped the commands because its queue was full.
             self._submit(overdue)
         self._restart_timer()
 
     def take_detour(self, commands: Iterable[Command], peers: Iterable[NodeId]) -> None:
-        """Send commands through these peers, and the next commands through all peers."""
+        """Send commands to these peers, which relay them to the leader.
+
+        ``_submit`` then sends up to ``DETOUR_COMMAND_COUNT`` further commands to all peers,
+        instead of only to the leader.
+        """
         self._detour_count = DETOUR_COMMAND_COUNT
         self.forward(commands, peers)
 
     def _restart_timer(self) -> None:
         self._applied_before, self._waiting_before = self.learner.applied, frozenset(self.waiting)
-        # A random timeout that doubles after each failure ends a duel between candidates.
+        # The timeout is random and doubles after each failed election, so that two candidates do
+        # not keep pre-empting each other.
         doubling_count = min(max(self._election_count - 1, 0), _MAX_TIMEOUT_DOUBLING_COUNT)
         least_ms = self.context.settings.election_timeout_ms << doubling_count
         self.context.set_timer(Timer.ELECTION, least_ms, 2 * least_ms)

@@ -10,7 +10,7 @@ from typing import Any, Final, NamedTuple
 MAX_KEY_BYTES: Final = 1024
 MAX_VALUE_BYTES: Final = 32 * 1024
 MAX_BATCH_BYTES: Final = 512 * 1024
-"""The size of a batch as JSON. Any one command fits, even if every byte of it is escaped."""
+"""The limit on a batch's size as JSON. Any one command fits, even if all its bytes are escaped."""
 MAX_NUMBER: Final = 2**62
 
 NO_OP: Final = "[]"
@@ -47,7 +47,7 @@ class Command(NamedTuple):
         session: identifies the sender. A session has at most one write in progress.
         number: increases with each command of the session.
         op: ``put``, ``delete``, ``cas`` (compare-and-swap), ``get``, ``range``, or ``admit``,
-            which gives a node's vote to a new disk.
+            which lets a node vote with a new disk in place of its old disk.
         key: the key; for ``range`` the first key; for ``admit`` the node's name.
         value: the new value. A ``cas`` without one deletes. For ``admit``, the disk's name.
         compare: the field that ``cas`` compares. For a missing key, the numeric fields count as 0.
@@ -92,7 +92,10 @@ class Status(StrEnum):
     STORE_FULL = "store_full"
     TOO_MANY_SESSIONS = "too_many_sessions"
     SUPERSEDED = "superseded"
-    """Its session has a newer write or was deleted. The command may have taken effect earlier."""
+    """The write was not run, because its session has a newer write or was deleted.
+
+    An earlier copy of the write may have taken effect.
+    """
 
 
 class Result(NamedTuple):

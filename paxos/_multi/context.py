@@ -27,8 +27,8 @@ class Settings:
         batch_command_count: the most commands in one slot.
         message_value_count: the most values in one ``Promise`` or ``Entries``.
         checkpoint_slot_count: a checkpoint is written after this many slots at the latest.
-        checkpoint_bytes: a checkpoint is written earlier once the values applied since the last
-            checkpoint total at least this size and at least the size of the store.
+        checkpoint_bytes: a checkpoint is written sooner if the values applied since the last
+            checkpoint add up to this many bytes, or to the size of the store if that is larger.
     """
 
     election_timeout_ms: int = 500
@@ -72,7 +72,7 @@ class Context:
         self.effects.append(effect)
 
     def send(self, to: NodeId, message: Message) -> None:
-        """Send a message after the effects so far."""
+        """Add a ``Send`` to the current step, after the effects that the step already has."""
         self.effects.append(Send(to, message))
 
     def ignore(self, reason: str) -> None:

@@ -17,7 +17,7 @@ class Timer(StrEnum):
     """A replica's two timers. Neither runs while the cluster is idle."""
 
     ELECTION = "election"
-    """A command has waited for a full election timeout."""
+    """The election timeout is over, so the node checks for commands that still have no result."""
     RESEND = "resend"
     """The leader repeats the messages that were not answered."""
 
@@ -59,7 +59,8 @@ class TimerFired:
 class LinkChanged:
     """The connection to a peer came up or went down. Safety does not depend on this input.
 
-    Progress does: a leader resends only to reachable peers, and resumes when a link comes up.
+    Progress depends on it, because a leader resends messages only to reachable peers, and starts
+    resending to a peer again when the link to that peer comes up.
     """
 
     peer: NodeId
@@ -144,7 +145,10 @@ class Opened:
 
 @dataclass(frozen=True, slots=True)
 class Learned:
-    """The node knows a slot's value. ``ballot`` is set only if the node counted the votes."""
+    """The node knows a slot's chosen value.
+
+    ``ballot`` and ``acceptors`` are set only if this node, as leader, counted the Accepted replies.
+    """
 
     slot: int
     value: str
@@ -170,7 +174,10 @@ class Installed:
 
 @dataclass(frozen=True, slots=True)
 class EpochStarted:
-    """The node skipped to ``slot``. ``disks`` names the voting disk of each replaced node."""
+    """The node entered a new epoch (see ``messages``), and skipped ahead to ``slot``.
+
+    ``disks`` has a (node, voting disk) pair for each node whose disk was replaced.
+    """
 
     slot: int
     disks: tuple[tuple[str, str], ...]

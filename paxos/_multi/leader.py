@@ -52,7 +52,8 @@ class OpenSlot:
 
     Attributes:
         names: the names of the commands in ``value``.
-        senders: the nodes whose clients wait for one of these commands.
+        senders: the nodes from which the leader got these commands, for their own clients or
+            relayed for a peer.
         acceptors: the nodes that have accepted ``value``.
     """
 
@@ -110,7 +111,7 @@ class Leader:
         return self.ballot
 
     def on_promise(self, source: NodeId, message: Promise) -> None:
-        """Collect an acceptor's report, and take over when a quorum's reports are complete."""
+        """Collect an acceptor's report, and become the leader once a quorum has fully reported."""
         context, election = self.context, self.election
         if election is None or message.ballot != self.ballot:
             context.ignore("this node is not in phase 1 of that ballot")
@@ -134,7 +135,7 @@ class Leader:
             self._expect_replies()
 
     def outranks(self, one: Proposal, other: Proposal) -> bool:
-        """Return whether ``one`` wins over ``other`` as the report for a slot (§2.2)."""
+        """Return whether ``one`` is the higher-numbered of two proposals for a slot (§2.2)."""
         return one.ballot > other.ballot
 
     def unfinished_values(self, election: Election) -> list[tuple[str, Origin]]:
@@ -205,7 +206,7 @@ class Leader:
         self._expect_replies()
         if origin is Origin.REPORTED:
             # Nodes resubmit their commands to a new leader, so this batch's commands may be in the
-            # queue too.
+            # queue too. Remove them, so that they are not proposed in a second slot.
             for name in names:
                 if queued := self.queue.pop(name, None):
                     senders.add(queued[1])
@@ -236,15 +237,19 @@ class Leader:
         return slot.value if slot is not None and self._is_chosen(slot) else None
 
     def is_contradicted(self, number: int, chosen: str) -> bool:
-        """Return whether this leader did not propose the value that is chosen in a slot.
+        """Return whether this node leads, but did not propose ``chosen`` in slot ``number``.
 
-        The leader must then resign, because its next Commit would wrongly declare that its own
-        value was chosen in that slot.
+        The leader must then resign. For example, it proposed x in slot 7, but another leader got y
+        chosen there. Its next Commit would cover slot 7, and nodes that accepted x would apply x.
         """
         return self.leads and (number not in self.open or self.open[number].value != chosen)
 
     def on_applied(self, number: int, value: str) -> None:
-        """Close a slot. Nodes whose clients wait get a Commit now, and the others later."""
+        """Close an applied slot, and send Commit to the peers that sent its commands.
+
+        The other peers get the Commit later, with the next Accept or from the resend timer. If the
+        slot ends the epoch, all peers get the Commit now.
+        """
         if self.queue:
             for command in decode_batch(value):
                 self.queue.pop(command.name, None)
@@ -293,7 +298,7 @@ class Leader:
         return messages
 
     def on_link_up(self, peer: NodeId) -> None:
-        """Resume the messages to a peer, which may have restarted and forgotten what it applied."""
+        """Resume resending to a peer. It may have restarted, so forget which slots it applied."""
         self.peers_applied.pop(peer, None)
         if self.ballot is not None:
             self._expect_replies()

@@ -1,8 +1,8 @@
 """The learner: applies chosen values in slot order, and helps other nodes to catch up.
 
-What a node has learned is not written to disk, so a slot costs only one sync, for the vote. After a
-restart the node continues from its last checkpoint, and gets the later values from a peer or from
-phase 1.
+A node does not write each learned value to disk, so a slot costs only one sync, for the acceptor's
+vote. After a restart the node continues from its last *checkpoint*, a periodic copy of its store on
+disk. It gets the later values from a peer or from phase 1.
 """
 
 from collections.abc import Container
@@ -67,7 +67,10 @@ class Learner:
         self.context.emit(EpochStarted(self.applied, tuple(sorted(self.store.disks.items()))))
 
     def catch_up(self, peer: NodeId, peer_applied: int) -> int:
-        """Send a peer the slots after ``peer_applied``, or a snapshot. Return the last slot sent."""
+        """Send a peer the slots after ``peer_applied``, or a snapshot if they were discarded.
+
+        Return the last slot that the peer will have applied once the values or the snapshot arrive.
+        """
         if peer_applied >= self.applied:
             return peer_applied
         first = peer_applied + 1
@@ -81,7 +84,8 @@ class Learner:
         return last
 
     def _send_snapshot(self, peer: NodeId) -> None:
-        # A peer keeps asking while a large snapshot is on its way, so some requests are skipped.
+        # A peer keeps asking while a large snapshot is on its way. To avoid sending many copies,
+        # this node ignores that peer's next requests: about one for each MiB of the snapshot.
         if self._requests_to_skip.get(peer, 0) > 0:
             self._requests_to_skip[peer] -= 1
             return

@@ -8,7 +8,11 @@ from paxos._multi.records import Pairs
 from paxos.protocol import Ballot
 
 EPOCH_SLOT_COUNT: Final = 1_000_000_000
-"""An *epoch* is a range of slots in which the same disks vote. Replacing a disk starts the next."""
+"""The number of slots in an *epoch*, a range of slots in which each node votes with one fixed disk.
+
+A replacement disk lacks the old disk's promises and votes, so it may vote only in later slots. When
+the nodes apply the ``admit`` command for the new disk, they all skip ahead to the next epoch.
+"""
 
 
 def epoch_of(slot: int) -> int:
@@ -66,7 +70,7 @@ class Nack:
 
 @dataclass(frozen=True, slots=True)
 class Commit:
-    """Everything that was proposed *at this ballot* in the slots up to this one is chosen."""
+    """Every value that was proposed *at this ballot*, in ``slot`` or an earlier slot, is chosen."""
 
     slot: int
     ballot: Ballot
@@ -82,7 +86,7 @@ class Have:
 
 @dataclass(frozen=True, slots=True)
 class Entries:
-    """The chosen values from this slot on. With ``more``, the sender has further ones."""
+    """The chosen values from ``slot`` on. ``more`` means that the sender has later values too."""
 
     slot: int
     values: tuple[str, ...]
@@ -101,7 +105,8 @@ class Snapshot:
 class Forward:
     """Client commands for the leader, from a node that has applied up to this slot.
 
-    ``relayed`` marks the second hop, after which the commands are not passed on again.
+    ``relayed`` means that the sender got the commands from another node. The receiver then does not
+    forward them again.
     """
 
     slot: int

@@ -1,9 +1,14 @@
 """Conversion of a replica's inputs and effects to log events, shared by all drivers.
 
-A driver logs an input before the first effect, a ``Send`` before the message leaves, and a
-``Persist`` after the sync. The driver adds the header to every event, the record's ``number`` to
-the event of a ``Persist``, and ``after_ms`` to the event of a ``SetTimer``. The driver also logs
-link changes, for which this module returns no event.
+A driver logs each event at a fixed point:
+
+- an input: before the driver executes the step's first effect;
+- a ``Send``: before the message leaves;
+- a ``Persist``: after the sync.
+
+The driver adds the header fields to every event. It also adds the record's ``number`` to the event
+of a ``Persist``, and ``after_ms`` to the event of a ``SetTimer``. The driver logs link changes
+itself; this module returns no event for them.
 """
 
 import hashlib

@@ -7,7 +7,7 @@ from typing import Final
 from paxos.protocol import AcceptorRecord, Ballot, Proposal, RoundRecord, Stored
 
 ORIGINAL_DISK: Final = "original"
-"""The name of every disk that was formatted with the cluster. A replacement has a random name."""
+"""The name of each node's first disk in a new cluster. A replacement disk gets a random name."""
 
 Pairs = tuple[tuple[int, Proposal], ...]
 """Accepted proposals with their slots, sorted by slot."""
@@ -39,8 +39,8 @@ Record = AcceptorRecord | RoundRecord | Checkpoint
 def recover(checkpoint: Checkpoint | None, slots: Mapping[int, Stored]) -> Checkpoint:
     """Merge a disk's last checkpoint with the records that follow it.
 
-    A promise is stored in the record of one slot but holds for all slots, so the highest promise in
-    any record counts.
+    A promise is stored in the record of one slot but holds for all slots, so the recovered
+    promise is the highest one in any record or in the checkpoint.
     """
     start = checkpoint or Checkpoint()
     accepted = dict(start.accepted)

@@ -26,7 +26,11 @@ from paxos._multi.records import Checkpoint
 from paxos.protocol import Ballot, NodeId, Proposal
 
 MAX_UNAPPLIED_VOTE_COUNT: Final = 1024
-"""The most votes that a lagging node keeps. A vote is freed only when its slot is applied."""
+"""The number of accepted proposals at which a node that is behind stops accepting more.
+
+The limit is needed because a node can discard an accepted proposal only once it has applied the
+proposal's slot.
+"""
 
 
 class Replica:
@@ -151,7 +155,8 @@ class Replica:
     def on_commit(self, source: NodeId, message: Commit) -> None:
         """Apply the slots that the leader declares chosen, and reply with the last applied slot."""
         self.clients.hear_of(message.ballot)
-        # In another epoch the same ballot may have belonged to another disk of the same node.
+        # Learn only from a Commit of this node's epoch. A node whose disk was replaced has
+        # forgotten its rounds, so it may use the same ballot in two epochs for unrelated proposals.
         if epoch_of(message.slot) == epoch_of(self.learner.applied):
             self._learn_up_to(message.slot, message.ballot)
         applied = self.learner.applied
@@ -185,8 +190,9 @@ class Replica:
             self.context.ignore("this node has already applied these slots")
         if has_advanced and self.leader.election is not None and self.clients.waiting:
             # The log is growing, so there is a leader, perhaps one that this node cannot reach.
-            # A new Prepare would again be for a slot that is already decided, so ask the sender to
-            # relay the commands to that leader instead.
+            # This candidate's next Prepare (see `restart_outdated_election`) will probably again be
+            # for a slot that is already decided. So also ask `source` to relay the commands to
+            # that leader.
             self.clients.take_detour(self.clients.waiting.values(), [source])
 
     def on_snapshot(self, source: NodeId, message: Snapshot) -> None:
@@ -217,7 +223,11 @@ class Replica:
         self._apply(value)
 
     def _apply_chosen_slots(self) -> None:
-        """Apply the leader's chosen slots. Any message may have decided the slot before them."""
+        """Apply, in order, the slots for which this node as leader has counted a quorum.
+
+        This runs after every input, not only after an Accepted. For example, slot 8 may be chosen
+        but waiting for slot 7, whose value then arrives in an ``Entries``.
+        """
         while (value := self.leader.chosen_value(self.learner.applied + 1)) is not None:
             self._apply(value)
 
@@ -249,7 +259,7 @@ class Replica:
         self.context.emit(effects.Persist(self.checkpoint(snapshot)))
 
     def checkpoint(self, snapshot: Snapshot) -> Checkpoint:
-        """Return the record that replaces all older ones, including their promise and votes."""
+        """Return a checkpoint. It replaces all older records, so it keeps the promise and votes."""
         return Checkpoint(
             snapshot.slot,
             snapshot.store,

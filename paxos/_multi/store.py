@@ -1,7 +1,7 @@
 """The state machine: a key-value store that every node builds from the same commands.
 
-It is deterministic, so nodes that have applied the same slots have the same store. That includes
-its refusals: a write that does not fit is refused on all nodes alike.
+It is deterministic, so nodes that have applied the same slots have the same store. Refusals
+are deterministic too: if a write does not fit in the store, every node refuses it.
 """
 
 import json
@@ -89,7 +89,8 @@ class Store:
 
     def _write_once(self, command: Command) -> Result:
         if command.session not in self.sessions and lender_of(command.session) is None:
-            # Client sessions never expire, so every repeat of this command is refused too.
+            # The refusal below need not be remembered: client sessions never expire, so the store
+            # stays at the limit and refuses every repeat of this command too.
             if self.client_session_count >= MAX_CLIENT_SESSION_COUNT:
                 return Result(Status.TOO_MANY_SESSIONS, self.revision)
             self.client_session_count += 1
@@ -122,11 +123,11 @@ class Store:
         return Status.OK
 
     def _admit(self, command: Command) -> Result:
-        """Give a node's vote to a new disk, which ends the epoch.
+        """Make a new disk the node's voting disk, and end the epoch.
 
-        The command names its epoch. Otherwise a delayed ``admit`` from an abandoned attempt could
-        undo a later replacement. The epoch also makes a repeated ``admit`` harmless, so the store
-        keeps no session for it.
+        The command takes effect only in the epoch that its ``expected`` field names. Otherwise a
+        delayed ``admit`` from an abandoned attempt could undo a later replacement. This check also
+        makes a repeated ``admit`` harmless, so the store keeps no session for an ``admit``.
 
         The caller must not admit a disk again after it was replaced. That disk's sessions are gone,
         so a delayed repeat of one of its writes would run a second time.
