@@ -28,12 +28,13 @@ new incarnation. A segment is sealed only after the next one exists, and the nex
 only after the seal is synced. So recovery keeps a prefix of what was written that includes all
 synced records.
 
-**Why damage is not mistaken for a crash.** A crash leaves complete records, followed by
-some blocks of unsynced records, in the last non-empty segment. A line with a newline and
-no padding is complete and must verify. A line that lacks only its newline is kept if it
-verifies. A record never contains padding, so padding in place of a record that a mark covers is
-damage. A segment always ends with padding, which exposes truncated files. Record numbers expose
-gaps, and seals expose missing files. Each of these raises a :class:`StorageError` and changes
+**Why damage is not mistaken for a crash.** After a crash, the last non-empty segment holds
+complete records, possibly followed by some disk blocks of unsynced records. A line with a newline
+and no padding is complete and must verify. A line that lacks only its newline is kept if it
+verifies. A record never contains padding. So if record 15 is partly padding while a later line
+says ``"synced":15``, record 15 was damaged after its sync. A segment always ends with padding, so
+a file that ends otherwise was truncated. Record numbers expose missing records, and seals expose
+missing files. Recovery raises a :class:`StorageError` for each kind of damage, and changes
 nothing.
 
 **What cannot be detected.** Synced records that turn back into padding are noticed only if
@@ -42,8 +43,9 @@ segment is blanked, any number of batches can be lost, up to all records of that
 The directory then looks valid but is out of date, like a directory restored from an older copy. In
 both cases the node starts without its latest promises.
 
-**The driver's duties.** All I/O goes through :class:`Files`. A driver appends, syncs, and
-only then replies. On :class:`StorageFailed` it exits and never retries.
+**The driver's duties.** The *driver* is the code that runs the protocol and performs its I/O.
+All disk I/O goes through :class:`Files`. A driver appends, syncs, and only then replies. On
+:class:`StorageFailed` it exits and never retries.
 
 Modules:
 

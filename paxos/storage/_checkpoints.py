@@ -36,12 +36,12 @@ class RemovingFiles(Files, Protocol):
 
 @dataclass(frozen=True, slots=True)
 class CheckpointRecord:
-    """A checkpoint, with all that a start would otherwise read from the removed segments.
+    """A checkpoint, plus the format record and incarnation of the segments that it replaces.
 
     Attributes:
-        segment: the name of the segment that begins with this checkpoint. If an old segment is
-            copied to a newer name, the mismatch exposes the copy. Otherwise the old checkpoint
-            would replace the node's state.
+        segment: the name of the segment that begins with this checkpoint. If segment 3 is copied
+            to the name of segment 9, this field still names segment 3, and recovery reports damage.
+            Without the field, recovery would take the old checkpoint for the node's latest state.
     """
 
     number: int
@@ -126,7 +126,7 @@ def read_checkpoint(name: str, data: bytes) -> tuple[CheckpointRecord, int]:
 
 
 def _mark(number: int) -> bytes:
-    """Return a checkpoint's mark. All earlier records count as synced, since it replaces them."""
+    """Return a checkpoint's mark: ``number - 1``, because it replaces all earlier records."""
     return b"%b%d" % (records._MARK, number - 1)
 
 

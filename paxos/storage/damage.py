@@ -1,6 +1,7 @@
 """Disk fault injection while a node is down: a corrupt record or a lost disk.
 
-It works on real and virtual files. Correct nodes do not use it.
+The functions work on real and virtual files. A correct node never injects these faults, but the
+commands that replace a disk also use :func:`starts_of`.
 """
 
 import re
@@ -11,18 +12,17 @@ from paxos.storage.files import Files
 from paxos.storage.segments import _segment_indexes, segment_name
 
 STARTS: Final = "starts"
-"""The file that records how often the node was started. Only a replacement disk has it.
+"""The file that records how often the node was started. The lost-disk fault leaves only this file.
 
-The file stands in for a start count that a real system would store elsewhere. A node that starts
-from such a disk continues
-its incarnation numbers from that count, so event IDs are never reused. A directory with
-only this file counts as empty.
+The file stands in for a start count that a real system would store elsewhere. If the file says 3,
+the next incarnation is at least 4, so event IDs are never reused. A correct node treats a directory
+with only this file as a lost disk and refuses to start, but some broken variants start from it.
 """
 
 _INCARNATION: Final = re.compile(rb',"(?:incarnation|starts)":([0-9]{1,10})\}')
-# In a checkpoint record, the field ``store`` comes after the field ``incarnation``. The store is
-# left out of the search for
-# incarnations, because it holds clients' keys, which can be any text.
+# Matches a checkpoint's ``store`` field, which follows its ``incarnation`` field. ``starts_of``
+# removes the store before it searches for incarnations, because a client's key can be any text,
+# even "incarnation".
 _STORE: Final = re.compile(rb',"store":[^\n]*')
 _PROMISED: Final = re.compile(
     rb'"record":\{"kind":"(?:acceptor","instance|checkpoint","slot)":[0-9]+,"promised":"([0-9])'

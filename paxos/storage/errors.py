@@ -88,7 +88,7 @@ class Damaged(StorageError):
 
 
 class StrayFile(Damaged):
-    """A file name resembles a segment's: an editor's backup, or a renamed newest segment."""
+    """A file is named almost like a segment. It may be a backup, or the newest segment renamed."""
 
 
 class StorageFailed(StorageError):

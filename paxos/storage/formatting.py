@@ -42,10 +42,10 @@ def format_directory(
 
 
 def prepare_directory(files: Files, record: FormatRecord) -> None:
-    """Run phase one of formatting: write the first segment under a name that start-up rejects.
+    """Run phase one of formatting: write the first segment as ``prepared.jsonl``.
 
-    A prepared directory has never promised anything, so it is always safe to prepare
-    it again or to commit it.
+    No node starts from that file, so a prepared directory holds no promises. It is therefore
+    always safe to prepare the directory again or to commit it.
 
     Raises:
         NotEmpty, StorageFailed: as :func:`format_directory`.

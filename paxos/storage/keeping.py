@@ -1,6 +1,6 @@
 """The storage operations and fault behaviour that a broken variant can replace.
 
-The node and the simulator format and open a directory through a :class:`Keeping`.
+The simulator formats and opens a directory through a :class:`Keeping`; a real node only opens one.
 The model checker has only a model of a disk, and reads a variant's behaviour
 from :class:`DiskFaults` instead.
 """
@@ -85,9 +85,9 @@ class Keeping:
         format: as :func:`format_directory`.
         open: as :func:`open_storage`. A broken variant may return a subclass of
             :class:`Storage`.
-        copy: an optional hook that copies state from peers. A driver that can read its
-            reachable peers' state (by instance) calls it after ``open`` and continues
-            with the ``Recovered`` that it returns.
+        copy: an optional hook that copies state from peers. The simulator calls the hook after
+            ``open``, with each reachable peer's state by instance. The simulated node then starts
+            from the ``Recovered`` that the hook returns. A real node never calls the hook.
         faults: the same behaviour described for the model checker.
     """
 

@@ -87,7 +87,7 @@ Entry = FormatRecord | IncarnationRecord | SealedRecord | Record
 
 
 class BadRecord(ValueError):
-    """An invalid record. The message completes "record 7: ..."."""
+    """An invalid record. Callers put the record's place before the message: "record 7: ..."."""
 
 
 class UnknownRecord(BadRecord):
@@ -104,7 +104,7 @@ def encode_line(number: int, entry: Entry, synced: int | None = None) -> bytes:
     body = checked = _encode(entry)
     match entry:
         case AcceptorRecord(instance, promised, Proposal(ballot, str())) if len(body) > _LONG_BYTES:
-            # JSON reads any string back unchanged, so only the rest of the record needs the check.
+            # Skip the long value in the read-back check, because JSON preserves every string.
             checked = _encode(entry := AcceptorRecord(instance, promised, Proposal(ballot, "")))
     decoded = _decode_by_shape(checked) or _decode(checked)
     assert decoded == entry, f"{entry} would be read back as {decoded}"
@@ -178,9 +178,9 @@ def _decode_by_shape(body: bytes) -> Record | None:
 def may_be_torn(data: bytes, number: int) -> bool:
     """Return whether ``data`` can be the start of record ``number``, cut off before its end.
 
-    A false positive would discard an acknowledged record, such as one whose newline was
-    corrupted to a letter. So the first 30 or so bytes must match exactly, the rest must be
-    a prefix of JSON text, and the outer brace must still be open.
+    Recovery discards a torn record, so a wrong ``True`` could lose a synced record, such as one
+    whose newline was corrupted to a letter. The test is therefore strict: the first 30 or so bytes
+    must match exactly, the rest must be a prefix of JSON text, and the outer brace must be open.
     """
     head = b'{"number":%d,"crc":"' % number
     crc, middle, body = len(head), len(head) + 8, len(head) + 8 + len(_MIDDLE)

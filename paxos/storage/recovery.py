@@ -66,7 +66,7 @@ class Recovered:
         instances: the state of every instance that has a record, in order. On a Multi-Paxos
             disk these are slots, and only the records after ``checkpoint`` count.
         record_count: the number of the last record.
-        torn: the torn record that was found, if any. ``open_storage`` truncates it.
+        torn: the torn record that was found, if any. ``open_storage`` removes it from the disk.
         identity: distinguishes clusters that have the same name.
         votes: whether the node may promise, accept and start ballots. On a Multi-Paxos replacement
             disk this field stays false, and the key-value store says whether the disk may vote.
@@ -83,7 +83,7 @@ class Recovered:
     instances: dict[int, protocol.Stored]
     record_count: int
     torn: Torn | None
-    # Left out of ``==``, so that callers can build an expected value without knowing it.
+    # Left out of ``==``, so that a caller can compare two results without knowing the identity.
     identity: str = field(default="", compare=False)
     votes: bool = True
     protocol: str = "single"
@@ -196,8 +196,9 @@ def read_disk(files: Files) -> SoundDirectory:
 def _find_checkpoint(files: Files, indexes: list[int]) -> tuple[int | None, dict[int, bytes]]:
     """Return the index of the last segment that begins with a checkpoint, and the files read.
 
-    A checkpoint that is damaged beyond recognition is not skipped: the segment before it is
-    missing or has no seal, and :func:`read_disk` refuses both.
+    This search misses a checkpoint that is damaged beyond recognition, but the damage is still
+    reported. The segment before a checkpoint is either missing or unsealed, and :func:`read_disk`
+    raises ``Damaged`` in both cases.
     """
     loaded: dict[int, bytes] = {}
     if indexes[:1] == [1]:
@@ -293,7 +294,7 @@ class Replay:
 
 
 def _sharing(record: protocol.Record, stored: protocol.Stored) -> protocol.Record:
-    """Return the record with its value replaced by an equal stored string, to save memory."""
+    """Return the record, reusing the string in ``stored`` if the values are equal. Saves memory."""
     match record, stored.accepted, stored.learned:
         case protocol.LearnedRecord() as new, protocol.Proposal(value=held), _ if new.value == held:
             return protocol.LearnedRecord(new.instance, new.ballot, held, new.acceptors)

@@ -88,7 +88,8 @@ class Segment:
         content: the lines of its complete records.
         sealed: whether the last of them is the seal.
         torn: the bytes from the first incomplete record on.
-        marked: whether the last complete record so far has a mark (a ``synced`` field).
+        marked: whether the last complete record has a mark (a ``synced`` field). If this segment
+            has no complete record, the record before the segment counts.
     """
 
     name: str

@@ -81,8 +81,9 @@ class Storage:
         data, count = b"".join(lines), len(lines)
         # A batch is never split across segments.
         if self._end + len(data) + RESERVE_BYTES > self._byte_count:
-            # Leave room for longer lines. Sealing the old segment takes a record number, so each
-            # record's number may grow by a digit, and its mark becomes the seal's number.
+            # The batch is encoded again for the new segment, and its lines may get longer. The seal
+            # takes a record number, so record 99 becomes record 100, and each line's mark changes
+            # to the seal's number. Reserve room for these extra digits.
             growth = 1 if self._synced is None else 1 + len(str(self._record_count))
             self._next_segment(len(data) + growth * count)
             data = b"".join(self._encode(records))
@@ -235,8 +236,8 @@ def open_storage(
                 f"this is the state of another cluster of the same name: its identity is "
                 f"{found.identity}, and not {identity}. Give the node its own directory."
             )
-        # The previous segment is known to be durable only once the last segment has a record.
-        # Until then, rewrite the previous segment too.
+        # A record in the last segment proves that the previous segment's seal was synced. Without
+        # such a record the seal may be only in the page cache, so rewrite that segment too.
         if disk.previous is not None and not segment.entries:
             make_segment(files, disk.previous.name, disk.previous.content)
         begun = IncarnationRecord(found.incarnation + 1)

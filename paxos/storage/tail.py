@@ -1,10 +1,10 @@
 """Check of the bytes after a segment's last complete record: a torn write, or damage?
 
 The blocks of an unsynced write reach the disk in any order, so a power loss may leave
-padding (a *hole*) followed by later bytes. Lost blocks of synced records look the same,
-except for the marks: each line ends with the last record number that was synced before
-its batch. If a mark after the hole is at least the missing record's number, that record was
-durable, so the hole is damage.
+padding (a *hole*) followed by later bytes. A disk that loses a block of synced records leaves a
+hole too. The marks tell the two cases apart: each line ends with the number of the last record
+that was synced before the line's batch. Suppose that the hole is in record 15. If a later line
+says ``"synced":15`` or more, record 15 was durable, so the hole is damage.
 """
 
 import re
@@ -17,8 +17,8 @@ BLOCK_BYTES: Final = 512
 
 _PIECE: Final = re.compile(rb"[^\t]+")
 # Matches the mark at the end of a line. A value cannot imitate it, because JSON escapes newlines.
-# If a mark's first digits are in the hole, the pattern finds a lower number. That is harmless,
-# because the record with the lower number was synced too.
+# If a hole covers a mark's first digits, the pattern finds a lower number, such as 15 for 215. That
+# is harmless, because record 15 was synced too.
 _MARK: Final = re.compile(rb"([0-9]{1,18})\}\n")
 _NUMBER: Final = re.compile(rb'\{"number":([0-9]{1,18}),')
 

@@ -46,7 +46,7 @@ class _File:
 
     def __init__(self, content: bytes = b"") -> None:
         self.cached = bytearray(content)
-        # These writes are replayed only on a power loss.
+        # Reads use ``cached``. Only a power loss rebuilds the content from these two lists.
         self.synced = [(0, bytes(content))]
         self.unsynced: list[tuple[int, bytes]] = []
 
@@ -159,7 +159,7 @@ class VirtualFiles:
         self._failing[verb] = after, part
 
     def kill_at(self, verb: int, part: int = 0) -> None:
-        """Make operation number ``verb`` raise :class:`Killed` instead of completing.
+        """Raise :class:`Killed` in the operation that brings ``verb_count`` up to ``verb``.
 
         A write still creates its file and writes its first ``part`` bytes.
         """
