@@ -129,9 +129,9 @@ class BaseNode(ABC):
             self.stop_reason.set_result(reason)
 
     def _on_foreign(self, peer: Peer) -> None:
-        """Stop if a majority of the members share a cluster identity that is not this node's.
+        """Stop the node if a majority of the members all report the same other cluster identity.
 
-        This node's disk then belongs to another cluster.
+        In that case this node is the outsider: its disk belongs to another cluster.
         """
         theirs = peer.other_identity
         others = [number for number, one in self._peers.items() if one.other_identity == theirs]

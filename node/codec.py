@@ -36,7 +36,7 @@ _OUTCOMES: Final = {
 
 
 def may_be_one_cluster(identity: str, other: str) -> bool:
-    """Return whether two identities match. An empty identity (older nodes) matches any."""
+    """Return whether two identities match. Older nodes send "", which matches any identity."""
     return identity == other or not identity or not other
 
 
@@ -150,8 +150,8 @@ class Codec:
         """
         timeout_ms, cause = request.timeout_ms or default_timeout_ms, _line(request, 0)
         if request.HasField("passed_by"):
-            # Shorten the timeout instead of rejecting the request, because the forwarding
-            # peer does not know this limit and would keep resending it.
+            # A peer forwarded this request. Shorten the timeout instead of rejecting the request,
+            # because that peer does not know this node's limit and would resend the request.
             timeout_ms = min(timeout_ms, most_ms)
             cause = _line(request.passed_by, self._source(request.passed_by.source))
         elif request.timeout_ms > most_ms:
@@ -512,7 +512,7 @@ def _line(
     source: protocol.NodeId,
 ) -> LineName | None:
     """Return the ID of a message's send event. ``source`` 0 is the orchestrator as a client."""
-    # A guest has no log in the run, so an event ID from a guest cannot be resolved.
+    # A guest (a proposer outside the cluster) has no log in the run, so its event IDs name nothing.
     if not holder.HasField("line") or source in protocol.GUESTS:
         return None
     incarnation, seq = holder.line.incarnation, holder.line.seq

@@ -25,7 +25,7 @@ _BASES: Final = {
     "config": protocol.Config,
 }
 _MODULE: Final = "_paxos_own_classes"
-"""Module name for the loaded file, whose own name (such as ``node.py``) could hide a package."""
+"""Module name for the loaded file. Under its own name, ``node.py`` would hide the package node."""
 _MESSAGE_LIMIT_COUNT: Final = 300
 _SERVER: Final = re.compile(rb"PAXOS_LISTEN|(import|from) grpc")
 _SUBCLASS: Final = re.compile(rb"class .*\(.*\b(Acceptor|Proposer|Learner)\b")

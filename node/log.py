@@ -124,8 +124,8 @@ class Log:
     def gather(self, line: Line) -> None:
         """Number an event and buffer it for the next write.
 
-        Call :meth:`flush` before the event's effect or ID can reach the disk, a peer
-        or a client.
+        Call :meth:`flush` before the logged action reaches the disk, a peer or a client, and
+        before a message that carries the event's ID leaves the node.
         """
         assert not self._ended, f"cannot log after the final event: {line}"
         form = _form(line["event"], *line) if _HAS_ORJSON else {}

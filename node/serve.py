@@ -297,6 +297,6 @@ def _open(files: RealFiles, config: Config, keeping: Keeping) -> tuple[Storage, 
             files, *whose, identity=config.identity, marks=True, protocol=config.protocol
         )
     storage, recovered = keeping.open(files, *whose)
-    # A broken storage variant creates its own disks. Report no identity, so that peers
-    # accept the node and the consequences of the bug can be observed.
+    # A broken storage variant may format a disk itself, with another identity than the cluster's.
+    # Report no identity, so that peers accept the node and the bug's consequences can be observed.
     return storage, replace(recovered, identity="")

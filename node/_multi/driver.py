@@ -3,10 +3,11 @@
 It steps the replica with the inputs that are queued, then syncs the records of all these steps at
 once (group commit). No input is handled during the sync. Three rules end such a batch early:
 
-- *A Prepare shares no sync with another step.* Otherwise a later step could accept a proposal.
-  The Promise would then leave after that proposal is on disk, without reporting the proposal.
-- *An Accept shares a sync only with Accepts of the same ballot.* If the node crashes before it
-  logs the sync, each slot then has at most one change that is on disk but not in the event log.
+- *A Prepare shares no sync with another step.* Otherwise a later step could accept a proposal, and
+  the Promise, built earlier but sent after the sync, would omit a proposal that is already on disk.
+- *An Accept joins earlier records only if the last of them has promised the Accept's ballot.* A
+  node can crash after a sync but before logging it. This rule ensures that each slot then has at
+  most one change that is on disk but not in the event log.
 - *A step with a checkpoint or two records is the last of its batch.* A checkpoint replaces all
   earlier records, so no later record may be written before the checkpoint.
 
@@ -40,15 +41,15 @@ GATHER_S: Final = 0.001
 GATHER_LIMIT_COUNT: Final = 16
 """The maximum number of pauses of ``GATHER_S`` during which the driver gathers new commands.
 
-While client calls overlap, the driver holds new commands back until a pause brings no more.
+While client calls overlap, the driver holds new commands back until none arrives during a pause.
 grpc.aio admits calls one at a time, over several event loop iterations each. If a step ran in
 between, most clients would wait inside gRPC and each slot would hold only one or two commands.
 """
 ADMISSION_ITERATION_COUNT: Final = 4
 """How many more event loop iterations the driver waits for a call after ``GATHER_S`` has passed.
 
-On a busy machine one iteration can outlast ``GATHER_S``. Time alone would then end the gathering
-while calls still wait, and batches would shrink just when the CPU is scarce.
+On a busy machine one iteration can outlast ``GATHER_S``. A driver that watched only the clock would
+stop gathering while calls still wait in gRPC, so batches would shrink just when the CPU is scarce.
 """
 CROWDED_CALL_COUNT: Final = 4
 """The driver stops gathering after this many calls in a row arrive while no other call is open."""
@@ -86,7 +87,8 @@ class Driver:
         self._calls: Calls[asyncio.Future[Result]] = Calls(
             log.node, replica.context.disk, log.incarnation
         )
-        # The commands that the replica has not seen yet, and those that it should forget.
+        # ``_new`` holds the commands that the replica has not seen yet. ``_abandoned`` names the
+        # commands that the replica should forget, because their clients have stopped waiting.
         self._new: dict[Name, Command] = {}
         self._causes: dict[Name, str] = {}
         self._abandoned: dict[Name, None] = {}
@@ -276,7 +278,8 @@ class Driver:
             return
         given = arrival.given
         is_own = isinstance(given, effects.Received) and given.source == self._config.node
-        # A failpoint that has fired waits for its last messages, which may go to the node itself.
+        # After a failpoint fires, the node lives on until its last messages are handled. One of
+        # them may be addressed to this node, so handle that message, and skip all other inputs.
         if not is_dying or (is_own and arrival.handled is not None):
             await self._executor.run_with_failpoints(arrival, self._step(arrival))
         _mark_handled(arrival)

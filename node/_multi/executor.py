@@ -1,8 +1,8 @@
 """Execution of a replica's effects, in order, with one sync for the records of several steps.
 
-An effect that follows a record waits until that record is synced. This includes the effects of
-later steps, because they may reveal the state in the record too. Each ``*_persisted`` event is
-logged at the position that its record has among the effects.
+An effect that follows a record waits until that record is synced. The effects of later steps wait
+too, because their messages may also reveal the recorded state. The log keeps the order of the
+effects: if a record precedes a send, the ``*_persisted`` event precedes the send event.
 
 Events are buffered and flushed before every await. Messages and answers are only queued here and
 leave in a later event loop iteration, so each event is written before its effect.
@@ -58,7 +58,8 @@ class Executor:
         answer: replies to clients.
         durable_store: the store in the last synced checkpoint, as text.
         records: the records that wait for the next sync.
-        is_dying: whether a failpoint has fired and only waits for messages to arrive.
+        is_dying: whether a failpoint has fired, and will kill the node once the node's last
+            messages have arrived.
     """
 
     log: Log

@@ -34,7 +34,8 @@ class Arrival:
     Attributes:
         cause: the ID of the event that sent a message.
         size_bytes: the encoded size of a message from a peer.
-        handled: completes when the step's effects are carried out, if the sender waits for that.
+        handled: a future that completes when the step's effects are carried out, or ``None`` if
+            the sender does not wait for them.
     """
 
     given: effects.Input

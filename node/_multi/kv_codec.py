@@ -1,7 +1,7 @@
 """Translation of etcd's requests to the store's commands, and of results to etcd's responses.
 
-An option is either implemented or refused. A client that asked for a lease or an old revision and
-got an ordinary reply would be misled.
+Each request option is either implemented or refused, never ignored. Ignoring an option such as a
+lease or an old revision would mislead the client, because the reply would look like a success.
 """
 
 import sys
@@ -39,7 +39,7 @@ _REFUSED_FIELDS: Final[dict[type[Message], dict[str, str]]] = {
     wire.Compare: {"range_end": "compare one key", "lease": "the store has no leases"},
 }
 _COMPARED: Final = {
-    # The field of the request that holds the operand, and the field of the entry.
+    # Each pair is (the ``Compare`` field with the expected value, the ``Entry`` field to compare).
     wire.Compare.VERSION: ("version", "version"),
     wire.Compare.CREATE: ("create_revision", "created"),
     wire.Compare.MOD: ("mod_revision", "modified"),

@@ -217,7 +217,7 @@ async def _abort(context: _Context, error: _CallError) -> bytes:
 
 
 def _with_metadata(command: Command, context: _Context) -> tuple[Command, str | None]:
-    """Return the command under the client's session, if it sent one, and the call's cause."""
+    """Return the command with any session that the client sent, and the call's event ID if any."""
     metadata: dict[str, Any] = dict(context.invocation_metadata() or ())
     session, number = metadata.get(kv_names.SESSION_KEY), metadata.get(kv_names.NUMBER_KEY)
     cause = metadata.get(kv_names.CAUSE_KEY)

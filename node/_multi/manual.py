@@ -1,7 +1,7 @@
 """Manual delivery for a Multi-Paxos node: the orchestrator acts as network and clock.
 
-It works as in ``node/rpc/manual_transport.py``. A message is in the field ``multi``, and a timer
-has no instance.
+It works as in ``node/rpc/manual_transport.py``, with two differences: the encoded message is in
+``HandedMessage.multi``, and a timer belongs to the whole replica instead of one instance.
 """
 
 import asyncio

@@ -177,7 +177,7 @@ class Network:
         connection.send(self._encoded[1], line, ended)
 
     def _connection(self, peer: NodeId) -> Connection | None:
-        """Return the outgoing stream to a peer, or else its incoming stream if recently active."""
+        """Return this node's stream to a peer, or else the peer's stream if it was used lately."""
         if outgoing := self.peers[peer].outgoing.connection:
             return outgoing
         incoming = self.incoming.connections.get(peer)

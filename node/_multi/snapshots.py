@@ -24,7 +24,7 @@ def snapshot_limit_bytes(member_count: int) -> int:
 
 
 def check_store(text: str, max_number: int) -> None:
-    """Raise ``WireError`` unless ``Store.load`` gives a store on which every command can run."""
+    """Raise ``WireError`` unless the text is a store that can be loaded and run any command."""
     try:
         store = json.loads(text)
     except (ValueError, RecursionError):

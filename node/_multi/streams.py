@@ -68,7 +68,7 @@ class Connection:
         self._is_closed = False
 
     def send(self, data: bytes, line: str, ended: asyncio.Future[None] | None) -> None:
-        """Queue a message. ``ended`` completes with its receipt, or after the call timeout."""
+        """Queue a message. ``ended`` completes on the peer's receipt, or after the call timeout."""
         parcel = Parcel(one_way=OneWay(line=line, message=data))
         if ended is not None:
             number = self._receipt_count = self._receipt_count + 1

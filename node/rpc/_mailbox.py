@@ -78,7 +78,7 @@ class Mailbox(ABC):
         for number in [number for number in self._sent if number <= taken]:
             _, future = self._sent.pop(number)
             future.set_result(None)
-        # Let tasks that waited for the collection, such as a failpoint, run first.
+        # Yield first, because a failpoint may have been waiting for these messages to be collected.
         await asyncio.sleep(0)
         self._news.clear()
         if not self._sent and not driver.at_rest:

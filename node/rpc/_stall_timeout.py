@@ -16,7 +16,8 @@ _POLL_S: Final = 0.25
 async def stall_timeout(timeout_s: float, is_stalled: Callable[[], bool]) -> AsyncIterator[None]:
     """Raise ``TimeoutError`` once ``timeout_s`` has passed and the disk is stalled.
 
-    A node that is only slow keeps waiting, because the core's answer is more precise.
+    If the node is slow but its disk is not stalled, keep waiting, because the core will report a
+    more precise outcome than this timeout can.
     """
     loop = asyncio.get_running_loop()
     timer: asyncio.TimerHandle

@@ -24,9 +24,9 @@ from paxos.protocol import NodeId, node_name
 PAUSE_MOST_MS: Final = 60_000
 """Maximum backoff between unanswered ``Status`` requests."""
 _TURN_COUNT: Final = 4
-"""How long to wait for one peer's page before asking the next peer.
+"""How long to wait for one peer's page before asking the next peer, in multiples of ``pause_ms``.
 
-The unit is the initial backoff, ``pause_ms``.
+``pause_ms`` is the initial backoff of :class:`Catchup`.
 """
 
 

@@ -4,9 +4,10 @@
 decision in real time.
 
 A request is filtered at its sender before the call starts, and a reply at its
-recipient after the call returns. No call is open while a message waits here, so a
-deadline covers only the network. Packet-level faults could not do this: cutting one
-direction of a TCP connection breaks both, and a lost packet only causes a delay.
+recipient after the call returns. No call is open while a message waits here, so an injected
+delay does not count towards the call's deadline. Faults injected into packets could not drop
+single messages: cutting one direction of a TCP connection breaks both, and TCP resends a lost
+packet, so the message is only delayed.
 """
 
 import asyncio

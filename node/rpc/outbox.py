@@ -25,7 +25,10 @@ _OUTBOX_LIMIT_COUNT: Final = 8 * BATCH_LIMIT_COUNT
 COMPANY_S: Final = 0.005
 """How long a non-urgent message waits to share a batch with an urgent one."""
 BUSY_S: Final = 0.025
-"""A non-urgent message waits only if it follows another non-urgent message within this time."""
+"""A non-urgent message waits only if another non-urgent message was queued this recently.
+
+In single-decree Paxos, Learn and its acknowledgement are the non-urgent messages.
+"""
 
 STREAM_ENDED: Final = (grpc.RpcError, grpc.aio.BaseError, asyncio.InvalidStateError)
 """Exceptions that gRPC raises for a read or write on a finished stream."""

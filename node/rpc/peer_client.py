@@ -76,8 +76,8 @@ class Peer:
     """Another member of the cluster, and the channel to it.
 
     Args:
-        identity: this node's cluster identity. Every call sends it, because another
-            process may have taken over the address since the handshake.
+        identity: this node's cluster identity. Every call after the handshake sends the identity,
+            because a node of another cluster may have taken over the peer's address since then.
 
     Attributes:
         is_ours: whether the handshake on this connection found a node of this cluster.
@@ -174,9 +174,9 @@ class Peer:
     async def call_adaptively(self, request: Protobuf, wait_ms: int = 0) -> Protobuf:
         """Make a unary call with a timeout of at least ``wait_ms`` that adapts to a slow peer.
 
-        gRPC discards a late reply, so each timeout doubles the time that the next call gets.
-        After a reply, the next call gets twice the round-trip time, and at least
-        ``call_timeout_ms``.
+        gRPC discards a late reply, so a fixed timeout could fail every call to a slow peer. Each
+        call that times out therefore doubles the next call's timeout. After a reply, the next
+        timeout is twice the round-trip time, and at least ``call_timeout_ms``.
         """
         adapted_ms, began_s = self._timeout_ms, time.monotonic()
         try:
@@ -242,7 +242,7 @@ class Links:
             await peer.changed(state)
 
     def look_again(self) -> None:
-        """Re-evaluate all links after the message filter's rules have changed."""
+        """Re-evaluate all links, after a change of the filter's rules or a Multi-Paxos stream."""
         for peer in self._peers.values():
             self._update_link(peer, peer.state)
 

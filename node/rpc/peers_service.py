@@ -65,8 +65,9 @@ class PeersService:
     """Handler of ``Exchange``.
 
     Attributes:
-        needs_receipts: whether a failpoint or broken variant may need to know that a reply
-            has arrived. A completed write does not prove that; only the peer's receipt does.
+        needs_receipts: returns whether a failpoint or broken variant may need to know that a reply
+            has reached the peer. A completed write to the stream does not prove that, so the peer
+            is then asked to confirm each reply with a *receipt*.
     """
 
     config: Config

@@ -1,7 +1,7 @@
 """Client side of the stream that carries this node's requests to one peer.
 
 Like a unary call, a request ends with a reply, a rejection, its deadline or the end of
-the stream. Unlike a unary call, it still delivers a reply that arrives after the deadline.
+the stream. But gRPC discards a unary call's late reply, whereas the stream still delivers one.
 Nothing is resent. While no stream is open the node makes unary calls, so a peer that
 does not support streams needs no special case.
 The server side is ``node/rpc/peers_service.py``.
@@ -32,10 +32,11 @@ _OVERDUE_LIMIT_COUNT: Final = 4096
 """How many timed-out requests can still get their reply. The oldest is forgotten first."""
 _STALLED_FROM_S: Final = 0.25
 _STALLED_UNTIL_S: Final = 10.0
-"""A peer that does not reply counts as stalled from ``_STALLED_FROM_S`` until this time.
+"""The silence after which a peer no longer counts as stalled.
 
-The upper limit is needed because a request that times out before it is sent is removed from
-the send queue. It never gets a reply, so the peer would count as stalled forever.
+A peer is *stalled* if it has sent nothing for ``_STALLED_FROM_S`` since this node sent a request.
+The upper limit is needed because a request that times out before it is sent is removed from the
+send queue. The peer never sees that request and cannot reply, so it would stay stalled forever.
 """
 _SWEEP_COUNT: Final = 10
 """How often the deadlines are checked within one ``call_timeout_ms``."""
@@ -161,7 +162,7 @@ class Stream:
         if what == wanted:
             request.on_end(getattr(parcel, wanted))
         elif overdue is not None:
-            return  # Its failure is reported already.
+            return  # The request has already been reported as timed out.
         elif what == "refusal":
             request.on_end(CallFailed(_STATUS_NAMES.get(parcel.refusal.status, "UNKNOWN")))
         else:

@@ -59,8 +59,9 @@ class Pacing:
         self._enabled = enabled
         self._resends = Resends(peers, self._resend, reachable, is_stalled)
         self._steps = Throttle(PORTION_COUNT, STEP_PAUSE_S, self._release_step)
-        # A restart creates one ``Started`` input for each unsettled instance. They get their own
-        # queue, so that they do not delay the ``Status`` replies with which the node catches up.
+        # A restart creates one ``Started`` input for each instance that is not learned yet or has
+        # an unacknowledged Learn. These inputs get their own queue, so that they do not delay the
+        # ``Status`` replies with which the node catches up.
         self._starts = Throttle(PORTION_COUNT, STEP_PAUSE_S, self._release_step)
         self._queries = Throttle(PORTION_COUNT, QUERY_PAUSE_S, self._release_query)
 
@@ -98,7 +99,8 @@ class Pacing:
             for number in sorted(missed):
                 self._enqueue(Arrival(LinkUp(number, peer)))
             return
-        # Newest first, because the peer fetches its missing values oldest first.
+        # Resend the newest first. The peer's catch-up fetches the oldest first, so the two start
+        # at opposite ends instead of transferring the same values.
         self._resends.on_link_up(peer, sorted(missed, reverse=True))
 
     def on_step(self, before: Instance, after: Instance) -> None:

@@ -33,7 +33,7 @@ class _Window:
         overdue: the instances in ``sent`` whose resend timer has expired again since the resend.
         quiet_since_s: when the peer last acknowledged an instance in ``sent``, or when an instance
             entered the empty window, whichever is later.
-        check: the timer for the next look at ``overdue``.
+        check: the timer that next checks whether the peer has been silent long enough to back off.
     """
 
     waiting: OrderedDict[int, None] = field(default_factory=OrderedDict)

@@ -9,7 +9,7 @@ Item = TypeVar("Item")
 
 
 class Throttle(Generic[Item]):
-    """Releases a portion of its items, then waits for the driver's batch and a pause.
+    """A queue that releases a portion of items, waits for the driver's batch to end, and pauses.
 
     An item is released at once while the current portion is not used up, so light load is
     never delayed. A busy driver takes longer for each batch, which slows the throttle too.

@@ -32,7 +32,7 @@ class Timeouts:
         return max(configured_ms, self._phase_ms.get(instance, 0))
 
     def on_late_reply(self, instance: int) -> None:
-        """Double the timeout of the next phase, once for any number of late replies."""
+        """Note a late reply. The next phase's timeout doubles once, however many were late."""
         self._replied_late.add(instance)
 
     def next_turn_ms(self, forwarded: Pass) -> int:
@@ -49,7 +49,8 @@ class Timeouts:
                 self._replied_late.remove(instance)
                 self._phase_ms[instance] = doubled_ms(self.phase_ms(instance, after_ms))
             return self.phase_ms(instance, after_ms)
-        if timer is Timer.PASS and not after_ms:  # A new client request starts over.
+        # A zero delay means a new client request, which does not inherit the doubled timeout.
+        if timer is Timer.PASS and not after_ms:
             self._turn_ms.pop(instance, None)
         elif timer is Timer.PASS and instance in self._forwarded:
             self._forwarded.remove(instance)

@@ -22,9 +22,9 @@ The order enforces two invariants:
 Work that no client waits for, such as helping a peer to catch up, enters the queue in small
 portions. ``node/runtime/_pacing.py`` decides when.
 
-RPC handlers queue inputs with :meth:`Driver.put` and await the reply behind
-``asyncio.shield``. grpc.aio cancels a handler whose client has disconnected, and a step
-cancelled with it would keep its new state but lose its ``Persist``.
+RPC handlers never step the core. They queue inputs with :meth:`Driver.put` and await the reply
+behind ``asyncio.shield``. The reason is that grpc.aio cancels a handler whose client has
+disconnected. A step inside that handler would keep its new state but lose its ``Persist``.
 """
 
 import asyncio
@@ -54,10 +54,10 @@ BATCH_LIMIT_CHARACTERS: Final = 1024 * 1024
 A batch must fit in one segment file on disk, and a segment is read into memory all at once.
 """
 CALM_COUNT: Final = 3
-"""The most unsettled instances that a single sequential client causes.
+"""The maximum number of unsettled instances that one client causes by proposing one at a time.
 
-An instance stays unsettled until every peer has acknowledged its Learn. By then the client may
-have started further instances, so the number is more than one.
+An instance is *unsettled* until its value is learned and every peer has acknowledged the Learn. The
+client gets its answer earlier and may already start further instances, so the number is above one.
 """
 CROWD_COUNT: Final = 4
 """With this many clients waiting, more calls are probably queued inside gRPC."""
@@ -167,7 +167,7 @@ class Driver:
                 self.put(Arrival(protocol.Started(number)))
 
     def put(self, arrival: Arrival) -> None:
-        """Queue an input. Inputs of one instance keep their order, except background work."""
+        """Queue an input. An instance's inputs stay in order, but background work may run later."""
         if self._stopping or not self._pacing.defers(arrival):
             self._enqueue(arrival)
 
@@ -382,7 +382,7 @@ class Driver:
     async def _admit_clients(self) -> None:
         """Yield the event loop to new calls while they keep arriving.
 
-        grpc.aio admits one call per loop iteration. If every iteration ran a batch, most
+        grpc.aio admits at most one call per loop iteration. If every iteration ran a batch, most
         clients would wait inside gRPC and each decision would need its own syncs.
         """
         for _ in range(DOOR_LIMIT_COUNT):
@@ -433,7 +433,7 @@ class Driver:
         )
         given = sharing(arrival.given, before)
         after, effects = before.step(given)
-        # Do not store an instance that the input left unchanged, such as one only queried.
+        # Store the instance only if it changed, so that a query about a new one takes no memory.
         if after != before:
             if lack := self._room.take(given, known, after):
                 self._reject(arrival, Reply(None, None, lack, no_room=True))

@@ -3,9 +3,8 @@
 This is everything that a correct node does. The deviations for failpoints and broken
 variants are in ``node/runtime/faulty_effects.py``.
 
-Log events are buffered and *flushed before every await*. Each event is therefore written
-before its effect, because messages and replies are only queued here and leave in a
-later event loop iteration.
+Log events are buffered and *flushed before every await*. Messages and replies are only queued
+here, and cannot leave until this task awaits. Each event is therefore written before its effect.
 """
 
 import asyncio
@@ -171,7 +170,7 @@ class Effects:
         return True
 
     def _conclude(self, step: OpenStep) -> None:
-        """Give a caller that received no reply the reason why the core ignored its request."""
+        """If the core ignored a request, return the core's reason to the waiting caller."""
         reply = step.arrival.reply
         if reply is not None and not reply.done():
             reasons = [e.reason for e in step.effects if isinstance(e, protocol.Ignore)]

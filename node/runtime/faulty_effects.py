@@ -18,7 +18,7 @@ from paxos.protocol import Answer, NodeId, Persist, Send
 from paxos.protocol.kinds import message_kind
 
 EARLY_LIMIT_S: Final = 1.0
-"""How long a broken variant's write waits for its early messages to leave."""
+"""If a broken variant sends before it writes, the write waits this long at most for the send."""
 
 
 @dataclass(eq=False)
@@ -26,7 +26,8 @@ class FailingEffects(Effects):
     """Effect executor that also fires failpoints and allows a broken variant's early sends.
 
     Attributes:
-        dying: whether a failpoint is due and is only waiting for messages to leave.
+        dying: whether a failpoint has fired, and will kill the node once the node's last messages
+            have left.
     """
 
     node_id: NodeId
@@ -132,6 +133,6 @@ def _record_follows(step: OpenStep) -> bool:
 
 
 def _has_replied(step: OpenStep) -> bool:
-    """Return whether the step has sent at least one message or reply, and has none left."""
+    """Return whether the step has messages or answers to send, and has sent all of them."""
     outgoing = [isinstance(effect, Send | Answer) for effect in step.effects]
     return any(outgoing) and not any(outgoing[step.done :])

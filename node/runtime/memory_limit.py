@@ -13,7 +13,10 @@ from paxos import protocol
 LEARNED_BYTES: Final = 2_048
 """Upper bound on the memory of a learned instance, excluding its values."""
 OPEN_BYTES: Final = 12_288
-"""The same bound for an undecided instance. After a restart it has timers, a queue and calls."""
+"""Upper bound on the memory of an instance that is not learned yet, excluding its values.
+
+The bound is higher because such an instance has timers, queued inputs and calls after a restart.
+"""
 
 _SHARED_FROM_CHARACTERS: Final = 32
 """Minimum length from which equal values are deduplicated. Shorter ones are not worth it."""
@@ -38,7 +41,7 @@ class Room:
     def take(
         self, given: protocol.Input, before: protocol.Instance | None, after: protocol.Instance
     ) -> str:
-        """Count a step's extra memory and return "", or return the reason to reject the step."""
+        """Add a step's extra memory to the total and return "". If it does not fit, return why."""
         growth = _size_bytes(after) - (0 if before is None else _size_bytes(before))
         # If another member sent the message, the instance is in progress even if it is new here.
         is_open = before is not None or (

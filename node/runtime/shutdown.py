@@ -16,7 +16,11 @@ EXIT_STOPPED: Final = 0
 EXIT_CONFIGURATION: Final = 2
 """Invalid setting or command line. Nothing was changed."""
 EXIT_STATE_REFUSED: Final = 3
-"""The state directory is damaged, foreign, missing, in use or unlockable. Nothing was changed."""
+"""The state directory is damaged, missing, in use, unlockable or from another cluster.
+
+Nothing was changed, unless the node had already started when its peers revealed that the directory
+is from another cluster.
+"""
 EXIT_DISK_FAILED: Final = 4
 """A write or sync of the state or the log failed. It is never retried."""
 EXIT_BUG: Final = 5

@@ -118,7 +118,7 @@ def restore_disk(folder: Path, *, above: int) -> str:
         if not previous.is_dir():
             raise NotReplaced(f"{folder.name} has no old disk to restore: none was set aside")
         starts = max(above, starts_of(files))
-        # No node starts while this file exists, so no node starts on a part of a disk.
+        # A node refuses to start while this file exists, so it never sees a half-moved disk.
         make_segment(files, RECOVERING, b"")
         aside = _move_aside(folder, files)
         for path in sorted(previous.iterdir()):
@@ -132,7 +132,10 @@ def restore_disk(folder: Path, *, above: int) -> str:
 
 
 def _skip_starts(folder: Path, starts: int) -> None:
-    """Count the other disk's starts on this one too, so that no event ID is used twice."""
+    """Raise the restored disk's incarnation to ``starts``, so that no event ID is used twice.
+
+    Each opening of the storage adds one incarnation, up to ``_MAX_SKIPPED_START_COUNT`` in all.
+    """
     # A damaged disk needs no count, because no node starts from it.
     with suppress(StorageError), owned(folder) as files:
         found = read_storage(RealFiles(folder))

@@ -53,9 +53,11 @@ class Claim:
 
 
 def voters_among(claims: Mapping[NodeId, Claim]) -> list[NodeId]:
-    """Return the nodes whose disk is named by its own checkpoint and by the newest checkpoint.
+    """Return the nodes whose current disk votes.
 
-    A new disk lacks the first until its admission is durable. A replaced disk lacks the second.
+    Two checkpoints must name the disk as its node's voting disk: the disk's own checkpoint, and
+    the newest checkpoint on any disk. A new disk fails the first test until its admission is
+    durable. An old disk that has been replaced fails the second test.
     """
     if not claims:
         return []

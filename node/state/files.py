@@ -28,7 +28,7 @@ OTHER_DISK: Final = "take a folder on a disk of this machine"
 """Advice for a file system that does not support locks."""
 
 OPEN_LIMIT_COUNT: Final = 8
-"""Maximum number of files kept open, so that a sync uses the descriptor that wrote."""
+"""Maximum number of open files. A file stays open so that its write and sync share a descriptor."""
 
 
 class InUse(StorageError):
@@ -49,9 +49,10 @@ class _Written:
 
     Attributes:
         offset: position of the write, in bytes.
-        old: the overwritten bytes. Shorter than the write if that extended the file.
+        old: the overwritten bytes. There are fewer than ``byte_count`` if the file grew.
         old_byte_count: the file's length before the write.
-        lost: whether its sync failed, so that its pages are marked clean but not on disk.
+        lost: whether the write's sync failed. The kernel then treats the pages as written, although
+            they never reached the disk.
     """
 
     file: _File

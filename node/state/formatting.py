@@ -129,8 +129,8 @@ def _format(
 ) -> tuple[Survey, bool]:
     """Format in two phases. Return the resulting survey, and whether anything was done.
 
-    No directory is committed until all are prepared. An empty directory next to a
-    committed one is therefore a lost disk, never an interrupted format.
+    No directory is committed until all are prepared. So if n1 is committed and n2 is empty,
+    n2 has lost its disk: an interrupted format cannot leave that combination.
     """
     found = survey(root, cluster, members, protocol=protocol)
     is_new = len(found.having(Health.LOST, Health.PREPARED)) == len(members)

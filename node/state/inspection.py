@@ -48,9 +48,9 @@ class Finding:
         reason: why the node cannot start, or "" for a healthy disk. It is also logged
             in ``node_exited``, so its wording must not change.
         identity: the cluster identity on the disk, if it is readable.
-        votes: whether the disk is healthy and may vote. A single-decree replacement never does. A
-            Multi-Paxos disk votes if its own checkpoint and the newest one of the cluster both
-            name it as its node's voting disk.
+        votes: whether the disk is healthy and may vote. A single-decree replacement disk never
+            votes. A Multi-Paxos disk votes if two checkpoints name it as its node's voting disk:
+            the disk's own checkpoint, and the newest checkpoint in the cluster.
     """
 
     node_id: NodeId

@@ -19,15 +19,16 @@ QUICK_COUNT: Final = 16
 _BLOCK_LIMIT_S: Final = 0.05
 """The longest time for which the event loop blocks on a write to a fast disk."""
 _STALL_S: Final = 1.0
-"""The disk counts as stalled while one write has been running for this long."""
+"""The disk counts as stalled once a write has taken this long, until that write ends."""
 
 
 class DiskThread:
     """Writer that syncs on its own thread, so that the event loop keeps running.
 
-    On a fast disk, waking the event loop after a write takes as long as the sync itself. So
-    while the node is lightly loaded (``is_calm``), the loop, which would be idle anyway, blocks
-    briefly until the write is done. Only the driver writes, one call at a time.
+    On a fast disk, waking the event loop after a write takes as long as the sync itself. To save
+    that time, the loop blocks briefly until the write is done. The loop does so only while the node
+    is lightly loaded (``is_calm``), when it would be idle anyway. Only the driver writes, one call
+    at a time.
     """
 
     def __init__(self, storage: Storage, is_calm: Callable[[], bool] = lambda: False) -> None:

@@ -148,7 +148,8 @@ def _last_aside(folder: Path) -> int:
 def _free(path: Path) -> Path:
     """Return ``path``, or a numbered variant if it exists.
 
-    It can exist if the files were restored after an interrupted attempt had moved them aside.
+    ``path`` can exist if an interrupted replacement moved the file aside, and someone then restored
+    a copy to the state directory.
     """
     if not path.exists():
         return path
