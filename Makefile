@@ -139,7 +139,7 @@ update_pyodide := [ ! -d web/pyodide/node_modules ] || $(PY) -m orchestrator.web
 selection := $(if $(filter tests% ./tests% -k%,$(PYTEST_ARGS)),,-m '$(default_tier)')
 
 .PHONY: test
-test: setup-dev ## Test every part, in a few minutes (PYTEST_ARGS=)
+test: setup-dev ## Test every part, without the slow tests (PYTEST_ARGS=)
 	@$(update_pyodide)
 	@$(paced) $(selection) $(PYTEST_ARGS)
 

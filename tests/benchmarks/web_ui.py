@@ -203,7 +203,7 @@ def live(browser: Browser, rate: int, seconds: float) -> str:
         after = memory_of(browser, page)
         count = page.locator(".happening h2").inner_text()
         page.context.close()
-    events = count.split(" of ")[-1].split()[0]
+    events = count.split(" of ")[1].split()[0]
     seen = both(*found)
     return (
         f"| {rate:,} events/s | {seconds:.0f} | {events} "
