@@ -83,6 +83,9 @@ def _commands() -> Found:
 
 
 def _click_parameters(command: str, context: click.Context) -> Found:
+    # click caches the help option. If an earlier test ran this command without the root command,
+    # the cached option lacks the `-h` that the root command adds.
+    context.command._help_option = None
     place = 0
     for parameter in context.command.get_params(context):
         told = parameter.to_info_dict()
