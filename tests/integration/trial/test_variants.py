@@ -34,7 +34,7 @@ BY_CRASHES = {
 BY_CASES = {"ignore-accepted": "R4", "lowest-report": "R4", "most-reported": "R4"}
 BY_TRAPS = {
     "across-ballots": ("one acceptance at each ballot", "R5 R7"),
-    "answer-when-promised": ("too few acceptances", "R7"),
+    "answer-when-promised": ("only half accept", "R7"),
     "half-quorum": ("two halves", "R4"),
     "late-promise": ("a late report", "R3"),
     "number-reused": ("a proposer comes back", "R3"),
