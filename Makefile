@@ -150,7 +150,7 @@ test-quick: setup-dev ## Test only protocol, storage, checker and simulator
 .PHONY: test-slow
 test-slow: setup-dev ## Run the tests that `make test` leaves out
 	@$(update_pyodide)
-	@$(paced) --thorough -m 'not ($(default_tier))' $(PYTEST_ARGS)
+	@$(paced) -m 'not ($(default_tier))' $(PYTEST_ARGS)
 
 .PHONY: test-all
 test-all: setup-dev ## Run all tests, with their full lists of cases

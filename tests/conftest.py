@@ -34,9 +34,7 @@ settings.load_profile("ci" if os.environ.get("CI") == "true" else "local")
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     """Add ``--thorough`` and the options of :mod:`tests.support.pace`."""
-    parser.addoption(
-        "--thorough", action="store_true", help="run the full lists of cases, as CI does"
-    )
+    parser.addoption("--thorough", action="store_true", help="run the full lists of cases")
     pace.add_options(parser)
 
 

@@ -1,9 +1,7 @@
 """The switch between the short and the full lists of test cases."""
 
-import os
-
-THOROUGH = os.environ.get("CI") == "true"
+THOROUGH = False
 """Whether to run the cases that take seconds and repeat a smaller case.
 
-``pytest --thorough`` sets it, too, before the test modules are imported.
+``pytest --thorough`` sets it before the test modules are imported. ``make test-all`` passes it.
 """
