@@ -8,7 +8,7 @@ from google.protobuf.message import DecodeError, Message
 
 from node._multi import kv_names
 from node.wire import _kv_pb2 as wire
-from paxos.lab._kv import KvReply, KvRequest
+from paxos.lab._multi.kv_interface import KvReply, KvRequest
 
 _MAX_REASON_LENGTH: Final = 240
 _REJECTED: Final = frozenset(

@@ -19,7 +19,7 @@ from orchestrator.backends._timeouts import WAIT_LIMIT_S
 from orchestrator.backends.base import Cluster, Condition
 from orchestrator.utils._protocols import MULTI
 from paxos.events import node_key
-from paxos.lab._kv import KvReply, KvRequest
+from paxos.lab._multi.kv_interface import KvReply, KvRequest
 from paxos.lab._timeouts import TimedOut
 from paxos.lab.world import ClientAnswer
 

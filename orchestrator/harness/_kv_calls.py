@@ -8,7 +8,7 @@ from typing import Final
 from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
 from orchestrator.backends.rpc import _MANUAL_LIMIT_S, Clients
 from orchestrator.harness.log_watcher import Watch
-from paxos.lab._kv import KvReply, KvRequest
+from paxos.lab._multi.kv_interface import KvReply, KvRequest
 from paxos.scenario import Lines
 
 _RECEIVED: Final = "commands_received"

@@ -17,15 +17,15 @@ from orchestrator.harness.log_watcher import Watch
 from orchestrator.utils.errors import LabError
 from paxos._multi.records import ORIGINAL_DISK
 from paxos.events import node_key
-from paxos.lab._kv import KvReply, KvRequest
-from paxos.lab._replacing import READ_KEY, DiskState, NodeState
+from paxos.lab._multi.kv_interface import KvReply, KvRequest
+from paxos.lab._multi.replace_interface import READ_KEY, DiskState, NodeState
 
 _DISK_NAME_BYTES: Final = 4
 _Result = TypeVar("_Result")
 
 
 class RealReplacing:
-    """The real nodes' implementation of :class:`paxos.lab._replacing.Replacing`.
+    """The real nodes' implementation of :class:`paxos.lab._multi.replace_interface.Replacing`.
 
     It also keeps the cluster's ``roster`` up to date.
 

@@ -3,9 +3,9 @@
 from collections.abc import Mapping
 
 from paxos.events import node_key
-from paxos.lab._kv_operations import KvOperations
-from paxos.lab._kv_steps import await_replacement, logged_epoch, run_client, wait_until_applied
-from paxos.lab._replacement import Replacement, restore_disk, start_on_new_disk
+from paxos.lab._multi.kv_operations import KvOperations
+from paxos.lab._multi.replace_procedure import Replacement, restore_disk, start_on_new_disk
+from paxos.lab._multi.steps import await_replacement, logged_epoch, run_client, wait_until_applied
 from paxos.lab._timeouts import StepTimedOut
 from paxos.lab.errors import NotPossible, StepFailed
 from paxos.lab.faults import Faults

@@ -13,8 +13,8 @@ from dataclasses import dataclass
 from typing import Any, Final, Protocol
 
 from paxos.events import Line
-from paxos.lab._kv import KvClient
-from paxos.lab._replacing import Replacing
+from paxos.lab._multi.kv_interface import KvClient
+from paxos.lab._multi.replace_interface import Replacing
 from paxos.lab.errors import NotPossible
 from paxos.scenario import Lines
 from paxos.scenario import model as do

@@ -4,7 +4,7 @@ from collections import deque
 from typing import Any, Final
 
 from paxos._multi import effects
-from paxos.lab._replacement import Replacement
+from paxos.lab._multi.replace_procedure import Replacement
 from paxos.lab.errors import NotPossible
 from paxos.lab.faults import Faults
 from paxos.lab.stage import Stage

@@ -11,9 +11,9 @@ from orchestrator.backends.rpc import Clients, at_once
 from orchestrator.results.journal import Journal
 from paxos.chance import Chance
 from paxos.events import line_id
-from paxos.lab._kv import KvReply, KvRequest
-from paxos.lab._kv_operations import _as_call, _reply_fields, _request_fields
-from paxos.lab._workload import _OPERATIONS
+from paxos.lab._multi.kv_interface import KvReply, KvRequest
+from paxos.lab._multi.kv_operations import _as_call, _reply_fields, _request_fields
+from paxos.lab._multi.workload import _OPERATIONS
 from paxos.scenario._multi.actions import Request
 
 SETTINGS: Final = {"checkpoint_slot_count": 10, "election_timeout_ms": 200}

@@ -7,7 +7,7 @@ from typing import Final
 from orchestrator.results._latency import FaultSpan
 from orchestrator.utils.errors import LabError
 from orchestrator.verification._real_fuzz.plan import REPLACE, Fault
-from paxos.lab._replacement import NoQuorum, Replacement, restore_disk
+from paxos.lab._multi.replace_procedure import NoQuorum, Replacement, restore_disk
 from paxos.lab.faults import Faults
 from paxos.lab.world import World
 from paxos.scenario._multi.actions import Replace

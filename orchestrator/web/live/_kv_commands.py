@@ -9,8 +9,8 @@ from typing import Any, Final
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
 from orchestrator.web.security import sentence
 from paxos.events._slots import slot_name
-from paxos.lab._kv import KvReply, KvRequest
-from paxos.lab._kv_operations import KvOperation
+from paxos.lab._multi.kv_interface import KvReply, KvRequest
+from paxos.lab._multi.kv_operations import KvOperation
 from paxos.scenario._multi.actions import Applied
 
 CLIENT_VERBS: Final = frozenset({"put", "get", "delete", "cas", "retry", "workload", "replace"})

@@ -20,7 +20,7 @@ from orchestrator.web.live.commands import _AUTOMATIC, Situation
 from orchestrator.web.live.feed import Bells
 from orchestrator.web.live.scenario_export import Notes
 from orchestrator.web.live.wait_conditions import Seen, Sight
-from paxos.lab._kv_operations import KvOperation
+from paxos.lab._multi.kv_operations import KvOperation
 from paxos.lab.operations import Operation
 
 _ARRIVAL_LIMIT_S: Final = 60.0

@@ -48,8 +48,8 @@ from orchestrator.web.live.scenario_export import as_yaml
 from orchestrator.web.live.wait_conditions import Seen, cut_off
 from orchestrator.web.security import Refusal, sentence
 from paxos.events import narrate
-from paxos.lab._kv_operations import KvOperation
-from paxos.lab._replacement import NoQuorum
+from paxos.lab._multi.kv_operations import KvOperation
+from paxos.lab._multi.replace_procedure import NoQuorum
 from paxos.lab.errors import StepFailed
 from paxos.lab.script import Cue
 from paxos.lab.world import KILLED, ClientAnswer

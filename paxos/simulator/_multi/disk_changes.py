@@ -1,6 +1,6 @@
 """Disk replacements during a fuzz run, and the limit on how many disks the run may lose."""
 
-from paxos.lab._replacement import NoQuorum, Replacement
+from paxos.lab._multi.replace_procedure import NoQuorum, Replacement
 from paxos.lab.faults import Faults
 from paxos.lab.world import World
 from paxos.protocol import majority

@@ -8,12 +8,12 @@ from paxos._multi.commands import Command, Result, Status
 from paxos._multi.effects import Timer
 from paxos.events import node_key
 from paxos.faults.failpoints import armed_at
-from paxos.lab._kv import KvReply, KvRequest
+from paxos.lab._multi.kv_interface import KvReply, KvRequest
 from paxos.lab.errors import NotPossible
 from paxos.lab.world import ClientAnswer
 from paxos.scenario import model as do
 from paxos.simulator._multi.node import NoResult, Packet
-from paxos.simulator._multi.replacing import SimulatedReplacing
+from paxos.simulator._multi.replace_actions import SimulatedReplacing
 from paxos.simulator._multi.world import MultiWorld
 from paxos.simulator.network import Sent
 from paxos.simulator.virtual import VirtualWorld

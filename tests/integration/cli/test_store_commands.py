@@ -17,7 +17,7 @@ from orchestrator.web.live._kv_commands import _describe
 from paxos._multi.commands import Command, encode_batch
 from paxos.checker._multi.labels import command_text
 from paxos.checker._multi.operations import check_history
-from paxos.lab._kv import KvReply, KvRequest
+from paxos.lab._multi.kv_interface import KvReply, KvRequest
 from paxos.scenario._multi.verbs import OWN_VERBS
 from tests.support.web.multi_runs import steady
 

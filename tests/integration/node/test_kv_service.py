@@ -14,7 +14,7 @@ from orchestrator.backends import _kv_client
 from paxos._multi.calls import MAX_OPEN_CALL_COUNT
 from paxos._multi.commands import MAX_KEY_BYTES, MAX_NUMBER, MAX_VALUE_BYTES, Command, Status
 from paxos._multi.store import MAX_CLIENT_SESSION_COUNT, MAX_STORE_BYTES, entry_bytes
-from paxos.lab._kv import KvReply, KvRequest
+from paxos.lab._multi.kv_interface import KvReply, KvRequest
 from paxos.protocol import Ballot
 from tests.support.multi.kv_server import MemoryDriver, serving
 

@@ -7,7 +7,7 @@ import pytest
 from orchestrator.results.journal import Journal
 from orchestrator.verification._real_fuzz.kv_workload import KvRequests
 from paxos.chance import Chance
-from paxos.lab._kv import KvReply
+from paxos.lab._multi.kv_interface import KvReply
 
 NODES = ("n1", "n2", "n3")
 OK = KvReply("ok", "ok", 1, found=False)

@@ -3,8 +3,8 @@
 import pytest
 
 from paxos.checker import OK, check_lines
-from paxos.lab import _kv_operations
-from paxos.lab._kv_steps import _Progress
+from paxos.lab._multi import kv_operations
+from paxos.lab._multi.steps import _Progress
 from paxos.lab.world import World
 from paxos.scenario import Lines
 from tests.support.multi.transcripts import events_of, run_of, scenario_of, unmet
@@ -94,7 +94,7 @@ def test_open_calls_end_with_the_run():
 def test_sessions_are_reused_and_numbers_start_at_the_worlds_first(monkeypatch):
     """The store never forgets a session, and ignores a number that it has seen."""
     monkeypatch.setattr(World, "_first_command_number", 1000)
-    monkeypatch.setattr(_kv_operations, "RESERVED_SESSION_COUNT", 2)
+    monkeypatch.setattr(kv_operations, "RESERVED_SESSION_COUNT", 2)
     run = run_of(scenario_of(put(), put(), *(put(name=f"w{n}") for n in range(6))))
     assert [call["number"] for call in calls_of(run)] == list(range(1000, 1008))
     assert {call["session"] for call in calls_of(run)} == {"lab-1", "lab-2", "lab-3"}

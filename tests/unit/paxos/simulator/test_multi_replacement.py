@@ -9,14 +9,14 @@ from paxos._multi.messages import EPOCH_SLOT_COUNT
 from paxos._multi.records import ORIGINAL_DISK
 from paxos.checker import OK, check_lines
 from paxos.events import problems
-from paxos.lab import _replacing
-from paxos.lab._replacement import NoQuorum, Replacement, is_worth_keeping
-from paxos.lab._replacing import DiskState, NodeState
+from paxos.lab._multi import replace_interface
+from paxos.lab._multi.replace_interface import DiskState, NodeState
+from paxos.lab._multi.replace_procedure import NoQuorum, Replacement, is_worth_keeping
 from paxos.lab.errors import StepFailed
 from paxos.lab.stage import Stage
 from paxos.lab.world import SECOND
 from paxos.scenario._multi.actions import Replace
-from paxos.simulator._multi.replacing import SimulatedReplacing
+from paxos.simulator._multi.replace_actions import SimulatedReplacing
 from paxos.simulator._multi.virtual import MultiVirtualWorld
 from paxos.simulator._multi.world import MultiWorld
 from tests.support.multi.transcripts import events_of, run_of, scenario_of, transcript_of, unmet
@@ -65,8 +65,8 @@ class Lab:
 
 def test_step_runner_repeats_the_constants_of_the_protocol():
     """It may not import them."""
-    assert _replacing.ORIGINAL_DISK == ORIGINAL_DISK
-    assert _replacing.EPOCH_SLOT_COUNT == EPOCH_SLOT_COUNT
+    assert replace_interface.ORIGINAL_DISK == ORIGINAL_DISK
+    assert replace_interface.EPOCH_SLOT_COUNT == EPOCH_SLOT_COUNT
 
 
 class TestInterruptions:

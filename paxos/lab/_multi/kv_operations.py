@@ -7,8 +7,8 @@ from functools import partial
 from typing import Any, Final
 
 from paxos.events import logged_value
-from paxos.lab._kv import KvClient, KvReply, KvRequest
-from paxos.lab._workload import CLIENT_PREFIX, WorkloadClient, clients_of
+from paxos.lab._multi.kv_interface import KvClient, KvReply, KvRequest
+from paxos.lab._multi.workload import CLIENT_PREFIX, WorkloadClient, clients_of
 from paxos.lab.errors import NotPossible
 from paxos.lab.operations import Operation, Operations
 from paxos.lab.world import MS, SECOND, World

@@ -3,9 +3,9 @@
 from typing import Final
 
 from paxos.events import Line, line_id, node_key
-from paxos.lab._kv_operations import KvOperations
-from paxos.lab._replacement import Replacement
-from paxos.lab._replacing import EPOCH_SLOT_COUNT
+from paxos.lab._multi.kv_operations import KvOperations
+from paxos.lab._multi.replace_interface import EPOCH_SLOT_COUNT
+from paxos.lab._multi.replace_procedure import Replacement
 from paxos.lab._timeouts import StepTimedOut
 from paxos.lab.errors import StepFailed
 from paxos.lab.world import SECOND, World

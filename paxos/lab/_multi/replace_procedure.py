@@ -16,8 +16,8 @@ from functools import partial
 from typing import Any, Final
 
 from paxos.events import node_key
-from paxos.lab._kv_operations import KvOperation
-from paxos.lab._replacing import ORIGINAL_DISK, DiskState, NodeState, Replacing
+from paxos.lab._multi.kv_operations import KvOperation
+from paxos.lab._multi.replace_interface import ORIGINAL_DISK, DiskState, NodeState, Replacing
 from paxos.lab.errors import NotPossible
 from paxos.lab.faults import Faults
 from paxos.lab.world import MS, SECOND, World

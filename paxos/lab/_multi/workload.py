@@ -6,7 +6,7 @@ Every written value is unique, so the result of a read shows which write it saw.
 from typing import Final
 
 from paxos.chance import Chance
-from paxos.lab._kv import KvReply
+from paxos.lab._multi.kv_interface import KvReply
 from paxos.scenario._multi.actions import Request, Workload
 
 CLIENT_PREFIX: Final = "workload-"

@@ -5,7 +5,7 @@ from collections.abc import Callable
 from paxos._multi.commands import Command, Result, Status
 from paxos._multi.store import Store
 from paxos.events import node_key
-from paxos.lab._replacing import READ_KEY, DiskState, NodeState
+from paxos.lab._multi.replace_interface import READ_KEY, DiskState, NodeState
 from paxos.lab.errors import NotPossible
 from paxos.lab.world import SECOND
 from paxos.protocol import node_name
@@ -15,7 +15,7 @@ from paxos.storage import StorageError
 
 
 class SimulatedReplacing:
-    """The simulator's implementation of :class:`paxos.lab._replacing.Replacing`."""
+    """The simulator's implementation of :class:`paxos.lab._multi.replace_interface.Replacing`."""
 
     def __init__(self, world: MultiWorld) -> None:
         self._world = world
