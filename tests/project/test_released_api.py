@@ -53,7 +53,6 @@ def test_the_api_of_0_1_0_is_intact_apart_from_the_listed_names():
 
 
 def test_the_docs_list_every_name_that_was_not_restored(root):
-    """Users find the replacement there."""
     page = (root / "docs/reference/compatibility.md").read_text(encoding="utf-8")
     assert [name for name in NOT_RESTORED if f"`{name.replace(':', '.')}" not in page] == []
 
@@ -148,7 +147,6 @@ def check_change(tmp_path, monkeypatch):
 
 @pytest.mark.parametrize(("old", "new", "message"), BREAKING)
 def test_a_breaking_change_is_reported(check_change, old, new, message):
-    """Each planted change would break a program, and the message names it."""
     assert f"released_sample:{message}" in check_change(old, new)
 
 
@@ -159,5 +157,40 @@ def test_a_compatible_change_passes(check_change, old, new):
 
 
 def test_a_removed_module_is_reported():
-    """A failed import is reported like any other missing name."""
     assert python_api.incompatibilities({"paxos.removed": ""}) == ["paxos.removed is gone"]
+
+
+PACKAGE = {
+    "__init__.py": "",
+    "__main__.py": "def main(): ...",
+    "_helpers.py": "class HelperError(ValueError):\n    def retry(self): ...",
+    "_multi/__init__.py": "LIMIT = 3",
+    "_multi/leader.py": "class Leader: ...",
+    "errors.py": "from sample._helpers import HelperError\nclass PublicError(HelperError): ...",
+}
+
+
+def test_a_record_omits_private_modules_but_keeps_inherited_members(tmp_path, monkeypatch):
+    (tmp_path / "sample/_multi").mkdir(parents=True)
+    for name, source in PACKAGE.items():
+        (tmp_path / "sample" / name).write_text(source, encoding="utf-8")
+    monkeypatch.setattr(python_api, "PACKAGES", ("sample",))
+    monkeypatch.syspath_prepend(tmp_path)
+    try:
+        record = python_api.read_api(tmp_path)
+    finally:
+        for name in [name for name in sys.modules if name.partition(".")[0] == "sample"]:
+            del sys.modules[name]
+    assert record == {
+        "sample": "",
+        "sample.__main__": "",
+        "sample.__main__:main": "()",
+        "sample.errors": "",
+        "sample.errors:PublicError": "(*args)",
+        "sample.errors:PublicError bases": [
+            "builtins:ValueError",
+            "builtins:Exception",
+            "builtins:BaseException",
+        ],
+        "sample.errors:PublicError.retry": "()",
+    }

@@ -10,8 +10,9 @@ The command writes ``api-VERSION.json`` next to this file. Each line maps a name
   shown as ``...``, or to ``""`` if it is not a function or a class;
 - ``module:Error bases`` maps to the exception classes that catch the error.
 
-A record holds no values of constants and no text. It leaves out private names, and names
-that a module imports only for its own use.
+A record holds no values of constants and no text. It leaves out private names, everything in
+a private module or package, and names that a module imports only for its own use. Members that
+a public class inherits from a private class are public.
 
 This module imports nothing of the product at start-up, so that it can load another checkout.
 """
@@ -173,7 +174,10 @@ def read_api(checkout: Path) -> Facts:
     for package in PACKAGES:
         for path in (checkout / package).rglob("*.py"):
             parts = path.relative_to(checkout).with_suffix("").parts
-            module = import_module(".".join(part for part in parts if part != "__init__"))
+            name = ".".join(part for part in parts if part != "__init__")
+            if _is_private(name):
+                continue
+            module = import_module(name)
             if Path(module.__file__ or "") != path:
                 raise RuntimeError(f"expected to import {path}, but got {module.__file__}")
             facts |= module_facts(module)
@@ -194,9 +198,14 @@ def module_facts(module: ModuleType) -> Facts:
             facts[name + _BASES] = [
                 f"{base.__module__}:{base.__name__}"
                 for base in found.__mro__[1:]
-                if issubclass(base, BaseException) and not base.__name__.startswith("_")
+                if issubclass(base, BaseException)
+                and not _is_private(f"{base.__module__}.{base.__name__}")
             ]
     return dict(sorted(facts.items()))
+
+
+def _is_private(dotted_name: str) -> bool:
+    return any(part.startswith("_") and part != "__main__" for part in dotted_name.split("."))
 
 
 def _public_members(found: type) -> set[str]:
