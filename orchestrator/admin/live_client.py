@@ -21,9 +21,9 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Final
 
-from orchestrator.admin._http_client import TOKEN_HEADER as TOKEN_HEADER
-from orchestrator.admin._http_client import KeeperPlan as KeeperPlan
-from orchestrator.admin._http_client import LiveClient as LiveClient
+from orchestrator.admin._clients.http_client import TOKEN_HEADER as TOKEN_HEADER
+from orchestrator.admin._clients.http_client import KeeperPlan as KeeperPlan
+from orchestrator.admin._clients.http_client import LiveClient as LiveClient
 from orchestrator.utils import interpreter
 from orchestrator.utils._container import IN_CONTAINER
 from orchestrator.utils._protocols import SINGLE, other_is_running
@@ -34,7 +34,7 @@ from orchestrator.utils.paths import HOME_VARIABLE, Places
 READY: Final = "ready"
 """The daemon's message to its parent after a successful start. Any other text is an error."""
 _OF_CONTAINER: Final = ".container"
-"""The suffix of a discovery file that was written in a container; see ``_container_client``."""
+"""The suffix of a discovery file that was written in a container; see ``admin._clients.container_client``."""
 
 # The client for containers is imported only if it is needed, because the Docker SDK loads slowly.
 # ruff: noqa: PLC0415, PLC0414
@@ -49,7 +49,7 @@ def noted(places: Places, holder: LiveClient) -> Iterator[Path]:
     """Publish this process's discovery file for the duration of the block, and yield its path."""
     folder, suffix = _folder(places), ".json"
     if IN_CONTAINER:
-        from orchestrator.admin._container_client import ContainerClient
+        from orchestrator.admin._clients.container_client import ContainerClient
 
         holder, suffix = ContainerClient.of_this_process(holder), _OF_CONTAINER
     folder.mkdir(parents=True, exist_ok=True)
@@ -115,7 +115,7 @@ def _read_locked(places: Places, path: Path, *, tidies: bool) -> list[LiveClient
 
 def _read_of_container(places: Places, path: Path, *, tidies: bool) -> list[LiveClient]:
     """Return the client in a discovery file, if its container is still running."""
-    from orchestrator.admin._container_client import ContainerClient
+    from orchestrator.admin._clients.container_client import ContainerClient
 
     text = path.read_bytes()
     try:
@@ -192,7 +192,7 @@ def complaints_of(places: Places, plan: KeeperPlan | LiveClient) -> Path:
 def _start(places: Places, plan: KeeperPlan) -> None:
     said = None
     if plan.world == "docker" and not plan.unsafe:
-        from orchestrator.admin._container_client import start_daemon
+        from orchestrator.admin._clients.container_client import start_daemon
 
         # While the `lab` service is up, the host also starts the daemon in a container, because
         # commands in the service's containers cannot reach a process on the host.

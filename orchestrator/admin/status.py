@@ -9,7 +9,7 @@ from rich.text import Text
 
 from node.state.inspection import survey
 from node.wire import control_pb2
-from orchestrator.admin import _replicas
+from orchestrator.admin._multi import replicas
 from orchestrator.admin.discovery import (
     IN_A_RUN,
     NO_PROCESS,
@@ -87,7 +87,7 @@ def _of_local(places: Places, found: FoundCluster) -> dict[str, Any]:
             disk = read_state_directory(folder / f"n{number}")
             node["incarnation"] = disk["incarnation"]
             if disk.get("protocol") == MULTI:
-                node["on_disk"] = _replicas.on_disk(disk)
+                node["on_disk"] = replicas.on_disk(disk)
             elif found.protocol != MULTI:
                 node["highest_instance"] = max(
                     (i["instance"] for i in disk["instances"]), default=0
@@ -109,16 +109,16 @@ def _at_rest(nodes: list[dict[str, Any]], roster: Membership) -> dict[str, Any]:
 def _of_roster(roster: Membership, nodes: list[dict[str, Any]]) -> dict[str, Any]:
     found = {**roster.as_json(), "remarks": [typed(text) for text in roster.sentences()]}
     if roster.protocol == MULTI:
-        found |= {"protocol": MULTI, "leader": _replicas.leader_of(_memories(nodes))}
+        found |= {"protocol": MULTI, "leader": replicas.leader_of(_memories(nodes))}
         found["epoch"] = max((one["epoch"] for one in _reports(nodes).values()), default=None)
     return found
 
 
-def _memories(nodes: list[dict[str, Any]]) -> dict[str, _replicas.Data]:
+def _memories(nodes: list[dict[str, Any]]) -> dict[str, replicas.Data]:
     return {node["node"]: node["in_memory"] for node in nodes if "in_memory" in node}
 
 
-def _reports(nodes: list[dict[str, Any]]) -> dict[str, _replicas.Data]:
+def _reports(nodes: list[dict[str, Any]]) -> dict[str, replicas.Data]:
     """Return what each Multi-Paxos node has in memory, or else on disk, if that is known."""
     found = {node["node"]: node.get("in_memory") or node.get("on_disk") for node in nodes}
     return {node: report for node, report in found.items() if report}
@@ -204,7 +204,7 @@ def _ask(cluster: Cluster, nodes: list[dict[str, Any]]) -> dict[str, control_pb2
                 info = clients.info(name, CALL_TIMEOUT_S)
                 if cluster.roster.protocol == MULTI:
                     reply = clients._replica_state(name, 0, CALL_TIMEOUT_S)
-                    node["in_memory"] = _replicas.in_memory(reply)
+                    node["in_memory"] = replicas.in_memory(reply)
             except NodeSilent as silent:
                 node["remark"] = str(silent)
                 return
@@ -275,7 +275,7 @@ def show_status(console: Console, status: dict[str, Any]) -> None:
     show_table(console, table)
     if memories := _memories(status["nodes"]):
         newest = max(memories.values(), key=lambda memory: memory["applied_slot"])
-        paragraph(console, _replicas.leader_sentence(memories))
+        paragraph(console, replicas.leader_sentence(memories))
         paragraph(
             console,
             f"Store in memory: revision {newest['revision']}, {newest['key_count']:,} "
@@ -283,7 +283,7 @@ def show_status(console: Console, status: dict[str, Any]) -> None:
             f"after slot {slot_name(newest['applied_slot'])}.",
         )
     if disks := {node: one["disk"] for node, one in _reports(status["nodes"]).items()}:
-        paragraph(console, _replicas.disks_sentence(status["epoch"], disks, status["non_voting"]))
+        paragraph(console, replicas.disks_sentence(status["epoch"], disks, status["non_voting"]))
     for remark in status["remarks"]:
         paragraph(console, remark, "yellow")
     if status["world"] == "local" and "run" not in status:

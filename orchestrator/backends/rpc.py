@@ -14,7 +14,7 @@ from grpc_health.v1 import health_pb2, health_pb2_grpc
 
 from node.codec import NUMBER_LIMIT
 from node.wire import control_pb2, control_pb2_grpc, paxos_pb2, paxos_pb2_grpc
-from orchestrator.backends import _kv_client
+from orchestrator.backends._multi import kv_client
 from orchestrator.backends._timeouts import WAIT_LIMIT_S
 from orchestrator.backends.base import Cluster, Condition
 from orchestrator.utils._protocols import MULTI
@@ -215,7 +215,7 @@ class Clients:
     ) -> None:
         """Call a Multi-Paxos node's etcd API without waiting for the reply."""
         channel = self._channel(self._cluster.endpoints(request.node).paxos)
-        _kv_client.call(channel, request, cause, answer)
+        kv_client.call(channel, request, cause, answer)
 
     def _replica_state(
         self, node: str, key_limit: int = 0, timeout_s: float | None = None

@@ -13,8 +13,8 @@ from orchestrator.backends.base import Cluster, Condition
 from orchestrator.backends.readiness import SERVE_LIMIT_S, await_serving, running
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
 from orchestrator.backends.state_directory import corrupt_directory, empty_directory
-from orchestrator.harness._kv_calls import KvCalls
-from orchestrator.harness._replacing import RealReplacing
+from orchestrator.harness._multi.kv_calls import KvCalls
+from orchestrator.harness._multi.replacement_actions import RealReplacing
 from orchestrator.harness.log_watcher import Watch
 from orchestrator.harness.manual_network import ManualNetwork
 from orchestrator.harness.message_filters import rules_of

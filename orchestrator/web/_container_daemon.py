@@ -1,4 +1,4 @@
-"""The daemon in a container of its own; see :mod:`orchestrator.admin._container_client`.
+"""The daemon in a container of its own; see :mod:`orchestrator.admin._clients.container_client`.
 
 Compose does not manage this container, so `docker compose stop` and `down` do not stop it. The
 daemon therefore watches for those commands, and ends the run itself.

@@ -31,14 +31,15 @@ from starlette.requests import ClientDisconnect, Request
 from starlette.responses import JSONResponse, PlainTextResponse, Response
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
-from orchestrator.admin import _http_client, live_client
+from orchestrator.admin import live_client
+from orchestrator.admin._clients import http_client
 from orchestrator.utils.command_hints import typed
 from orchestrator.web.files import PageError
 from paxos._limits import LimitError, check_json
 
 HOSTS: Final = ("127.0.0.1", "localhost")
 TOKEN_HEADER: Final = live_client.TOKEN_HEADER
-BODY_LIMIT_BYTES: Final = _http_client._COMMAND_LIMIT_BYTES
+BODY_LIMIT_BYTES: Final = http_client.COMMAND_LIMIT_BYTES
 WORKER: Final = "sandbox/worker.js"
 """The only script that may compile WebAssembly. It runs in a web worker."""
 

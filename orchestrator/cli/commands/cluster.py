@@ -362,7 +362,7 @@ def state(
 
     For Multi-Paxos, it shows the leader, the slots of the replicated log and the store.
     """
-    from orchestrator.admin import _replica_state
+    from orchestrator.admin._multi import state_report
     from orchestrator.admin.discovery import find
     from orchestrator.admin.state import read_cluster, show_state
     from orchestrator.console.narrator import make_console
@@ -371,10 +371,10 @@ def state(
     found = find(places, world, _count(nodes), protocol=protocol)
     read = read_cluster(places, found)
     if found.protocol == MULTI:
-        data = _replica_state.describe(read, last, instance)
+        data = state_report.describe(read, last, instance)
         print(indented(data) if as_json else typed(found.why))
         if not as_json:
-            _replica_state.show(make_console(), read, data)
+            state_report.show(make_console(), read, data)
         return
     known = read.instances()
     shown = (

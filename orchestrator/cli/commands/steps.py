@@ -298,7 +298,7 @@ def _run_step(
             client = _connect(places, world, int(nodes) if nodes else None, verb)
             _need_protocol(verb, values, client.protocol)
             if verb.name == "replace" and client.world == "docker" and not client.unsafe:
-                from orchestrator.admin._lost_container import with_container  # noqa: PLC0415
+                from orchestrator.admin._multi.lost_container import with_container  # noqa: PLC0415
 
                 client = with_container(places, client, step["replace"]["node"])
             answer = {"run": client.run, **client.ask("/terminal/order", step)}

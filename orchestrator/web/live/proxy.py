@@ -70,7 +70,7 @@ class Relay:
         Raises:
             LabError: the run could not be ended cleanly.
         """
-        # A daemon in a container does not end with this server; see ``_container_client``.
+        # A daemon in a container does not end with this server; see ``admin._clients.container_client``.
         if type(self._begun) is LiveClient and self._begun in self._daemons():
             reply = self._begun.ask("/terminal/let-go")
             self.last_words = as_seen_here(self._shared.places, self._begun, reply)

@@ -5,7 +5,7 @@ import shlex
 import click
 import pytest
 
-from orchestrator.admin import _replica_state
+from orchestrator.admin._multi import state_report
 from orchestrator.admin.live_client import LiveClient, noted
 from orchestrator.backends import selection
 from orchestrator.backends.docker import teardown
@@ -71,13 +71,13 @@ def test_timeout_is_explained_without_a_status_code():
 def test_state_shows_the_comparison_of_a_cas(compare, expected, shown):
     """Otherwise it would look like a put."""
     command = Command("s", 1, "cas", "k", "b", compare=compare, expected=expected)
-    assert _replica_state._batch(encode_batch([command])) == f"cas 'k' 'b' {shown}"
+    assert state_report._batch(encode_batch([command])) == f"cas 'k' 'b' {shown}"
 
 
 @pytest.mark.parametrize("text", ["x" * 40, "x" * 41, "\x01" * 20, "\x1b" * 4000])
 def test_state_shortens_a_text_after_escaping_it(text):
     """Only a shortened text ends with an ellipsis."""
-    shown = _replica_state._quoted(text)
+    shown = state_report._quoted(text)
     assert len(shown) <= 42
     assert shown.endswith("…'") == (text != "x" * 40)
 

@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 from node._multi import kv_codec, kv_names
 from node.wire import _kv_pb2 as wire
-from orchestrator.backends import _kv_client
+from orchestrator.backends._multi import kv_client
 from paxos._multi.calls import MAX_OPEN_CALL_COUNT
 from paxos._multi.commands import MAX_KEY_BYTES, MAX_NUMBER, MAX_VALUE_BYTES, Command, Status
 from paxos._multi.store import MAX_CLIENT_SESSION_COUNT, MAX_STORE_BYTES, entry_bytes
@@ -53,7 +53,7 @@ class Client:
         """Return the reply that the lab's own client gets."""
         replies = queue.SimpleQueue()
         request = KvRequest("n2", op, key, timeout_s, **fields)
-        _kv_client.call(self.channel, request, cause, replies.put)
+        kv_client.call(self.channel, request, cause, replies.put)
         return replies.get(timeout=LIMIT_S)
 
 

@@ -10,7 +10,8 @@ from types import SimpleNamespace
 import pytest
 from ruamel.yaml import YAML
 
-from orchestrator.admin import _container_client, live_client
+from orchestrator.admin import live_client
+from orchestrator.admin._clients import container_client
 from orchestrator.backends.docker import _lab_service, engine
 from orchestrator.backends.docker.compose_file import document_of
 from orchestrator.backends.topology import _LAB_LABEL, NODE_COUNTS, ComposeSettings, Layout
@@ -173,8 +174,8 @@ def test_host_does_not_start_its_daemon_from_the_service_of_another_project(tmp_
     }
     api = SimpleNamespace(containers=lambda **_: [server], inspect_container=lambda _: server)
     mine = Layout(5, ComposeSettings(project="mine"))
-    assert _container_client._model(api, Layout(5), tmp_path) == server
-    assert _container_client._model(api, mine, tmp_path) is None
+    assert container_client._model(api, Layout(5), tmp_path) == server
+    assert container_client._model(api, mine, tmp_path) is None
 
 
 def test_settings_of_the_caller_reach_the_service_and_the_daemon(monkeypatch):
@@ -183,11 +184,11 @@ def test_settings_of_the_caller_reach_the_service_and_the_daemon(monkeypatch):
     assert parsed(Layout(5))["services"]["lab"]["environment"][name] == f"${{{name}:-}}"
     monkeypatch.setenv(name, "500")
     model = {"Config": {"Env": [f"{name}=", "A=b=c"]}}
-    assert _container_client._environment(model) == {name: "500", "A": "b=c"}
+    assert container_client._environment(model) == {name: "500", "A": "b=c"}
 
 
 def test_container_says_that_it_cannot_reach_a_daemon_on_the_host(monkeypatch):
     """The host's loopback interface is not the container's."""
-    monkeypatch.setattr("orchestrator.admin._http_client.IN_CONTAINER", True)
+    monkeypatch.setattr("orchestrator.admin._clients.http_client.IN_CONTAINER", True)
     with pytest.raises(LabError, match="run this command on the host"):
         live_client.LiveClient("run", "docker", 5, None, True, 1, 0, "token").state()

@@ -7,8 +7,8 @@ from rich.console import Console
 from rich.text import Text
 
 from node.state._replacement import with_replace_advice
-from orchestrator.admin import _replicas
-from orchestrator.admin._replicas import Data
+from orchestrator.admin._multi import replicas
+from orchestrator.admin._multi.replicas import Data
 from orchestrator.admin.state import _KEY_LIMIT, ClusterState, _promised, show_state
 from orchestrator.console.report import new_table, paragraph, show_table
 from orchestrator.utils._protocols import MULTI
@@ -29,10 +29,10 @@ def describe(state: ClusterState, last: int, slot: int | None) -> Data:
     """
     disks = {node.node: node._contents for node in state.nodes if node._contents}
     replies = {node.node: node._replica for node in state.nodes if node._replica is not None}
-    memories = {node: _replicas.in_memory(reply) for node, reply in replies.items()}
-    slots = _replicas.slots_on_disks(disks, len(state.nodes))
-    on_disks = _replicas.store_on_disks(disks, slots, _KEY_LIMIT)
-    stores = [_replicas.store_in_memory(node, reply) for node, reply in replies.items()]
+    memories = {node: replicas.in_memory(reply) for node, reply in replies.items()}
+    slots = replicas.slots_on_disks(disks, len(state.nodes))
+    on_disks = replicas.store_on_disks(disks, slots, _KEY_LIMIT)
+    stores = [replicas.store_in_memory(node, reply) for node, reply in replies.items()]
     for one in state.nodes:
         if one.remark and not one._contents:
             one.remark = typed(with_replace_advice(one.remark, one.node)).rstrip(".")
@@ -40,18 +40,18 @@ def describe(state: ClusterState, last: int, slot: int | None) -> Data:
     del data["instances"]
     for node in data["nodes"]:
         disk = disks.get(node["node"])
-        node["on_disk"] = disk and _replicas.on_disk(disk)
+        node["on_disk"] = disk and replicas.on_disk(disk)
         node["in_memory"] = memories.get(node["node"])
-    voting = _replicas.voting_disks(disks, [node.node for node in state.nodes])
+    voting = replicas.voting_disks(disks, [node.node for node in state.nodes])
     # A disk votes if its own checkpoint names it too. Until then its admission is not durable.
     non_voting = [
         node
         for node, disk in disks.items()
-        if not disk["disk"] == voting[node] == _replicas.voting_disks({node: disk}, [node])[node]
+        if not disk["disk"] == voting[node] == replicas.voting_disks({node: disk}, [node])[node]
     ]
     return data | {
         "protocol": MULTI,
-        "leader": _replicas.leader_of(memories),
+        "leader": replicas.leader_of(memories),
         "epoch": max(
             (one["on_disk"]["epoch"] for one in data["nodes"] if one["on_disk"]), default=0
         ),
@@ -70,9 +70,9 @@ def show(console: Console, state: ClusterState, data: Data) -> None:
     show_state(console, state, [])
     memories = {one["node"]: one["in_memory"] for one in data["nodes"] if one["in_memory"]}
     if memories:
-        paragraph(console, _replicas.leader_sentence(memories))
+        paragraph(console, replicas.leader_sentence(memories))
     disks = {one["node"]: one["on_disk"]["disk"] for one in data["nodes"] if one["on_disk"]}
-    paragraph(console, _replicas.disks_sentence(data["epoch"], disks, data["non_voting"]))
+    paragraph(console, replicas.disks_sentence(data["epoch"], disks, data["non_voting"]))
     headings = "on disk:\npromised", "checkpoint\nat slot", "accepted\nslots", "in memory:\nrole"
     table = new_table("", *headings, "applied\nto slot", "revision")
     for node in data["nodes"]:

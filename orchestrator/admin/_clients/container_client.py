@@ -21,7 +21,7 @@ import docker
 from docker.errors import APIError, NotFound
 from docker.types import LogConfig
 
-from orchestrator.admin._http_client import KeeperPlan, LiveClient
+from orchestrator.admin._clients.http_client import KeeperPlan, LiveClient
 from orchestrator.backends.docker import _exec_socket, _lab_service, engine
 from orchestrator.backends.topology import _LAB_LABEL, Layout
 from orchestrator.utils._container import IN_CONTAINER, PASSED_SETTINGS

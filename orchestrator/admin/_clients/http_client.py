@@ -12,7 +12,7 @@ from orchestrator.utils.errors import LabError
 
 TOKEN_HEADER: Final = "X-Paxos-Lab-Token"  # noqa: S105 - the name of a header
 _GREETING_LIMIT_S: Final = 20.0
-_COMMAND_LIMIT_BYTES: Final = 7 * 65_536
+COMMAND_LIMIT_BYTES: Final = 7 * 65_536
 """The size limit of a command. JSON may escape each byte of the largest value (65,536 bytes) as six
 bytes, and the other fields need room too."""
 _ON_THE_HOST: Final = (
@@ -91,10 +91,10 @@ class LiveClient:
         request = self.request(path, data or {})
         # Check the size before sending. On an oversized command the server closes the connection
         # early, which would look as if the server had exited.
-        if (size := len(request.partition(b"\r\n\r\n")[2])) > _COMMAND_LIMIT_BYTES:
+        if (size := len(request.partition(b"\r\n\r\n")[2])) > COMMAND_LIMIT_BYTES:
             raise LabError(
                 f"the command has {size:,} bytes as JSON, but the limit is "
-                f"{_COMMAND_LIMIT_BYTES:,}, so nothing was done; use a shorter value"
+                f"{COMMAND_LIMIT_BYTES:,}, so nothing was done; use a shorter value"
             )
         # Check first that the process responds. A suspended process would otherwise run the
         # command when it resumes, long after the user has stopped waiting.

@@ -9,7 +9,7 @@ from dataclasses import replace
 from queue import SimpleQueue
 from typing import Final, TypeVar
 
-from orchestrator.backends._disk_swap import DiskSwapper
+from orchestrator.backends._multi.disk_swap import DiskSwapper
 from orchestrator.backends.base import Cluster
 from orchestrator.backends.readiness import running
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once

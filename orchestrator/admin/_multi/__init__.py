@@ -1,0 +1,1 @@
+"""The Multi-Paxos parts of the commands ``state``, ``status`` and ``replace``."""

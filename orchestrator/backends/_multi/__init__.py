@@ -1,0 +1,1 @@
+"""Calls to Multi-Paxos nodes, and operations on their disks."""
