@@ -3,7 +3,7 @@
 
 /** @import {App} from "./state.js" */
 
-import { keep, kept } from "./kept.js";
+import { keep, kept } from "./storage.js";
 
 /** Storage key of the token that authorises commands. The token arrives in the first URL and must not stay there. */
 const TOKEN = "paxos-lab-token";

@@ -12,15 +12,15 @@ import { startTour } from "./learn/index.js";
 import { openKnownBugs, openLessons } from "./learn/list.js";
 import { left } from "./learn/state.js";
 import { drawn } from "./field.js";
-import { makeLive } from "./live/room.js";
+import { makeLive } from "./live/controller.js";
 import { LogError } from "./log/files.js";
 import { getJson } from "./log/source.js";
 import { IN_DETAILS, inView } from "./keys.js";
-import { keep, kept } from "./kept.js";
+import { keep, kept } from "./storage.js";
 import { takeToken } from "./link.js";
 import { recipe } from "./sandbox/recipes.js";
-import { makeSandbox } from "./sandbox/room.js";
-import { plainActs, sentenceOf } from "./shell/acts.js";
+import { makeSandbox } from "./sandbox/controller.js";
+import { plainActs, sentenceOf } from "./shell/actions.js";
 import { canvasActs, paintCanvases } from "./shell/canvas.js";
 import { makeCommands } from "./shell/commands.js";
 import { listenToKeys, listenToFiles } from "./shell/input.js";
@@ -30,10 +30,10 @@ import { page } from "./shell/page.js";
 import { CHANGES, STEPS, makePlayer } from "./shell/playing.js";
 import { makePanels } from "./shell/panels.js";
 import { makeStore } from "./shell/store.js";
-import { revealRow, tell } from "./shell/telling.js";
+import { revealRow, tell } from "./shell/announce.js";
 import { touched, welcome, welcomed } from "./shell/welcome.js";
 import { firstTheme, followSystem } from "./shell/theme.js";
-import { makeStage } from "./stage/room.js";
+import { makeStage } from "./stage/controller.js";
 import { render } from "./vendor/lit-html/lit-html.js";
 import { words } from "./words.js";
 
@@ -60,7 +60,7 @@ const base = {
 const player = makePlayer(store);
 const live = makeLive(base, () => catalogue);
 const sandbox = makeSandbox({ ...base, playOn: player.on }, () => catalogue, (step, cursor) => void commands.give(step, cursor));
-/** @type {import("./shell/acts.js").Acts} */
+/** @type {import("./shell/actions.js").Acts} */
 const acts = { ...base, engine: sandbox.engine, fork: sandbox.fork, openSandbox: sandbox.open, judge: () => void sandbox.judge(), link: () => address.link() };
 const address = makeAddress(acts, live, () => offers, () => welcome(store, player.on));
 const commands = makeCommands(acts, live, sandbox);

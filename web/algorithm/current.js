@@ -4,12 +4,12 @@
 /** @import {App} from "../state.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Line, Proposal} from "../log/types.d.ts" */
-/** @import {Part, Turn} from "../stage/turns.js" */
+/** @import {Part, Turn} from "../stage/key_moments.js" */
 /** @import {Rule} from "./state.js" */
 
 import { SHAPES } from "../log/columns.js";
 import { compareBallots } from "../log/lines.js";
-import { broadcastOf, turnAt, turnsOf } from "../stage/turns.js";
+import { broadcastOf, turnAt, turnsOf } from "../stage/key_moments.js";
 import { algorithmWords as words } from "./words.js";
 
 /** @typedef {{rule: Rule, node: string, parts: Part[]}} Current `parts` is empty while the event's fields are still loading */

@@ -6,7 +6,7 @@
 /** @import {Current} from "./current.js" */
 /** @import {Algorithm, Bug, Rule} from "./state.js" */
 
-import { keep, kept } from "../kept.js";
+import { keep, kept } from "../storage.js";
 import { sceneOf } from "../learn/state.js";
 import { getJson } from "../log/source.js";
 import { MAX_BATCH_CHARS } from "../log/values.js";

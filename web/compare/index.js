@@ -1,19 +1,19 @@
 // The comparison sheet: two runs side by side, their differences, and their statistics.
 
 /** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/acts.js" */
+/** @import {Acts} from "../shell/actions.js" */
 /** @import {Compare, Compared, Side} from "./state.js" */
 /** @import {Hunk} from "./align.js" */
 
 import { grabbed, wheeled } from "../canvas.js";
 import { typed } from "../field.js";
-import { PICKED } from "../log/forms.js";
+import { PICKED } from "../log/formats.js";
 import { remembering } from "../log/lists.js";
 import { sentence } from "../log/narration.js";
 import { apartAt } from "../log/timeline.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words as base } from "../words.js";
-import { changed, compare, moved, panned, take, toHunk, zoomed } from "./acts.js";
+import { changed, compare, moved, panned, take, toHunk, zoomed } from "./actions.js";
 import { differing } from "./differing.js";
 import { drawBoth, rowNear } from "./draw.js";
 import { figuresOf } from "./figures.js";

@@ -1,7 +1,7 @@
 // Loads the two runs of a comparison.
 
 /** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/acts.js" */
+/** @import {Acts} from "../shell/actions.js" */
 /** @import {Catalogue} from "../log/types.d.ts" */
 /** @import {Branch} from "../sandbox/state.js" */
 /** @import {Side} from "./state.js" */

@@ -1,7 +1,7 @@
 // The side panel "Find", which searches for messages by pattern.
 
 /** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/acts.js" */
+/** @import {Acts} from "../shell/actions.js" */
 /** @import {Timeline, Flight} from "../log/timeline.js" */
 /** @import {Wrong} from "./query.js" */
 /** @import {Find} from "./state.js" */

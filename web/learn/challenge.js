@@ -2,7 +2,7 @@
 // its lesson or to the tour.
 
 /** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/acts.js" */
+/** @import {Acts} from "../shell/actions.js" */
 
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { shownChallenge } from "./challenges.js";

@@ -2,7 +2,7 @@
 // necessary and moves the cursor to its moment.
 
 /** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/acts.js" */
+/** @import {Acts} from "../shell/actions.js" */
 
 import { cursorIn, framed, isShown, refitted, staged } from "./scenes.js";
 import { learned, sceneOf } from "./state.js";

@@ -2,7 +2,7 @@
 // and the Back and Next buttons. The rest of the page shows the scene.
 
 /** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/acts.js" */
+/** @import {Acts} from "../shell/actions.js" */
 /** @import {Place} from "./guides.js" */
 
 import { violationsUpTo } from "../log/timeline.js";

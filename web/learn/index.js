@@ -1,7 +1,7 @@
 // Entry points of the tours, lessons and known bugs.
 
 /** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/acts.js" */
+/** @import {Acts} from "../shell/actions.js" */
 
 import { isStaged } from "../state.js";
 import { belongsTo } from "../keys.js";

@@ -1,7 +1,7 @@
 // The list of lessons. In links and in the code a lesson is called an exhibit.
 
 /** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/acts.js" */
+/** @import {Acts} from "../shell/actions.js" */
 
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { EXHIBITS } from "./exhibits.js";

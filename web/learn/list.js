@@ -1,7 +1,7 @@
 // The list of known bugs with its filter, and the actions that open the two lists.
 
 /** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/acts.js" */
+/** @import {Acts} from "../shell/actions.js" */
 /** @import {Variant} from "./variants.js" */
 
 import { typed } from "../field.js";

@@ -1,7 +1,7 @@
 // The Learn tab: a table of contents for the tour, the lessons and the known bugs.
 
 /** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/acts.js" */
+/** @import {Acts} from "../shell/actions.js" */
 
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { LESSONS, MAIN_TOUR, placeIndex, stepsOf } from "./guides.js";

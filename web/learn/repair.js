@@ -2,7 +2,7 @@
 // The source comes only from the editor, never from a link, and runs only in Pyodide.
 
 /** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/acts.js" */
+/** @import {Acts} from "../shell/actions.js" */
 /** @import {SingleVariant} from "./variants.js" */
 /** @import {Repair} from "./state.js" */
 

@@ -2,7 +2,7 @@
 // evidence of the violation. It is shown beside the ring.
 
 /** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/acts.js" */
+/** @import {Acts} from "../shell/actions.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {DiffRow, SingleVariant, Variant} from "./variants.js" */
 

@@ -10,7 +10,7 @@ import { OPEN } from "./columns.js";
 import { SHAPE } from "./draft.js";
 import { ORCHESTRATOR } from "./lines.js";
 import { empty, fold } from "./reducer.js";
-import { WALLS } from "./walls.js";
+import { WALLS } from "./partitions.js";
 
 /** The event types that affect every instance. */
 const SHARED = new Set([

@@ -5,7 +5,7 @@
 /** @import {Catalogue, State, Value} from "./types.d.ts" */
 
 import { POINTS, SHAPES, TABLES, Table, codesOf } from "./columns.js";
-import { empty } from "./copies.js";
+import { empty } from "./updates.js";
 import { NO_BALLOT, compareNodes, valueKey } from "./lines.js";
 import { Names } from "./names.js";
 import { logWords } from "./words.js";

@@ -1,5 +1,5 @@
 // The events of a run that is held in memory. To limit the memory of a long live run, only the
-// newest events are kept as objects. Older ones are compressed (see shelf.js) and restored on
+// newest events are kept as objects. Older ones are compressed (see compressed_store.js) and restored on
 // demand. Events that affect every instance are always kept, because every state is computed from
 // them.
 
@@ -7,7 +7,7 @@
 
 import { Chunks } from "./chunks.js";
 import { rowOf } from "./lines.js";
-import { shelf } from "./shelf.js";
+import { shelf } from "./compressed_store.js";
 
 /** The events per chunk, the number of newest chunks to keep, and the number of restored chunks to cache. */
 const CHUNK = 1_024;
@@ -15,7 +15,7 @@ const NEWEST = 32;
 const LOOKED_AT = 24;
 
 export class MemoryLines {
-  /** @param {import("./shelf.js").Shelf} [old] the compressed store for old events */
+  /** @param {import("./compressed_store.js").Shelf} [old] the compressed store for old events */
   constructor(old = shelf()) {
     this.length = 0;
     this.old = old;

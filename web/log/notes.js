@@ -5,7 +5,7 @@
 /** @import {Draft} from "./draft.js" */
 
 import { ENDS, OPEN, codesOf } from "./columns.js";
-import { quorum } from "./copies.js";
+import { quorum } from "./updates.js";
 import { SHAPE } from "./draft.js";
 import { NO_BALLOT } from "./lines.js";
 

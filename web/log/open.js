@@ -8,7 +8,7 @@
 
 import { Core, namesIn } from "./core.js";
 import { LATENCY, LogError, MERGED, checkLimits, companion, isCompanion, logsAmong, membersOf, openFiles, runTable } from "./files.js";
-import { plainFiles } from "./forms.js";
+import { plainFiles } from "./formats.js";
 import { readLatency } from "./latency.js";
 import { isMulti, loadMulti, startsAsMulti } from "./protocol.js";
 import { LineStore } from "./store.js";

@@ -10,18 +10,18 @@
 // at one ballot. An acceptance counts when it is on disk or when the reply is sent, whichever comes
 // first.
 //
-// copies.js has the helpers that update a state, and walls.js computes which links are cut.
+// updates.js has the helpers that update a state, and partitions.js computes which links are cut.
 
 /** @import {Line, Message, NodeView, Proposal, State} from "./types.d.ts" */
 
 import {
   BLANK, acceptorOf, added, ballotOf, instanceOf, quorum, turned, withAcceptor, withBallot, withInstance, withMembers, withNode, without,
-} from "./copies.js";
+} from "./updates.js";
 import { NO_BALLOT, ORCHESTRATOR, lineId, sameValue } from "./lines.js";
 import { REPLIES } from "./messages.js";
-import { WALLS, lastFault, withCuts } from "./walls.js";
+import { WALLS, lastFault, withCuts } from "./partitions.js";
 
-export { empty, instanceOf, quorum } from "./copies.js";
+export { empty, instanceOf, quorum } from "./updates.js";
 
 /** Faults that end a process. */
 const CRASHES = new Set(["kill", "stop", "power_loss"]);

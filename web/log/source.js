@@ -1,7 +1,7 @@
 // Loads the files of a run, from the web UI's server or from files that the user dropped.
 
 import { LogError, isCompanion, logsAmong } from "./files.js";
-import { refuseTooLarge } from "./forms.js";
+import { refuseTooLarge } from "./formats.js";
 import { words } from "../words.js";
 
 /** The number of attempts per request, and the delay between them. */

@@ -1,7 +1,7 @@
 // The grid of nodes by slots, below the caption. cells.js computes what it shows.
 
 /** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/acts.js" */
+/** @import {Acts} from "../shell/actions.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Cell, Column} from "./cells.js" */
 /** @import {MultiRun, SlotView} from "./run.js" */

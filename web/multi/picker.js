@@ -1,7 +1,7 @@
 // The slot picker in the ring's top right corner, and the actions that select a slot.
 
 /** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/acts.js" */
+/** @import {Acts} from "../shell/actions.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {SlotView} from "./run.js" */
 

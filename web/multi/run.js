@@ -3,7 +3,7 @@
 
 /** @import {Catalogue, Line} from "../log/types.d.ts" */
 /** @import {Timeline} from "../log/timeline.js" */
-/** @import {Turn} from "../stage/turns.js" */
+/** @import {Turn} from "../stage/key_moments.js" */
 /** @import {Role} from "../stage/nodes.js" */
 /** @import {MultiLog} from "./log.js" */
 
@@ -12,7 +12,7 @@ import { equal, lineId } from "../log/lines.js";
 import { countWhile, remembering } from "../log/lists.js";
 import { narrate } from "../log/narration.js";
 import { buildTimeline, extended, withVerdict, withWhy } from "../log/timeline.js";
-import { turnAt, turnsOf } from "../stage/turns.js";
+import { turnAt, turnsOf } from "../stage/key_moments.js";
 import { batchStyles } from "./batches.js";
 import { slotGrid } from "./grid.js";
 import { inOrder } from "./log.js";

@@ -5,7 +5,7 @@
 /** @import {App} from "../state.js" */
 /** @import {Branch, Recipe} from "./state.js" */
 
-import { keep, kept } from "../kept.js";
+import { keep, kept } from "../storage.js";
 import { instanceOf } from "../log/reducer.js";
 import { stateAt } from "../log/timeline.js";
 import { valueText } from "../log/values.js";

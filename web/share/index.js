@@ -2,7 +2,7 @@
 // generated in the browser, on demand.
 
 /** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/acts.js" */
+/** @import {Acts} from "../shell/actions.js" */
 /** @import {Share} from "./state.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 

@@ -1,9 +1,9 @@
 // Keeps the URL and the page in sync: opens what the hash names, and updates the hash.
 
 /** @import {App} from "../state.js" */
-/** @import {Acts} from "./acts.js" */
+/** @import {Acts} from "./actions.js" */
 
-import { compareFollow, compareHash } from "../compare/acts.js";
+import { compareFollow, compareHash } from "../compare/actions.js";
 import { challengeField } from "../learn/challenges.js";
 import { bare, follow as learnFollow } from "../learn/index.js";
 import { learnHash } from "../learn/state.js";
@@ -13,7 +13,7 @@ import { packRecipe, unpackRecipe } from "../sandbox/recipe.js";
 import { recipeOfForm } from "../sandbox/recipes.js";
 import * as change from "../state.js";
 import { words } from "../words.js";
-import { sentenceOf } from "./acts.js";
+import { sentenceOf } from "./actions.js";
 import { FIRST_STORY } from "./open.js";
 
 /**
@@ -34,7 +34,7 @@ function placeOf(hash) {
 
 /**
  * @param {Acts} acts
- * @param {ReturnType<typeof import("../live/room.js").makeLive>} live
+ * @param {ReturnType<typeof import("../live/controller.js").makeLive>} live
  * @param {() => {runs: Promise<void>, stories: Promise<void>}} lists resolve when each list has loaded
  * @param {() => void} welcome called when the first story is shown because there was no link
  */

@@ -2,7 +2,7 @@
 // the drawing, and view/pointing.js the hit testing.
 
 /** @import {App} from "../state.js" */
-/** @import {Acts} from "./acts.js" */
+/** @import {Acts} from "./actions.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 
 import { grabbed, placeOn, sized, wheeled } from "../canvas.js";
@@ -10,7 +10,7 @@ import { findMask } from "../find/search.js";
 import { hidesFuture } from "../learn/state.js";
 import { causality } from "../log/timeline.js";
 import * as change from "../state.js";
-import { seesFuture } from "../view/happening.js";
+import { seesFuture } from "../view/event_panel.js";
 import { geometry, laneWidth, layout } from "../view/layout.js";
 import { paintOverview } from "../view/overview.js";
 import { readPalette } from "../view/palette.js";

@@ -5,7 +5,7 @@
 /** @import {State} from "../log/types.d.ts" */
 /** @import {Step} from "../command/state.js" */
 /** @import {World} from "../command/steps.js" */
-/** @import {Acts} from "./acts.js" */
+/** @import {Acts} from "./actions.js" */
 
 import { answered, filled, formToggled, given } from "../command/state.js";
 import { nodeMenu } from "../command/menu.js";
@@ -28,14 +28,14 @@ import { atEnd, currentBranch, goesOn, inRest, inTurn, shownBranch } from "../sa
 import { sandbox as sandboxSaid } from "../sandbox/words.js";
 import * as change from "../state.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { marksAt } from "../view/judgement.js";
-import { sentenceOf } from "./acts.js";
+import { marksAt } from "../view/verdict_panel.js";
+import { sentenceOf } from "./actions.js";
 import { prose } from "./prose.js";
 
 /**
  * @param {Acts} acts
- * @param {ReturnType<typeof import("../live/room.js").makeLive>} live
- * @param {ReturnType<typeof import("../sandbox/room.js").makeSandbox>} sandbox
+ * @param {ReturnType<typeof import("../live/controller.js").makeLive>} live
+ * @param {ReturnType<typeof import("../sandbox/controller.js").makeSandbox>} sandbox
  */
 export function makeCommands(acts, live, sandbox) {
   const { get, update } = acts;
@@ -240,7 +240,7 @@ function faultsIn({ timeline, cursor }) {
 
 /**
  * @param {App} app @param {State | null} state @param {any} act
- * @param {ReturnType<typeof import("../sandbox/room.js").makeSandbox>} sandbox @param {Acts} acts
+ * @param {ReturnType<typeof import("../sandbox/controller.js").makeSandbox>} sandbox @param {Acts} acts
  */
 function panel(app, state, act, sandbox, acts) {
   const world = worldOf(app);
@@ -282,7 +282,7 @@ function brokenHere(app, acts) {
   return html`<p class="small hit wrong" role="status">${said.brokenHere(rules)} <button @click=${() => acts.panel("verdict")}>${said.toVerdict}</button></p>`;
 }
 
-/** @param {App} app @param {ReturnType<typeof import("../sandbox/room.js").makeSandbox>} sandbox @param {Acts} acts */
+/** @param {App} app @param {ReturnType<typeof import("../sandbox/controller.js").makeSandbox>} sandbox @param {Acts} acts */
 function recorded(app, sandbox, acts) {
   const can = recipeOf(app) !== null;
   const at = app.timeline?.nameOf(Math.max(app.cursor, 0)) ?? "EVENT";

@@ -1,6 +1,6 @@
 // Keys and dropped files.
 
-/** @import {Acts} from "./acts.js" */
+/** @import {Acts} from "./actions.js" */
 /** @import {Command} from "../keys.js" */
 
 import { commandOf } from "../keys.js";

@@ -67,12 +67,12 @@ export function makeOpener({ get, update }, catalogue) {
     }
   }
 
-  /** @type {import("./acts.js").Acts["openRun"]} */
+  /** @type {import("./actions.js").Acts["openRun"]} */
   async function openRun(name, at, instance, slot) {
     await show(name, () => load("run", name), "run", { at, instance, slot });
     void explain(name);
   }
-  /** @type {import("./acts.js").Acts["openStory"]} */
+  /** @type {import("./actions.js").Acts["openStory"]} */
   const openStory = (name, at, instance, slot) => show(name, () => load("story", name), "story", { at, instance, slot });
 
   /**

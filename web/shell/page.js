@@ -21,7 +21,7 @@ import { events } from "../view/events.js";
 import { header, latestRun } from "../stage/header.js";
 import { stage } from "../stage/view.js";
 import { chooser, help, runBar, sheetCard } from "../view/frame.js";
-import { happening, sentenceAt } from "../view/happening.js";
+import { happening, sentenceAt } from "../view/event_panel.js";
 import { inForce } from "../view/network.js";
 import { words } from "../words.js";
 import { litIn } from "./canvas.js";

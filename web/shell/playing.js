@@ -6,7 +6,7 @@
 
 import { speedChanged } from "../stage/speed.js";
 import * as change from "../state.js";
-import { seesFuture } from "../view/happening.js";
+import { seesFuture } from "../view/event_panel.js";
 import { laneWidth } from "../view/layout.js";
 
 /** The delay at speed 1: between events, and between key moments with reduced motion. */

@@ -7,7 +7,7 @@
 import { findPanel } from "../find/index.js";
 import { learnPanel } from "../learn/panel.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { judgement, marksAt } from "../view/judgement.js";
+import { judgement, marksAt } from "../view/verdict_panel.js";
 import { words } from "../words.js";
 
 /** What each panel holds, in the order of their tabs. @type {Record<Panel, (app: App, act: PageActs, state: State | null) => unknown>} */

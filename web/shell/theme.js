@@ -1,6 +1,6 @@
 // The light or dark theme. It follows the system until the user chooses one.
 
-import { kept } from "../kept.js";
+import { kept } from "../storage.js";
 
 const dark = matchMedia("(prefers-color-scheme: dark)");
 

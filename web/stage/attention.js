@@ -9,7 +9,7 @@
 import { sceneOf } from "../learn/state.js";
 import { sameValue } from "../log/lines.js";
 import { proposersOf } from "./proposers.js";
-import { toldOf, turnAt, turnsOf } from "./turns.js";
+import { toldOf, turnAt, turnsOf } from "./key_moments.js";
 
 /**
  * @typedef {object} Attention

@@ -7,7 +7,7 @@ import { guideTitle } from "../learn/guide.js";
 import { tabOf } from "../state.js";
 import { hasLatency } from "../latency/index.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { marksAt } from "../view/judgement.js";
+import { marksAt } from "../view/verdict_panel.js";
 import { titleOf } from "../view/frame.js";
 import { words } from "../words.js";
 

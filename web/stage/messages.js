@@ -6,7 +6,7 @@
 
 import { compareBallots } from "../log/lines.js";
 import { instanceOf } from "../log/reducer.js";
-import { arrivingLate, flightsNow, lostAt } from "../view/fates.js";
+import { arrivingLate, flightsNow, lostAt } from "../view/message_status.js";
 import { along, route } from "./geometry.js";
 import { FLIGHT_MS } from "./pace.js";
 import { proposersOf } from "./proposers.js";

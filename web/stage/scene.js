@@ -22,7 +22,7 @@ import { nodesOf } from "./nodes.js";
 import { restMs } from "./pace.js";
 import { ring as said } from "./ring_words.js";
 import { Space, crossings } from "./space.js";
-import { wallOf } from "./walls.js";
+import { wallOf } from "./partitions.js";
 
 /** @typedef {Message & {route: Route}} Routed */
 /** @typedef {Routed & {dot: Point, text: string}} Drawn a message with the position of its dot and the text of its label */
@@ -189,7 +189,7 @@ function placeMajority({ nodes, rows, pin }, shared, space, lines) {
   return box === null ? null : { label, box, leader: null };
 }
 
-/** @param {import("./walls.js").Wall} wall @param {Space} space @param {Point[][]} lines @returns {Placed | null} */
+/** @param {import("./partitions.js").Wall} wall @param {Space} space @param {Point[][]} lines @returns {Placed | null} */
 function placeWallLabel({ rows, anchor, points }, space, lines) {
   const { font } = space.geo;
   const arrows = lines.filter((line) => line !== points);

@@ -3,13 +3,13 @@
 
 /** @import {App} from "../state.js" */
 /** @import {Timeline} from "../log/timeline.js" */
-/** @import {Turn} from "./turns.js" */
+/** @import {Turn} from "./key_moments.js" */
 
 import { shortText, styleOf } from "../log/values.js";
 import { html, nothing, svg } from "../vendor/lit-html/lit-html.js";
 import { TURN_SIGNS, pathOf } from "../view/points.js";
 import { pinsOf } from "./proofs.js";
-import { toldOf, turnAt, turnsOf } from "./turns.js";
+import { toldOf, turnAt, turnsOf } from "./key_moments.js";
 import { stage as said } from "./words.js";
 
 /** How many key moments are visible at once. */
@@ -58,7 +58,7 @@ function point(app, turn, place, now, act) {
   `;
 }
 
-/** @param {import("./turns.js").Part[]} parts */
+/** @param {import("./key_moments.js").Part[]} parts */
 export function text(parts) {
   return parts.map((part) => (typeof part === "string" ? part : shortText(part.value))).join("");
 }

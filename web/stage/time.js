@@ -6,7 +6,7 @@
 
 import * as change from "../state.js";
 import { lineAt, paceOf, restMs } from "./pace.js";
-import { toldOf, turnAt, turnsOf } from "./turns.js";
+import { toldOf, turnAt, turnsOf } from "./key_moments.js";
 
 const calm = matchMedia("(prefers-reduced-motion: reduce)");
 

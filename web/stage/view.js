@@ -4,7 +4,7 @@
 /** @import {App} from "../state.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Violation} from "../log/verdict.js" */
-/** @import {Turn} from "./turns.js" */
+/** @import {Turn} from "./key_moments.js" */
 
 import { narrate } from "../log/narration.js";
 import { slotExit } from "../state.js";
@@ -14,7 +14,7 @@ import { styledParts } from "./parts.js";
 import { breachAt, provedBy } from "./proofs.js";
 import { speedControl } from "./speed.js";
 import { strip } from "./strip.js";
-import { toldOf, turnAt, turnsOf } from "./turns.js";
+import { toldOf, turnAt, turnsOf } from "./key_moments.js";
 import { stage as said } from "./words.js";
 
 /**

@@ -6,7 +6,7 @@
 import { typed } from "../field.js";
 import { SPEEDS } from "../stage/speed.js";
 import { html } from "../vendor/lit-html/lit-html.js";
-import { seesFuture } from "./happening.js";
+import { seesFuture } from "./event_panel.js";
 import { words } from "../words.js";
 
 /**

@@ -3,10 +3,10 @@
 /** @import {App, RunEntry, Sheet, StoryEntry} from "../state.js" */
 
 import { typed } from "../field.js";
-import { nothingYet, stateChip, verdictChip } from "./judgement.js";
-import { asksNow } from "./happening.js";
+import { nothingYet, stateChip, verdictChip } from "./verdict_panel.js";
+import { asksNow } from "./event_panel.js";
 import { legend } from "./signs.js";
-import { PICKED } from "../log/forms.js";
+import { PICKED } from "../log/formats.js";
 import { ring as ringWords } from "../stage/ring_words.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";

@@ -7,7 +7,7 @@
 import { FIRST_SIGN, SHAPES, roomier } from "../log/columns.js";
 import { REQUESTS } from "../log/messages.js";
 import { restOf } from "../log/timeline.js";
-import { lostAt } from "./fates.js";
+import { lostAt } from "./message_status.js";
 import { spansOf } from "./seen.js";
 
 /** Distances between events, in slots. */

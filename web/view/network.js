@@ -6,7 +6,7 @@
 
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
-import { flightsNow } from "./fates.js";
+import { flightsNow } from "./message_status.js";
 
 /** Faults that end or pause a process are shown at the node instead. */
 const OF_NODES = new Set(["kill", "stop", "power_loss", "pause"]);

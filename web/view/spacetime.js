@@ -7,7 +7,7 @@
 
 import { FIRST_SIGN, SHAPES } from "../log/columns.js";
 import { arrows } from "./arrows.js";
-import { ballots } from "./afar.js";
+import { ballots } from "./zoomed_out.js";
 import { choiceTicks, density } from "./density.js";
 import { FAINT, endX, split, visible } from "./time.js";
 import { SCALE_OF_BALLOTS, eachFlight, firstAt, xOf } from "./layout.js";
@@ -15,7 +15,7 @@ import { FACE } from "./palette.js";
 import { choicesIn, spansOf } from "./seen.js";
 import { LABEL_FONT, cross, label, mark, square } from "./shapes.js";
 import { proofs, violationBands, violationNames, violationsShown } from "./violations.js";
-import { walls } from "./walls.js";
+import { walls } from "./partitions.js";
 import { shortText, styleOf } from "../log/values.js";
 import { words } from "../words.js";
 

@@ -53,7 +53,7 @@ def cut(tab: Tab) -> None:
 
 def without_worker(tab: Tab) -> None:
     """Whatever packs the old lines does not even start."""
-    tab.route("**/shelf_worker.js", lambda route: route.abort())
+    tab.route("**/compression_worker.js", lambda route: route.abort())
 
 
 @pytest.mark.parametrize("packed", [True, False] if THOROUGH else [True])

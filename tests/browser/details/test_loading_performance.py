@@ -21,7 +21,7 @@ def visit(browser: Browser, tmp_path: Path) -> Iterator[Visit]:
 
 
 _SHELVED = """async () => {
-  const { shelf } = await import("./log/shelf.js");
+  const { shelf } = await import("./log/compressed_store.js");
   const texts = Array.from({ length: 3 }, (_, run) => `${"so ".repeat(40_000)}${run} ä\\n`);
   const shelves = [shelf(), shelf()];
   texts.forEach((text, number) => shelves[number % 2].put(number, text));

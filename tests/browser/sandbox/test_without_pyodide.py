@@ -68,7 +68,7 @@ def test_edited_code_is_never_sent(visit, monkeypatch):
     children = Children(monkeypatch)
     message = visit().evaluate(
         """async () => {
-          const { makeEngine } = await import("/sandbox/engine-room.js");
+          const { makeEngine } = await import("/sandbox/engine_loader.js");
           const engine = await makeEngine(() => {}).engine();
           return engine.repair("accept-below-promise", "x = 1").catch((error) => error.message);
         }"""

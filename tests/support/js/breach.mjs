@@ -8,7 +8,7 @@ globalThis.window = globalThis;
 
 const { buildTimeline, violationsUpTo } = await import("../../../web/log/timeline.js");
 const { FIRST, opened, played } = await import("../../../web/state.js");
-const { judgement, marksAt, stateChip } = await import("../../../web/view/judgement.js");
+const { judgement, marksAt, stateChip } = await import("../../../web/view/verdict_panel.js");
 
 /** All text of a template, its parts included. */
 function textOf(part) {

@@ -6,7 +6,7 @@ import { commandOf } from "../../../web/keys.js";
 import { buildTimeline, stateAt } from "../../../web/log/timeline.js";
 import { VALUE_COLOURS, ValueColours } from "../../../web/log/values.js";
 import { FIRST, closed } from "../../../web/state.js";
-import { flightsNow } from "../../../web/view/fates.js";
+import { flightsNow } from "../../../web/view/message_status.js";
 import { geometry, layout, wayOf, xOf } from "../../../web/view/layout.js";
 import { paintOverview } from "../../../web/view/overview.js";
 import { POINT_SIGNS, TURN_SIGNS } from "../../../web/view/points.js";

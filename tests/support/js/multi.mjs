@@ -5,7 +5,7 @@ import { currentRule } from "../../../web/algorithm/current.js";
 import { openFiles } from "../../../web/log/files.js";
 import { narrate } from "../../../web/log/narration.js";
 import { stateAt } from "../../../web/log/timeline.js";
-import { toldOf, turnsOf } from "../../../web/stage/turns.js";
+import { toldOf, turnsOf } from "../../../web/stage/key_moments.js";
 
 // lit-html and the stage's modules look at the browser when they are loaded.
 globalThis.document ??= { createTreeWalker: () => ({}) };

@@ -16,7 +16,7 @@ const { LogReader } = await import("../../../web/log/reading.js");
 const { makeOpener } = await import("../../../web/shell/open.js");
 const { makeStore } = await import("../../../web/shell/store.js");
 const { FIRST, opened } = await import("../../../web/state.js");
-const { happening } = await import("../../../web/view/happening.js");
+const { happening } = await import("../../../web/view/event_panel.js");
 
 const request = JSON.parse(readFileSync(0, "utf-8"));
 const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));

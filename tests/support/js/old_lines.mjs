@@ -31,7 +31,7 @@ globalThis.Worker = class {
   terminate() {}
 };
 if (request.worker === "none") delete globalThis.Worker;
-const { shelf } = await import("../../../web/log/shelf.js");
+const { shelf } = await import("../../../web/log/compressed_store.js");
 const { lineOf } = await import("../../../web/log/lines.js");
 const { MemoryLines } = await import("../../../web/log/memory.js");
 const { LineStore } = await import("../../../web/log/store.js");

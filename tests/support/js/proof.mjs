@@ -9,8 +9,8 @@ globalThis.window = globalThis;
 
 const { buildTimeline } = await import("../../../web/log/timeline.js");
 const { FIRST, opened } = await import("../../../web/state.js");
-const { judgement } = await import("../../../web/view/judgement.js");
-const { told } = await import("../../../web/view/happening.js");
+const { judgement } = await import("../../../web/view/verdict_panel.js");
+const { told } = await import("../../../web/view/event_panel.js");
 const { LEARN_FIRST } = await import("../../../web/learn/state.js");
 const { variantStage } = await import("../../../web/learn/variant.js");
 

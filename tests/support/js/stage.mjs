@@ -6,7 +6,7 @@ import { compareBallots } from "../../../web/log/lines.js";
 import { instanceOf } from "../../../web/log/reducer.js";
 import { buildTimeline, extended, stateAt } from "../../../web/log/timeline.js";
 import { FLIGHT_MS, lineAt, paceOf, restMs } from "../../../web/stage/pace.js";
-import { toldOf, turnAt, turnsOf } from "../../../web/stage/turns.js";
+import { toldOf, turnAt, turnsOf } from "../../../web/stage/key_moments.js";
 
 const { folder, names } = JSON.parse(readFileSync(0, "utf-8"));
 const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));

@@ -1,7 +1,7 @@
 """Old lines come back, whatever becomes of the worker that packs them or of the connection.
 
 Of a live run only the newest lines stay as they are; older ones lie packed in
-the page (``web/log/shelf.js``). Of a long recorded run the server has them.
+the page (``web/log/compressed_store.js``). Of a long recorded run the server has them.
 """
 
 from typing import Any

@@ -3,7 +3,7 @@
 // one column, in which the grid follows the text.
 
 /** @import {App} from "../../state.js" */
-/** @import {Acts} from "../../shell/acts.js" */
+/** @import {Acts} from "../../shell/actions.js" */
 
 import { nothing } from "../../vendor/lit-html/lit-html.js";
 import { isShown } from "../scenes.js";

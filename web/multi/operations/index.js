@@ -1,7 +1,7 @@
 // The views of a Multi-Paxos run's clients. The page reaches them as `timeline.multi.clients`.
 
 /** @import {App} from "../../state.js" */
-/** @import {Acts} from "../../shell/acts.js" */
+/** @import {Acts} from "../../shell/actions.js" */
 
 import { drawn } from "../../field.js";
 import { breachAt } from "../../stage/proofs.js";

@@ -1,7 +1,7 @@
 // The key-value store of one node as of the current moment: a table, and a summary in one line.
 
 /** @import {App} from "../../state.js" */
-/** @import {Acts} from "../../shell/acts.js" */
+/** @import {Acts} from "../../shell/actions.js" */
 /** @import {Timeline} from "../../log/timeline.js" */
 /** @import {Entry} from "./model.js" */
 

@@ -12,7 +12,7 @@ import { pointsAt } from "../state.js";
 import { neighbours, restOf, stateAt } from "../log/timeline.js";
 import { shortText } from "../log/values.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { nothingYet } from "./judgement.js";
+import { nothingYet } from "./verdict_panel.js";
 import { wordPicture } from "./signs.js";
 import { timeOf } from "./time.js";
 import { words } from "../words.js";

@@ -3,7 +3,7 @@
 
 /** @import {Sandbox} from "./state.js" */
 
-import { sentenceOf } from "../shell/acts.js";
+import { sentenceOf } from "../shell/actions.js";
 import { sandbox as said } from "./words.js";
 
 /** The approximate start and length of each stage, as fractions of the start-up. @type {Record<string, [number, number]>} */

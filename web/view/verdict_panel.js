@@ -2,7 +2,7 @@
 // link to the shortest counterexample.
 
 /** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/acts.js" */
+/** @import {Acts} from "../shell/actions.js" */
 /** @import {Quoted, Verdict, Violation} from "../log/verdict.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 

@@ -4,7 +4,7 @@
 /** @import {App} from "../state.js" */
 
 import { rowAt, rowsOf } from "../view/events.js";
-import { told, toldAt } from "../view/happening.js";
+import { told, toldAt } from "../view/event_panel.js";
 
 /** The minimum time between two announcements. */
 const LIVE_MS = 900;

@@ -1,7 +1,7 @@
 // The actions of the comparison: choosing runs, and navigating.
 
 /** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/acts.js" */
+/** @import {Acts} from "../shell/actions.js" */
 /** @import {Compare, Side} from "./state.js" */
 
 import { LogError } from "../log/files.js";

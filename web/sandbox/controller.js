@@ -3,29 +3,29 @@
 
 /** @import {App} from "../state.js" */
 /** @import {Catalogue} from "../log/types.d.ts" */
-/** @import {Acts} from "../shell/acts.js" */
+/** @import {Acts} from "../shell/actions.js" */
 /** @import {Step} from "../command/state.js" */
 /** @import {Branch, Recipe, Sandbox} from "./state.js" */
 
 import { restOf, withVerdict, withWhy } from "../log/timeline.js";
 import { openShort } from "../log/open.js";
 import { loadMulti } from "../log/protocol.js";
-import { sentenceOf } from "../shell/acts.js";
-import { compareWith } from "../compare/acts.js";
+import { sentenceOf } from "../shell/actions.js";
+import { compareWith } from "../compare/actions.js";
 import { readVariants } from "../learn/list.js";
 import * as change from "../state.js";
 import { branchBar, branchRows } from "./branches.js";
-import { makeEngine } from "./engine-room.js";
+import { makeEngine } from "./engine_loader.js";
 import { exploration } from "./explore.js";
 import { firstChallenge, offersChallenge, rememberClosed } from "./first-challenge.js";
-import { deliveryOf, heldList, messageSteps } from "./hand.js";
+import { deliveryOf, heldList, messageSteps } from "./manual_delivery.js";
 import { afterOf, firstMoment, lengthOf, seenAt } from "./places.js";
 import { positionOf, positionOfEvent, runOf, violationsOf } from "./positions.js";
 import { forked, isByHand, kept, rewound } from "./recipe.js";
 import { recipeOf } from "./recipes.js";
 import { atEnd, broughtBack, currentBranch, divergence, dropped, goesOn, inRest, inTurn, replaced, sharedLines, shownBranch } from "./state.js";
 import { sandboxBeside, sandboxStage } from "./view.js";
-import { makeWays } from "./ways.js";
+import { makeWays } from "./explore_actions.js";
 import { sandbox as said } from "./words.js";
 
 /** Each branch keeps a complete log in memory. */

@@ -1,9 +1,9 @@
 // The stage's controller. It paints the ring once per frame, and handles clicks and drags on it.
 
 /** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/acts.js" */
+/** @import {Acts} from "../shell/actions.js" */
 /** @import {Store} from "../shell/store.js" */
-/** @import {SplitActs} from "./parting.js" */
+/** @import {SplitActs} from "./partition_drag.js" */
 /** @import {Geometry} from "./geometry.js" */
 
 import { makeAlgorithm } from "../algorithm/index.js";
@@ -15,12 +15,12 @@ import { keepFocus } from "./focus.js";
 import { geometry } from "./geometry.js";
 import { breachAt } from "./proofs.js";
 import { ring } from "./ring.js";
-import { drawLine, sides } from "./parting.js";
+import { drawLine, sides } from "./partition_drag.js";
 import { sceneFor } from "./scene.js";
 import { fitScreen } from "./screen.js";
 import { speedChanged } from "./speed.js";
 import { makeTime } from "./time.js";
-import { turnAt, turnsOf } from "./turns.js";
+import { turnAt, turnsOf } from "./key_moments.js";
 
 /** The ring is not painted in an area smaller than this. */
 const LEAST_PX = 60;

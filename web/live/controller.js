@@ -3,7 +3,7 @@
 
 /** @import {App} from "../state.js" */
 /** @import {Catalogue, Line} from "../log/types.d.ts" */
-/** @import {Acts} from "../shell/acts.js" */
+/** @import {Acts} from "../shell/actions.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Step} from "../command/state.js" */
 /** @import {Answer} from "./api.js" */
@@ -14,7 +14,7 @@ import { keptToken } from "../link.js";
 import { buildTimeline, extended, withVerdict, withWhy } from "../log/timeline.js";
 import { isMulti, loadMulti } from "../log/protocol.js";
 import { getJson } from "../log/source.js";
-import { sentenceOf } from "../shell/acts.js";
+import { sentenceOf } from "../shell/actions.js";
 import * as change from "../state.js";
 import { askLive, post } from "./api.js";
 import { Feed } from "./feed.js";

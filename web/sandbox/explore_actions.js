@@ -1,10 +1,10 @@
 // "Explore from here": runs the model checker from the current event, and opens its counterexample.
 
-/** @import {Acts} from "../shell/acts.js" */
+/** @import {Acts} from "../shell/actions.js" */
 /** @import {Branch, Recipe, Sandbox} from "./state.js" */
 
 import { drawn } from "../field.js";
-import { sentenceOf } from "../shell/acts.js";
+import { sentenceOf } from "../shell/actions.js";
 import { BOUNDS } from "./explore.js";
 import { currentBranch } from "./state.js";
 import { sandbox as said } from "./words.js";
