@@ -161,10 +161,10 @@ def promise(cluster: DockerCluster, node: str, instance: int, round_: int) -> No
     assert reply.WhichOneof("reply") == "promise"
 
 
-def test_a_killed_acceptor_comes_back_with_its_promise(
+def test_killed_acceptor_restarts_with_its_promise(
     cluster: DockerCluster, clients: Clients, faults: Faults, told: Told
 ) -> None:
-    """SIGKILL, exit code 137, a new incarnation, the same promise ("Paxos Made Simple" §2.5)."""
+    """Section 2.5 of "Paxos Made Simple" requires this."""
     instance = clients.info("n3").highest_instance + 1
     promise(cluster, "n3", instance, 7)
     before = clients.info("n3").incarnation
@@ -187,7 +187,6 @@ def test_a_killed_acceptor_comes_back_with_its_promise(
 def test_stop_lets_a_node_exit_gracefully(
     cluster: DockerCluster, clients: Clients, faults: Faults, told: Told
 ) -> None:
-    """After SIGTERM the exit code is 0, and the node logs the stop as its last event."""
     lines: list[Line] = []
     with faults, contextlib.closing(cluster.follow(lines.extend)) as follower:
         faults.stop(["n2"])
@@ -198,10 +197,9 @@ def test_stop_lets_a_node_exit_gracefully(
     assert is_sound(cluster, clients)
 
 
-def test_a_partition_cuts_what_crosses_it_and_nothing_else(
+def test_partition_cuts_only_the_links_between_its_sides(
     lab: Lab, clients: Clients, faults: Faults, told: Told
 ) -> None:
-    """Probes over every link confirm it. The heal restores each address and alias."""
     before = lab.addresses()
     with faults:
         faults.network.cut(SPLIT)
@@ -219,7 +217,7 @@ def test_a_partition_cuts_what_crosses_it_and_nothing_else(
 def test_disconnecting_and_reconnecting_are_idempotent(
     lab: Lab, cluster: DockerCluster, clients: Clients
 ) -> None:
-    """So a partly applied fault can be applied or undone in full."""
+    """A partly applied fault can then be applied or undone in full."""
     before = lab.addresses()
     assert cluster.cables is not None
     cluster.cables.unplug([("n1", "n2")])
@@ -243,7 +241,6 @@ def test_partition_can_leave_a_bridge_node(clients: Clients, faults: Faults) -> 
 def test_healing_one_of_two_overlapping_cuts_keeps_the_shared_link_cut(
     clients: Clients, faults: Faults
 ) -> None:
-    """The link n1-n4 is in both cuts."""
     with faults:
         faults.network.cut(Cut("cut", "one", (("n1", "n2", "n3", "n5"), ("n2", "n3", "n4", "n5"))))
         faults.network.cut(SPLIT)
@@ -255,7 +252,7 @@ def test_healing_one_of_two_overlapping_cuts_keeps_the_shared_link_cut(
 def test_node_started_while_disconnected_is_reachable_after_the_heal(
     cluster: DockerCluster, clients: Clients, faults: Faults
 ) -> None:
-    """It listens on an address that it does not have yet."""
+    """The node listens on an address that it does not have yet."""
     with faults:
         faults.network.cut(Cut("isolate", "alone", (("n5",), ("n1", "n2", "n3", "n4"))))
         faults.kill(["n5"])
@@ -267,7 +264,6 @@ def test_node_started_while_disconnected_is_reachable_after_the_heal(
 def test_pause_keeps_the_incarnation(
     lab: Lab, cluster: DockerCluster, clients: Clients, faults: Faults, told: Told
 ) -> None:
-    """The node continues where it was, and nothing is lost."""
     before = clients.info("n2").incarnation
     with faults:
         faults.pause(["n2"])
@@ -284,7 +280,6 @@ def test_pause_keeps_the_incarnation(
 def test_no_event_is_lost_across_kills_and_starts(
     cluster: DockerCluster, clients: Clients, faults: Faults
 ) -> None:
-    """Each incarnation's events have no gap, up to the last one that the engine has."""
     lines: list[Line] = []
     first = clients.info("n4")
     with contextlib.closing(cluster.follow(lines.extend)) as follower, faults:
@@ -307,7 +302,6 @@ def test_no_event_is_lost_across_kills_and_starts(
 
 
 def test_a_cluster_serves_one_run_at_a_time(lab: Lab, cluster: DockerCluster) -> None:
-    """The second run is refused before it changes anything. Inspection is always allowed."""
     assert cluster.members[0] == "n1"
     with pytest.raises(LabError, match="another run uses the cluster paxos-test-5"):
         DockerCluster(Places(lab.home), 5)
@@ -349,7 +343,7 @@ def begin_waiting(lab: Lab) -> "subprocess.Popen[str]":
 
 
 def test_lock_on_the_engine_names_its_holder_and_ends_with_it(lab: Lab) -> None:
-    """It does not depend on the lock file, which Docker Desktop may not honour."""
+    """The lock must not depend on the lock file, which Docker Desktop may not honour."""
     places = Places(lab.home)
     process = begin_waiting(lab)
     try:
@@ -370,7 +364,7 @@ def test_lock_on_the_engine_names_its_holder_and_ends_with_it(lab: Lab) -> None:
 
 
 def test_one_of_several_simultaneous_runs_gets_the_lock(lab: Lab) -> None:
-    """They also find a lock container whose creator was killed before it could start it."""
+    """The runs also find a lock container whose creator was killed before it could start it."""
     lab.api.create_container(lab.layout.image, name="paxos-test-5_lock")
     with contextlib.ExitStack() as held:
 
@@ -384,7 +378,6 @@ def test_one_of_several_simultaneous_runs_gets_the_lock(lab: Lab) -> None:
 
 
 def test_interrupt_undoes_every_fault(lab: Lab) -> None:
-    """After Ctrl-C, links are reconnected, paused nodes resumed and killed nodes started."""
     before = lab.addresses()
     process = begin_waiting(lab)
     assert len(lab.addresses()["n5"]) == 2
@@ -411,8 +404,7 @@ def test_faults_of_a_killed_run_are_undone_before_the_next_run(lab: Lab) -> None
     assert lab.addresses() == before
 
 
-def test_a_cluster_that_is_up_is_found(lab: Lab) -> None:
-    """A scenario then runs on it if no world is given."""
+def test_scenario_without_a_world_uses_the_running_containers(lab: Lab) -> None:
     assert clusters_up() == [5]
     said = lab.done("scenario", "basic")
     assert "World: docker (a cluster of 5 is up)" in said
@@ -433,7 +425,6 @@ def session(lab: Lab) -> Iterator[Session]:
     ],
 )
 def test_scenario_meets_its_expectations_on_containers(session: Session, name: str) -> None:
-    """The steps and expectations are the same, but Docker applies the faults."""
     scenario = read_scenario(FOLDER / f"{name}.yaml")
     result = session.play(scenario, "docker", 5)
     unmet = [f"{finding.expectation}: {finding.evidence}" for finding in result.unmet]

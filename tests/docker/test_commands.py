@@ -59,8 +59,7 @@ def play(lab: Lab, name: str) -> Result:
         return session.play(read_scenario(FOLDER / f"{name}.yaml"), "docker", 3)
 
 
-def test_up_returns_when_all_is_ready_and_says_what_to_try(lab: Lab) -> None:
-    """Docker reports each node healthy, each link is ready, and the ports are printed."""
+def test_up_returns_when_nodes_and_links_are_ready_and_can_be_repeated(lab: Lab) -> None:
     said = lab.done("up", *SIZE)
     status = lab.json("status")
     assert [node["condition"] for node in status["nodes"]] == ["running"] * 3
@@ -78,8 +77,7 @@ def test_up_returns_when_all_is_ready_and_says_what_to_try(lab: Lab) -> None:
     assert [node["incarnation"] for node in lab.json("status")["nodes"]] == [1, 1, 1]
 
 
-def test_a_node_has_no_more_rights_than_it_needs(up: Lab) -> None:
-    """Not root, no capability, a root that is read-only, and ports on 127.0.0.1 alone."""
+def test_node_container_is_unprivileged_and_published_on_loopback(up: Lab) -> None:
     found = up.inspect(1)
     assert found["Config"]["User"] == "10001:10001"
     host = found["HostConfig"]
@@ -93,8 +91,8 @@ def test_a_node_has_no_more_rights_than_it_needs(up: Lab) -> None:
 
 
 @pytest.mark.usefixtures("up")
-def test_a_node_finds_all_that_it_imports_compiled() -> None:
-    """Its root is read-only: it would compile the same modules again at every start."""
+def test_image_has_bytecode_for_every_module_that_a_node_imports() -> None:
+    """The root file system is read-only, so a node would compile missing modules at every start."""
     run = ["docker", "run", "--rm", "--network=none", "--entrypoint=python", NODE_IMAGE]
     done = subprocess.run(
         [*run, "-v", "-c", "import node.serve, node.__main__"],
@@ -109,7 +107,6 @@ def test_a_node_finds_all_that_it_imports_compiled() -> None:
 
 
 def test_sizes_runs_on_three_containers(up: Lab) -> None:
-    """This scenario supports every size. The five-node scenarios are tested elsewhere."""
     result = play(up, "sizes")
     assert result.verdict.verdict == OK, result.verdict.as_text()
     assert not result.unmet, [finding.evidence for finding in result.unmet]
@@ -122,7 +119,6 @@ def disks(state: dict[str, Any]) -> dict[str, Any]:
 
 
 def test_state_shows_disk_and_memory_of_running_and_stopped_nodes(up: Lab) -> None:
-    """Disks are copied to state/, also for killed nodes and for volumes without a container."""
     play(up, "sizes")
     whole = up.json("state")
     for entry in whole["instances"][-1]["nodes"].values():
@@ -148,7 +144,6 @@ def test_state_shows_disk_and_memory_of_running_and_stopped_nodes(up: Lab) -> No
 
 
 def test_logs_prints_merged_events_as_text_or_json(up: Lab) -> None:
-    """JSON shows the events as logged and in order. Text shows them as sentences."""
     play(up, "sizes")
     with (
         contextlib.closing(DockerCluster(Places(up.home), 3)) as cluster,
@@ -167,8 +162,7 @@ def test_logs_prints_merged_events_as_text_or_json(up: Lab) -> None:
     assert "'" in up.done(*words)
 
 
-def test_down_works_in_any_state_and_keeps_what_was_promised(up: Lab) -> None:
-    """First a node is paused, one killed and a link cut; then half is gone; then all of it."""
+def test_down_works_in_any_state_and_keeps_the_volumes(up: Lab) -> None:
     play(up, "sizes")
     before = disks(up.json("state", "--last", "1"))
     names = [up.layout.container_name(number) for number in (1, 2, 3)]
@@ -188,7 +182,6 @@ def test_down_works_in_any_state_and_keeps_what_was_promised(up: Lab) -> None:
 
 
 def test_up_repairs_a_partial_cluster(up: Lab) -> None:
-    """One node is removed, one paused, and one killed and disconnected."""
     names = [up.layout.container_name(number) for number in (1, 2, 3)]
     addresses = up.addresses()
     up.api.disconnect_container_from_network(names[2], up.layout.network_name(up.layout.cables[2]))
@@ -200,8 +193,7 @@ def test_up_repairs_a_partial_cluster(up: Lab) -> None:
     assert len(up.json("status")["links"]["ready"]) == 3
 
 
-def test_clean_asks_says_what_it_removes_and_touches_nothing_else(up: Lab) -> None:
-    """Objects that match only by name or only by label are left alone."""
+def test_clean_asks_first_and_removes_only_objects_with_our_name_and_label(up: Lab) -> None:
     foreign_name, foreign_label = f"{PROJECT}-3_foreign", f"{PROJECT}-33_n1"
     up.api.create_container(NODE_IMAGE, ["read", "/state"], name=foreign_name)
     up.api.create_volume(foreign_name)
@@ -237,7 +229,6 @@ def test_clean_asks_says_what_it_removes_and_touches_nothing_else(up: Lab) -> No
 
 
 def test_port_in_use_is_reported_with_advice(up: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The error names the port and the setting, and nothing is created."""
     monkeypatch.setenv("PAXOS_LAB_SUBNET_PREFIX", "10.220")
     monkeypatch.setenv("PAXOS_LAB_PROJECT", f"{PROJECT}-b")
     refused = up.run("up", *SIZE)

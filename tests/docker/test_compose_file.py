@@ -13,8 +13,7 @@ from tests.support.docker_lab import layout
 __all__ = ["layout"]
 
 
-def test_compose_itself_accepts_the_file(layout: Layout, root: Path) -> None:
-    """Whichever Compose this machine has reads the file without a complaint."""
+def test_compose_accepts_the_generated_file(layout: Layout, root: Path) -> None:
     path = compose_file(root, layout)
     plugin = subprocess.run(
         ["docker", "compose", "version"], capture_output=True, check=False, timeout=120

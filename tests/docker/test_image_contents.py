@@ -10,8 +10,7 @@ from orchestrator.backends.docker import images
 
 class TestImages:
     @pytest.mark.timeout(600)
-    def test_only_the_unsafe_image_holds_the_variants(self, root: Path) -> None:
-        """The image that `make up` starts cannot be told to break the protocol."""
+    def test_only_the_unsafe_image_contains_the_variants(self, root: Path) -> None:
         images.build_images(root, print, ("node", "unsafe"))
         question = "import importlib.util as u; print(u.find_spec('paxos.variants') is not None)"
         run = ["docker", "run", "--rm", "--network=none", "--entrypoint=python"]

@@ -23,7 +23,6 @@ def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Lab]:
 
 @pytest.mark.browser
 def test_kill_button_kills_a_container_and_the_web_ui_shows_it(browser: Browser, lab: Lab) -> None:
-    """The user is shown the target and confirms, and the container dies."""
     with (
         lab_web(lab.home, "--nodes", str(NODE_COUNT)) as (site, _),
         visiting(browser, site.url) as visit,

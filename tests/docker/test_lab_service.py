@@ -134,7 +134,6 @@ def fetch(request):
 
 
 def test_faults_outlive_their_command_and_files_belong_to_the_user(service):
-    """Each command has its own container, and the web UI is not up."""
     lab = service.lab
     before = lab.addresses()
     service.run("kill", "n1")
@@ -164,7 +163,6 @@ def test_container_owns_the_cluster_by_its_path_and_a_killed_daemon_is_reported(
 
 
 def test_web_ui_host_and_container_control_one_live_run(service, web):
-    """The host starts the run, and the other two continue it."""
     url, token = web
     assert url == f"http://127.0.0.1:{WEB_PORT}/"
     service.lab.done("kill", "n3")
@@ -179,7 +177,7 @@ def test_web_ui_host_and_container_control_one_live_run(service, web):
 
 
 def test_node_has_no_socket_and_cannot_connect_to_the_server_or_the_daemon(service, web):
-    """The same probe does connect to a peer, and from inside each of the two containers."""
+    """As a control, the same probe connects to a peer, and from inside both containers."""
     service.await_daemon_exit()
     assert post(web[0], "live/begin", web[1], {})["ok"]
     (note,) = service.lab.home.glob("state/live/*.container")
@@ -204,7 +202,6 @@ def test_node_has_no_socket_and_cannot_connect_to_the_server_or_the_daemon(servi
 
 @pytest.mark.usefixtures("web")
 def test_compose_stop_ends_the_live_run_and_down_leaves_nothing(service):
-    """The daemon starts no node again, and does not block the removal of a network."""
     lab = service.lab
     before = lab.addresses()
     service.run("propose", "n1", "pear", "--instance", "new")

@@ -12,7 +12,6 @@ pytestmark = pytest.mark.timeout(600)
 
 
 def test_faults_carry_over_into_the_next_part(tmp_path, monkeypatch):
-    """The link stays cut and the node stays paused until commands undo that."""
     monkeypatch.setenv("PAXOS_LAB_PART_EVENTS", "400")
     with (
         lab_that_is_up(3, tmp_path) as lab,

@@ -62,8 +62,7 @@ def is_running(lab: Lab, container: str) -> bool:
     return bool(state["Running"]) and not state["Paused"]
 
 
-def test_the_cluster_that_is_up_is_offered(site: Page) -> None:
-    """The offer names the world and the nodes before a run starts."""
+def test_running_containers_are_offered_for_a_live_run(site: Page) -> None:
     live = site.live()
     assert (live["available"], live["world"], live["run"]) == (True, "docker", None)
     assert live["members"] == ["n1", "n2", "n3"]
@@ -72,7 +71,6 @@ def test_the_cluster_that_is_up_is_offered(site: Page) -> None:
 def test_kill_kills_the_container_and_the_web_ui_is_notified(
     lab: Lab, site: Page, run: str
 ) -> None:
-    """The SIGKILL is real. ``start`` brings the node back, and the run ends normally."""
     with Listener(site) as listener:
         told = site.command(kill="n1")
         assert "exit code 137" in told["sentence"]
@@ -96,7 +94,6 @@ def test_kill_kills_the_container_and_the_web_ui_is_notified(
 def test_partition_disconnects_links_and_the_end_of_the_run_reconnects_them(
     lab: Lab, site: Page, run: str
 ) -> None:
-    """Every fault is undone, including a pause and a kill."""
     assert run
     with Listener(site) as listener:
         site.command(propose={"at": "n2", "value": "pear"})
@@ -114,7 +111,6 @@ def test_partition_disconnects_links_and_the_end_of_the_run_reconnects_them(
 
 
 def test_external_kill_is_noticed(lab: Lab, site: Page, run: str) -> None:
-    """The web UI shows a ``docker kill``, and the end of the run restarts the node."""
     assert run
     with Listener(site) as listener:
         lab.api.kill(lab.layout.container_name(2))
@@ -124,7 +120,6 @@ def test_external_kill_is_noticed(lab: Lab, site: Page, run: str) -> None:
 
 
 def test_faults_from_a_terminal_outlive_the_web_server(lab: Lab) -> None:
-    """The web UI's own faults end with the server. A step command starts a run by itself."""
     size = ("--nodes", str(NODE_COUNT))
     for is_shared in (False, True):
         with lab_web(lab.home, *size) as (own, _):
@@ -142,7 +137,7 @@ def test_faults_from_a_terminal_outlive_the_web_server(lab: Lab) -> None:
 
 
 def test_disk_fault_on_a_persistent_disk_is_refused(site: Page, run: str) -> None:
-    """The fault could not be undone. The error says where it is allowed."""
+    """The fault could not be undone."""
     assert run
     status, told = site.post("live/commands", {"disk_fault": {"node": "n1", "fault": "lose"}})
     assert status == 400
@@ -151,7 +146,6 @@ def test_disk_fault_on_a_persistent_disk_is_refused(site: Page, run: str) -> Non
 
 
 def test_throwaway_containers_allow_disk_faults(lab: Lab) -> None:
-    """They run next to the normal cluster, and are removed however the run ends."""
     layout = unsafe_layout_of(NODE_COUNT, Unsafe(manual=True))
     words = ("--nodes", str(NODE_COUNT), "--disk-faults")
     with lab_web(lab.home, *words) as (site, process):
@@ -182,10 +176,9 @@ def test_throwaway_containers_allow_disk_faults(lab: Lab) -> None:
     assert "fail_sync" in (folder / "scenario.yaml").read_text("utf-8")
 
 
-def test_a_container_that_is_not_ours_is_refused_and_left_alone(
+def test_container_without_our_label_is_refused_and_left_alone(
     lab: Lab, site: Page, run: str
 ) -> None:
-    """Its name looks like one of ours; it has no label, and no command reaches it."""
     assert run
     with stranger(lab, f"{lab.layout.project}_n9") as foreign:
         for name in ("n9", f"{lab.layout.project}_n9", foreign):
@@ -197,10 +190,9 @@ def test_a_container_that_is_not_ours_is_refused_and_left_alone(
         assert is_running(lab, foreign)
 
 
-def test_a_container_that_took_the_name_of_ours_is_left_alone(
+def test_foreign_container_with_the_name_of_a_removed_node_is_left_alone(
     lab: Lab, site: Page, run: str
 ) -> None:
-    """Ours is removed during the run, and another container gets the same name."""
     assert run
     name = lab.layout.container_name(3)
     site.command(kill="n3")
@@ -230,7 +222,6 @@ def test_a_container_that_took_the_name_of_ours_is_left_alone(
 
 
 def test_local_nodes_are_offered_once_the_containers_are_gone(lab: Lab, site: Page) -> None:
-    """The web UI also says how to get containers again."""
     lab.done("down", "--nodes", str(NODE_COUNT))
     live = next(found for _ in range(1_000) if "local processes" in (found := site.live())["why"])
     assert live["available"]

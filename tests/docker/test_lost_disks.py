@@ -56,7 +56,6 @@ def _inside(lab, number, *words):
 
 
 def test_control_answers_the_orchestrator_but_not_a_peer_container(lab):
-    """Both send the same request to n2."""
     address = f"{lab.layout.control_address(2)}:7000"
     assert "PERMISSION_DENIED" in _inside(lab, 1, "python", "-c", ASK, address)
     cluster = DockerCluster(Places(lab.home), 3)
@@ -65,7 +64,6 @@ def test_control_answers_the_orchestrator_but_not_a_peer_container(lab):
 
 
 def test_node_without_a_container_stays_out_and_the_others_serve(lab):
-    """`up` then recreates the container."""
     lab.api.remove_container(lab.layout.container_name(3), force=True)
     status = lab.json("status")
     assert status["links"] == {"ready": ["n1-n2"], "missing": []}
@@ -83,7 +81,6 @@ def test_node_without_a_container_stays_out_and_the_others_serve(lab):
 
 
 def test_node_with_a_foreign_disk_never_serves_until_its_own_is_restored(lab, tmp_path):
-    """Neither a scenario nor `up` lets the node log an event."""
     make_ready(tmp_path, lab.layout.project, (1, 2, 3))
 
     def swap(disk):
@@ -121,7 +118,6 @@ def _delete_the_image_of_the_running_nodes(lab):
 
 
 def test_lost_disk_is_noticed_after_the_image_of_the_nodes_was_deleted(lab, tmp_path):
-    """The disks are read with the image of the same name, or else from copies."""
     if "Podman" in str(lab.api.version()):
         pytest.skip("Podman removes an image's containers together with the image")
     _delete_the_image_of_the_running_nodes(lab)
@@ -142,7 +138,6 @@ def test_lost_disk_is_noticed_after_the_image_of_the_nodes_was_deleted(lab, tmp_
 
 
 def test_damaged_disk_is_set_aside_and_its_node_returns_as_non_voting(lab, tmp_path):
-    """Only the cluster's owner may recover it, and the old disk is not read as its state."""
     before = lab.json("status")["nodes"][2]["incarnation"]
     _hurt(lab, "n3", corrupt_directory)
     assert "n3 is unavailable: its disk is damaged" in _said(lab, "up", *SIZE)
@@ -158,7 +153,7 @@ def test_damaged_disk_is_set_aside_and_its_node_returns_as_non_voting(lab, tmp_p
 
 
 def test_node_with_a_removed_volume_is_recovered_with_a_higher_incarnation(lab):
-    """Its own log is gone, and no run recorded its last start, so the peers' logs decide."""
+    """The node's log is gone, and no run recorded its last start, so the peers' logs decide."""
     name = lab.layout.container_name(3)
     lab.api.kill(name)
     lab.api.wait(name)

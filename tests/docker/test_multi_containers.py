@@ -56,7 +56,6 @@ def test_etcdctl_session_is_checked_and_its_volumes_are_kept(lab):
 
 @needs_etcdctl
 def test_running_node_and_removed_volume_are_replaced(lab):
-    """The two new disks alone then serve the write that only the old ones had accepted."""
     port, layout = lab.layout.paxos_port, lab.layout
     lab.done(*UP)
     etcdctl(port(1), "put", "fruit", "apple")
@@ -75,7 +74,6 @@ def test_running_node_and_removed_volume_are_replaced(lab):
 
 @pytest.mark.parametrize("name", _multi_paths())
 def test_scenario_passes_on_temporary_containers(tmp_path, name):
-    """The scenario's volumes are removed with its containers."""
     with lab_of(read_scenario(_multi_paths()[name]).node_counts[0], tmp_path) as lab:
         (result,) = lab.json("scenario", name)
         assert (result["verdict"], result["exit_code"]) == ("ok", 0)

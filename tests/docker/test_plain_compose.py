@@ -89,7 +89,6 @@ def leftovers(lab):
 
 
 def test_compose_commands_work_on_the_cluster_of_make_up(lab, tmp_path, monkeypatch):
-    """They replace no node, refuse a foreign disk, and leave nothing after `down -v`."""
     lab.done(*UP)
     before = starts(lab)
     compose(lab, "up", "--detach")

@@ -100,12 +100,10 @@ class TestOnTheEngine:
     @pytest.mark.usefixtures("lab")
     @pytest.mark.parametrize("tag", [AS_USER, AS_ROOT])
     def test_correct_acceptor_passes(self, tag):
-        """Any user of the image can write to the volume, and the volume survives kills."""
         result = played("acceptor.sequences", tag)
         assert result.outcome is Outcome.KEPT, result
 
     def test_a_broken_acceptor_is_caught(self, lab):
-        """This uses the CLI, and the run records the Docker world."""
         done = lab.run(
             "try", "--json", "--time=300", "--image", AS_USER, "--", "python", "frame.py"
         )
@@ -124,7 +122,6 @@ class TestOnTheEngine:
 
     @pytest.mark.parametrize(("name", "outcome"), [("whole", "kept"), ("small_quorum", "broken")])
     def test_partition_disconnects_the_docker_networks(self, lab, name, outcome, monkeypatch):
-        """In a 2-2 partition, Docker reports that each node is connected only to its partner."""
         mend, cables = RelayedWorld.mend, []
 
         def look_and_mend(*arguments):
@@ -163,7 +160,6 @@ class TestOnTheEngine:
             assert reaches("n2")
 
     def test_a_container_is_confined_and_published_on_loopback(self, lab):
-        """A volume that the image declares is removed with the container."""
         with image.opened(AS_ROOT) as program, program.node() as node:
             node.start()
             found = lab.api.inspect_container(node.container_name)
@@ -179,7 +175,6 @@ class TestOnTheEngine:
 
     @pytest.mark.parametrize("end", ["Ctrl-C", "next run", "clean"])
     def test_cleanup_removes_dead_trials_and_spares_running_ones(self, lab, end):
-        """The next trial or ``clean`` removes what a killed trial left."""
         pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
         with subprocess.Popen([sys.executable, "-c", HOLD], **pipes) as other:
             assert other.stdout.readline() == b"up\n"
@@ -198,7 +193,6 @@ class TestOnTheEngine:
 
     @pytest.mark.usefixtures("lab")
     def test_output_of_a_program_that_does_not_start_is_shown(self):
-        """The error includes the exit code."""
         with image.opened(AS_USER, ["python", "absent.py"]) as program, program.node() as node:
             node.start()
             with pytest.raises(Trouble, match="ended with exit code 2") as caught:
@@ -206,7 +200,6 @@ class TestOnTheEngine:
         assert "absent.py" in caught.value.output
 
     def test_missing_image_is_an_error(self, lab):
-        """The image is not pulled."""
         done = lab.run("try", "--image", f"{PROJECT}/absent")
         assert done.returncode == 2
         assert "has no image" in done.stderr

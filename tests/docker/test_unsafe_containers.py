@@ -54,7 +54,6 @@ def left_behind(lab: Lab) -> list[str]:
 def test_manual_delivery_on_containers_reaches_the_violation(
     lab: Lab, name: str, rules: set[str]
 ) -> None:
-    """The nodes' own logs prove it. The cluster is created for this run and then removed."""
     scenario = read_scenario(BROKEN / f"{name}.yaml")
     with contextlib.closing(Session(Places(lab.home), silent=True)) as session:
         result = session.play(scenario, "docker", 3)
@@ -66,15 +65,14 @@ def test_manual_delivery_on_containers_reaches_the_violation(
     assert left_behind(lab) == []
 
 
-def test_a_cluster_that_does_not_come_up_leaves_nothing(lab: Lab) -> None:
-    """A node exits at once because the variant does not exist, and everything is removed."""
+def test_cluster_that_fails_to_start_is_removed(lab: Lab) -> None:
     with pytest.raises(LabError, match="unknown variant"):
         UnsafeDockerCluster(Places(lab.home), 3, Unsafe("no-such-variant"), print)
     assert left_behind(lab) == []
 
 
-def test_an_unsafe_cluster_shares_nothing_with_the_one_that_make_up_starts(lab: Lab) -> None:
-    """Names, addresses and ports differ, so that both can be up at once."""
+def test_unsafe_cluster_shares_no_name_address_or_port_with_the_normal_one(lab: Lab) -> None:
+    """Both must be able to run at the same time."""
     safe, unsafe = lab.layout, unsafe_layout_of(3, Unsafe("small-quorum"))
     assert safe.project != unsafe.project
     assert not unsafe.project.startswith(safe.project)
@@ -85,7 +83,6 @@ def test_an_unsafe_cluster_shares_nothing_with_the_one_that_make_up_starts(lab: 
 
 
 def test_terminal_delivers_messages_between_containers(lab: Lab) -> None:
-    """This works as on local processes, and `down` removes the containers."""
     terminal = Terminal(lab.home, lab.layout.settings.port_base, has_engine=True)
     terminal.done("up --manual --nodes 3")
     try:

@@ -20,7 +20,7 @@ PLAIN = b"".join(map(encode, build(GOOD)))
 
 class TestPipes:
     def test_a_log_can_be_piped_in(self) -> None:
-        """It is read once, yet checked, replayed and explained."""
+        """A pipe can be read only once, but the log is checked, replayed and explained."""
         for words in (["check", "-"], ["check", "-", "--why", "all"]):
             done = CliRunner().invoke(app, words, input=PLAIN)
             assert done.exit_code == 0, done.output
@@ -36,8 +36,7 @@ class TestPipes:
         writer.join()
         assert done.exit_code == 0, done.output
 
-    def test_error_names_the_pipe(self) -> None:
-        """It does not name the temporary copy."""
+    def test_error_names_the_pipe_and_not_its_temporary_copy(self) -> None:
         command = [sys.executable, "-m", "orchestrator", "check", "/dev/stdin"]
         done = subprocess.run(command, input=b"<html>", capture_output=True, check=False)
         assert done.returncode == 2
@@ -45,7 +44,6 @@ class TestPipes:
 
 
 def test_shortened_text_says_where_to_find_the_rest(tmp_path: Path) -> None:
-    """A run points to verdict.json, and the check command to its JSON output."""
     path = tmp_path / "events.jsonl"
     lines = [line for line in build(GOOD) if line["seq"] % 3]
     path.write_bytes(b"".join(map(encode, lines)))

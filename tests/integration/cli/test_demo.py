@@ -96,7 +96,6 @@ def instances_of(home: Path) -> list[int]:
 def test_demo_explains_consensus_then_shows_each_scenario_with_its_verdict(
     first: "subprocess.CompletedProcess[str]", copy: Path
 ) -> None:
-    """It works in a path with spaces, and says where the logs and disks are."""
     assert first.returncode == 0, first.stdout + first.stderr
     assert not first.stderr
     introduction, *runs = re.split(r"(?m)^\d/\d  ", first.stdout)
@@ -115,7 +114,6 @@ def test_demo_explains_consensus_then_shows_each_scenario_with_its_verdict(
 def test_demo_shows_both_phases_competition_recovery_and_a_partition(
     first: "subprocess.CompletedProcess[str]",
 ) -> None:
-    """These rows come from real processes, in this order."""
     rest = " ".join(first.stdout.split())
     for row in (
         "n1 → all Prepare(1.n1)",
@@ -148,16 +146,14 @@ def test_demo_is_short_and_ends_with_the_verdict_and_a_next_step(
 def test_demo_fits_80_columns_and_writes_no_escapes_to_a_pipe(
     first: "subprocess.CompletedProcess[str]",
 ) -> None:
-    """A pipe is no terminal. A path or a command may stand out, for it is in one piece."""
     assert ESCAPE not in first.stdout
     sentences = [row for row in first.stdout.splitlines() if not row.startswith(("Logs", "Disks"))]
     assert max(len(row) for row in sentences) <= 80
 
 
-def test_its_scenarios_run_again_on_the_same_disks(
+def test_scenario_after_the_demo_uses_new_instances_on_the_same_disks(
     first: "subprocess.CompletedProcess[str]", copy: Path
 ) -> None:
-    """Fresh instances above all that any node has heard of; nothing is wiped."""
     assert first.returncode == 0
     again = lab("scenario", DEMO[0], "--world", "local", home=copy, cwd=copy)
     assert again.returncode == 0, again.stdout + again.stderr
@@ -167,8 +163,7 @@ def test_its_scenarios_run_again_on_the_same_disks(
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can become another user")
-def test_the_demo_needs_no_root(copy: Path) -> None:
-    """Nobody can run it, with state and logs in a folder of their own."""
+def test_demo_runs_as_an_unprivileged_user(copy: Path) -> None:
     try:
         subprocess.run([sys.executable, "-c", ""], user=NOBODY, check=True, capture_output=True)
     except (OSError, subprocess.CalledProcessError):
@@ -179,8 +174,9 @@ def test_the_demo_needs_no_root(copy: Path) -> None:
         assert run.returncode == 0, run.stdout + run.stderr
 
 
-def test_json_is_for_programs(tmp_path: Path, call: Called) -> None:
-    """One object a run, with the verdict's keys, and nothing else on standard output."""
+def test_scenario_prints_json_and_check_exits_according_to_its_run(
+    tmp_path: Path, call: Called
+) -> None:
     code, told, complaint = call("scenario", "basic", "--world", "local", "--json")
     assert code == 0, complaint
     (entry,) = json.loads(told)
@@ -212,11 +208,8 @@ def test_json_is_for_programs(tmp_path: Path, call: Called) -> None:
     assert complaint.startswith("error: ")
 
 
-def test_a_violation_ends_with_1_and_quotes_its_evidence(tmp_path: Path, call: Called) -> None:
-    """A broken variant is loud about being unsafe, and caught.
-
-    What such a node wrote must never become the past of a correct one: its disks are apart.
-    """
+def test_broken_variant_exits_1_and_uses_separate_disks(tmp_path: Path, call: Called) -> None:
+    """A correct node must never recover what a broken variant wrote."""
     code, told, _ = call("scenario", "basic", "--variant", "reply-before-write")
     assert code == 1
     assert "UNSAFE" in told
@@ -233,7 +226,6 @@ def test_a_violation_ends_with_1_and_quotes_its_evidence(tmp_path: Path, call: C
 def test_broken_keeps_its_logs_but_not_its_disks(
     tmp_path: Path, call: Called, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Nobody needs the disks of some forty clusters; the end says where the logs are."""
     monkeypatch.setattr(
         scenario, "broken_names", lambda: ["one-promise-shortest", "sync-lies-shortest"]
     )
@@ -262,10 +254,9 @@ def test_broken_keeps_its_logs_but_not_its_disks(
         (("nonsense",), "No such command 'nonsense'"),
     ],
 )
-def test_a_wrong_call_ends_with_2_and_a_sentence(
+def test_usage_error_exits_2_with_a_message(
     call: Called, words: tuple[str, ...], part: str
 ) -> None:
-    """No traceback, and what to type instead."""
     code, _, complaint = call(*words)
     assert code == 2
     assert part in complaint
@@ -273,7 +264,6 @@ def test_a_wrong_call_ends_with_2_and_a_sentence(
 
 
 def test_scenarios_skips_those_for_another_cluster_size(call: Called) -> None:
-    """Most are written for five nodes; that is said, and no reason to end."""
     code, told, _ = call("scenarios", "--world", "sim", "--nodes", "9")
     assert code == 0
     assert "Skipped, because they need a different number of nodes: basic, " in told
@@ -281,7 +271,6 @@ def test_scenarios_skips_those_for_another_cluster_size(call: Called) -> None:
 
 
 def test_series_of_runs_names_the_disks_once(call: Called, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Those that a run hurt are its own, and no command reads them."""
     monkeypatch.setattr(catalog, "scenario_names", lambda: ["basic", "disk-faults"])
     code, told, _ = call("scenarios", "--world", "local")
     assert code == 0
@@ -289,8 +278,7 @@ def test_series_of_runs_names_the_disks_once(call: Called, monkeypatch: pytest.M
     assert "`make state WORLD=local` reads them." in told
 
 
-def test_help_says_what_every_command_does() -> None:
-    """Each has a sentence, and the exit codes are explained."""
+def test_every_command_has_a_help_text() -> None:
     context: Any = app.make_context("paxos-lab", [], resilient_parsing=True)
     for name in app.list_commands(context):
         command = app.get_command(context, name)
@@ -305,10 +293,9 @@ def test_help_says_what_every_command_does() -> None:
     assert "..." not in text.split("Get started:")[1]
 
 
-def test_the_list_shows_scenarios_and_what_breaks_them(
+def test_list_has_a_broken_scenario_for_every_rule(
     call: Called, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """In words, and as JSON."""
     # To read all files takes longer than all else here.
     monkeypatch.setattr(
         "orchestrator.cli.commands.scenario.read_scenario", functools.cache(read_scenario)
@@ -323,7 +310,6 @@ def test_the_list_shows_scenarios_and_what_breaks_them(
 
 @pytest.mark.parametrize("shell", ["bash", "zsh", "fish"])
 def test_completion_prints_a_script_for_each_shell(call: Called, shell: str) -> None:
-    """`paxos-lab completion SHELL` prints it."""
     code, script, _ = call("completion", shell)
     assert code == 0
     assert "_PAXOS_LAB_COMPLETE" in script
@@ -337,7 +323,6 @@ def test_completion_prints_a_script_for_each_shell(call: Called, shell: str) -> 
     ],
 )
 def test_shells_complete_names_and_flags(tmp_path: Path, typed: str, completed: list[str]) -> None:
-    """Names come from the folder of scenarios, flags from a command that is loaded for it."""
     asked = lab(
         home=tmp_path,
         _PAXOS_LAB_COMPLETE="bash_complete",

@@ -81,9 +81,8 @@ def told(result: Result) -> dict[str, Any]:
     return found
 
 
-class TestEnds:
+class TestExitCodes:
     def test_exits_0_when_all_properties_hold(self, call: Call) -> None:
-        """The reachability properties are reached too."""
         result = call("explore", *QUICK)
         assert result.exit_code == 0, result.output
         assert "138 distinct states, 252 generated, depth 31" in result.output
@@ -93,7 +92,6 @@ class TestEnds:
         )
 
     def test_exits_1_on_violation(self, call: Call) -> None:
-        """The shortest counterexample is replayed."""
         result = call("explore", "--variant", "small-quorum")
         assert result.exit_code == 1, result.output
         assert re.search(r"R5 .*broken +after 7 steps", result.output)
@@ -101,14 +99,12 @@ class TestEnds:
         assert "disagree" not in result.output
 
     def test_exits_1_when_no_value_is_ever_chosen(self, call: Call) -> None:
-        """A protocol that chooses nothing fails although it violates no rule."""
         result = call("explore", "--variant", "strict-accept")
         assert result.exit_code == 1
         assert re.search(r"chosen .*never", result.output)
         assert not re.search(r"R\d .*broken", result.output)
 
     def test_exits_3_at_state_limit(self, call: Call) -> None:
-        """The rules that are not violated so far are unknown."""
         result = call("explore", "tiny", "--limit", "100")
         assert result.exit_code == 3
         assert "unknown. Raise --limit to search further." in " ".join(result.output.split())
@@ -140,7 +136,6 @@ class TestEnds:
     def test_exits_2_with_message_for_invalid_options(
         self, call: Call, words: list[str], text: str
     ) -> None:
-        """The error says what is valid, without a traceback."""
         result = call("explore", *words)
         assert result.exit_code == 2
         assert result.errors.startswith("error: ")
@@ -149,7 +144,6 @@ class TestEnds:
 
     @pytest.mark.parametrize("words", [["--engine", "fast"], ["--nodes", "three"], ["tiny", "x"]])
     def test_exits_2_for_malformed_arguments(self, call: Call, words: list[str]) -> None:
-        """The arguments cannot be parsed or name no model."""
         assert call("explore", *words).exit_code == 2
 
     def test_oversized_model_exits_3_with_partial_result(self, call: Call) -> None:
@@ -165,7 +159,6 @@ class TestEnds:
 
 class TestJson:
     def test_json_prints_exactly_one_object(self, call: Call) -> None:
-        """Nothing else is printed, so a script can parse the output."""
         result = call("explore", *QUICK, "--json")
         (line,) = result.output.splitlines()
         found = json.loads(line)
@@ -178,19 +171,16 @@ class TestJson:
 
     @pytest.mark.parametrize("engine", ["plain", "arrays"])
     def test_both_engines_report_the_same_counts(self, call: Call, engine: str) -> None:
-        """Only the time and memory may differ."""
         found = told(call("explore", *QUICK, "--json", "--engine", engine))
         assert (found["distinct"], found["generated"], found["depth"]) == (138, 252, 31)
 
     def test_bounds_override_a_named_model(self, call: Call) -> None:
-        """The model loses its name, and the object has the actual bounds."""
         assert told(call("explore", "tiny", "--json"))["model"] == "tiny"
         found = told(call("explore", "crash", "--nodes", "2", "--whole-steps", "--json"))
         assert found["model"] == ""
         assert (found["nodes"], found["crashes"], found["whole_steps"]) == (2, 1, True)
 
     def test_json_describes_the_counterexample(self, call: Call) -> None:
-        """It has the rule, the steps, the files and the checker's verdict."""
         result = call("explore", "--variant", "number-reused", "--json")
         assert result.exit_code == 1
         found = told(result)
@@ -209,9 +199,8 @@ class TestJson:
         assert found["complete"] is True
 
 
-class TestPlayedAgain:
+class TestReplay:
     def test_saved_counterexample_reproduces_the_violation(self, call: Call) -> None:
-        """The file is an ordinary scenario."""
         found = told(call("explore", "--variant", "promise-omits-accepted", "--json"))
         words = ["scenario", found["scenario"], "--world", "sim", "--seed", "1"]
         result = call(*words)
@@ -222,7 +211,6 @@ class TestPlayedAgain:
 class TestTerminal:
     @pytest.mark.parametrize("variant", [None, "half-quorum"])
     def test_piped_output_is_plain_and_fits_80_columns(self, variant: str | None) -> None:
-        """No escape codes, no progress, and 80 columns, however wide the terminal says it is."""
         words = QUICK if variant is None else ["--variant", variant]
         done = subprocess.run(
             [sys.executable, "-m", "orchestrator", "explore", *words],
@@ -246,7 +234,6 @@ class TestTerminal:
     def test_interrupt_prints_partial_result(
         self, call: Call, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """Ctrl-C stops the search; the command prints the verdicts so far and exits 3."""
         looked = _Progress.__call__
 
         def interrupted(self: _Progress, counts: Progress) -> bool:

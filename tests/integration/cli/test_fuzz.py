@@ -33,8 +33,6 @@ def test_result_does_not_depend_on_process_count() -> None:
 
 
 def test_ctrl_c_returns_partial_result() -> None:
-    """Completed blocks are counted."""
-
     def interrupt(found: FuzzResult) -> None:
         if found.tally.seed_count >= 20:
             raise KeyboardInterrupt
@@ -46,7 +44,6 @@ def test_ctrl_c_returns_partial_result() -> None:
 
 
 def test_fuzzing_stops_at_time_limit() -> None:
-    """No block starts after the limit."""
     found = fuzz(wish(count=1_000_000, seconds=0.0), ignore)
     assert found.tally.seed_count <= 10
 
@@ -58,7 +55,6 @@ def runner(tmp_path: Path) -> CliRunner:
 
 
 def test_clean_run_exits_0_and_prints_repeat_command(runner: CliRunner) -> None:
-    """The seeds come first and the command last, within 80 columns."""
     result = runner.invoke(app, ["fuzz", "--seeds", "1..20", "--jobs", "1"])
     assert result.exit_code == 0, result.output
     lines = result.output.splitlines()
@@ -69,7 +65,6 @@ def test_clean_run_exits_0_and_prints_repeat_command(runner: CliRunner) -> None:
 
 
 def test_failure_is_reported_saved_and_reproducible(runner: CliRunner) -> None:
-    """The exit code is 1, and the printed command violates the same rule."""
     arguments = ["fuzz", "--seeds", "1..60", "--variant", "ignore-accepted", "--jobs", "1"]
     result = runner.invoke(app, arguments)
     assert result.exit_code == 1, result.output
@@ -82,7 +77,6 @@ def test_failure_is_reported_saved_and_reproducible(runner: CliRunner) -> None:
 
 
 def test_json_prints_one_object(runner: CliRunner) -> None:
-    """It has the failure, its files, and the coverage."""
     arguments = ["fuzz", "--seeds", "1..60", "--variant", "sync-lies", "--jobs", "1", "--json"]
     result = runner.invoke(app, arguments)
     told = json.loads(result.stdout)
@@ -95,7 +89,7 @@ def test_json_prints_one_object(runner: CliRunner) -> None:
 
 
 def test_run_without_a_chosen_value_is_inconclusive(runner: CliRunner) -> None:
-    """The exit code is 3, because such a run says nothing about safety."""
+    """Such a run says nothing about safety."""
     result = runner.invoke(app, ["fuzz", "--seeds", "1..1", "--time", "0", "--jobs", "1"])
     assert result.exit_code == 3, result.output
     assert "Inconclusive: no violation was found" in result.output
@@ -103,7 +97,6 @@ def test_run_without_a_chosen_value_is_inconclusive(runner: CliRunner) -> None:
 
 @pytest.mark.parametrize("seeds", ["5..1", "apple", "1..", "0", "-3..4"])
 def test_invalid_seed_range_is_rejected(runner: CliRunner, seeds: str) -> None:
-    """The error names the option."""
     result = runner.invoke(app, ["fuzz", f"--seeds={seeds}"])
     assert result.exit_code != 0
     assert "--seeds" in str(result.exception)

@@ -36,14 +36,12 @@ def test_command_without_a_group_is_listed_last(monkeypatch):
 
 
 def test_help_starts_with_the_purpose_and_the_first_four_commands():
-    """A newcomer finds both on the first screen."""
     assert "Paxos consensus" in help_text().splitlines()[2]
     assert listed_commands()[:4] == ["demo", "web", "up", "scenario"]
 
 
 @pytest.mark.parametrize("columns", [80, 200])
 def test_every_help_text_fits_80_columns(columns, monkeypatch):
-    """A wide terminal does not make it wider."""
     monkeypatch.setenv("COLUMNS", str(columns))
     root = app.make_context("paxos-lab", [], resilient_parsing=True)
     contexts = [
@@ -60,7 +58,6 @@ def test_cli_reference_is_up_to_date():
 
 
 def test_cli_reference_has_every_command_with_its_arguments_and_options():
-    """This includes the commands that are loaded lazily."""
     text = markdown()
     assert re.findall(r"^### `([a-z-]+)", text, re.MULTILINE) == listed_commands()
     propose = text.partition("### `propose AT VALUE`")[2].partition("###")[0]

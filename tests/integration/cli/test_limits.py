@@ -85,7 +85,6 @@ SCENARIOS = {
 
 @pytest.mark.parametrize("name", SCENARIOS)
 def test_oversized_scenario_is_refused(tmp_path, name):
-    """The error names the limit that applies."""
     make, expected = SCENARIOS[name]
     (tmp_path / "s.yaml").write_text(make())
     assert expected in refusal(tmp_path, "scenario", "s.yaml", "--world", "sim")
@@ -105,7 +104,6 @@ def test_scenario_with_aliases_and_many_unquoted_numbers_opens(tmp_path):
 
 
 def test_export_of_a_long_live_run_opens(tmp_path):
-    """It opens without the setting, even with a value of the largest size."""
     names = [f"i{n}" for n in range(3000)]
     steps = [{"propose": {"at": "n1", "value": "v", "instance": n, "name": n}} for n in names]
     steps.append({"propose": {"at": "n1", "value": "[\x01," * 21_845}})
@@ -114,7 +112,6 @@ def test_export_of_a_long_live_run_opens(tmp_path):
 
 
 def test_setting_raises_the_limits(tmp_path, monkeypatch):
-    """The value that the error suggests is enough to open the file."""
     (tmp_path / "s.yaml").write_text(f"{STEPS}- kill: n1" + "\n" * 310_000)
     (tmp_path / "log").write_bytes(LOG + b"\n" * 110_000)
     with pytest.raises(LabError, match=RAISE):
@@ -144,7 +141,6 @@ LOGS = {
 
 @pytest.mark.parametrize("name", LOGS)
 def test_oversized_log_is_refused(tmp_path, name):
-    """Both commands that read logs name the file and the limit."""
     make, expected = LOGS[name]
     (tmp_path / "log.jsonl").write_bytes(make())
     for command in (["check", "log.jsonl"], ["whatif", "log.jsonl", "--at", "n1/1/1"]):
@@ -172,7 +168,6 @@ def test_sandbox_refuses_a_huge_recipe_before_parsing_it():
 
 @pytest.mark.parametrize("name", ["long line", "entries", "nesting"])
 def test_oversized_run_description_is_refused(tmp_path, name):
-    """run.json has the limits of one line."""
     make, expected = LINES[name]
     (tmp_path / "events.jsonl").write_bytes(LOG)
     (tmp_path / "run.json").write_bytes(make())
@@ -191,7 +186,6 @@ def test_run_description_with_too_many_members_is_refused(tmp_path):
 
 
 def test_too_many_files_and_too_large_a_file_are_refused(tmp_path):
-    """Both are refused before anything is read."""
     for number in range(1001):
         (tmp_path / f"{number}.jsonl").touch()
     assert "1,001 log files" in refusal(tmp_path, "check", ".")

@@ -84,7 +84,6 @@ def scenario_error(path):
 
 @pytest.mark.parametrize("name", EXCESS)
 def test_scenario_is_refused_before_the_parser_starts(tmp_path, monkeypatch, name):
-    """The pre-scan gives the message and line that the parser gives."""
     excess, expected = EXCESS[name]
     path = tmp_path / "s.yaml"
     path.write_text(f"{START}{excess}\n{PADDING}")
@@ -115,7 +114,6 @@ RARE = {
 
 @pytest.mark.parametrize("name", RARE)
 def test_rare_syntax_is_allowed_only_in_a_small_file(tmp_path, monkeypatch, name):
-    """A large file is refused unparsed, and opens with the setting that the error names."""
     path, text = tmp_path / "s.yaml", f"title: t\nsteps:\n{RARE[name]}\n"
     path.write_text(text)
     steps = read_scenario(path).steps
@@ -139,7 +137,6 @@ DATA = st.recursive(
 @settings(derandomize=True, deadline=None, max_examples=200)
 @given(DATA)
 def test_prescan_reads_all_that_the_project_exports(data):
-    """It reaches the excess at the end, whatever the keys and strings before it contain."""
     scenario = {"steps": [data, data], "last": json.loads(DEEP)}
     for text in (as_yaml(scenario), json.dumps(scenario), json.dumps(scenario, indent=1)):
         with pytest.raises(_yaml_limits.YamlLimitError, match="nested too deeply"):
@@ -149,7 +146,6 @@ def test_prescan_reads_all_that_the_project_exports(data):
 
 @pytest.mark.parametrize("name", ["intro", "tour"])
 def test_prescan_counts_entries_exactly(monkeypatch, name):
-    """A scenario opens at the limit and is refused below it, as written, exported or as JSON."""
     text = (FOLDER / f"{name}.yaml").read_text()
     data = YAML(typ="safe").load(text)
     count = sum(_size._expanded(step)[1] for step in data["steps"])
@@ -191,7 +187,6 @@ LOG_EXCESS = pytest.mark.parametrize(
 
 @LOG_EXCESS
 def test_web_server_finds_an_excess_before_indexing(monkeypatch, excess, expected):
-    """The error names the line, also past the first block."""
     monkeypatch.setattr(_blocks, "BLOCK_BYTES", 4096)
     parsed = calls_of(monkeypatch, index_file, "_parsed")
     event_count = LOG.count(b"\n")
@@ -215,7 +210,6 @@ def test_excess_in_a_pipe_is_found_before_parsing(monkeypatch, excess, expected)
 def test_excess_in_the_last_file_is_found_before_parsing(
     tmp_path, monkeypatch, form, excess, expected
 ):
-    """All files are scanned before the first one is parsed."""
     (tmp_path / "a.jsonl").write_bytes(LOG)
     (tmp_path / "b.jsonl").write_bytes(FORMS[form](LOG + excess))
     assert_refused_unparsed(monkeypatch, tmp_path, rf"b\.jsonl:\d+.*{expected}")
@@ -223,7 +217,6 @@ def test_excess_in_the_last_file_is_found_before_parsing(
 
 @pytest.mark.parametrize("form", FORMS)
 def test_lines_do_not_depend_on_where_blocks_end(tmp_path, monkeypatch, form):
-    """A line or a character may span blocks."""
     data = LOG.replace(b"apple", "\N{RED APPLE}".encode()).rstrip()
     (tmp_path / "log").write_bytes(FORMS[form](data))
     monkeypatch.setattr(_blocks, "BLOCK_BYTES", 37)
@@ -231,7 +224,6 @@ def test_lines_do_not_depend_on_where_blocks_end(tmp_path, monkeypatch, form):
 
 
 def test_empty_gzip_members_are_refused_at_the_limit(tmp_path, monkeypatch):
-    """The members after the limit are not unpacked."""
     (tmp_path / "log").write_bytes(gzip.compress(b"") * 500_000)
     members = calls_of(monkeypatch, _blocks.zlib, "decompressobj")
     with pytest.raises(LogFormatError, match=r"10,000 gzip members.*PAXOS_LAB_LIMIT_FACTOR=10"):

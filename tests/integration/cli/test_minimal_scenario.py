@@ -33,7 +33,6 @@ def path(tmp_path):
 
 
 def test_omitted_fields_have_defaults(path):
-    """The parser and the JSON Schema both accept the file."""
     scenario, data = read_with_data(path)
     assert scenario.node_counts == (5,)
     assert (scenario.expectations, scenario.must_happen, scenario.notice) == ((), (), "")
@@ -43,7 +42,6 @@ def test_omitted_fields_have_defaults(path):
 
 @pytest.mark.parametrize("world", ["sim", "local"])
 def test_minimal_scenario_runs(path, world):
-    """Safety is checked even though the file has no expectations."""
     call = [sys.executable, "-m", "orchestrator", "scenario", str(path), "--world", world]
     env = os.environ | {"PAXOS_LAB_HOME": str(path.parent)}
     done = subprocess.run(call, env=env, capture_output=True, check=False)
@@ -54,7 +52,6 @@ def test_minimal_scenario_runs(path, world):
 
 
 def test_sandbox_continues_and_exports_a_minimal_scenario(path):
-    """The web UI runs scenarios through this function."""
     stories = {"minimal": read_with_data(path)[1]}
     recipe = {"v": 1, "seed": 7, "nodes": 5, "scenario": "minimal"}
     assert sandbox.run(recipe, stories)["scenario"] == stories["minimal"]

@@ -53,7 +53,6 @@ def line_of(part):
 
 @pytest.mark.parametrize("world", ["sim", "local"])
 def test_new_scenario_runs_with_the_printed_command(path, world):
-    """The name may contain a space."""
     told = CliRunner().invoke(app, ["new", "my story"]).output.splitlines()
     (command,) = (shlex.split(row) for row in told if row.endswith(world))
     places = {"PAXOS_LAB_HOME": str(path.parent)}
@@ -64,14 +63,12 @@ def test_new_scenario_runs_with_the_printed_command(path, world):
 
 @pytest.mark.parametrize("name", ["mine", "mine.yaml", "", "./", "nowhere/other"])
 def test_new_overwrites_nothing_and_needs_a_name(path, name):
-    """A failed command leaves no file behind."""
     path.write_text("precious", "utf-8")
     assert isinstance(CliRunner().invoke(app, ["new", name]).exception, LabError)
     assert [one.read_text("utf-8") for one in path.parent.iterdir()] == ["precious"]
 
 
 def test_every_scenario_file_points_to_the_schema(path):
-    """This covers new, exported and bundled files."""
     CliRunner().invoke(app, ["new", "mine"])
     data = read_with_data(path)[1]
     Draft7Validator(json_schema()).validate(data)
@@ -126,14 +123,12 @@ SLIPS = [
     ],
 )
 def test_one_mistake_gives_one_error(path, right, wrong, reason):
-    """It causes no follow-on errors."""
     (row,) = errors(path, TEXT.replace(right, wrong, 1))
     assert row.startswith(f"{path}:{line_of(right)}: ")
     assert reason in row
 
 
 def test_all_mistakes_are_reported_together(path):
-    """They are sorted by line."""
     text = TEXT
     for right, wrong, _ in SLIPS:
         text = text.replace(right, wrong, 1)
@@ -147,7 +142,6 @@ def test_all_mistakes_are_reported_together(path):
     [("basci", "basic"), ("basic.yaml", "basic"), ("mine", "mine.yaml"), ("mien.yml", "mine.yaml")],
 )
 def test_misspelt_name_gets_a_suggestion(path, name, meant):
-    """The suggestion is a bundled scenario or a local file."""
     path.touch()
     with pytest.raises(LabError, match=rf"did you mean {meant}\?"):
         find_scenario(name)
@@ -155,7 +149,6 @@ def test_misspelt_name_gets_a_suggestion(path, name, meant):
 
 @pytest.mark.parametrize("name", ["own.YAML", "own.Yml"])
 def test_yaml_suffix_is_recognised_in_any_case(path, name):
-    """``new`` adds no second suffix, and the file is found by its path and suggested."""
     CliRunner().invoke(app, ["new", name])
     assert [one.name for one in path.parent.iterdir()] == [name]
     assert read_with_data(find_scenario(name))[0].name == "own"
@@ -166,13 +159,11 @@ def test_yaml_suffix_is_recognised_in_any_case(path, name):
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-16-be", "utf-32"])
 @pytest.mark.parametrize("end", ["\r\n", "\r", " \n"])
 def test_encoding_and_line_endings_do_not_change_the_scenario(path, encoding, end):
-    """A byte order mark, UTF-16, UTF-32, CRLF and CR are all accepted."""
     text = TEXT.replace("pear", "pêche")
     assert read(path, text.replace("\n", end), encoding) == read(path, text)
 
 
 def test_legacy_encoding_is_rejected(path):
-    """The error names the line of the first invalid byte."""
     (row,) = errors(path, TEXT.replace("heals", "héals").replace("\n", "\r\n"), "cp1252")
     assert row.startswith(f"{path}:{line_of('heals')}: ")
     assert row.endswith("save the file as UTF-8")
@@ -182,7 +173,6 @@ def test_legacy_encoding_is_rejected(path):
     "value", ["2024-01-02", "2024-13-45", "1_000", "!!str 5", "007", "1.50", "3", "true", "0x_"]
 )
 def test_value_keeps_its_original_spelling(path, value):
-    """This holds in steps, expectations and patterns. Numeric fields stay numbers."""
     text = TEXT.replace("at: n1", "at: n1, timeout_ms: 1_000")
     data = read(path, text.replace("value: apple", f"value: {value}"))
     assert data == read(path, text.replace("value: apple", f"value: '{value.split()[-1]}'"))

@@ -38,7 +38,7 @@ def lab(home: Path, *words: str, **variables: str) -> "subprocess.CompletedProce
 
 @pytest.mark.parametrize("width", [20, 33, 60])
 def test_commands_and_paths_are_not_wrapped(width: int) -> None:
-    """Whoever copies one gets all of it."""
+    """A user who copies a command or a path must get all of it."""
     path = "logs/20261222-095438-a-scenario-with-a-long-name"
     rows = wrapped(f"The disks are there: {COMMAND} reads them, and the log is {path}.", width)
     assert any(COMMAND in row for row in rows)
@@ -48,7 +48,6 @@ def test_commands_and_paths_are_not_wrapped(width: int) -> None:
 
 @pytest.mark.parametrize("words", range(12))
 def test_command_beside_the_web_address_is_not_wrapped(words: int) -> None:
-    """Wherever in its row it begins."""
     rows = _row("Live", f"{'word ' * words}{COMMAND} takes local processes.").splitlines()
     assert any(COMMAND in row for row in rows)
     assert all(len(row) <= 80 for row in rows)
@@ -56,15 +55,13 @@ def test_command_beside_the_web_address_is_not_wrapped(words: int) -> None:
 
 @pytest.mark.parametrize("width", [60, 80, 100])
 def test_text_uses_the_available_width(width: int) -> None:
-    """Rows fill it, and none is wider."""
     out = io.StringIO()
     paragraph(Console(file=out, width=width), "word " * 60)
     assert width - 5 <= max(len(row) for row in out.getvalue().splitlines()) <= width
 
 
 @pytest.mark.parametrize("width", [24, 40, 60, 80])
-def test_no_table_loses_a_word(width: int) -> None:
-    """Where its columns have no room, its rows are told as sentences."""
+def test_narrow_table_loses_no_word(width: int) -> None:
     out = io.StringIO()
     table = Table("node", "condition", "highest instance", "ports", box=box.SIMPLE_HEAD)
     table.pad_edge = False
@@ -93,8 +90,9 @@ notice: it is.
 
 
 @pytest.mark.parametrize("encoding", ["latin-1", "ascii", "utf-8"])
-def test_any_encoding_will_do(tmp_path: Path, encoding: str) -> None:
-    """What it lacks is written as JSON writes it, so that it can still be told apart."""
+def test_character_that_the_encoding_lacks_is_printed_as_an_escape(
+    tmp_path: Path, encoding: str
+) -> None:
     file = tmp_path / "snowman.yaml"
     file.write_text(SCENARIO, encoding="utf-8")
     done = lab(
@@ -105,8 +103,7 @@ def test_any_encoding_will_do(tmp_path: Path, encoding: str) -> None:
     assert f"A {wanted} is chosen." in done.stdout.decode(encoding)
 
 
-def test_an_interrupt_is_quiet_from_the_start(tmp_path: Path) -> None:
-    """Who types the wrong command and takes it back sees no traceback of half an import."""
+def test_interrupt_during_imports_prints_no_traceback(tmp_path: Path) -> None:
     begun = subprocess.Popen(
         [sys.executable, "-X", "importtime", "-m", "orchestrator", "list"],
         cwd=PROJECT,
@@ -129,7 +126,6 @@ def test_an_interrupt_is_quiet_from_the_start(tmp_path: Path) -> None:
     "words", [("--help",), ("--version",), ("list",), ("explore", "--help"), ("whatif", "-h")]
 )
 def test_quick_commands_import_no_heavy_modules(tmp_path: Path, words: tuple[str, ...]) -> None:
-    """Neither numpy, the wire, the engine's client nor the drawing of tables."""
     program = (
         "import sys\n"
         "from orchestrator.__main__ import main\n"
@@ -182,7 +178,6 @@ class Terminal(io.StringIO):
 def test_slow_work_shows_a_spinner_on_a_terminal(
     monkeypatch: pytest.MonkeyPatch, place: type[io.StringIO]
 ) -> None:
-    """A pipe gets nothing of it."""
     monkeypatch.setenv("TERM", "xterm")
     errors = place()
     monkeypatch.setattr("sys.stderr", errors)
@@ -196,8 +191,6 @@ def test_slow_work_shows_a_spinner_on_a_terminal(
 def test_error_in_the_printing_thread_ends_the_command(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], world: str
 ) -> None:
-    """A thread of its own tells, and whoever waits for it must not wait for ever."""
-
     def broken(_lines: list[Line]) -> NoReturn:
         raise ValueError("no such sentence")
 
@@ -210,8 +203,7 @@ def test_error_in_the_printing_thread_ends_the_command(
 
 
 @pytest.mark.parametrize("place", [Terminal, io.StringIO])
-def test_an_error_fits_a_terminal(monkeypatch, place):
-    """In a pipe it is one row, for grep."""
+def test_error_is_wrapped_on_a_terminal_and_is_one_line_in_a_pipe(monkeypatch, place):
     monkeypatch.setenv("COLUMNS", "80")
     errors = place()
     monkeypatch.setattr("sys.stderr", errors)
@@ -224,7 +216,6 @@ def test_an_error_fits_a_terminal(monkeypatch, place):
 
 
 def test_an_error_fits_its_terminal_while_the_output_is_redirected(monkeypatch):
-    """As in `paxos-lab … > file`."""
     monkeypatch.delenv("COLUMNS", raising=False)
     ours, theirs = os.openpty()
     with os.fdopen(ours, "rb", buffering=0) as screen, os.fdopen(theirs, "wb") as errors:

@@ -46,7 +46,6 @@ def names(logs: Path) -> list[str]:
 
 
 def test_runs_are_listed_newest_first_with_their_verdicts(logs: Path) -> None:
-    """Anything that is not a run is left out, whatever its name."""
     code, told = call(logs)
     rows = told.splitlines()
     assert code == 0
@@ -58,7 +57,6 @@ def test_runs_are_listed_newest_first_with_their_verdicts(logs: Path) -> None:
 
 
 def test_run_is_removed_by_name_or_path(logs: Path) -> None:
-    """Afterwards ``latest`` points to an existing run."""
     assert call(logs, "--remove", "--force", str(logs / NEW))[0] == 0
     assert names(logs) == [LIVE, OLD]
     assert (logs / "latest").resolve().name == OLD
@@ -77,7 +75,6 @@ def test_run_is_removed_on_a_windows_file_system(
 
 
 def test_keep_removes_all_but_the_newest_runs(logs: Path) -> None:
-    """The option gives the number of runs to keep."""
     code, told = call(logs, "--keep", "2", answer="y\n")
     assert code == 0
     assert "Removed 1 run" in told
@@ -86,7 +83,6 @@ def test_keep_removes_all_but_the_newest_runs(logs: Path) -> None:
 
 @pytest.mark.parametrize("answer", ["n\n", "\n"])
 def test_removal_asks_for_confirmation(logs: Path, answer: str) -> None:
-    """Pressing only Enter keeps all runs."""
     assert "Nothing was removed." in call(logs, "--keep", "0", answer=answer)[1]
     assert names(logs) == [LIVE, NEW, OLD]
 
@@ -94,7 +90,6 @@ def test_removal_asks_for_confirmation(logs: Path, answer: str) -> None:
 def test_unanswered_prompt_removes_nothing(
     logs: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """The error suggests --force, and does not claim that faults were undone."""
     monkeypatch.setenv(HOME_VARIABLE, str(logs.parent))
     monkeypatch.setattr("sys.stdin", io.StringIO())
     with pytest.raises(SystemExit) as ended:
@@ -107,7 +102,6 @@ def test_unanswered_prompt_removes_nothing(
 
 
 def test_unfinished_runs_are_not_removed(logs: Path) -> None:
-    """One run has no verdict, and another is locked by its writer."""
     with held(logs / OLD):
         code, told = call(logs, "--keep", "0", "--force")
     assert code == 0
@@ -127,7 +121,6 @@ def test_unfinished_runs_are_not_removed(logs: Path) -> None:
     ],
 )
 def test_usage_error_removes_nothing(logs: Path, words: list[str], reason: str) -> None:
-    """The error says what is wrong."""
     code, told = call(logs, *words)
     assert code != 0
     assert reason in told

@@ -27,7 +27,6 @@ __all__ = ["made"]
 
 class TestFolder:
     def test_site_has_every_file_the_web_ui_requests(self, made: Path) -> None:
-        """Every GET route of the server is a file."""
         for name in (
             "index.html",
             "main.js",
@@ -55,22 +54,19 @@ class TestFolder:
         assert not (made / "runs" / "20260102-another").exists()
         assert runs[0]["files"]
 
-    def test_every_story_is_there(self, made: Path) -> None:
-        """With each file that its entry names."""
+    def test_site_has_every_file_of_every_story(self, made: Path) -> None:
         stories = json.loads((made / "stories.json").read_bytes())["stories"]
         assert len(stories) > 40
         for story in stories:
             for name in story["files"]:
                 assert (made / "stories" / story["name"] / name).is_file(), (story["name"], name)
 
-    def test_it_says_that_it_is_not_live(self, made: Path) -> None:
-        """The message says how to get a live cluster."""
+    def test_site_reports_that_live_runs_are_unavailable(self, made: Path) -> None:
         live = json.loads((made / "live.json").read_bytes())
         assert live["available"] is False
         assert "make web" in live["why"]
 
-    def test_it_says_how_to_publish_it(self, made: Path) -> None:
-        """The instructions are in the directory itself."""
+    def test_readme_says_how_to_publish_the_site(self, made: Path) -> None:
         text = (made / "README.md").read_text("utf-8")
         assert "python3 -m http.server" in text
         assert "1 recorded run," in text
@@ -84,11 +80,11 @@ class TestFolder:
                 assert home not in path.read_bytes(), path
 
     def test_every_url_is_relative(self, made: Path) -> None:
-        """So it works under any path of any site."""
+        """The site must work under any path of any host."""
         html = (made / "index.html").read_text("utf-8")
         assert not re.findall(r'(?:href|src)="(?:/|https?:)', html)
 
-    def test_its_policy_allows_its_own_files_only(self, made: Path) -> None:
+    def test_content_security_policy_allows_only_own_files(self, made: Path) -> None:
         """The policy is in the HTML, because a static server sends no header."""
         html = (made / "index.html").read_text("utf-8")
         policy = re.search(r'http-equiv="Content-Security-Policy" content="([^"]*)"', html)
@@ -100,17 +96,16 @@ class TestFolder:
         assert "frame-ancestors" not in parts
 
 
-class TestMaking:
+class TestBuild:
     @pytest.fixture
     def bare(self, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Path:
         """Where a site is made with no stories, for they take seconds."""
         monkeypatch.setattr(static_site, "_write_stories", lambda _out: 0)
         return tmp_path / "site"
 
-    def test_without_pyodide_it_has_no_sandbox_and_says_so(
+    def test_site_without_pyodide_has_no_sandbox_and_says_so(
         self, bare: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """Everything else is there."""
         why = "Pyodide is not here."
         monkeypatch.setattr(static_site, "pyodide_files", lambda: why)
         state = {"available": False, "why": why, "pyodide": "1"}
@@ -125,8 +120,7 @@ class TestMaking:
         assert "Mozilla" not in text
         assert made.core_byte_count == 0
 
-    def test_making_it_again_replaces_it(self, bare: Path) -> None:
-        """Files from the previous site are removed."""
+    def test_second_build_replaces_the_site(self, bare: Path) -> None:
         static_site.make_site(bare, bare.parent / "logs")
         (bare / "old.js").write_text("old", "utf-8")
         static_site.make_site(bare, bare.parent / "logs")
@@ -134,7 +128,6 @@ class TestMaking:
         assert (bare / "index.html").exists()
 
     def test_other_directory_is_never_emptied(self, bare: Path) -> None:
-        """Only a generated site is emptied; otherwise the command reports an error."""
         bare.mkdir()
         (bare / "thesis.tex").write_text("years", "utf-8")
         with pytest.raises(LabError, match="is not a generated site"):
@@ -142,16 +135,14 @@ class TestMaking:
         assert (bare / "thesis.tex").exists()
 
     @pytest.mark.parametrize("name", ["nonsense", "../logs", "/etc", ""])
-    def test_a_run_that_is_not_there_is_refused(self, bare: Path, name: str) -> None:
-        """Before anything is written."""
+    def test_unknown_run_is_refused_before_anything_is_written(self, bare: Path, name: str) -> None:
         with pytest.raises(LabError, match="there is no run"):
             static_site.make_site(bare, bare.parent / "logs", [name])
         assert not bare.exists()
 
-    def test_the_command_says_what_it_made(
+    def test_command_prints_the_size_the_sandbox_state_and_how_to_serve(
         self, bare: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """How large it is, whether it has a sandbox, how to try it."""
         monkeypatch.setenv("PAXOS_LAB_LOGS", str(bare.parent / "logs"))
         done = CliRunner().invoke(app, ["site", "--out", str(bare)])
         assert done.exit_code == 0, done.output
@@ -171,8 +162,7 @@ class TestCore:
         here = core_zip.__wrapped__()
         assert hashlib.sha256(done.stdout).digest() == hashlib.sha256(here).digest()
 
-    def test_it_holds_the_core_and_no_more(self) -> None:
-        """It has no node, orchestrator, numpy or compiled files."""
+    def test_archive_contains_only_the_core(self) -> None:
         with zipfile.ZipFile(io.BytesIO(core_zip())) as archive:
             names = archive.namelist()
             assert {info.date_time for info in archive.infolist()} == {(1980, 1, 1, 0, 0, 0)}
@@ -183,8 +173,9 @@ class TestCore:
         assert "paxos/variants/gallery.py" in names
         assert "paxos/explorer/arrays.py" not in names
 
-    def test_it_runs_from_the_archive_alone(self, tmp_path: Path) -> None:
-        """It needs only the standard library."""
+    def test_core_runs_from_the_archive_with_only_the_standard_library(
+        self, tmp_path: Path
+    ) -> None:
         with zipfile.ZipFile(io.BytesIO(core_zip())) as archive:
             archive.extractall(tmp_path)
         request = json.dumps({"do": "run", "recipe": MANY["fork of a scenario"]})
@@ -217,15 +208,13 @@ class TestPin:
         (folder / "package.json").write_text('{"dependencies":{"pyodide":"1.2.3"}}', "utf-8")
         return folder
 
-    def test_the_right_files_are_found(self, folder: Path) -> None:
-        """By the names that the web worker requests."""
+    def test_files_with_the_pinned_hashes_are_found(self, folder: Path) -> None:
         found = pyodide.pyodide_files(folder)
         assert isinstance(found, dict)
         assert sorted(found) == ["pyodide.asm.wasm", "pyodide.mjs"]
         assert pyodide.sandbox_json(folder)["available"] is True
 
     def test_modified_file_is_refused(self, folder: Path) -> None:
-        """The error names the file, which is never served."""
         path = folder / "node_modules" / "pyodide" / "pyodide.asm.wasm"
         content = bytearray(path.read_bytes())
         content[3] ^= 1
@@ -240,12 +229,10 @@ class TestPin:
         }
 
     def test_missing_file_is_reported_with_the_fix(self, folder: Path) -> None:
-        """``make pyodide`` fetches it."""
         (folder / "node_modules" / "pyodide" / "pyodide.mjs").unlink()
         assert "make pyodide" in str(pyodide.pyodide_files(folder))
 
     def test_missing_npm_is_reported(self, folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-        """Everything except the sandbox still works."""
         (folder / "node_modules" / "pyodide" / "pyodide.mjs").unlink()
         monkeypatch.setenv("PATH", "")
         assert "npm is not installed" in str(pyodide.fetch(folder))
@@ -281,7 +268,7 @@ class TestPin:
         assert len(pyodide.sums()) == 5
 
 
-class TestStartedAhead:
+class TestMemorySnapshot:
     """The memory snapshot, tested with a fake Node.js that only records its arguments."""
 
     @pytest.fixture
@@ -315,7 +302,6 @@ class TestStartedAhead:
     def test_no_snapshot_without_a_working_nodejs(
         self, folder: Path, tmp_path: Path, node: str | None
     ) -> None:
-        """Tabs start Python themselves, and no partial file is left."""
         if node is None:
             (tmp_path / "node").unlink()
         else:

@@ -42,7 +42,6 @@ def up(tmp_path_factory):
 
 
 def test_every_step_is_a_command_and_shadows_no_other():
-    """The help lists them under the "Live cluster" headings."""
     wanted = {*verbs.allowed(Place.FILE), *verbs.allowed(Place.LIVE), *OWN_VERBS}
     text = app.make_context("lab", [], resilient_parsing=True).get_help()
     groups = "".join(part for part in text.split("\n\n") if part.startswith("Live cluster:"))
@@ -73,7 +72,6 @@ def test_every_step_is_a_command_and_shadows_no_other():
     ],
 )
 def test_arguments_are_converted_to_a_scenario_step(words, content):
-    """The scenario parser accepts the result."""
     name, *arguments = shlex.split(words)
     verb = verbs.VERBS[name]
     step = step_of(verb, command_of(verb).make_context(name, arguments).params)
@@ -101,7 +99,6 @@ def test_arguments_are_converted_to_a_scenario_step(words, content):
     ],
 )
 def test_parser_error_names_arguments_and_flags(words, told):
-    """It uses the names in the help, not the field names of a scenario file."""
     name, *arguments = shlex.split(words)
     verb = verbs.VERBS[name]
     step = step_of(verb, command_of(verb).make_context(name, arguments).params)
@@ -132,12 +129,10 @@ def test_parser_error_names_arguments_and_flags(words, told):
     ],
 )
 def test_unsuccessful_proposal_is_described_in_plain_terms(outcome, reason, expected):
-    """The node's logged reason is reworded, and an unfamiliar reason is shown as it is."""
     assert _describe({"outcome": outcome, "wanted": "pear", "reason": reason}).startswith(expected)
 
 
 def test_manual_cluster_supports_delivery_and_disk_faults(terminal):
-    """It uses throwaway disks, and a normal ``up`` does not replace it."""
     terminal.done(f"{UP} --manual")
     assert "already running with --manual" in terminal.done(UP, 2)
     assert "--ballot is missing" in terminal.done("deliver prepare n1 n2", 2)
@@ -146,7 +141,6 @@ def test_manual_cluster_supports_delivery_and_disk_faults(terminal):
 
 
 def test_measure_works_and_unsafe_steps_name_the_flag_they_need(up):
-    """Proposals are measured both sequentially and at a fixed rate."""
     assert up.json("measure calm n1 3")["figures"]["ok"] == 3
     assert "2 of 2 values were chosen" in up.done("measure calm n2 2 --every-ms 1")
     assert "up --manual" in up.done("deliver prepare n1 n2", 2)
@@ -154,7 +148,6 @@ def test_measure_works_and_unsafe_steps_name_the_flag_they_need(up):
 
 
 def test_shell_completes_steps_choices_and_node_names(up, monkeypatch):
-    """Completion also works after a comma."""
     monkeypatch.setenv(HOME_VARIABLE, str(up.home))
 
     def offered(*words):
@@ -167,7 +160,6 @@ def test_shell_completes_steps_choices_and_node_names(up, monkeypatch):
 
 
 def test_documented_session_records_a_run_and_leaves_no_daemon(terminal):
-    """Run the first example of docs/how-to/run-a-cluster.md, then the scenario that it records."""
     text = (ROOT / "docs/how-to/run-a-cluster.md").read_text(encoding="utf-8").split("```")[1]
     said = [terminal.done(words) for words in re.findall(r"^paxos-lab (.*)", text, re.MULTILINE)]
     assert "'pear' is chosen in instance 2." in said
@@ -180,7 +172,6 @@ def test_documented_session_records_a_run_and_leaves_no_daemon(terminal):
 
 
 def test_waiting_proposal_does_not_block_heal(up):
-    """Exit codes distinguish success from a failure, a timeout and a refusal."""
     up.done("isolate n1")
     failed = up.json("propose n1 fig --instance new --timeout-ms 50", 1)
     assert failed["answers"][0]["outcome"] == "failed"
@@ -197,7 +188,6 @@ def test_waiting_proposal_does_not_block_heal(up):
 
 
 def test_status_and_state_query_the_nodes(up):
-    """One node has exited at a failpoint."""
     up.done("failpoint n3 after_sync --instance new")
     up.done("propose n1 kiwi")
     up.done("exits n3")
@@ -221,7 +211,6 @@ def test_status_says_which_port_serves_clients(up):
 
 
 def test_scenario_with_active_faults_fails_or_asks_on_a_terminal(up):
-    """After confirmation the scenario runs, and the cluster is started again."""
     scenario = "scenario sizes --nodes 3"
     up.done("pause n2")
     for words in (scenario, "bench --nodes 3"):
@@ -237,7 +226,6 @@ def test_scenario_with_active_faults_fails_or_asks_on_a_terminal(up):
 
 
 def test_web_ui_shares_the_run_and_leaves_its_faults_on_exit(up):
-    """Its event stream resumes from a cursor, and it still requires its token."""
     up.done("cut n1 n2")
     with lab_web(up.home) as (site, server), Listener(site, 2, resumed=True) as listener:
         first = listener.message("lines")
@@ -253,14 +241,12 @@ def test_web_ui_shares_the_run_and_leaves_its_faults_on_exit(up):
 
 
 def test_terminal_controls_a_run_that_the_web_ui_started(terminal):
-    """Such a run has throwaway disks, so it allows disk faults."""
     with lab_web(terminal.home, "--world", "local", "--nodes", "3") as (site, _):
         run = site.post("live/begin", {})[1]["run"]
         assert terminal.json("disk-fault n3 tear")["run"] == run
 
 
 def test_commands_need_the_token_from_the_private_run_file(up):
-    """Only its owner can read that file."""
     (note,) = (up.home / "state" / "live").glob("*.json")
     assert note.stat().st_mode & 0o077 == 0
     (keeper,) = holders(Places(up.home))
@@ -270,8 +256,6 @@ def test_commands_need_the_token_from_the_private_run_file(up):
 
 
 def test_live_run_of_another_user_is_reported(tmp_path, monkeypatch):
-    """The error says how to use a separate lab directory."""
-
     def forbidden(*_):
         raise PermissionError
 
@@ -293,7 +277,6 @@ def test_down_fails_if_the_daemon_refuses_to_end_the_run(tmp_path, monkeypatch):
 
 
 def test_killed_daemon_takes_its_nodes_down_and_its_run_file_is_ignored(terminal):
-    """A run file that a power loss has emptied is ignored too."""
     terminal.done(UP)
     terminal.done("pause n1")
     folder = terminal.home / "state" / "live"
@@ -312,14 +295,12 @@ def test_killed_daemon_takes_its_nodes_down_and_its_run_file_is_ignored(terminal
 
 
 def test_up_reports_a_port_in_use_and_starts_nothing(terminal):
-    """No disk is created either."""
     with socket.create_server(("127.0.0.1", terminal.port_base + 2)):
         assert f"{terminal.port_base + 2} is in use" in terminal.done(UP, 2)
     assert [path.name for path in terminal.home.rglob("*") if path.is_file()] == ["lab.lock"]
 
 
 def test_recover_brings_a_node_back_and_clean_ends_the_run(terminal):
-    """Trying to recover a healthy disk does not end the run."""
     terminal.done(UP)
     run = terminal.json("kill n3")["run"]
     assert "is healthy" in terminal.done("recover n3", 2)
@@ -333,7 +314,6 @@ def test_recover_brings_a_node_back_and_clean_ends_the_run(terminal):
 
 
 def test_try_explains_a_wrong_path(terminal):
-    """The cases are a directory as the command, and a file in a missing directory."""
     assert "is a directory" in terminal.done(f"try '{terminal.home}'", 2)
     assert "create its directory" in terminal.done(
         f"try a.py --junit '{terminal.home}/no/a.xml'", 2

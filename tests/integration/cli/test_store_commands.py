@@ -51,14 +51,12 @@ def test_cas_needs_exactly_one_expectation(words):
 
 
 def test_long_value_is_printed_when_read_but_not_when_written():
-    """The size is in bytes, as the limit is."""
     value, reply = "é" * 100, KvReply("ok", "ok", 2, True, "é" * 100)
     assert "a value of 200 bytes" in _describe(KvRequest("n1", "put", "k", 1, value), reply, "n1")
     assert value in _describe(KvRequest("n1", "get", "k", 1), reply, "n1")
 
 
 def test_timeout_is_explained_without_a_status_code():
-    """This is what a client sees without a quorum."""
     reply = KvReply("unknown", reason="DEADLINE_EXCEEDED: Deadline Exceeded")
     text = _describe(KvRequest("n1", "put", "k", 1, "v"), reply, "n1")
     assert text.startswith("Outcome unknown: no reply came before the timeout; `paxos-lab status`")
@@ -69,14 +67,13 @@ def test_timeout_is_explained_without_a_status_code():
     [("value", "a", "if 'a'"), ("version", 0, "if absent"), ("modified", 7, "if modified 7")],
 )
 def test_state_shows_the_comparison_of_a_cas(compare, expected, shown):
-    """Otherwise it would look like a put."""
+    """Otherwise a cas would look like a put."""
     command = Command("s", 1, "cas", "k", "b", compare=compare, expected=expected)
     assert state_report._batch(encode_batch([command])) == f"cas 'k' 'b' {shown}"
 
 
 @pytest.mark.parametrize("text", ["x" * 40, "x" * 41, "\x01" * 20, "\x1b" * 4000])
 def test_state_shortens_a_text_after_escaping_it(text):
-    """Only a shortened text ends with an ellipsis."""
     shown = state_report._quoted(text)
     assert len(shown) <= 42
     assert shown.endswith("…'") == (text != "x" * 40)
@@ -86,7 +83,7 @@ def test_state_shortens_a_text_after_escaping_it(text):
 def test_down_of_a_local_cluster_mentions_docker_only_if_it_removed_containers(
     containers, tmp_path, monkeypatch, capsys
 ):
-    """Old volumes and the clusters of other directories have nothing to do with it."""
+    """Old volumes and the clusters of other directories have nothing to do with a local cluster."""
     monkeypatch.setenv(HOME_VARIABLE, str(tmp_path))
     monkeypatch.setenv("DOCKER_HOST", "unix:///nowhere/docker.sock")
     ended = {"ok": True, "sentence": "Safety held.", "exit_code": 0}

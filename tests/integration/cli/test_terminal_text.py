@@ -46,7 +46,6 @@ def name(tmp_path):
 def test_scenario_is_printed_with_colours_but_without_its_control_characters(
     tmp_path, name, detail
 ):
-    """Text that looks like Rich markup is printed as it is."""
     printed, _ = run(tmp_path, "scenario", name, "--world", "sim", *detail)
     assert "[link=x]y[/link] [/z] é" in printed
     assert "\x1b[1m" in printed
@@ -64,7 +63,6 @@ def test_texts_from_a_log_are_escaped_and_json_keeps_its_meaning(tmp_path, name)
 
 @pytest.mark.parametrize("encoding", ["utf-8", "ascii"])
 def test_errors_that_quote_input_are_escaped(tmp_path, encoding):
-    """This covers a scenario's keys, file names and usage errors."""
     (tmp_path / "s.yaml").write_text(json.dumps({"title": "t", TEXT: 1}))
     for command in (["scenario", "s.yaml"], ["check", TEXT], ["list", TEXT]):
         assert "\\u202e" in run(tmp_path, *command, PYTHONIOENCODING=encoding)[1]

@@ -47,7 +47,6 @@ def before_the_breach() -> str:
 
 
 def test_chosen_value_is_safe(home: Path) -> None:
-    """The exit code is 0, and piped output has 80 columns and no colour."""
     result = call(home, "whatif", "late-proposer", "--at", "chosen")
     assert result.exit_code == 0, result.output
     told = " ".join(result.output.split())
@@ -58,7 +57,6 @@ def test_chosen_value_is_safe(home: Path) -> None:
 
 
 def test_counterexample_is_printed_replayed_and_saved(home: Path, tmp_path: Path) -> None:
-    """The exit code is 1."""
     way = tmp_path / "way.yaml"
     result = call(
         home, "whatif", "broken--ignore-accepted", "--at", before_the_breach(), "--save", str(way)
@@ -101,7 +99,6 @@ def test_truncated_log_is_reported_as_an_assumption(home: Path) -> None:
 
 
 def test_truncation_is_irrelevant_at_an_earlier_event(home: Path) -> None:
-    """The events that followed are in the log."""
     result = call(home, "whatif", str(cut_within_a_line(home)), "--at", "30", "--ballots", "0")
     assert "partial line" not in " ".join(result.output.split())
 
@@ -125,7 +122,6 @@ def test_truncated_node_log_matters_only_from_its_last_event(home: Path) -> None
 
 
 def test_past_violation_is_reported_as_already_wrong(home: Path) -> None:
-    """Exit code 1."""
     result = call(home, "whatif", "broken--ignore-accepted", "--at", "end")
     assert result.exit_code == 1
     assert (
@@ -135,14 +131,12 @@ def test_past_violation_is_reported_as_already_wrong(home: Path) -> None:
 
 
 def test_state_limit_gives_unknown(home: Path) -> None:
-    """Exit code 3."""
     result = call(home, "whatif", "late-proposer", "--at", "20", "--limit", "1")
     assert result.exit_code == 3
     assert "the search is incomplete" in " ".join(result.output.split())
 
 
 def test_json_includes_the_replay_result(home: Path) -> None:
-    """The output is one object."""
     at = before_the_breach()
     result = call(home, "whatif", "broken--ignore-accepted", "--at", at, "--json")
     assert result.exit_code == 1
@@ -183,7 +177,6 @@ def test_log_file_without_run_json_is_accepted(home: Path) -> None:
 def test_invalid_argument_gives_an_error_message(
     home: Path, words: list[str], sentence: str
 ) -> None:
-    """Exit code 2, and no traceback."""
     result = call(home, "whatif", *words)
     shown = result.output if result.exit_code == 2 else str(result.exception)
     assert sentence in shown
@@ -192,7 +185,6 @@ def test_invalid_argument_gives_an_error_message(
 
 
 def test_save_without_counterexample_still_prints_the_answer(home: Path) -> None:
-    """No file is written, and the exit code is 0."""
     asked = ["whatif", "late-proposer", "--at", "chosen"]
     answer = call(home, *asked)
     saved = call(home, *asked, "--save", str(home / "way.yaml"))
@@ -203,14 +195,12 @@ def test_save_without_counterexample_still_prints_the_answer(home: Path) -> None
 
 
 def test_malformed_run_json_is_rejected(home: Path) -> None:
-    """It must not be treated as absent."""
     (home / "logs" / "late-proposer" / "run.json").write_text("[1", encoding="utf-8")
     result = call(home, "whatif", "late-proposer", "--at", "end")
     assert "is not a valid run description" in (str(result.exception) + result.output)
 
 
 def test_check_why_explains_events(home: Path) -> None:
-    """It explains one event or all, and marks violations."""
     folder = home / "logs" / "broken--ignore-accepted"
     raw = (folder / "events.jsonl").read_bytes().splitlines()
     accept = next(

@@ -9,10 +9,9 @@ pytestmark = pytest.mark.timeout(600)
 
 
 @pytest.mark.parametrize("command", ["up", "down", "status"])
-def test_without_an_engine_a_sentence_says_what_to_do(
+def test_command_without_an_engine_suggests_local_processes(
     command: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """No traceback; and the other world is named."""
     monkeypatch.setenv("DOCKER_HOST", "unix:///nowhere/docker.sock")
     words = [command, *(["--world", "docker"] if command != "up" else [])]
     done = subprocess.run(

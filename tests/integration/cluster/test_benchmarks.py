@@ -54,7 +54,6 @@ def run(tmp_path, monkeypatch):
 
 @needs_etcd
 def test_nodes_and_etcd_get_the_same_client_counts(run, monkeypatch):
-    """The user's own etcd settings are ignored."""
     monkeypatch.setenv("ETCD_NAME", "mine")
     found = json.loads(run("--json").stdout)
     assert found["left_out"] == {}
@@ -69,7 +68,6 @@ def test_nodes_and_etcd_get_the_same_client_counts(run, monkeypatch):
     [("", "it is not on the PATH"), ("echo no room; exit 3", "it exited with code 3 (no room)")],
 )
 def test_a_missing_or_broken_etcd_is_named_and_left_out(run, tmp_path, monkeypatch, script, why):
-    """The nodes are still measured."""
     program = tmp_path / "etcd"
     program.write_text(f"#!/bin/sh\n{script}\n", encoding="utf-8")
     program.chmod(0o700)
@@ -82,7 +80,6 @@ def test_a_missing_or_broken_etcd_is_named_and_left_out(run, tmp_path, monkeypat
 
 @needs_etcd
 def test_an_interrupt_leaves_no_process(run, monkeypatch):
-    """Neither a node nor an etcd member survives."""
     pids = []
 
     def interrupted(contenders, *_):
@@ -99,7 +96,6 @@ def test_an_interrupt_leaves_no_process(run, monkeypatch):
 
 @pytest.mark.parametrize("words", ["--decisions 0", "--rounds -1", "--all-sizes --world sim"])
 def test_bench_rejects_invalid_options(run, words):
-    """The error names the flag."""
     result = run(*words.split())
     assert result.exit_code == 2
     assert words.split()[0] in result.stderr
@@ -126,7 +122,6 @@ def test_contenders_take_turns_and_the_median_counts(monkeypatch):
 
 
 def test_the_table_has_a_column_for_each_size_and_fits_a_terminal():
-    """A ratio is the nodes' figure divided by etcd's."""
     peer = suite.PeerFigures(1000, 4000, [Rate(64, 12_000, 100)])
     sizes = [
         suite.SizeFigures(

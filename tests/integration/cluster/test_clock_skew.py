@@ -44,7 +44,6 @@ def names(lines: list[Line]) -> list[str]:
 class TestOrder:
     @pytest.mark.parametrize("ahead_s", [0, 0.05, -0.05, 1800, -1800])
     def test_orchestrator_event_is_ordered_by_what_it_had_read(self, ahead_s: float) -> None:
-        """It follows the events read before it, and precedes those read later."""
         lines = [
             line("n1/1/1", "node_ready", ahead_s, instance_count=0),
             step(1, "n1/1/1"),
@@ -65,7 +64,6 @@ class TestOrder:
         assert names(merge(lines)) == names(lines)
 
     def test_last_events_of_a_node_precede_its_exit(self) -> None:
-        """This holds although the exit was noticed first."""
         lines = [
             line("n1/1/1", "node_ready", 60, instance_count=0),
             line("n1/1/2", "failpoint_hit", 60, failpoint="after_sync"),
@@ -115,9 +113,8 @@ class TestOrder:
         assert sorted(names(merge(lines))) == sorted(names(lines))
 
 
-class TestLab:
+class TestOrchestratorEvents:
     def test_events_record_what_the_orchestrator_had_read(self) -> None:
-        """They name each node's last event of the run, in node order."""
         watch = Watch({"fruit": 7})
         watch.begin({"n1": Start(1, 4), "n10": Start(1, 1), "n2": Start(1, 1)})
         journal = Journal(watch.put)
@@ -128,7 +125,6 @@ class TestLab:
         assert [one["behind"] for one in written] == [[], ["n1/1/5", "n2/1/1", "n10/1/1"]]
 
     def test_orchestrator_timestamps_never_decrease(self, monkeypatch: pytest.MonkeyPatch) -> None:
-        """Its clock is set back by an hour during a run."""
         lines: list[Line] = []
         journal = Journal(lines.extend)
         journal.write("step_started", step=1, say="go")
@@ -138,10 +134,9 @@ class TestLab:
         assert 0 <= lines[1]["at_ns"] - lines[0]["at_ns"] < 1800 * SECOND_NS
 
 
-class TestStory:
+class TestNarration:
     @pytest.mark.parametrize("ahead_s", [3600, -3600])
     def test_narration_uses_the_orchestrator_clock(self, ahead_s: float) -> None:
-        """The node's clock is an hour off, which neither delays the output nor shows in it."""
         out = io.StringIO()
         narrator = Narrator(Console(file=out, width=80, highlight=False))
         narrator.begin([7])
@@ -154,7 +149,6 @@ class TestStory:
     def test_followed_events_are_printed_causes_first(
         self, capsys: pytest.CaptureFixture[str]
     ) -> None:
-        """The sender's clock is a minute ahead of the receiver's."""
         lines = [
             line("n1/1/1", "learned_sent", 60, instance=1, to="n2"),
             line("n2/1/1", "learned_received", instance=1, source="n1", cause="n1/1/1"),
@@ -171,7 +165,7 @@ class TestStory:
 def test_scenario_meets_its_expectations_despite_clock_skew(
     ahead_s: float, step_s: float, tmp_path: Path
 ) -> None:
-    """Its expectations refer to what nodes did between two orchestrator events."""
+    """The expectations refer to what nodes did between two orchestrator events."""
     session = Session(Places(tmp_path), silent=True)
     with nodes_shifted(ahead_s, step_s, after=40):
         try:

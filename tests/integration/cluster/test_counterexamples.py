@@ -72,6 +72,5 @@ def test_recorded_counterexample_matches_model_checker(name: str) -> None:
 
 
 def test_every_recorded_counterexample_is_covered() -> None:
-    """No file may exist that the test above does not regenerate."""
     files = {path.stem.removesuffix("-shortest") for path in BROKEN.glob("*-shortest.yaml")}
     assert files == {*QUICK, *SLOW}

@@ -128,14 +128,12 @@ def test_output_and_exit_codes_equal_those_of_etcd(folder, endpoints):
     ],
 )
 def test_unsupported_command_fails(endpoints, command, words):
-    """It is neither retried for ever nor answered as if it had worked."""
     code, output, error = _etcdctl(endpoints[0], command)
     assert (code != 0, output) == (True, "")
     assert words in error
 
 
 def test_endpoint_status_and_health(endpoints):
-    """Both work without the list of members."""
     assert _etcdctl(endpoints[1], "endpoint health")[0] == 0
     _, output, _ = _etcdctl(endpoints[1], "endpoint status -w json")
     status = json.loads(output)[0]["Status"]

@@ -44,8 +44,7 @@ def places(tmp_path_factory: pytest.TempPathFactory) -> Places:
     return found
 
 
-def test_the_disks_of_nodes_that_ended_are_shown(places: Places) -> None:
-    """The value that a majority accepted is shown, and no memory state is reported."""
+def test_state_shows_the_disks_of_stopped_nodes(places: Places) -> None:
     state = read_cluster(places, FOUND)
     accepted = {node.node: node.disk[1]["accepted"] for node in state.nodes if 1 in node.disk}
     assert [one["value"] for one in accepted.values() if one].count("apple") >= 2
@@ -59,7 +58,6 @@ def test_the_disks_of_nodes_that_ended_are_shown(places: Places) -> None:
 
 
 def test_status_of_stopped_local_nodes_is_read_from_disk(places: Places) -> None:
-    """Each node has started once and knows the single instance."""
     nodes = read_status(places, FOUND)["nodes"]
     assert [node["condition"] for node in nodes] == ["no process"] * 3
     assert [node["incarnation"] for node in nodes] == [1] * 3
@@ -69,7 +67,6 @@ def test_status_of_stopped_local_nodes_is_read_from_disk(places: Places) -> None
 def test_logs_of_local_nodes_are_merged(
     places: Places, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """The JSON output has the raw events, and each node's last event is its stop."""
     monkeypatch.setenv(HOME_VARIABLE, str(places.home))
     words = ["logs", "--world", "local", "--no-follow", "--last", "30"]
     app.main([*words, "--json"], standalone_mode=False)
@@ -82,7 +79,6 @@ def test_logs_of_local_nodes_are_merged(
 
 
 def test_partly_written_event_is_delivered_once_and_complete(tmp_path: Path) -> None:
-    """Half of the line exists when the file is first read."""
     path = tmp_path / "state" / "local" / "3" / "n1.log"
     path.parent.mkdir(parents=True)
     own = (line for line in recorded("local-partition") if line["node"] == "n1")
@@ -97,7 +93,6 @@ def test_partly_written_event_is_delivered_once_and_complete(tmp_path: Path) -> 
 
 
 def test_missing_cluster_error_says_how_to_start_one(tmp_path: Path) -> None:
-    """The error names both commands."""
     with pytest.raises(LabError, match=r"`make demo` .* `make up`"):
         find(Places(tmp_path), "local", None)
 
@@ -105,7 +100,6 @@ def test_missing_cluster_error_says_how_to_start_one(tmp_path: Path) -> None:
 def test_clean_without_an_engine_removes_local_state_alone(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """It says that Docker is unavailable, and keeps runs and unknown directories."""
     (tmp_path / "state" / "local" / "5" / "n1").mkdir(parents=True)
     (tmp_path / "state" / "notes").mkdir()
     (tmp_path / "logs" / "run").mkdir(parents=True)
@@ -160,7 +154,6 @@ def test_unanswered_clean_prompt_suggests_force(
     ],
 )
 def test_message_filter_rule_is_described_in_words(rule: control_pb2.GateRule, words: str) -> None:
-    """``status`` uses the same words as scenarios."""
     assert rule_in_words(rule) == words
 
 
@@ -180,7 +173,6 @@ def line(node: str, seq: int, at_ns: int) -> Line:
 def test_events_of_several_nodes_are_printed_in_time_order(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """Events arrive node by node, and only the last two are requested."""
     printer = Printer(Console(), 0, raw=True)
     printer.put([line("n1", 1, 10), line("n1", 2, 30)])
     printer.put([line("n2", 1, 20)])

@@ -87,7 +87,6 @@ def interrupt(monkeypatch: pytest.MonkeyPatch, at: int, question: int) -> None:
 def test_interrupted_run_keeps_its_log_and_leaves_no_fault(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, name: str, at: int, question: int
 ) -> None:
-    """The log is complete so far and is checked. The same cluster serves the next run."""
     scenario = read_scenario(FOLDER / f"{name}.yaml")
     unsafe = Unsafe.of(scenario)
     # Then the lab brings nodes back itself.
@@ -113,7 +112,6 @@ def test_interrupted_run_keeps_its_log_and_leaves_no_fault(
 def test_interrupt_after_the_last_step_keeps_the_run(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Only the run directory remains to be written, and that is finished."""
     end = Runner._end
 
     def ended(self: Runner, *given: Any) -> None:

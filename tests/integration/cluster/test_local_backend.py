@@ -150,7 +150,6 @@ def is_sound(cluster: LocalCluster, clients: Clients) -> bool:
 def test_kill_logs_the_exit_code_and_ends_with_the_next_incarnation(
     cluster: LocalCluster, clients: Clients, faults: Faults, told: Told
 ) -> None:
-    """The kernel reports 137. The fault's end is logged when the node serves again."""
     before = clients.info("n3").incarnation
     with faults:
         faults.kill(["n3"])
@@ -170,7 +169,6 @@ def test_kill_logs_the_exit_code_and_ends_with_the_next_incarnation(
 def test_stop_lets_a_node_exit_gracefully(
     cluster: LocalCluster, clients: Clients, faults: Faults, told: Told
 ) -> None:
-    """After SIGTERM the exit code is 0."""
     with faults:
         faults.stop(["n2"])
         faults.start(["n2"])
@@ -186,7 +184,6 @@ def test_every_fault_is_undone_when_a_step_raises(
     told: Told,
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """A kill, pause, cut, hold, delay and an unfired failpoint are all active at once."""
     # As on containers, which run on when the lab ends.
     monkeypatch.setattr(cluster, "outlives_run", True)
     with pytest.raises(Boom), faults:
@@ -213,7 +210,6 @@ def test_failed_undo_does_not_hide_the_error_of_its_fault(
 
 
 def test_failed_undo_does_not_stop_the_others() -> None:
-    """This includes unexpected errors. The faults that remain are reported at the end."""
     undone: list[str] = []
 
     def fails() -> None:
@@ -235,7 +231,6 @@ def test_failed_undo_does_not_stop_the_others() -> None:
 def test_invalid_filter_rule_never_becomes_active(
     cluster: LocalCluster, clients: Clients, faults: Faults
 ) -> None:
-    """It leaves nothing to undo, and earlier faults are undone."""
     with faults:
         faults.pause(["n3"])
         with pytest.raises(ValueError, match=r"(?i)surrogate|utf-8"):
@@ -261,8 +256,6 @@ def test_interrupted_heal_is_repeated_at_the_end(
     told: Told,
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """Ctrl-C arrives while a cut or a rule is being healed. Both are undone at exit."""
-
     def interrupted(_nodes: object) -> None:
         raise KeyboardInterrupt
 
@@ -289,7 +282,7 @@ def test_stopped_node_is_checked_only_if_all_its_events_arrived(
     drained: bool,
     verdict: str,
 ) -> None:
-    """Its disk shows how its last batch ended, but not the events that were never read."""
+    """A node's disk shows how its last batch ended, but not the events that were never read."""
     make_whole(cluster, clients)
     file = tmp_path / "leaves-one-down.yaml"
     file.write_text(LEAVES_ONE_DOWN, encoding="utf-8")
@@ -319,7 +312,6 @@ def test_each_fault_is_logged_once_at_its_start_and_once_at_its_end(
 def test_cut_is_logged_only_after_its_probes_fail(
     clients: Clients, faults: Faults, told: Told
 ) -> None:
-    """The heal is logged only after they succeed. Other links stay up."""
     with faults:
         faults.network.cut(Cut("partition", "partition", (("n1", "n2"), ("n3",))))
         assert not clients.probe("n1", "n3", 200).answered
@@ -345,7 +337,6 @@ def test_a_one_way_cut_leaves_the_other_way_open(clients: Clients, faults: Fault
 
 
 def test_releasing_more_than_is_held_is_refused(faults: Faults) -> None:
-    """A step that releases a missing message must not succeed."""
     with faults:
         faults.network.rule(GateRule("hold", "late", kinds=("accept",)))
         with pytest.raises(LabError, match="1 messages were to be released, but 1"):
@@ -355,7 +346,6 @@ def test_releasing_more_than_is_held_is_refused(faults: Faults) -> None:
 def test_pause_is_logged_when_the_kernel_confirms_it(
     cluster: LocalCluster, clients: Clients, faults: Faults, told: Told
 ) -> None:
-    """A pause is not a crash, so the incarnation stays the same."""
     before = clients.info("n2").incarnation
     with faults:
         faults.pause(["n2"])
@@ -366,7 +356,6 @@ def test_pause_is_logged_when_the_kernel_confirms_it(
 
 
 def test_node_that_fails_to_start_is_reported_with_its_error(tmp_path: Path) -> None:
-    """Its state directory is damaged, and the node's message reaches the user."""
     local = LocalCluster(Places(tmp_path), 3)
     with contextlib.closing(local):
         local.open()
@@ -411,7 +400,6 @@ def test_unwritable_directory_is_an_environment_error(
 
 
 def test_two_runs_cannot_share_the_disks_of_one_cluster(cluster: LocalCluster) -> None:
-    """The second gets an error before it changes anything."""
     home = cluster._folder.parents[2]
     other = LocalCluster(Places(home), 3)
     with contextlib.closing(other), pytest.raises(LabError, match="another run uses"):
@@ -469,7 +457,6 @@ needs_linux = pytest.mark.skipif(
 
 @needs_linux
 def test_killing_the_orchestrator_leaves_no_node_even_if_paused(tmp_path: Path) -> None:
-    """After SIGKILL the orchestrator cannot clean up, but its nodes still die."""
     lab = begin_waiting(tmp_path)
     nodes = nodes_of(lab.pid)
     assert len(nodes) == 3
@@ -484,7 +471,6 @@ def test_killing_the_orchestrator_leaves_no_node_even_if_paused(tmp_path: Path) 
 def test_an_interrupt_undoes_the_faults_and_ends_the_nodes(
     tmp_path: Path, number: signal.Signals
 ) -> None:
-    """SIGINT, SIGHUP and SIGTERM each resume n2 before the exit."""
     lab = begin_waiting(tmp_path)
     nodes = nodes_of(lab.pid)
     lab.send_signal(number)

@@ -73,7 +73,6 @@ def _segments(disk):
     ("hurt", "cause"), [(_flip, "damaged"), (shutil.rmtree, "lost"), (_swap, "foreign")]
 )
 def test_majority_runs_while_a_node_is_out_until_it_is_recovered(lab, disks, tmp_path, hurt, cause):
-    """Until then the node logs nothing, and its disk is unchanged."""
     hurt(disks / "n3")
     old = _segments(disks / "n3")
     (out,) = json.loads(lab("status", "--json"))["out"]
@@ -99,7 +98,6 @@ def test_majority_runs_while_a_node_is_out_until_it_is_recovered(lab, disks, tmp
 
 
 def test_interrupted_format_is_completed(lab, disks):
-    """No node loses its vote."""
     (disks / "n3" / segment_name(1)).rename(disks / "n3" / PREPARED)
     assert "finishes formatting it" in lab("status")
     assert "was never used" in lab("recover", "n3", code=2)
@@ -107,7 +105,6 @@ def test_interrupted_format_is_completed(lab, disks):
 
 
 def test_fewer_voters_than_a_quorum_is_reported_at_once(lab, disks):
-    """The message does not suggest a recovery that would be refused."""
     _flip(disks / "n3")
     lab("recover", "n3")
     _flip(disks / "n2")
@@ -121,7 +118,6 @@ def test_fewer_voters_than_a_quorum_is_reported_at_once(lab, disks):
 
 
 def test_recover_rejects_a_healthy_disk_an_unknown_node_and_disks_in_use(lab, disks, tmp_path):
-    """Nothing is changed."""
     assert "is healthy" in lab("recover", "n3", code=2)
     assert "has n1 to n3" in lab("recover", "n4", code=2)
     _flip(disks / "n3")
@@ -167,7 +163,6 @@ def test_an_incarnation_is_found_wherever_a_log_is_cut_into_chunks():
     ],
 )
 def test_preflight_names_the_nodes_that_a_scenario_needs(name, out, voteless, lack):
-    """This happens before any step runs."""
     roster = Membership("local", FIVE, dict.fromkeys(out, LOST), tuple(voteless))
     refused = pytest.raises(
         NodesUnavailable, match=rf"needs {lack}\. .*WORLD=sim.*make clean NODES=5"
@@ -177,7 +172,6 @@ def test_preflight_names_the_nodes_that_a_scenario_needs(name, out, voteless, la
 
 
 def test_series_skips_and_reports_scenarios_that_cannot_run(lab, tmp_path, monkeypatch):
-    """An expectation about all nodes does not apply to the absent node."""
     where = LocalCluster(Places(tmp_path), 5).disks
     make_ready(*where)
     _flip(where[0] / "n3")
@@ -191,7 +185,6 @@ def test_series_skips_and_reports_scenarios_that_cannot_run(lab, tmp_path, monke
 
 
 def test_a_live_run_goes_on_without_a_node_and_does_not_start_it(disks, tmp_path):
-    """It is not started by name, by ``all``, or when faults are undone."""
     _swap(disks / "n3")
     with contextlib.closing(LocalCluster(Places(tmp_path), 3)) as cluster:
         cluster.open()
@@ -218,7 +211,6 @@ def test_recover_step_is_referred_to_the_simulator(lab, tmp_path):
 
 
 def test_installed_recover_hint_passes_the_node_as_an_argument():
-    """There is no flag for it."""
     assert (
         typed("`make recover NODE=n3 NODES=5`", installed=True)
         == "`paxos-lab recover n3 --nodes 5`"

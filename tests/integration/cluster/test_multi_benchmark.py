@@ -28,7 +28,6 @@ def bench(tmp_path, monkeypatch):
 
 @pytest.mark.slow
 def test_all_systems_and_both_stages_are_measured(bench):
-    """The rows of etcd are left out if it is not installed."""
     result = bench("--growth-writes", "10", "100", "--json")
     assert result.exit_code == 0, result.output
     found = json.loads(result.stdout)
@@ -65,14 +64,13 @@ def test_growth_makes_exactly_the_writes_and_keeps_no_events(tmp_path, monkeypat
     ],
 )
 def test_option_that_does_not_apply_is_refused(bench, words):
-    """The error names the option."""
     result = bench(*words.split())
     assert result.exit_code == 2
     assert words.split()[0] in result.output.rpartition("Error")[2]
 
 
 def test_disk_peak_counts_old_and_new_segments_together(tmp_path):
-    """Both existed at some moment between the samples."""
+    """Both segments existed at some moment between the samples."""
     disks = growth._DiskPeak([tmp_path])
     (tmp_path / "old").write_bytes(bytes(100))
     disks.sample()
@@ -110,7 +108,6 @@ def _report(turns, **more):
 
 
 def test_report_says_which_targets_are_met():
-    """Latency and growth have upper bounds, and throughput has lower bounds."""
     rows = _report(
         {"nodes": [Speed(6000, 7000, 5000, 700, 900)], "etcd": [Speed(2000, 2, 1, 1000, 300)]},
         growth=[Growth(20_000, 40 * MIB, MIB, 50), Growth(200_000, 60 * MIB, 2 * MIB, 50)],
@@ -122,7 +119,6 @@ def test_report_says_which_targets_are_met():
 
 
 def test_report_without_etcd_gives_no_result_for_its_targets():
-    """It says why etcd is missing."""
     rows = _report({"nodes": [Speed(6000, 1, 1, None, None)]}, left_out={"etcd": "it is gone"})
     assert "times etcd - - - <=4 <=2.5" in rows
     assert rows[-1] == "Not measured: etcd, because it is gone."

@@ -21,7 +21,6 @@ def latest_verdict(terminal):
 
 @needs_etcdctl
 def test_etcdctl_reads_its_write_after_the_leader_is_killed(terminal):
-    """The verdict counts the operations of etcdctl and of the lab's client."""
     base = terminal.port_base
     assert f"etcdctl --endpoints 127.0.0.1:{base + 1} put" in terminal.done(UP_MULTI)
     assert etcdctl(base + 1, "put", "fruit", "apple") == ["OK"]
@@ -34,7 +33,6 @@ def test_etcdctl_reads_its_write_after_the_leader_is_killed(terminal):
 @needs_etcdctl
 @pytest.mark.slow
 def test_stale_read_that_only_etcdctl_sees_is_a_violation(terminal):
-    """The lab's own client sends nothing in this run."""
     base = terminal.port_base
     terminal.done(f"{UP_MULTI} --variant leader-reads-alone")
     etcdctl(base + 1, "put", "fruit", "apple")
@@ -49,7 +47,6 @@ def test_stale_read_that_only_etcdctl_sees_is_a_violation(terminal):
 
 @pytest.mark.slow
 def test_store_survives_down_and_up(terminal):
-    """It can be read from the disks meanwhile, and `clean` deletes it."""
     terminal.done(UP_MULTI)
     terminal.done("configure --checkpoint-slot-count 3")
     assert "Set 'fruit' to 'apple' (revision 2" in terminal.done("put fruit apple --at n2")
@@ -82,7 +79,6 @@ def test_store_survives_down_and_up(terminal):
 
 @pytest.mark.slow
 def test_each_protocol_refuses_the_commands_and_disks_of_the_other(terminal):
-    """Each refusal exits with 2."""
     terminal.done(UP)
     for words in ("put a b", "get a", "delete a", "cas a b c", "workload", "applied"):
         assert "needs Multi-Paxos" in terminal.done(words, 2)
@@ -121,13 +117,11 @@ def test_each_protocol_refuses_the_commands_and_disks_of_the_other(terminal):
     ],
 )
 def test_wrong_protocol_or_variant_is_explained(terminal, words, error):
-    """No cluster is started."""
     assert error in terminal.done(words, 2)
 
 
 @pytest.mark.slow
 def test_long_run_is_split_into_parts_without_false_violations(terminal, monkeypatch):
-    """A workload, a checkpoint and a node that is down each span several parts."""
     monkeypatch.setenv("PAXOS_LAB_PART_EVENTS", "300")
     terminal.done(UP_MULTI)
     terminal.done("configure --checkpoint-slot-count 10")
@@ -141,7 +135,6 @@ def test_long_run_is_split_into_parts_without_false_violations(terminal, monkeyp
 
 @pytest.mark.slow
 def test_manual_delivery_and_disk_faults(terminal):
-    """A write needs each message of both phases, and a damaged disk is refused."""
     terminal.done(f"{UP_MULTI} --manual")
     assert "prepare 1.n1 for slot 1 from n1 to n3" in terminal.done("put fruit apple --at n1")
     assert "waiting messages: prepare" in terminal.done("deliver accept n1 n2", 2)

@@ -29,7 +29,6 @@ def disk_names(terminal):
 
 
 def test_replacing_all_nodes_under_load_loses_no_acknowledged_write(terminal):
-    """One disk is healthy, one lost and one damaged. Writes succeed between the replacements."""
     terminal.done(UP_MULTI)
     ports, disks = [terminal.port_base + number for number in (1, 2, 3)], disks_of(terminal)
     with writing(ports) as writers:
@@ -56,7 +55,6 @@ def test_replacing_all_nodes_under_load_loses_no_acknowledged_write(terminal):
 
 @pytest.mark.slow
 def test_disk_that_up_found_lost_is_replaced_but_only_with_a_quorum(terminal):
-    """Every message about the lost disk names `replace`."""
     terminal.done(UP_MULTI)
     terminal.done("put fruit apple")
     terminal.done("down")
@@ -78,7 +76,6 @@ def test_disk_that_up_found_lost_is_replaced_but_only_with_a_quorum(terminal):
 
 @pytest.mark.slow
 def test_old_disk_that_returns_does_not_vote(terminal):
-    """The same two nodes choose a value once n3 has its admitted disk again."""
     terminal.done(UP_MULTI)
     terminal.done("put fruit apple")
     for words in ("replace n3", "kill n1 n3", "restore-disk n3", "start n3"):
@@ -94,7 +91,6 @@ def test_old_disk_that_returns_does_not_vote(terminal):
 
 @pytest.mark.slow
 def test_old_disk_that_an_operator_copies_back_does_not_vote(terminal):
-    """The disk repeats an incarnation number, but safety holds and `replace` restores the vote."""
     for words in (UP_MULTI, "put fruit apple", "replace n3", "put fruit pear", "down"):
         terminal.done(words)
     folder = disks_of(terminal) / "n3"
@@ -114,7 +110,7 @@ def test_old_disk_that_an_operator_copies_back_does_not_vote(terminal):
 
 @pytest.mark.slow
 def test_interrupted_replacement_is_finished_by_running_it_again(terminal):
-    """It is interrupted after the admission, before it, and during the swap of the disks."""
+    """The interruptions come after the admission, before it, and during the swap of the disks."""
 
     def kill_daemon():
         (daemon,) = holders(Places(terminal.home))

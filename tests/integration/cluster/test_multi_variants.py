@@ -13,7 +13,6 @@ from paxos.variants._multi import VARIANTS
 @pytest.mark.slow
 @pytest.mark.parametrize("name", VARIANTS)
 def test_the_checker_catches_the_variant_on_local_processes(tmp_path, name):
-    """The same rule is violated first as in the simulator."""
     scenario = read_scenario(find_scenario(name))
     with contextlib.closing(Session(Places(tmp_path), silent=True)) as session:
         result = session.play(scenario, "local", scenario.node_counts[0])

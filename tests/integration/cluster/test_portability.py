@@ -64,7 +64,7 @@ class TestSync:
     def test_on_macos_the_drive_itself_is_flushed(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """Its Python has no fdatasync, and its fsync leaves data in the drive's cache."""
+        """Python on macOS has no fdatasync, and fsync there leaves data in the drive's cache."""
         apple = Apple(monkeypatch)
         assert format_all(tmp_path, "lab", (1, 2, 3))
         assert len(apple.flushed) >= 6
@@ -73,7 +73,6 @@ class TestSync:
     def test_file_system_without_full_sync_is_reported_once(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
     ) -> None:
-        """The node then falls back to fsync."""
         apple = Apple(monkeypatch, errno.ENOTSUP)
         assert format_all(tmp_path, "lab", (1, 2, 3))
         assert len(apple.synced) >= 6
@@ -153,18 +152,16 @@ class TestWithoutNumpy:
         monkeypatch.delitem(sys.modules, "paxos.explorer.arrays", raising=False)
 
     def test_model_checker_falls_back_to_the_plain_engine(self) -> None:
-        """It visits the same states, more slowly."""
         model = Model(nodes=2, proposing=1, ballots=1)
         assert type(search(model)) is PlainSearch
         assert explore(model).ended is Ended.COMPLETE
 
     def test_requesting_the_arrays_engine_is_an_error(self) -> None:
-        """The user gets a message, not a traceback."""
         with pytest.raises(ModelError, match="`arrays` needs numpy, which is not installed"):
             search(Model(), engine="arrays")
 
 
-class TestPlaces:
+class TestDirectories:
     @pytest.fixture
     def _no_locks(self, monkeypatch: pytest.MonkeyPatch) -> None:
         """A home on NFS without a lock service."""
@@ -203,7 +200,6 @@ class TestPlaces:
 
     @pytest.mark.skipif(os.geteuid() != 0, reason="only root can leave files of root's behind")
     def test_files_owned_by_root_are_reported(self) -> None:
-        """After `sudo make demo`, the message names their owner and the fix."""
         with tempfile.TemporaryDirectory() as name:
             home = Path(name)
             os.chown(home, NOBODY, NOBODY)
@@ -221,7 +217,6 @@ class TestPlaces:
 
     @pytest.mark.skipif(os.geteuid() != 0, reason="only root can be somebody else for a moment")
     def test_checkout_of_another_user_is_rejected_for_runs(self) -> None:
-        """The message names a workaround, also after a simulated run."""
         with tempfile.TemporaryDirectory() as name:
             places = Places(Path(name))
             os.seteuid(NOBODY)
@@ -236,7 +231,6 @@ class TestPlaces:
         )
 
     def test_unwritable_directory_is_reported_with_a_workaround(self, tmp_path: Path) -> None:
-        """An example is a read-only checkout."""
         error = OSError(errno.EROFS, os.strerror(errno.EROFS))
         told = locks.refusal(tmp_path, tmp_path / "state", error)
         assert re.search(f"Read-only file system. Set {HOME_VARIABLE}=FOLDER to store", told)
@@ -276,7 +270,7 @@ class TestClone:
         assert cloned == files
 
 
-class TestSurroundings:
+class TestEnvironment:
     def test_user_modules_do_not_shadow_ours(self, tmp_path: Path) -> None:
         """A user's `PYTHONPATH` also reaches the orchestrator's subprocesses."""
         for name in ("orchestrator", "paxos", "node", "click", "grpc", "structlog"):
@@ -294,7 +288,6 @@ class TestSurroundings:
         assert "Safety held" in done.stdout
 
     def test_ctrl_c_during_start_up_is_silent(self) -> None:
-        """Nothing has started yet, so a traceback would not help."""
         program = (
             "import os, signal, sys\n"
             "from importlib.metadata import entry_points\n"

@@ -71,7 +71,6 @@ def is_sound(result: Result) -> bool:
 def test_settings_end_with_their_run(
     cluster: LocalCluster, clients: Clients, tmp_path: Path
 ) -> None:
-    """The next run may take an instance that was reserved but unused. It has default settings."""
     for name, text in (("patient", PATIENT), ("plain", PLAIN)):
         (tmp_path / name).mkdir()
         assert is_sound(play(cluster, clients, tmp_path / name, text))
@@ -80,7 +79,7 @@ def test_settings_end_with_their_run(
 def test_killed_run_leaves_no_settings_to_the_next_run(
     cluster: LocalCluster, clients: Clients, tmp_path: Path
 ) -> None:
-    """Its settings apply to instances that are still unused."""
+    """The killed run's settings apply to instances that are still unused."""
     used = clients.info("n1").highest_instance
     for node in cluster.members:
         clients.configure(node, used + 1, used + 9, {"patience_ms": 60_000})
@@ -94,7 +93,6 @@ def test_instances_of_another_client_are_left_alone(
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """An instance taken between the query and the start of the run is not part of the run."""
     assert clients.propose("n1", 500, "mine", 10_000, None).outcome == "ok"
     first_free = runner.first_free
     told = [500]
@@ -109,7 +107,6 @@ def test_instances_of_another_client_are_left_alone(
 def test_run_works_after_the_highest_instance_is_used(
     cluster: LocalCluster, clients: Clients, tmp_path: Path
 ) -> None:
-    """The run takes other instances."""
     assert clients.propose("n2", NUMBER_LIMIT, "last", 10_000, None).outcome == "ok"
     result = play(cluster, clients, tmp_path, PLAIN)
     assert is_sound(result)
@@ -121,7 +118,6 @@ def test_run_works_after_the_highest_instance_is_used(
 def test_each_log_file_identifies_its_run(
     cluster: LocalCluster, clients: Clients, tmp_path: Path, name: str, left_out: tuple[str, ...]
 ) -> None:
-    """A file from another run is reported, and causes no false violation."""
     folders = []
     for run in ("one", "other"):
         (tmp_path / run).mkdir()

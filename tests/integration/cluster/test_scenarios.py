@@ -91,7 +91,6 @@ def session(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Session]:
 def test_scenario_meets_its_expectations_on_local_processes(
     session: Session, name: str, tmp_path: Path
 ) -> None:
-    """No rule is violated, every expectation is met, and every required event occurs."""
     path = FOLDER / f"{name}.yaml"
     if name == "degrade" and not THOROUGH:
         path = measures_less(path, tmp_path)
@@ -108,7 +107,6 @@ def test_scenario_meets_its_expectations_on_local_processes(
 
 @pytest.mark.parametrize("name", on_processes())
 def test_broken_variant_violates_its_expected_rule_first(session: Session, name: str) -> None:
-    """The first violation is the one that the scenario names, not a consequence of it."""
     scenario = read_scenario(BROKEN / f"{name}.yaml")
     result = session.play(scenario, "local", scenario.node_counts[0])
     assert result.verdict.verdict == VIOLATED, told(result)
@@ -123,7 +121,6 @@ def test_broken_variant_violates_its_expected_rule_first(session: Session, name:
 
 
 def test_run_directory_can_be_checked_again(session: Session) -> None:
-    """It has every file that the log format names, and `latest` points to it."""
     result = session.play(read_scenario(FOLDER / "crash-proposer.yaml"), "local", 5)
     folder = result.folder
     names = {path.name for path in folder.iterdir()}
@@ -171,7 +168,6 @@ def test_disk_completes_the_log_of_a_node_that_stays_down(session: Session, tmp_
 def test_wait_that_times_out_fails_the_run_and_names_the_condition(
     session: Session, tmp_path: Path
 ) -> None:
-    """The faults are undone, and the run counts as not meeting its expectations."""
     file = tmp_path / "vain.yaml"
     text = (FOLDER / "basic.yaml").read_text(encoding="utf-8")
     vain = "steps:\n  - pause: n3\n  - wait: {event: nack_sent, node: n2}\n    limit_s: 1\n"

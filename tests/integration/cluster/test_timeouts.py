@@ -83,7 +83,6 @@ def freeze_before(monkeypatch, owner, method):
 
 
 def test_step_timeout_is_reported_as_one_and_the_series_continues(series):
-    """The expectation of the proposal that never ran is not reported as wrong."""
     late = scenario("late", {"wait": {"event": "nack_sent"}, "limit_s": 1})
     code, results, printed = series(late, scenario("next"))
     assert [result.exit_code for result in results] == [1, 0]
@@ -98,7 +97,6 @@ def test_step_timeout_is_reported_as_one_and_the_series_continues(series):
 def test_silent_node_aborts_only_its_own_run_and_the_log_is_kept(
     series, monkeypatch, owner, method
 ):
-    """The node falls silent when the logs are collected, or when a fault is undone."""
     freeze_before(monkeypatch, owner, method)
     first = scenario("first", {"hold": {"name": "nacks", "kinds": "nack"}})
     code, results, printed = series(first, scenario("next"))
@@ -114,7 +112,6 @@ def test_silent_node_aborts_only_its_own_run_and_the_log_is_kept(
 def test_failed_fault_and_failed_undo_are_both_reported_and_the_run_is_kept(
     series, monkeypatch, error
 ):
-    """The first error is one that a backend raises, or an unexpected one."""
     monkeypatch.setattr(Network, "cut", Mock(side_effect=error))
     monkeypatch.setattr(Network, "mend", Mock(side_effect=LabError("heal failed")))
     code, (result,), printed = series(scenario("halfway", {"isolate": "n3"}))
@@ -124,7 +121,6 @@ def test_failed_fault_and_failed_undo_are_both_reported_and_the_run_is_kept(
 
 
 def test_series_continues_after_a_run_that_could_not_start(series, monkeypatch):
-    """The next scenario gets new processes."""
     freeze_before(monkeypatch, Runner, "_begin")
     code, results, printed = series(scenario("first"), scenario("next"))
     assert [(result.scenario, result.exit_code) for result in results] == [("next", 0)]
@@ -149,7 +145,6 @@ def test_series_stops_after_three_failed_starts_in_a_row(series, monkeypatch):
 
 
 def test_node_that_is_slow_to_refuse_its_disk_is_not_said_to_serve(series, monkeypatch):
-    """Throughout the step, the node appears to run and does not reply."""
     refusal = RealWorld.refusal
 
     def slow_refusal(world, node, limit_s):
@@ -165,7 +160,6 @@ def test_node_that_is_slow_to_refuse_its_disk_is_not_said_to_serve(series, monke
 
 
 def test_node_that_serves_instead_of_refusing_is_reported_as_wrong(series, monkeypatch):
-    """The disk fault is left out, so the node starts normally."""
     monkeypatch.setattr(RealWorld, "hurt", lambda *_: "")
     monkeypatch.setattr("orchestrator.harness.world._REFUSAL_POLL_S", 0.5)
     code, results, printed = series(scenario("serves", *DAMAGE, {"refuses": "n3"}))
@@ -217,7 +211,6 @@ def test_control_calls_wait_for_a_slow_node(slow):
 
 @pytest.mark.parametrize(("state", "count"), [(Condition.RUNNING, 6), (Condition.EXITED, 1)])
 def test_retries_end_at_their_limit_or_when_the_node_exits(slow, state, count):
-    """The error is a timeout."""
     slow.needs_s, slow.state = 1000, state
     with pytest.raises(NodeSilent, match="timed out after") as raised:
         slow.clients.info("n1")
@@ -226,7 +219,6 @@ def test_retries_end_at_their_limit_or_when_the_node_exits(slow, state, count):
 
 
 def test_slow_links_become_ready_and_answer_probes(slow, monkeypatch):
-    """Each reply takes longer than the first deadline."""
     seconds = iter(range(10_000))
     clock = SimpleNamespace(monotonic=lambda: next(seconds), sleep=lambda _: None)
     monkeypatch.setattr(readiness, "time", clock)
@@ -239,7 +231,6 @@ def test_slow_links_become_ready_and_answer_probes(slow, monkeypatch):
 
 
 def test_only_default_limits_are_extended_on_real_nodes():
-    """A proposal that need not succeed keeps its timeout."""
     other = {"propose": {"name": "pear", "at": "n1", "value": "pear"}, "limit_s": 2}
     steps = steps_for_real_nodes(scenario("limits", other))
     found = [(step.limit_s, step.action.timeout_ms) for step in steps]

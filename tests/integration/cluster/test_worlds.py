@@ -88,7 +88,6 @@ def faults_of(run):
 
 
 def test_every_fault_is_logged_identically_in_every_world(runs):
-    """For network faults this includes the evidence."""
     faults = {name for name, verb in verbs.allowed(Place.FILE).items() if verb.role is Role.FAULT}
     assert faults <= {name for step in STEPS for name in step}
     virtual, real = map(faults_of, runs)
@@ -112,14 +111,12 @@ def test_real_processes_keep_the_released_evidence_text(runs):
 
 
 def test_failed_step_has_the_same_reason_in_every_world(runs):
-    """All earlier steps were completed."""
     assert {run.failure for run in runs} == {
         f"step {len(STEPS)}: 1 messages were to be released, but 1 of them are not held"
     }
 
 
 def test_a_real_node_that_was_paused_gets_the_settings_that_it_missed(runs):
-    """A simulated node has them too."""
     changes = [one for one in runs[1].world.logs()["n2"] if one["event"] == "settings_changed"]
     assert (changes[0]["incarnation"], changes[0]["settings"]["patience_ms"]) == (1, 777)
 
@@ -149,7 +146,6 @@ def world_of(kind):
     ],
 )
 def test_world_reports_missing_features_before_the_first_step(action, what):
-    """It still runs scenarios that need none of them."""
     world = world_of(Bare)
     steps = [Step(do.Command("kill", ("n3",))), Step(do.Propose("apple", "n1", "apple", "fruit"))]
     player = Player(world)
@@ -162,7 +158,6 @@ def test_world_reports_missing_features_before_the_first_step(action, what):
 
 @pytest.mark.parametrize("kind", [VirtualWorld, Bare])
 def test_scheduled_command_runs_at_its_event(kind):
-    """If that event never comes, the command runs once the cluster is idle."""
     world = world_of(kind)
     player = Player(world)
     script = [

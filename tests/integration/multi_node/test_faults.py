@@ -38,7 +38,6 @@ def made(tmp_path):
 
 
 def test_every_filter_action_applies_to_peers_and_to_the_node_itself(made):
-    """A write succeeds under each action; the next two tests hold and cut."""
     leader = made["n1"]
     actions = {
         "message_dropped": {"action": Rule.DROP, "percent": 100},
@@ -55,7 +54,6 @@ def test_every_filter_action_applies_to_peers_and_to_the_node_itself(made):
 
 
 def test_held_accepts_choose_the_value_when_released(made):
-    """The released messages decide which acceptors form the quorum."""
     leader = made["n1"]
     configure(leader, resend_interval_ms=600_000)
     leader.gate(
@@ -72,8 +70,6 @@ def test_held_accepts_choose_the_value_when_released(made):
 
 
 def test_cut_leader_is_replaced_and_catches_up(made):
-    """The link that is cut starts the election, and probes see the cut."""
-
     def probe():
         return made["n2"].control.Probe(control.ProbeRequest(to=1, timeout_ms=30_000)).answered
 
@@ -115,7 +111,7 @@ def test_failpoint_decides_whether_an_accept_survives(made, point, power, last_e
 
 
 def test_leader_dies_between_its_accepts(made):
-    """Its first Accept goes to itself, so only its own disk holds the value."""
+    """The leader's first Accept goes to itself, so only its own disk holds the value."""
     leader = made["n1"]
     leader.arm(Point.BETWEEN_SENDS, "accept")
     assert start_put(leader, "a", "2").exception().code() is grpc.StatusCode.UNAVAILABLE
@@ -127,7 +123,6 @@ def test_leader_dies_between_its_accepts(made):
 
 
 def test_forwarded_command_takes_effect_after_its_node_has_died(made):
-    """A failpoint names client commands as ``propose``."""
     node = made["n2"]
     node.arm(Point.AFTER_REPLY, "propose")
     assert start_put(node, "a", "2").exception().code() is grpc.StatusCode.UNAVAILABLE
@@ -138,7 +133,6 @@ def test_forwarded_command_takes_effect_after_its_node_has_died(made):
 
 
 def test_acknowledged_writes_survive_a_power_loss_of_all_nodes(made):
-    """They are recovered from checkpoints and from the records after them."""
     for node in made.nodes.values():
         configure(node, checkpoint_slot_count=2)
     assert [put(made["n1"], "a", value) for value in "234"] == [3, 4, 5]
@@ -152,7 +146,6 @@ def test_acknowledged_writes_survive_a_power_loss_of_all_nodes(made):
 
 
 def test_failed_sync_and_torn_write_end_a_node_without_its_vote(made):
-    """The write waits until one of the two is back."""
     failing, torn = made["n2"], made["n3"]
     failing.control.FailDisk(control.FailDiskRequest(fault=control.FailDiskRequest.FAIL_SYNC))
     torn.control.FailDisk(control.FailDiskRequest(fault=control.FailDiskRequest.TEAR))
@@ -168,7 +161,6 @@ def test_failed_sync_and_torn_write_end_a_node_without_its_vote(made):
 
 
 def test_hanging_sync_blocks_neither_control_nor_health(tmp_path):
-    """The write finishes when the sync returns."""
     # Every sync hangs until the test closes the node's standard input.
     code = """
 import os, sys, node.__main__, node.serve
@@ -233,8 +225,6 @@ class Orchestrator:
 
 
 def test_manual_delivery_moves_each_message_and_fires_each_timer(tmp_path):
-    """Nothing happens unless the orchestrator causes it."""
-
     def summary(messages):
         return [(one.kind, one.to, one.ballot.round) for one in messages]
 

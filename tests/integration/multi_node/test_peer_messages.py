@@ -31,7 +31,6 @@ def padded(text, size):
 
 
 def test_invalid_messages_are_logged_and_change_nothing(made):
-    """The stream stays open, and the node keeps serving."""
     node = made["n1"]
     invalid = {
         "not JSON": b"\xff",
@@ -58,7 +57,6 @@ def test_stream_of_a_non_member_is_rejected(made):
 
 
 def test_messages_at_the_size_limits_are_taken_and_larger_ones_are_not(made):
-    """Beyond gRPC's own limit, the stream ends."""
     node, peer, store = made["n1"], made.peer, Store().dump()
     for extra, applied in ((1, 0), (0, 1)):
         peer.send(Entries(1, (padded("[]", MAX_BATCH_BYTES + extra),)))
@@ -76,7 +74,6 @@ def test_messages_at_the_size_limits_are_taken_and_larger_ones_are_not(made):
 
 @pytest.mark.slow
 def test_messages_for_a_paused_peer_are_dropped_when_its_outbox_is_full(tmp_path):
-    """The others keep serving, and the peer catches up afterwards."""
     with multi_cluster(tmp_path) as nodes:
         nodes.start()
         leader, paused = nodes["n1"], nodes["n3"]

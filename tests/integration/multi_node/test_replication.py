@@ -25,7 +25,6 @@ from tests.support.node_cluster import PATIENCE_S, cluster, run_node
 
 
 def test_every_node_serves_writes_and_reads(tmp_path):
-    """Phase 1 runs only once."""
     with multi_cluster(tmp_path) as made:
         made.start()
         assert put(made["n1"], "a", "n1") == 2
@@ -45,7 +44,6 @@ def test_every_node_serves_writes_and_reads(tmp_path):
 
 
 def test_concurrent_writes_share_slots_across_checkpoints(tmp_path):
-    """Each write gets its own revision."""
     with multi_cluster(tmp_path, PAXOS_CHECKPOINT_SLOT_COUNT="3") as made:
         made.start()
         put(made["n1"], "first", "")
@@ -58,7 +56,6 @@ def test_concurrent_writes_share_slots_across_checkpoints(tmp_path):
 
 
 def test_writes_survive_the_leader_and_a_restart_of_all_nodes(tmp_path):
-    """So does the session that makes a repeated write harmless."""
     with multi_cluster(tmp_path, PAXOS_CHECKPOINT_SLOT_COUNT="2") as made:
         made.start()
         session = {"metadata": (("paxos-session", "s"), ("paxos-number", "1"))}
@@ -76,7 +73,6 @@ def test_writes_survive_the_leader_and_a_restart_of_all_nodes(tmp_path):
 
 
 def test_failed_first_connection_to_the_old_leader_starts_an_election(tmp_path):
-    """The client does not wait for an election timeout."""
     with multi_cluster(tmp_path) as made:
         made.start()
         put(made["n1"], "a", "1")
@@ -115,7 +111,6 @@ def test_late_node_gets_a_full_store_as_one_snapshot(tmp_path):
 
 
 def test_waiting_commands_are_abandoned_or_reported_as_unknown(tmp_path):
-    """Without a quorum, one client leaves and the node stops under another."""
     with multi_cluster(tmp_path) as made:
         node = made["n1"].start()
         cancelled = start_put(node, "a", "1")
@@ -131,7 +126,6 @@ def test_waiting_commands_are_abandoned_or_reported_as_unknown(tmp_path):
 
 
 def test_call_beyond_the_limit_of_open_calls_is_refused(tmp_path):
-    """The calls within the limit succeed once there is a quorum."""
     with multi_cluster(tmp_path) as made:
         node = made["n1"].start()
         method = putter(node)
@@ -148,14 +142,12 @@ def test_call_beyond_the_limit_of_open_calls_is_refused(tmp_path):
 
 @pytest.mark.parametrize(("disk", "node"), [("single", "multi"), ("multi", "single")])
 def test_disk_of_the_other_protocol_is_refused(tmp_path, disk, node):
-    """The node exits with code 3."""
     with cluster(tmp_path, 1, PAXOS_PROTOCOL=disk) as made:
         assert made["n1"].start(ready=False, PAXOS_PROTOCOL=node).ended() == 3
         assert "this disk was formatted for" in made["n1"].errors
 
 
 def test_format_takes_the_protocol_from_the_environment(tmp_path, monkeypatch):
-    """The flag takes precedence, and is validated."""
     disks = ("--cluster", "c", "--members", "n1", "--root", str(tmp_path))
     monkeypatch.setenv("PAXOS_PROTOCOL", "multi")
     run_node("format-all", *disks)
@@ -165,8 +157,6 @@ def test_format_takes_the_protocol_from_the_environment(tmp_path, monkeypatch):
 
 
 def test_calls_of_the_other_protocol_are_rejected(tmp_path):
-    """The error says which protocol the node runs."""
-
     def rejection(method, request):
         error = method.future(request, timeout=PATIENCE_S).exception()
         assert error.code() is grpc.StatusCode.FAILED_PRECONDITION
@@ -185,7 +175,6 @@ def test_calls_of_the_other_protocol_are_rejected(tmp_path):
 
 
 def test_settings_are_validated_changed_and_restored(tmp_path):
-    """An invalid request changes no setting."""
     with multi_cluster(tmp_path, 1, PAXOS_WINDOW_SLOT_COUNT="3") as made:
         node = made["n1"].start()
         for wrong in ({"patience_ms": 5}, {"window_slot_count": 0}):
@@ -202,7 +191,6 @@ def test_settings_are_validated_changed_and_restored(tmp_path):
 
 
 def test_broken_variant_runs_and_is_caught(tmp_path):
-    """Without sessions, a repeated write takes effect twice."""
     with multi_cluster(tmp_path, 1, PAXOS_UNSAFE_VARIANT="no-sessions") as made:
         node = made["n1"]
         assert node.start(ready=False, PAXOS_UNSAFE_VARIANT="none").ended() == 2
@@ -214,8 +202,6 @@ def test_broken_variant_runs_and_is_caught(tmp_path):
 
 
 def test_admit_takes_effect_only_in_its_epoch_and_is_reported_once_durable(tmp_path):
-    """The node whose disk was replaced learns that it no longer votes."""
-
     def admit(node_id, disk, epoch):
         request = control.AdmitRequest(node_id=node_id, disk=disk, epoch=epoch)
         return made["n1"].control.Admit(request, timeout=PATIENCE_S).admitted

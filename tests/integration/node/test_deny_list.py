@@ -16,7 +16,6 @@ from tests.support.node_cluster import PATIENCE_S, cluster, prepare
 
 
 def test_every_control_method_rejects_a_denied_address(tmp_path):
-    """The Paxos service and other addresses are not affected."""
     with cluster(tmp_path) as made:
         n1 = made["n1"].start(ready=False, PAXOS_CONTROL_REFUSES="127.0.0.0/8")
         for method in CONTROL.methods:

@@ -94,7 +94,6 @@ def documented_session() -> list[tuple[list[str], str]]:
 
 
 def test_documented_session_matches_the_replies(strangers: dict[str, Stranger]) -> None:
-    """Covers both phases, Learn, a Nack and an error."""
     session = documented_session()
     assert len(session) >= 10
     for command, printed in session:
@@ -146,7 +145,6 @@ def test_cluster_learns_a_value_chosen_by_a_guest(three: Cluster) -> None:
 
 
 def test_both_addresses_serve_reflection_and_health(three: Cluster) -> None:
-    """Control is served only on the control address."""
     n1 = three["n1"]
     common = ["grpc.health.v1.Health", "grpc.reflection.v1alpha.ServerReflection"]
     for address, services in (

@@ -205,7 +205,6 @@ def call(node: Node, method: str, request: Any) -> bytes:
     "case", CASES, ids=[f"{case.method} {place}" for place, case in enumerate(CASES)]
 )
 def test_invalid_request_is_rejected_and_changes_nothing(node: Node, case: Case) -> None:
-    """INVALID_ARGUMENT: no instance is created, nothing is written and the node keeps running."""
     with pytest.raises(grpc.RpcError) as caught:
         call(node, case.method, case.request)
     assert caught.value.code() is grpc.StatusCode.INVALID_ARGUMENT
@@ -218,14 +217,12 @@ def test_invalid_request_is_rejected_and_changes_nothing(node: Node, case: Case)
 
 
 def test_releasing_an_unknown_message_fails(node: Node) -> None:
-    """NOT_FOUND, and no other message is released."""
     with pytest.raises(grpc.RpcError) as caught:
         call(node, "Release", control_pb2.ReleaseRequest(numbers=[7]))
     assert caught.value.code() is grpc.StatusCode.NOT_FOUND
 
 
 def test_rejections_are_rate_limited_in_the_log(tmp_path: Path) -> None:
-    """Three hundred invalid requests of one kind produce two events that count them all."""
     with cluster(tmp_path) as made:
         n1 = made["n1"].start(PAXOS_REFUSAL_INTERVAL_MS="600000")
         stub = n1.paxos
@@ -242,14 +239,12 @@ def test_rejections_are_rate_limited_in_the_log(tmp_path: Path) -> None:
 
 
 def test_oversized_message_is_rejected_by_grpc(node: Node) -> None:
-    """The limit is message_limit_bytes. Below it the node gives the reason."""
     with pytest.raises(grpc.RpcError) as caught:
         call(node, "Accept", accept(value=b"x" * 4_300_000))
     assert caught.value.code() is grpc.StatusCode.RESOURCE_EXHAUSTED
 
 
 def test_stubs_match_the_proto_files() -> None:
-    """Runs `python -m node.wire.generate --check`."""
     assert differing() == []
 
 
@@ -276,7 +271,6 @@ LINE = LineName("n2", 3, 4)
     )
 )
 def test_request_round_trips(asked: Prepare | Accept | Learn) -> None:
-    """n2 encodes it and n1 decodes it, with its sender and send event."""
     request = Codec(2, (1, 2, 3)).request(asked, LINE)
     assert not isinstance(request, paxos_pb2.StatusRequest)
     read = CODEC.asked(request)
@@ -290,7 +284,6 @@ def test_request_round_trips(asked: Prepare | Accept | Learn) -> None:
     )
 )
 def test_prepare_reply_round_trips(reply: Message) -> None:
-    """A Promise with or without an accepted proposal, and a Nack."""
     written = Codec.prepare_reply(reply, LINE)
     (read,) = CODEC.answers(Prepare(7, Ballot(1, 1)), 2, written)
     assert (read.message, read.cause) == (reply, LINE)
@@ -303,7 +296,6 @@ def test_prepare_reply_round_trips(reply: Message) -> None:
     )
 )
 def test_accept_reply_round_trips(reply: Message) -> None:
-    """An Accepted and a Nack."""
     written = Codec.accept_reply(reply, LINE)
     (read,) = CODEC.answers(Accept(7, Ballot(1, 1), "apple"), 2, written)
     assert (read.message, read.cause) == (reply, LINE)
@@ -324,7 +316,6 @@ def test_accept_reply_round_trips(reply: Message) -> None:
     ],
 )
 def test_invalid_reply_is_rejected(reply: Any, sentence: str) -> None:
-    """The call counts as failed, and the core never sees the reply."""
     with pytest.raises(WireError, match=sentence):
         CODEC.answers(Prepare(7, Ballot(1, 1)), 2, reply)
 
@@ -337,7 +328,6 @@ def test_invalid_reply_is_rejected(reply: Any, sentence: str) -> None:
     after=st.integers(0, 10),
 )
 def test_status_request_skips_the_given_ranges(skip: list[tuple[int, int]], after: int) -> None:
-    """Ranges may overlap and come in any order."""
     request = paxos_pb2.StatusRequest(
         after=after, skip=[RANGE(first=first, last=last) for first, last in skip]
     )

@@ -91,7 +91,6 @@ def keys(response):
 
 class TestOperations:
     def test_put_get_and_delete_report_revisions_and_previous_values(self, kv):
-        """A previous value is sent only if the request asks for it."""
         assert not kv(Put(key=b"k", value=b"1", prev_kv=True)).HasField("prev_kv")
         assert not kv(Put(key=b"k", value=b"2")).HasField("prev_kv")
         assert kv(Put(key=b"k", value=b"3", prev_kv=True)).prev_kv.value == b"2"
@@ -116,7 +115,6 @@ class TestOperations:
         ],
     )
     def test_range_is_sorted_and_then_limited(self, kv, options, expected):
-        """`count` is the size of the whole range."""
         for key, value in (b"b0", b"c1", b"a2", b"b3"):
             kv(Put(key=bytes([key]), value=bytes([value])))
         found = kv(Range(**{"key": b"a", "range_end": b"\0", **options}))
@@ -126,13 +124,12 @@ class TestOperations:
         assert all(bool(one.value) != ("keys_only" in options) for one in found.kvs)
 
     def test_count_only_returns_no_keys(self, kv):
-        """The option works for one key and for a range."""
         kv(PUT_K)
         for end in (b"", b"\0"):
             found = kv(Range(key=b"k", range_end=end, count_only=True))
             assert (found.count, keys(found), found.more) == (1, "", False)
 
-    def test_prefix_whose_end_is_not_utf8(self, kv):
+    def test_prefix_works_although_its_range_end_is_not_utf8(self, kv):
         """A client adds 1 to the last byte of the prefix."""
         for key in ("þ", "ÿ", "ÿz", "Ā"):
             kv(Put(key=key.encode()))
@@ -162,7 +159,6 @@ class TestOperations:
     def test_txn_takes_the_branch_that_the_comparison_selects(
         self, kv, target, field, equal, other
     ):
-        """Each of an entry's four fields can be compared."""
         for key in (b"other", b"k", b"k"):
             kv(Put(key=key, value=b"old"))
         failed = kv(txn(otherwise=[GET_K], target=target, **{field: other}))
@@ -172,7 +168,6 @@ class TestOperations:
         assert kv(GET_K).kvs[0].value == b"new"
 
     def test_status_reports_the_nodes_own_view(self, kv, driver):
-        """The leader is the owner of the highest ballot."""
         assert kv(wire.StatusRequest()).leader == 0
         kv(PUT_K)
         driver.replica.clients.highest = Ballot(7, 3)
@@ -189,7 +184,6 @@ class TestOperations:
 
 class TestRefusals:
     def test_unsupported_requests_are_named_and_not_submitted(self, kv, driver):
-        """This includes the parts of a transaction."""
         nested = txn(then=[])
         nested.success.add(request_txn=txn())
         cases = [
@@ -227,15 +221,13 @@ class TestRefusals:
         assert driver.submitted == []
 
     @pytest.mark.parametrize("method", ["KV/Compact", "Watch/Watch"])
-    def test_other_methods_get_a_sentence(self, kv, method):
-        """Both unary and streaming methods are refused."""
+    def test_other_methods_are_refused_with_a_message(self, kv, method):
         with pytest.raises(grpc.RpcError) as caught:
             kv.channel.unary_unary(f"/etcdserverpb.{method}")(b"", LIMIT_S)
         assert caught.value.code() == Code.UNIMPLEMENTED
         assert caught.value.details().startswith(f"{method} is not supported")
 
     def test_malformed_requests_are_invalid(self, kv, driver):
-        """None of them reaches the replicated log."""
         cases = [
             (Put(), "key is not provided"),
             (Put(key=b"a\xff"), "the key is not valid UTF-8 at byte 1"),
@@ -254,7 +246,6 @@ class TestRefusals:
         assert driver.submitted == []
 
     def test_node_without_a_vote_refuses_writes_without_a_session(self, kv, driver):
-        """The lab's client can tell this refusal from a broken connection."""
         driver.votes = False
         assert kv.error(PUT_K).code() == Code.UNAVAILABLE
         assert kv.lab("put", value="v").outcome == "failed"
@@ -274,7 +265,6 @@ class TestLimits:
         ids=["put-key", "get-key", "range-end", "delete-key", "value", "expected-value"],
     )
     def test_sizes_are_limited_in_bytes(self, kv, build, limit):
-        """The limit itself is accepted, and one more byte is not."""
         text = "é".encode() * (limit // 2)
         kv(build(text))
         error = kv.error(build(text + b"x"))
@@ -282,7 +272,6 @@ class TestLimits:
         assert f"{limit + 1:,} bytes; the limit is {limit:,}" in error.details()
 
     def test_full_store_still_serves_reads_and_deletes(self, kv, driver):
-        """The store can be filled to its last byte."""
         store, number = driver.store, 0
         while (room := MAX_STORE_BYTES - store.byte_count - entry_bytes("k", "")) > MAX_VALUE_BYTES:
             number += 1
@@ -296,8 +285,7 @@ class TestLimits:
         assert kv(Delete(key=b"k"), session="new", number=1).deleted == 1
         assert kv.lab("put", "l", value="").outcome == "ok"
 
-    def test_number_of_sessions(self, kv, driver):
-        """Existing sessions, and clients without one, can still write."""
+    def test_sessions_are_limited_and_existing_ones_can_still_write(self, kv, driver):
         for number in range(MAX_CLIENT_SESSION_COUNT - 1):
             assert driver.store.run(Command(f"s{number}", 1, "delete", "k")).status is Status.OK
         kv(PUT_K, session="last", number=1)
@@ -305,8 +293,7 @@ class TestLimits:
         assert kv(PUT_K, session="last", number=2).header.revision == 3
         assert kv(PUT_K).header.revision == 4
 
-    def test_number_of_open_calls(self, kv, driver):
-        """The last free place is usable."""
+    def test_open_calls_are_limited(self, kv, driver):
         for _ in range(MAX_OPEN_CALL_COUNT - 1):
             driver.calls.open(Command("", 0, "get", "k"), object(), votes=True)
         kv(GET_K)
@@ -322,7 +309,6 @@ class TestLimits:
         assert driver.abandoned.is_set()
 
     def test_cancelled_call_abandons_its_command(self, kv, driver):
-        """The node does not keep a command for a client that has left."""
         driver.has_quorum = False
         call = kv.channel.unary_unary(kv_names.PUT).future(PUT_K.SerializeToString(), 2 * LIMIT_S)
         assert driver.waits.wait(LIMIT_S)
@@ -332,13 +318,12 @@ class TestLimits:
 
 class TestSessions:
     def test_repeated_write_takes_effect_once(self, kv, driver):
-        """The session, the number and the cause reach the driver."""
         replies = [kv(PUT_K, session="s" * 64, number=MAX_NUMBER, cause="lab/1/7") for _ in "12"]
         assert [reply.header.revision for reply in replies] == [2, 2]
         assert driver.submitted[0] == (Command("s" * 64, MAX_NUMBER, "put", "k", "new"), "lab/1/7")
 
     def test_superseded_write_has_an_unknown_outcome(self, kv):
-        """It may have taken effect before the session moved on."""
+        """The write may have taken effect before the session moved on."""
         kv(PUT_K, session="s", number=2)
         error = kv.error(PUT_K, session="s", number=1)
         assert error.code() == Code.UNKNOWN
@@ -346,7 +331,7 @@ class TestSessions:
         assert kv.lab("put", value="v", session="s", number=1).outcome == "unknown"
 
     def test_bad_metadata_is_invalid(self, kv, driver):
-        """Ignoring it would silently remove the protection against repeats."""
+        """Ignoring the metadata would silently remove the protection against repeats."""
         for metadata in [
             {"session": "s"},
             {"number": 1},
@@ -369,7 +354,6 @@ class TestSessions:
         ],
     )
     def test_repeat_never_invents_a_previous_value(self, kv, write, words):
-        """The error still says whether the write took effect."""
         kv(PUT_K)
         kv(write, session="s", number=1)
         error = kv.error(write, session="s", number=1)
@@ -377,7 +361,6 @@ class TestSessions:
         assert words in error.details()
 
     def test_repeat_succeeds_if_there_was_no_previous_value(self, kv):
-        """The session remembers that the key was missing."""
         write = Put(key=b"k", prev_kv=True)
         assert kv(write, session="s", number=1) == kv(write, session="s", number=1)
 
@@ -394,7 +377,6 @@ class TestLabClient:
         ],
     )
     def test_retried_write_succeeds_without_the_value(self, kv, op, fields, status, revision):
-        """The client reads the result from the error's metadata."""
         assert kv.lab("put", value="old") == KvReply("ok", "ok", 2, found=False)
         first, second = (kv.lab(op, session="s", number=1, **fields) for _ in "12")
         assert first == KvReply("ok", status, revision, found=True, value="old")
@@ -409,7 +391,6 @@ class TestLabClient:
         assert kv.lab("get", cause=None) == KvReply("ok", "ok", 2, found=True, value="")
 
     def test_invalid_request_has_failed(self, kv):
-        """The node, gRPC and the client's encoder each refuse one of these."""
         assert kv.lab("put", value="\ud800").outcome == "failed"
         assert kv.lab("put", value="x" * 5_000_000).outcome == "failed"
         assert kv.lab("cas", compare="version", expected=2**64, value="v").outcome == "failed"

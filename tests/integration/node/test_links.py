@@ -45,7 +45,6 @@ def test_foreign_node_forms_no_quorum_and_stops(mixed):
 
 
 def test_node_with_a_configured_identity_rejects_a_foreign_disk(mixed):
-    """It needs no peer for that, and leaves the disk unchanged."""
     identity = read_directory(mixed["n1"].state_dir)["identity"]
     n3 = mixed["n3"].start(ready=False, PAXOS_IDENTITY=identity)
     assert n3.ended() == EXIT_STATE_REFUSED
@@ -54,7 +53,6 @@ def test_node_with_a_configured_identity_rejects_a_foreign_disk(mixed):
 
 
 def test_node_rejects_a_disk_that_differs_from_the_identity_file(mixed, tmp_path):
-    """`format-all` writes the file. A configured identity takes precedence over it."""
     file, root = tmp_path / "identity", mixed["n1"].state_dir.parent
     words = ["format-all", "--cluster=test", "--members=n1,n2,n3", f"--root={root}"]
     assert main([*words, f"--identity-file={file}"]) == 0
@@ -80,7 +78,6 @@ def test_guest_may_omit_the_identity_but_not_send_a_wrong_one(mixed):
 
 
 def test_connection_attempt_tolerates_a_slow_network(tmp_path):
-    """A fake n2 accepts the connection and stays silent until n1 disconnects."""
     with cluster(tmp_path) as made:
         port = int(made["n2"].address.rpartition(":")[2])
         with socket.create_server(("127.0.0.1", port)) as silent:

@@ -92,7 +92,6 @@ def kinds(messages: Sequence[control_pb2.HandedMessage]) -> list[tuple[str, int]
 
 
 def test_value_is_chosen_by_manual_delivery(three: Cluster) -> None:
-    """Every message waits, even one to the node itself, and the usual events are logged."""
     hand, n1 = Hand(three), three["n1"]
     with ThreadPoolExecutor(1) as client:
         asked = client.submit(n1.propose, 1, "apple")
@@ -120,7 +119,7 @@ def test_value_is_chosen_by_manual_delivery(three: Cluster) -> None:
 
 
 def test_message_outlives_its_sender_and_can_be_delivered_twice(three: Cluster) -> None:
-    """The orchestrator holds it, so the sender's crash does not affect it."""
+    """The orchestrator holds the message, so the sender's crash does not affect it."""
     hand, n1, n2 = Hand(three), three["n1"], three["n2"]
     with ThreadPoolExecutor(1) as client:
         asked = client.submit(n1.propose, 1, "apple")
@@ -154,7 +153,6 @@ class Finishing:
 
 
 def test_settle_does_not_report_idle_before_the_reply() -> None:
-    """A Settle directly after a delivery must not miss the reply."""
     message = message_out(Prepare(1, FIRST))
     message.source, message.to, message.line = 1, 2, "n1/1/1"
 
@@ -170,7 +168,6 @@ def test_settle_does_not_report_idle_before_the_reply() -> None:
 
 
 def test_timer_fires_on_command(three: Cluster) -> None:
-    """n1's phase timeout expires, so it abandons its ballot and schedules another."""
     hand, n1 = Hand(three), three["n1"]
     with ThreadPoolExecutor(1) as client:
         asked = client.submit(n1.propose, 1, "apple")
@@ -219,7 +216,7 @@ def test_failpoint_waits_until_sent_messages_are_collected(three: Cluster) -> No
 
 
 def test_manual_node_rejects_direct_protocol_calls(three: Cluster) -> None:
-    """They would change its state outside the orchestrator's control."""
+    """Such calls would change the node's state outside the orchestrator's control."""
     with pytest.raises(grpc.RpcError) as refused:
         prepare(three["n1"], 1, 3)
     assert refused.value.code() is grpc.StatusCode.FAILED_PRECONDITION
@@ -239,7 +236,6 @@ def test_manual_node_rejects_direct_protocol_calls(three: Cluster) -> None:
 def test_malformed_delivery_is_rejected(
     three: Cluster, changed: dict[str, object], sentence: str
 ) -> None:
-    """A delivered message may be forged, but must be well-formed."""
     message = control_pb2.HandedMessage(
         **{"source": 2, "to": 1, "kind": "learned", "instance": 1, "line": "n2/1/1", **changed}  # type: ignore[arg-type] # They fit by name.
     )
@@ -263,12 +259,10 @@ def test_malformed_delivery_is_rejected(
     ],
 )
 def test_manual_codec_round_trips(message: Message) -> None:
-    """This holds for any message."""
     assert message_in(message_out(message)) == message
 
 
 def test_normal_node_rejects_unsafe_calls(tmp_path: Path) -> None:
-    """Covers messages, timers and disk faults."""
     with cluster(tmp_path) as made:
         control = made["n1"].start().control
         for call, request in (
@@ -284,7 +278,6 @@ def test_normal_node_rejects_unsafe_calls(tmp_path: Path) -> None:
 
 
 def test_failed_sync_stops_the_node(tmp_path: Path) -> None:
-    """The sync is not retried, and no reply reveals the unsynced state."""
     with cluster(tmp_path, PAXOS_UNSAFE_FAULTS="yes") as made:
         n1 = made["n1"].start()
         assert prepare(n1, 1, 3).HasField("promise")
@@ -299,7 +292,6 @@ def test_failed_sync_stops_the_node(tmp_path: Path) -> None:
 
 
 def test_torn_record_is_truncated_at_the_next_start(tmp_path: Path) -> None:
-    """No reply depended on it. The node logs the truncation and keeps the synced records."""
     with cluster(tmp_path, PAXOS_UNSAFE_FAULTS="yes") as made:
         n1 = made["n1"].start()
         assert prepare(n1, 1, 3).HasField("promise")

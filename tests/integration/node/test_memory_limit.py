@@ -25,7 +25,6 @@ def first_refused(ask, instances):
 
 
 def test_new_instances_are_rejected_and_open_ones_finish(tmp_path):
-    """Peers that had not seen an open instance accept it, and a restart counts the same."""
     with cluster(tmp_path, **LIMIT) as made:
         made.start()
         n1 = made["n1"]
@@ -43,7 +42,6 @@ def test_new_instances_are_rejected_and_open_ones_finish(tmp_path):
     ("value", "refused"), [(LARGE, 15), ("🍐" + LARGE[4:], 4)], ids=["narrow", "wide"]
 )
 def test_open_instances_are_limited_too(tmp_path, value, refused):
-    """Values count by their size in memory. Steps that need no more memory still run."""
     with cluster(tmp_path, **LIMIT) as made:
         n1 = made["n1"].start()
         for number in range(1, 31):

@@ -31,7 +31,6 @@ def made(tmp_path):
 
 
 def test_recovered_node_catches_up_and_gets_a_proposal_chosen(tmp_path):
-    """Its events before and after the recovery conform to the protocol core."""
     with cluster(tmp_path) as made:
         made.start()
         n1, n3 = made["n1"], made["n3"]
@@ -71,7 +70,6 @@ def test_forwarded_proposal_is_unknown_if_its_call_fails(made):
 
 
 def test_forwarded_proposal_fails_if_cut_and_is_unknown_if_held(made):
-    """The held proposal is chosen after its client has timed out."""
     made.start()
     n3 = made["n3"]
     n3.gate(Rule(name="wall", action=Rule.CUT))
@@ -83,7 +81,6 @@ def test_forwarded_proposal_fails_if_cut_and_is_unknown_if_held(made):
 
 
 def test_proposal_is_not_forwarded_to_a_non_voting_node(tmp_path):
-    """It is not sent there, and would be rejected if it were."""
     with cluster(tmp_path, 5) as made:
         recover(made, "n1")
         recover(made, "n2")

@@ -73,7 +73,7 @@ def three(tmp_path: Path) -> Iterator[Cluster]:
 
 class TestDecisions:
     def test_value_is_chosen_and_every_node_learns_it(self, shared: Cluster, instance: int) -> None:
-        """§2.2 and §2.3 end to end, over gRPC and three disks."""
+        """This is §2.2 and §2.3 of "Paxos Made Simple", over gRPC and three disks."""
         reply = shared["n2"].propose(instance, "apple")
         assert (reply.outcome, reply.yours, reply.value) == (CHOSEN, True, b"apple")
         for node in shared.nodes.values():
@@ -81,13 +81,12 @@ class TestDecisions:
             assert len(line["acceptors"]) >= 2
 
     def test_late_client_receives_the_chosen_value(self, shared: Cluster, instance: int) -> None:
-        """The client proposes pear, but the proposer must propose apple."""
         shared["n1"].propose(instance, "apple")
         reply = shared["n3"].propose(instance, "pear")
         assert (reply.outcome, reply.yours, reply.value) == (CHOSEN, False, b"apple")
 
     def test_proposal_fails_without_a_quorum(self, one: Node) -> None:
-        """No Accept was sent, so the failure is definite. The reason says what was missing."""
+        """No Accept was sent, so the failure is definite."""
         reply = one.propose(1, "apple", timeout_ms=600)
         assert reply.outcome == paxos_pb2.ProposeReply.FAILED
         assert "2 of 3 are needed" in reply.reason
@@ -97,7 +96,6 @@ class TestDecisions:
     def test_maximum_size_value_is_chosen_and_logged_as_a_digest(
         self, shared: Cluster, instance: int
     ) -> None:
-        """The log contains only the length and SHA-256 of the 64 KiB value."""
         value = "é" * 32768
         reply = shared["n1"].propose(instance, value)
         assert reply.value == value.encode()
@@ -118,7 +116,6 @@ class TestDecisions:
             three["n3"].wait_for("value_learned", instance=instance, value=f"value {instance}")
 
     def test_catch_up_fetches_every_status_page(self, tmp_path: Path) -> None:
-        """A page holds two instances here, and each request continues after the last."""
         with cluster(tmp_path, PAXOS_STATUS_LIMIT_COUNT="2") as made:
             made.start("n1", "n2")
             for instance in (1, 2, 3, 5, 8):
@@ -132,7 +129,6 @@ class TestDecisions:
             assert len(made["n3"].events("status_sent", to="n2")) >= 3
 
     def test_receive_event_names_its_send_event(self, shared: Cluster, instance: int) -> None:
-        """The cause of each receive event is the matching event at the sender."""
         shared["n1"].propose(instance, "apple")
         for node in shared.nodes.values():
             node.wait_for("value_learned", instance=instance)
@@ -191,7 +187,7 @@ class TestFailpoints:
     def test_power_loss_undoes_only_unsynced_writes(
         self, one: Node, failpoint: Failpoint, recovered: str
     ) -> None:
-        """§2.5. It differs from a kill between the write and the sync, before any reply."""
+        """A kill between the write and the sync keeps the record, but a power loss does not."""
         assert prepare(one, 1, 3).HasField("promise")
         one.arm(ARM.Failpoint.Value(failpoint.name), "prepare", power=True)
         with pytest.raises(grpc.RpcError):
@@ -205,7 +201,6 @@ class TestFailpoints:
         assert one.wait_for("state_recovered", instance=1)["promised"] == recovered
 
     def test_power_loss_on_command_keeps_promises(self, one: Node) -> None:
-        """Every reply followed its sync, so the logged power loss loses nothing."""
         prepare(one, 1, 3)
         with pytest.raises(grpc.RpcError):
             one.control.LosePower(control_pb2.LosePowerRequest(), timeout=PATIENCE_S)
@@ -215,14 +210,12 @@ class TestFailpoints:
         assert one.wait_for("state_recovered", instance=1)["promised"] == "3.g1"
 
     def test_after_reply_failpoint_fires_after_the_reply_arrives(self, one: Node) -> None:
-        """The process exits only once the Promise has been sent."""
         one.arm(ARM.AFTER_REPLY, "prepare")
         assert prepare(one, 1, 3).HasField("promise")
         assert one.ended() == -signal.SIGKILL
         assert [line["event"] for line in one.lines][-1] == "failpoint_hit"
 
     def test_accepted_value_survives_a_kill_after_the_sync(self, one: Node) -> None:
-        """No reply was sent, but a later Promise reports the proposal."""
         prepare(one, 1, 3)
         one.arm(ARM.AFTER_SYNC, "accept", instance=1)
         with pytest.raises(grpc.RpcError):
@@ -234,7 +227,6 @@ class TestFailpoints:
         assert prepare(one, 1, 9).promise.accepted.value == b"apple"
 
     def test_failpoint_ignores_other_instances_and_kinds(self, one: Node) -> None:
-        """It stays armed, and can be disarmed."""
         one.arm(ARM.BEFORE_WRITE, "prepare", instance=2)
         one.arm(ARM.BEFORE_WRITE, "accept", instance=1)
         assert prepare(one, 1, 3).HasField("promise")
@@ -265,7 +257,6 @@ class TestFailpoints:
         assert n1.events("prepare_sent")[0]["ballot"] == "2.n1"
 
     def test_between_sends_failpoint_delivers_only_the_first_message(self, three: Cluster) -> None:
-        """n2 receives Learn, n3 does not, and the client gets no reply."""
         n1 = three["n1"]
         n1.arm(ARM.BETWEEN_SENDS, "learn")
         with pytest.raises(grpc.RpcError):
@@ -290,7 +281,6 @@ class TestFailpoints:
 
 class TestStart:
     def test_log_starts_with_the_recovered_state(self, one: Node) -> None:
-        """First node_started, then one state_recovered per instance, then node_ready."""
         prepare(one, 4, 3)
         accept(one, 4, 3, "apple")
         prepare(one, 2, 8)
@@ -313,7 +303,6 @@ class TestStart:
     def test_missing_health_directory_is_rejected_before_touching_the_disk(
         self, one: Node, tmp_path: Path
     ) -> None:
-        """The error is one line, and no incarnation number is used up."""
         one.terminate()
         before = _content(one.state_dir)
         one.start("--health-file", str(tmp_path / "none" / "healthy"), ready=False)
@@ -322,7 +311,7 @@ class TestStart:
         assert _content(one.state_dir) == before
 
     def test_second_process_on_a_directory_is_rejected(self, one: Node, tmp_path: Path) -> None:
-        """It would overwrite the promises of the first."""
+        """The second process would overwrite the promises of the first."""
         with cluster(tmp_path / "other") as other:
             second = other["n1"]
             second.start(ready=False, PAXOS_STATE_DIR=str(one.state_dir))
@@ -330,7 +319,6 @@ class TestStart:
             assert "in use by another process" in second.errors
 
     def test_directory_of_another_cluster_is_rejected(self, tmp_path: Path) -> None:
-        """Nothing is written, and no incarnation starts."""
         with cluster(tmp_path) as made:
             n1 = made["n1"]
             before = _content(n1.state_dir)
@@ -364,7 +352,6 @@ class TestStart:
                 assert str(directory) in n1.errors
 
     def test_damaged_file_is_rejected(self, one: Node) -> None:
-        """One byte of a complete record is changed."""
         prepare(one, 1, 3)
         one.kill()
         segment = one.state_dir / "segment-000001.jsonl"
@@ -377,7 +364,6 @@ class TestStart:
         assert one.lines == []
 
     def test_address_in_use_is_reported_before_touching_the_disk(self, one: Node) -> None:
-        """No incarnation number is used up."""
         one.kill()
         before = _content(one.state_dir)
         host, port = one.address.split(":")
@@ -390,7 +376,6 @@ class TestStart:
         assert _content(one.state_dir) == before
 
     def test_read_prints_the_state_directory(self, one: Node) -> None:
-        """It also works while the node runs, and changes nothing."""
         prepare(one, 1, 3)
         accept(one, 1, 3, "apple")
         told = json.loads(run_node("read", str(one.state_dir)).stdout)
@@ -412,19 +397,16 @@ class TestStart:
 
 class TestStop:
     def test_sigterm_stops_the_node_cleanly(self, one: Node) -> None:
-        """The exit code is 0, and node_stopped is the last event."""
         assert one.terminate() == EXIT_STOPPED
         assert one.lines[-1]["event"] == "node_stopped"
         assert "SIGTERM" in one.lines[-1]["reason"]
 
     def test_shutdown_replies_before_the_node_exits(self, one: Node) -> None:
-        """The orchestrator gets a confirmation."""
         one.control.Shutdown(control_pb2.ShutdownRequest(), timeout=PATIENCE_S)
         assert one.ended() == EXIT_STOPPED
         assert one.lines[-1]["event"] == "node_stopped"
 
     def test_waiting_client_gets_an_unknown_outcome_at_shutdown(self, one: Node) -> None:
-        """The status is UNAVAILABLE, with a reason."""
         call = one.paxos.Propose.future(
             paxos_pb2.ProposeRequest(instance=1, value=b"apple"), timeout=PATIENCE_S
         )
@@ -436,7 +418,7 @@ class TestStop:
         assert "unknown" in (error.details() or "")
 
     def test_node_exits_if_it_cannot_log(self, tmp_path: Path) -> None:
-        """It must not act without a record."""
+        """A node must not act without a record."""
         with cluster(tmp_path) as made, Path("/dev/full").open("wb") as full:
             done = subprocess.run(
                 [sys.executable, "-m", "node", "serve"],
@@ -451,7 +433,6 @@ class TestStop:
         assert b"cannot write the log" in done.stderr
 
     def test_health_file_is_fresh_while_the_node_runs(self, tmp_path: Path) -> None:
-        """A clean stop removes it."""
         file = tmp_path / "serving"
         with cluster(tmp_path / "state") as made:
             node = made["n1"].start(PAXOS_HEALTH_FILE=str(file), PAXOS_HEALTH_INTERVAL_MS="10")
@@ -465,7 +446,6 @@ class TestGate:
     def test_one_way_cut_drops_requests_but_not_replies(
         self, shared: Cluster, instance: int
     ) -> None:
-        """n1 cannot call n2, but n2 can call n1. A real network cut could not do this."""
         n1, n2, n3 = shared.nodes.values()
         n1.gate(RULE(name="one way", action=RULE.CUT, source=1, to=2))
         n1.wait_for("link_down", peer="n2", reason="the gate's rule one way cuts it")
@@ -478,7 +458,6 @@ class TestGate:
         assert _probe(n2, 1).status == "OK"
 
     def test_healed_link_triggers_catch_up(self, three: Cluster) -> None:
-        """Every node learns the value, although the proposer is dead."""
         n1, n2, n3 = three.nodes.values()
         for node in (n1, n2):
             node.gate(RULE(name="cut", action=RULE.CUT, source=node.id, to=3))
@@ -494,7 +473,6 @@ class TestGate:
         n3.wait_for("value_learned", instance=1, value="apple")
 
     def test_held_message_continues_when_released(self, shared: Cluster, instance: int) -> None:
-        """It is listed while held, and stays held if its rule is removed."""
         n1 = shared["n1"]
         n1.gate(RULE(name="accepts", action=RULE.HOLD, source=1, kinds=["accept"]))
         call = n1.paxos.Propose.future(
@@ -516,7 +494,6 @@ class TestGate:
         assert [line["to"] for line in released] == ["n3", "n2"]
 
     def test_held_message_outlives_its_ballot(self, shared: Cluster, instance: int) -> None:
-        """The stale Accept is rejected because of the competing ballot (R1)."""
         n1, n2, _ = shared.nodes.values()
         n1.gate(RULE(name="hold", action=RULE.HOLD, source=1, to=2, kinds=["accept"]))
         n1.propose(instance, "apple")
@@ -526,7 +503,6 @@ class TestGate:
         n2.wait_for("nack_sent", instance=instance, to="n1", ballot="1.n1", promised="40.g1")
 
     def test_dropped_and_delayed_messages_are_logged(self, shared: Cluster, instance: int) -> None:
-        """A lost message causes a retry, never a lost value."""
         n1 = shared["n1"]
         n1.gate(
             RULE(name="lossy", action=RULE.DROP, percent=50, source=1, to=2),
@@ -542,7 +518,6 @@ class TestGate:
         assert all(1 <= line["delay_ms"] <= 5 for line in delayed)
 
     def test_probe_reports_its_result(self, three: Cluster) -> None:
-        """OK, the filter's action, or the status of a call to a dead process."""
         n1 = three["n1"]
         assert _probe(n1, 2).status == "OK"
         n1.gate(RULE(name="replies", action=RULE.CUT, source=2, to=1))
@@ -559,7 +534,6 @@ class TestControl:
     def test_info_reports_identity_faults_and_settings(
         self, shared: Cluster, instance: int
     ) -> None:
-        """The orchestrator needs these before it starts a run."""
         n1 = shared["n1"]
         n1.propose(instance, "apple")
         rule = RULE(name="late", action=RULE.HOLD, to=2, first_instance=5, last_instance=9)
@@ -573,7 +547,6 @@ class TestControl:
         n1.wait_for("gate_changed", where=lambda line: line["rules"] and line["seq"] <= info.seq)
 
     def test_settings_apply_to_a_range_of_instances(self, shared: Cluster, instance: int) -> None:
-        """The number scheme changes for one instance but not for the next."""
         n2 = shared["n2"]
         settings = control_pb2.Settings(number_scheme="ranges", backoff=False)
         n2.control.Configure(
@@ -598,7 +571,6 @@ class TestControl:
         assert caught.value.code() is grpc.StatusCode.UNIMPLEMENTED
 
     def test_clients_can_use_the_control_address(self, shared: Cluster, instance: int) -> None:
-        """Injected faults do not affect that address."""
         n1 = shared["n1"]
         stub = paxos_pb2_grpc.PaxosStub(n1.channel(n1.control_address))
         request = paxos_pb2.ProposeRequest(instance=instance, value=b"apple")
@@ -607,7 +579,6 @@ class TestControl:
 
 class TestVariants:
     def test_reply_before_write_variant_replies_before_the_write(self, tmp_path: Path) -> None:
-        """The Promise reaches its proposer, and a kill before the write loses it (R6)."""
         with cluster(tmp_path) as made:
             n1 = made["n1"].start("--unsafe-variant", "reply-before-write")
             assert n1.lines[0]["variant"] == "reply-before-write"
@@ -618,7 +589,6 @@ class TestVariants:
             assert prepare(n1, 1, 2, source=102).HasField("promise")
 
     def test_unknown_variant_is_rejected_by_name(self, tmp_path: Path) -> None:
-        """The exit code is 2, and the error lists the known variants."""
         with cluster(tmp_path) as made:
             n1 = made["n1"].start(ready=False, PAXOS_UNSAFE_VARIANT="better")
             assert n1.ended() == EXIT_CONFIGURATION
@@ -641,7 +611,6 @@ class TestLimits:
         n1.wait_for("value_learned", instance=instance, value="apple")
 
     def test_clients_beyond_the_propose_limit_are_rejected(self, tmp_path: Path) -> None:
-        """The client is asked to retry later, and the node keeps working."""
         with cluster(tmp_path) as made:
             n1 = made["n1"].start(PAXOS_PROPOSE_LIMIT_COUNT="1")
             request = paxos_pb2.ProposeRequest(instance=1, value=b"apple", timeout_ms=20_000)
@@ -653,7 +622,6 @@ class TestLimits:
             waiting.cancel()
 
     def test_instances_beyond_the_limit_are_rejected(self, tmp_path: Path) -> None:
-        """Existing instances continue."""
         with cluster(tmp_path) as made:
             n1 = made["n1"].start(PAXOS_INSTANCE_LIMIT_COUNT="2")
             prepare(n1, 1, 1)

@@ -34,7 +34,6 @@ def parcels(batches):
 
 
 def test_reply_after_the_call_timeout_still_counts(tmp_path):
-    """The call is logged as failed, and its Promise reaches the proposer all the same."""
     settings = {"PAXOS_CALL_TIMEOUT_MS": "100", "PAXOS_PATIENCE_MS": "100"}
     with beside_other(tmp_path, **settings) as (node, streams):
         batches, replies = streams.get(timeout=PATIENCE_S)
@@ -59,7 +58,6 @@ def test_prepare_does_not_time_out_before_its_phase(tmp_path):
 
 
 def test_proposer_reaches_phase_2_although_every_promise_misses_the_phase_timeout(tmp_path):
-    """The fake n2 delays each Promise by 100 phase timeouts."""
     settings = {"PAXOS_PATIENCE_MS": "1", "PAXOS_BACKOFF": "no"}
     with beside_other(tmp_path, **settings) as (node, streams), ThreadPoolExecutor() as pool:
         batches, replies = streams.get(timeout=PATIENCE_S)
@@ -75,7 +73,6 @@ def test_proposer_reaches_phase_2_although_every_promise_misses_the_phase_timeou
 
 
 def test_late_replies_double_the_phase_timeout_once_per_phase():
-    """Other instances and other timers keep their durations."""
     timeouts, durations_ms = Timeouts(), []
     for _ in range(8):
         timeouts.on_late_reply(1)
@@ -89,7 +86,6 @@ def test_late_replies_double_the_phase_timeout_once_per_phase():
 
 
 def test_each_voter_gets_twice_the_time_of_the_previous_one():
-    """The timer that forwards again waits as long. A new request starts over."""
     timeouts, forwarded = Timeouts(), Pass(1, 1, 2, "a", 800)
     for turn_ms in (800, 1600, 3200):
         assert timeouts.next_turn_ms(forwarded) == turn_ms
@@ -99,7 +95,6 @@ def test_each_voter_gets_twice_the_time_of_the_previous_one():
 
 
 def test_unary_timeout_doubles_until_a_slow_peer_can_reply(tmp_path):
-    """A fast reply then restores the configured timeout."""
     given_ms = []
 
     async def call(_request, timeout_ms):
@@ -130,7 +125,6 @@ def test_grpc_knows_every_option(tmp_path):
 
 @pytest.mark.skipif(not hasattr(socket, "TCP_USER_TIMEOUT"), reason="needs Linux")
 def test_keepalive_timeout_limits_unacknowledged_data_but_not_a_paused_process(tmp_path):
-    """The setting reaches the socket, and pings have a timeout of their own."""
     with cluster(tmp_path) as made:
         n1 = made["n1"].start()
         options = channel_options(read_config(["--keepalive-timeout-ms", "1234"], n1.environment))

@@ -55,7 +55,6 @@ def patched(node, patch):
 
 
 def test_hanging_sync_gives_unknown_and_an_unhealthy_node(tmp_path):
-    """When the sync returns, the node is healthy again and decides."""
     file = tmp_path / "health"
     settings = {"PAXOS_HEALTH_FILE": str(file), "PAXOS_HEALTH_INTERVAL_MS": "10"}
     with (
@@ -82,7 +81,6 @@ def test_hanging_sync_gives_unknown_and_an_unhealthy_node(tmp_path):
 
 
 def test_overdue_proposal_waits_until_the_disk_stalls():
-    """A node that is only slow gives the core's answer."""
     stalled = [True, False, False]
 
     async def wait_forever():
@@ -96,7 +94,6 @@ def test_overdue_proposal_waits_until_the_disk_stalls():
 
 @pytest.mark.parametrize("stop", [signal.SIGTERM, signal.SIGINT])
 def test_signal_during_start_up_stops_the_node_cleanly(tmp_path, stop):
-    """The new incarnation is logged, so the log has no gap."""
     with (
         cluster(tmp_path) as made,
         patched(made["n1"], SIGNAL_WHILE_OPENING.format(stop.value)) as process,

@@ -72,7 +72,6 @@ def root(tmp_path):
 @pytest.mark.parametrize("fault", FAULTS)
 class TestEveryStep:
     def test_interrupted_format_is_finished(self, tmp_path, fault):
-        """A node that could start in between keeps its promises."""
         (tmp_path / "root").mkdir()
         early_counts = set()
         for root, is_done in cut_off(tmp_path / "root", lambda at: format_all(at, *LAB), fault):
@@ -88,7 +87,6 @@ class TestEveryStep:
 
     @pytest.mark.parametrize("harm", HARMS)
     def test_interrupted_recovery_is_finished(self, root, harm, fault):
-        """The node never votes in between, and no byte of its old disk is lost."""
         HARMS[harm](root / "n3")
         old, again_count = segments(root / "n3"), 0
         for left, is_done in cut_off(root, lambda at: replace_disk(at, *LAB, 3, 7), fault):
@@ -121,7 +119,6 @@ class TestEveryStep:
 
 
 def test_node_rejects_a_prepared_directory(tmp_path):
-    """It has therefore promised nothing, and the directory can be prepared again."""
     with owned(tmp_path / "n1") as files:
         prepare_directory(files, FormatRecord("lab", 1, LAB[1], "0123456789abcdef"))
     with pytest.raises(NotCommitted, match="format-all"):
@@ -130,7 +127,6 @@ def test_node_rejects_a_prepared_directory(tmp_path):
 
 @pytest.mark.parametrize("harm", HARMS)
 def test_cluster_is_ready_only_with_a_healthy_majority(root, harm):
-    """The unhealthy disk is reported and left unchanged."""
     HARMS[harm](root / "n3")
     old = segments(root / "n3")
     assert [(one.node_id, one.health) for one in make_ready(root, *LAB).out] == [(3, harm)]
@@ -143,7 +139,7 @@ def test_cluster_is_ready_only_with_a_healthy_majority(root, harm):
 
 
 def test_individually_formatted_directories_form_one_cluster(tmp_path):
-    """Release 0.1.0 formats them that way. A replacement disk joins them."""
+    """Release 0.1.0 formats each directory separately."""
     for node in (1, 2):
         format_one(tmp_path / f"n{node}", "lab", node, LAB[1])
     replace_disk(tmp_path, *LAB, 3, 0)
@@ -153,7 +149,6 @@ def test_individually_formatted_directories_form_one_cluster(tmp_path):
 
 
 def test_replace_rejects_a_healthy_disk_a_locked_disk_or_too_few_voters(root):
-    """A previously recovered node does not count towards the quorum."""
     with pytest.raises(NotReplaced, match="is healthy"):
         replace_disk(root, *LAB, 3, 0)
     damage(root / "n3")
@@ -167,7 +162,6 @@ def test_replace_rejects_a_healthy_disk_a_locked_disk_or_too_few_voters(root):
 
 
 def test_second_replacement_keeps_both_old_disks(root, capsys):
-    """Incarnation numbers continue from the one on the damaged disk."""
     command = ["recover", "--cluster=lab", "--members=n1,n2,n3", f"--root={root}", "--node=n3"]
     for number in (1, 2):
         damage(root / "n3")
@@ -181,7 +175,6 @@ def test_second_replacement_keeps_both_old_disks(root, capsys):
 
 
 def test_deleting_the_lock_file_does_not_unlock_the_directory(root):
-    """The directory itself is locked."""
     with owned(root / "n1"):
         (root / "n1" / LOCK).unlink()
         with pytest.raises(InUse):

@@ -71,7 +71,6 @@ def n1(tmp_path_factory):
     ids=["prepare", "accept", "learn"],
 )
 def test_stream_request_is_rejected_like_a_unary_call(n1, parcel):
-    """The status and reason are the same, and the stream stays open."""
     kind = parcel.WhichOneof("what")
     with pytest.raises(grpc.RpcError) as called:
         getattr(n1.paxos, kind.capitalize())(getattr(parcel, kind))
@@ -93,7 +92,6 @@ def test_stream_request_is_rejected_like_a_unary_call(n1, parcel):
     ],
 )
 def test_stream_rejects_requests_from_another_source(n1, parcel, said):
-    """The first batch fixes the source."""
     with stream_to(n1) as (send, call):
         next(call)
         send(parcel)
@@ -105,14 +103,12 @@ def test_stream_rejects_requests_from_another_source(n1, parcel, said):
     [(101, "", INVALID), (1, "", INVALID), (2, "0" * 16, grpc.StatusCode.FAILED_PRECONDITION)],
 )
 def test_only_a_peer_can_open_a_stream(n1, source, identity, status):
-    """Guests, the node itself and nodes of other clusters are rejected."""
     with stream_to(n1, source, identity) as (_, call):
         assert call.code() is status
     assert n1.events("request_refused", method="Exchange", status=status.name)
 
 
 def test_unparsable_bytes_end_the_stream(n1):
-    """The error gives the reason."""
     with stream_to(n1) as (send, call):
         next(call)
         send(data=b"\xff")
@@ -121,7 +117,6 @@ def test_unparsable_bytes_end_the_stream(n1):
 
 
 def test_batch_with_too_many_requests_ends_the_stream(n1):
-    """A batch at the limit is answered completely, and one above it not at all."""
     with stream_to(n1) as (send, call):
         next(call)
         send(*[Parcel(number=1)] * BATCH_LIMIT_COUNT)
@@ -133,7 +128,6 @@ def test_batch_with_too_many_requests_ends_the_stream(n1):
 
 
 def test_stream_ends_when_replaced_or_at_shutdown(tmp_path):
-    """Dead streams do not accumulate or delay a shutdown."""
     with (
         cluster(tmp_path, PAXOS_STOP_GRACE_MS="10000") as made,
         stream_to(made["n1"].start()) as (_, older),
@@ -147,7 +141,6 @@ def test_stream_ends_when_replaced_or_at_shutdown(tmp_path):
 
 
 def test_after_reply_failpoint_waits_for_the_receipt(tmp_path):
-    """No later request is processed."""
     with cluster(tmp_path) as made, stream_to(made["n1"].start()) as (send, call):
         node = made["n1"]
         node.arm(control_pb2.ArmFailpointRequest.AFTER_REPLY, "prepare")
@@ -206,14 +199,13 @@ def beside_other(folder, *, streams=True, **settings):
 
 
 def test_peer_without_streams_gets_unary_calls(tmp_path):
-    """It may be an older release or another implementation."""
+    """The peer may be an older release or another implementation."""
     with beside_other(tmp_path, streams=False) as (node, _):
         node.propose(1, "a", timeout_ms=1)
         assert node.wait_for("promise_received", source="n2")
 
 
 def test_stream_request_fails_like_a_unary_call(tmp_path):
-    """By a rejection, an invalid reply or the end of the stream. Nothing is resent."""
     ends = {
         "RESOURCE_EXHAUSTED": {"refusal": {"status": 8}},
         "UNAVAILABLE": None,
@@ -235,7 +227,6 @@ def test_stream_request_fails_like_a_unary_call(tmp_path):
 
 
 def test_batch_with_too_many_replies_ends_the_stream(tmp_path):
-    """The open request fails, although the batch holds its reply, and a new stream opens."""
     with beside_other(tmp_path) as (node, streams):
         batches, replies = streams.get(timeout=PATIENCE_S)
         node.propose(1, "a", timeout_ms=1)
@@ -247,7 +238,6 @@ def test_batch_with_too_many_replies_ends_the_stream(tmp_path):
 
 
 def test_each_request_has_its_own_deadline(tmp_path):
-    """The peer never replies."""
     settings = {"PAXOS_CALL_TIMEOUT_MS": "100", "PAXOS_PATIENCE_MS": "100"}
     with beside_other(tmp_path, **settings) as (node, streams):
         streams.get(timeout=PATIENCE_S)
@@ -259,8 +249,6 @@ def test_each_request_has_its_own_deadline(tmp_path):
 
 
 def test_request_fails_at_once_if_the_outbox_is_full():
-    """Earlier requests keep waiting."""
-
     async def play():
         stream, ends = Stream(None, SimpleNamespace(call_timeout_ms=600_000), ""), asyncio.Queue()
         box = stream._outbox = outbox.Outbox()
@@ -274,8 +262,6 @@ def test_request_fails_at_once_if_the_outbox_is_full():
 
 
 def test_outbox_batches_fit_the_lowest_message_limit():
-    """Messages leave in order, except withdrawn ones."""
-
     async def play():
         box, written, count = outbox.Outbox(), asyncio.Queue(), 0
         while not box.full:
@@ -292,7 +278,6 @@ def test_outbox_batches_fit_the_lowest_message_limit():
 
 
 def test_non_urgent_message_waits_only_on_a_busy_stream(monkeypatch):
-    """The first leaves at once, the second with the third, and the fourth after its delay."""
     monkeypatch.setattr(outbox, "COMPANY_S", 3600)
     monkeypatch.setattr(outbox, "BUSY_S", 3600)
 
@@ -315,7 +300,6 @@ def test_non_urgent_message_waits_only_on_a_busy_stream(monkeypatch):
 
 
 def test_full_queue_pauses_and_resumes_a_stream(tmp_path):
-    """Requests that arrive faster than the disk can sync are all answered."""
     with (
         cluster(tmp_path, PAXOS_QUEUE_LIMIT_COUNT="1") as made,
         stream_to(made["n1"].start()) as (send, call),

@@ -35,7 +35,6 @@ def feed(tmp_path: Path) -> Iterator[Feed]:
 
 class TestFeed:
     def test_read_resumes_at_the_cursor(self, feed: Feed) -> None:
-        """From any position; after the last line there is nothing to read."""
         feed.append(LINES[:3])
         feed.append(LINES[3:5])
         assert feed.read(0) == (b"".join(LINES[:5]), 5)
@@ -46,7 +45,6 @@ class TestFeed:
 
     @pytest.mark.parametrize("limit", [1, 13, 14, 100, 1_000])
     def test_batch_has_complete_lines_and_a_size_limit(self, feed: Feed, limit: int) -> None:
-        """A line that exceeds the limit is returned on its own."""
         feed.append(LINES)
         found, cursor = b"", 0
         while cursor < len(LINES):
@@ -58,7 +56,6 @@ class TestFeed:
         assert found == b"".join(LINES)
 
     def test_feed_file_is_a_valid_log(self, feed: Feed, tmp_path: Path) -> None:
-        """It has complete lines in order, so it is usable after a crash."""
         feed.append(LINES)
         assert (tmp_path / "feed.jsonl").read_bytes() == b"".join(LINES)
 
@@ -92,9 +89,9 @@ class TestFeed:
         assert "No space left" in feed.failure
 
 
-class TestBell:
+class TestNotification:
     @pytest.mark.parametrize("moments", range(5))
-    def test_reader_cancelled_as_the_bell_rings_stops(self, moments: int) -> None:
+    def test_reader_that_is_cancelled_during_a_notification_stops(self, moments: int) -> None:
         """A reader that kept running would block the server's shutdown."""
 
         async def cancel() -> None:
@@ -114,7 +111,6 @@ class TestBell:
 
 class TestMessage:
     def test_several_lines_are_one_message(self) -> None:
-        """Each line is a data field, and the ID is the cursor after the last one."""
         assert message("lines", b"one\ntwo", 7) == b"event: lines\nid: 7\ndata: one\ndata: two\n\n"
 
     def test_message_without_log_lines_has_no_cursor(self) -> None:
@@ -130,7 +126,6 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 class TestStream:
     def test_reconnecting_client_gets_each_line_once(self, folder: Path) -> None:
-        """The client is disconnected at arbitrary points, and resumes with ``Last-Event-ID``."""
         with serving_feed(folder, 0, COUNT) as (site, run):
             writer = threading.Thread(target=_bring_all, args=(run, COUNT))
             writer.start()
@@ -154,7 +149,6 @@ class TestStream:
         assert got == written
 
     def test_early_and_late_clients_get_the_same_lines(self, folder: Path) -> None:
-        """One connects at the start, and the other later."""
         with serving_feed(folder, 0, 100) as (site, run), Listener(site) as first:
             run.bring(40)
             with Listener(site, 10) as late:
@@ -165,7 +159,6 @@ class TestStream:
 
     @pytest.mark.parametrize("after", ["-1", "x", "101", "1e3", "9" * 40, "٣"])
     def test_invalid_cursor_is_refused(self, folder: Path, after: str) -> None:
-        """The server does not guess a position."""
         with serving_feed(folder, 0, 100) as (site, run):
             run.bring(100)
             quoted = after.encode().hex()
@@ -183,7 +176,6 @@ class TestStream:
             assert site.get("live/events?after=0&epoch=another")[0] == 409
 
     def test_client_disconnected_just_before_the_end_misses_nothing(self, folder: Path) -> None:
-        """The last run can be streamed to its end until another one starts."""
         with serving_feed(folder, 0, 100) as (site, run):
             run.bring(100)
             with Listener(site) as listener:
@@ -197,7 +189,6 @@ class TestStream:
             assert messages[-1].content["sentence"] == "The simulated run has ended."
 
     def test_verdict_and_explanations_are_sent_when_they_change(self, folder: Path) -> None:
-        """A late client gets them too, and no client gets them twice."""
         with serving_feed(folder, 0, 100) as (site, run), Listener(site) as listener:
             run.live.judged["verdict"] = b'{"verdict":"ok"}'
             run.bring(10)
@@ -213,7 +204,7 @@ class TestStream:
                 assert late.message("verdict").content == {"verdict": "ok"}
 
     def test_run_state_is_sent_first_and_on_every_change(self, folder: Path) -> None:
-        """So a client need not poll ``live.json``."""
+        """A client then need not poll ``live.json``."""
         with serving_feed(folder, 0, 100) as (site, _), Listener(site) as listener:
             first = listener.next()
             assert first is not None
@@ -265,7 +256,6 @@ class TestStream:
     def test_failed_poll_does_not_stop_the_controller(
         self, folder: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
     ) -> None:
-        """The error is printed, and the controller keeps running so that it can end the run."""
         looked = threading.Event()
 
         def look(_run: Simulated) -> bool:
@@ -307,8 +297,6 @@ class TestStream:
     def test_close_reports_a_run_that_cannot_be_ended(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
     ) -> None:
-        """Even after a bug of ours, the command must fail with a message."""
-
         def end(_run: Simulated) -> dict[str, object]:
             raise RuntimeError("unforeseen")
 
@@ -322,7 +310,6 @@ class TestStream:
         assert "RuntimeError: unforeseen" in capsys.readouterr().err
 
     def test_stalled_client_uses_no_memory_and_delays_no_other(self, folder: Path) -> None:
-        """Its cursor stays put, while another client receives every event."""
         with serving_feed(folder, 0, COUNT) as (site, run), Listener(site):
             with Listener(site) as reader:
                 _bring_all(run, COUNT)

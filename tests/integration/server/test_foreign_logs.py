@@ -155,9 +155,8 @@ BAD: list[Line] = [
 ]
 
 
-class TestTheFormat:
+class TestLogFormat:
     def test_python_and_javascript_validate_events_alike(self) -> None:
-        """This covers faults, filter rules, instance numbers and the range of integers."""
         told = ask_node("fold.mjs", {"ask": "problem", "lines": [*GOOD, *BAD]})
         assert [problems(line) for line in GOOD] == [[] for _ in GOOD]
         assert told[: len(GOOD)] == [None for _ in GOOD]
@@ -170,7 +169,6 @@ class TestTheFormat:
             assert ours.startswith(theirs_), "the same field, for the same reason"
 
     def test_valid_events_give_the_same_state_in_both_languages(self) -> None:
-        """So code that reads the state never has to guess."""
         state = empty(["n1", "n2", "n3"])
         states = []
         for line in GOOD:
@@ -187,14 +185,12 @@ class TestTheFormat:
 
     @pytest.mark.parametrize("depth", [900, 3_000, 100_000])
     def test_deeply_nested_event_is_rejected(self, depth: int) -> None:
-        """Its filter rules are nested too deeply to inspect."""
         row = json.dumps(gate()).replace("[]", "[" * depth + "]" * depth)
         with pytest.raises(LogFormatError) as refused:
             decode(row)
         assert len(str(refused.value)) < 200
 
     def test_blank_line_is_skipped(self, tmp_path: Path) -> None:
-        """By the CLI, the sandbox's checker, the web UI and the server's index."""
         rows = written(recorded()).splitlines(keepends=True)
         text = "".join([*rows[:3], "\n", *rows[3:]])
         log = tmp_path / "events.jsonl"
@@ -210,7 +206,6 @@ class TestTheFormat:
         assert theirs(text.encode(), tmp_path) == index
 
     def test_impossible_timestamp_is_rejected_in_any_event(self, tmp_path: Path) -> None:
-        """Even in an event that no rule reads."""
         (tmp_path / "events.jsonl").write_text(written(changed("gate_changed", at_ns=10**300)))
         with pytest.raises(LogFormatError, match=r"gate_changed\.at_ns is not a valid int"):
             check_path(tmp_path)
@@ -218,7 +213,6 @@ class TestTheFormat:
 
 class TestWhatIf:
     def test_record_may_omit_an_empty_promise(self) -> None:
-        """Such a log from another program is valid, as it is for the state reducer."""
         lines, run = story("late-proposer")
         place = next(n for n, line in enumerate(lines) if line.get("record") == "acceptor")
         promised = lines[place].pop("promised")
@@ -235,7 +229,6 @@ class TestWhatIf:
         )
 
     def test_record_without_its_round_is_ignored(self) -> None:
-        """The replay reports that the log does not match the core."""
         lines, run = story("late-proposer")
         place = next(n for n, line in enumerate(lines) if line.get("record") == "round")
         del lines[place]["round"]
@@ -244,7 +237,6 @@ class TestWhatIf:
         assert "deviates from the protocol core" in answer["sentence"]
 
     def test_a_record_of_another_kind_changes_no_disk(self) -> None:
-        """Only acceptor records and round records are known."""
         lines, run = story("late-proposer")
         place = next(n for n, line in enumerate(lines) if line.get("record") == "acceptor")
         lines[place]["record"] = "x"
@@ -260,7 +252,6 @@ class TestWhatIf:
             whatif(changed("fault_applied", detail=detail), "end", instance=1)
 
     def test_disk_fault_without_details_is_not_replayed(self) -> None:
-        """It changes no disk in the model, and no world could repeat it."""
         lines = changed("fault_applied", fault="disk_fault", detail={}, mechanism="disk")
         moment = find_moment(lines, "end", instance=1)
         now = reconstruct(moment, Accused())
@@ -280,9 +271,8 @@ class TestWhatIf:
         assert f"lists the members {everybody}, but the run has n1" in answer["sentence"]
 
 
-class TestTables:
+class TestRunMetadata:
     def test_members_must_be_a_list(self) -> None:
-        """An object is rejected, whatever its keys."""
         run = {"members": {"n1": 1}, "instances": {"fruit": 1}, "pieces": {}}
         with pytest.raises(LogFormatError, match="'members' is not a list"):
             check_lines(recorded(), run)
@@ -290,7 +280,6 @@ class TestTables:
             whatif(recorded(), "end", run=run)
 
     def test_deeply_nested_metadata_is_rejected(self, tmp_path: Path) -> None:
-        """By `check` and by `whatif`, both with exit code 2."""
         (tmp_path / "events.jsonl").write_text(written(recorded()))
         (tmp_path / "run.json").write_text('{"members":' + "[" * 100_000 + "]" * 100_000 + "}")
         with pytest.raises(LogFormatError, match=r"run\.json is not .*: it is nested too deeply"):
@@ -299,7 +288,6 @@ class TestTables:
             run_whatif(str(tmp_path), "end", {}, as_json=True)
 
     def test_instance_numbers_must_be_numbers(self, tmp_path: Path) -> None:
-        """An object is rejected."""
         lines = changed("run_started", instances={"a": {}})
         (tmp_path / "events.jsonl").write_text(written(lines))
         told = CliRunner().invoke(command_line, ["check", str(tmp_path)])
@@ -309,7 +297,6 @@ class TestTables:
 
 
 def test_syntax_error_without_a_line_number_is_reported() -> None:
-    """For example, a handler that contains a NUL byte."""
     with pytest.raises(SandboxError, match=r"^this is not valid Python: .*null"):
         repaired_parts(load("promise-not-raised"), "\0")
 
@@ -375,7 +362,6 @@ class TestServer:
         return tmp_path / "logs"
 
     def test_derived_file_error_does_not_reveal_the_path(self, logs: Path) -> None:
-        """The status is 422, never 500."""
         app = create_app(logs)
         for run, file, words in (
             ("clock", "columns.bin", "gate_changed.at_ns is not a valid int"),
@@ -399,7 +385,6 @@ class TestServer:
             assert headers["content-security-policy"].startswith("default-src 'none'")
 
     def test_malformed_metadata_does_not_prevent_indexing(self, logs: Path) -> None:
-        """The index is built from the log alone."""
         status, _, body = answered(create_app(logs), "/runs/members/columns.bin")
         assert (status, body[:8]) == (200, b"PXLCOL01")
         alone = encode_columns((logs / "members" / "events.jsonl").read_bytes(), [], "x")
@@ -427,7 +412,6 @@ class TestServer:
     def test_shutdown_response_has_the_security_headers(
         self, logs: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """A request that is pending at shutdown gets the same headers as any other."""
         desk = LiveController(NoWorld("This server has no cluster to show."))
         app = create_app(logs, desk)
 

@@ -50,14 +50,12 @@ class TestGet:
     def test_rejected_get_creates_no_file(
         self, kept: tuple[Page, Path], name: str, status: int, headers: dict[str, str]
     ) -> None:
-        """A cross-site request costs no computation, and leaves no file in a run."""
         site, folder = kept
         before = contents(folder)
         assert site.get(f"runs/{RUN}/{name}", **headers)[0] == status
         assert contents(folder) == before
 
     def test_get_changes_no_existing_file(self, kept: tuple[Page, Path]) -> None:
-        """A GET only adds files that are derived from the log."""
         site, folder = kept
         before = contents(folder)
         for name in (*before, *MADE):
@@ -78,7 +76,6 @@ class TestToken:
     def test_each_start_has_a_new_token(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """It has 24 random bytes, and the token of an earlier start is rejected."""
         printed: list[str] = []
         monkeypatch.setattr(LiveController, "work", lambda _: None)
         monkeypatch.setattr(Made, "warm", lambda _: None)
@@ -93,7 +90,7 @@ class TestToken:
     def test_application_without_a_token_generates_one(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, token: str | None
     ) -> None:
-        """So an empty or missing header never matches."""
+        """Otherwise an empty or missing header could match."""
         monkeypatch.setattr("tests.support.web.server.TOKEN", "")
         with serving(tmp_path) as url:
             status, told = Page(url).post("live/begin", {}, X_Paxos_Lab_Token=token)
@@ -125,9 +122,8 @@ class _Loop(asyncio.SelectorEventLoop):
         return self._leaping.now_s
 
 
-class TestPace:
+class TestBatching:
     def test_events_are_batched_every_16_ms(self, tmp_path: Path) -> None:
-        """The first is sent at once. Every event arrives once, in order."""
         lines = [b'{"line":%d}\n' % number for number in range(100)]
         sent = stream(tmp_path, lines, every_s=0.001)
         moments = [at for at, _ in sent]
@@ -140,7 +136,6 @@ class TestPace:
         assert b"".join(rows for _, rows in sent) == b"".join(lines)
 
     def test_event_after_a_pause_is_sent_at_once(self, tmp_path: Path) -> None:
-        """The server does not wait for a batch to fill."""
         lines = [b'{"line":%d}\n' % number for number in range(5)]
         sent = stream(tmp_path, lines, every_s=0.5)
         assert [rows for _, rows in sent] == lines
@@ -193,7 +188,6 @@ def stream(folder: Path, lines: list[bytes], every_s: float) -> list[tuple[float
 
 @pytest.mark.timeout(300)
 def test_live_run_rejects_steps_that_wait(tmp_path: Path) -> None:
-    """Each is rejected by name, whatever its arguments, and the run is unaffected."""
     waits: dict[str, Any] = {
         "wait": {"event": "nack_sent"},
         "await": ["a proposal"],
@@ -218,7 +212,6 @@ def test_live_run_rejects_steps_that_wait(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize(("count", "sized"), [(5, "make web "), (3, "make web NODES=3 ")])
 def test_up_suggests_the_web_ui(monkeypatch: pytest.MonkeyPatch, count: int, sized: str) -> None:
-    """The suggested command has the cluster's size."""
     roster = Membership("docker", tuple(f"n{number}" for number in Layout(count).node_ids))
     monkeypatch.setattr(
         "orchestrator.backends.docker.provision.start_majority", lambda *_, **__: roster

@@ -70,7 +70,6 @@ def checked_parts(run, home):
 
 
 def test_faults_names_and_pending_requests_carry_over(run, tmp_path):
-    """The second part's log and scenario start with the fault, and `heal` undoes it."""
     decide(run, "pear", "fruit")
     run.command({"configure": {"patience_ms": 5000}})
     run.command({"isolate": "n3"})
@@ -92,7 +91,6 @@ def test_faults_names_and_pending_requests_carry_over(run, tmp_path):
 
 @pytest.mark.parametrize(("fault", "undo"), [("kill", "start"), ("pause", "resume")])
 def test_node_stays_away_for_a_whole_part(run, tmp_path, fault, undo):
-    """It has no event in the second part, and learns the first part's values in the third."""
     run.command({fault: "n3"})
     next_part(run)
     next_part(run)
@@ -105,8 +103,6 @@ def test_node_stays_away_for_a_whole_part(run, tmp_path, fault, undo):
 
 
 def test_external_clients_fill_parts_and_are_checked(run, tmp_path):
-    """The clients keep proposing while the parts change, and the last part may be idle."""
-
     def propose(instance):
         return run._clients.propose(f"n{instance % 3 + 1}", instance, "x", 60_000, None).outcome
 
@@ -161,7 +157,6 @@ def test_instance_whose_first_part_was_deleted_makes_the_verdict_unknown(run, tm
 
 
 def test_old_automatic_names_are_forgotten_and_not_reused(run, monkeypatch):
-    """The first name and the user's own names stay."""
     monkeypatch.setattr(_recorder, "_KEPT_COUNT", 2)
     decide(run, "pear", "fruit")
     next_part(run)
@@ -175,14 +170,12 @@ def test_old_automatic_names_are_forgotten_and_not_reused(run, monkeypatch):
 
 @pytest.mark.parametrize("size", ["many", "99", "1e6"])
 def test_invalid_part_size_is_refused(tmp_path, monkeypatch, size):
-    """The error names the variable and its value."""
     monkeypatch.setenv(SIZE, size)
     with pytest.raises(LabError, match=f"{SIZE} is '{size}'"):
         LabWorld(Places(tmp_path), "local", 3).begin(Bells())
 
 
 def test_down_lists_the_parts_and_then_finds_nothing_running(tmp_path, monkeypatch):
-    """A `measure` step spans the parts. No Docker engine is available."""
     monkeypatch.setenv(SIZE, "400")
     with terminal_in(tmp_path) as terminal:
         terminal.done("up --world local --nodes 3")

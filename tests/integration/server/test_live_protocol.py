@@ -17,7 +17,6 @@ MEMBERS = ("n1", "n2", "n3")
 
 
 def test_flag_selects_multi_paxos_and_the_request_a_variant(tmp_path):
-    """A bad choice is refused, and starts no nodes."""
     with lab_web(tmp_path, "--world", "local", "--nodes", "3", "--protocol", "multi") as (site, _):
         assert (site.live()["protocol"], site.live()["has_choice"]) == ("multi", True)
         for body in ({"protocol": []}, {"variant": "x"}, {"protocol": "multi", "variant": "x"}):
@@ -32,14 +31,12 @@ def test_flag_selects_multi_paxos_and_the_request_a_variant(tmp_path):
 
 @pytest.mark.parametrize(("is_strict", "attaches"), [(False, True), (True, False)])
 def test_server_attaches_to_the_other_protocol_only_without_the_flag(tmp_path, is_strict, attaches):
-    """The server's own protocol is single-decree Paxos."""
     world = backend.LabWorld(Places(tmp_path), None, None, is_strict=is_strict)
     holder = LiveClient("run", "local", 3, None, True, 1, 1, "token", "", protocol="multi")
     assert world.means(holder) is attaches
 
 
 def test_containers_that_are_up_keep_their_protocol(tmp_path, monkeypatch):
-    """Docker is replaced by a stand-in that reports three Multi-Paxos containers."""
     monkeypatch.setattr(backend, "engine_answers", lambda: True)
     monkeypatch.setattr(backend, "clusters_up", lambda: [3])
     monkeypatch.setattr(backend, "_containers_protocol", lambda _count: "multi")

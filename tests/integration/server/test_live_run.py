@@ -69,7 +69,6 @@ def refused(site: Page, **step: Any) -> str:
 
 
 def test_live_run_from_start_to_run_directory(site: Page, home: Path, run: str) -> None:
-    """Start, propose, kill, reconnect and end. The result is a normal run in which safety held."""
     rows: list[str] = []
 
     def read(listener: Listener, event: str, **fields: Any) -> Line:
@@ -118,7 +117,6 @@ def test_live_run_from_start_to_run_directory(site: Page, home: Path, run: str) 
 
 
 def test_commands_are_exported_as_a_runnable_scenario(site: Page, home: Path, run: str) -> None:
-    """It has the steps, and waits for the replies that preceded each."""
     with Listener(site) as listener:
         site.command(propose={"at": "n1", "value": "apple"})
         listener.until("propose_completed")
@@ -193,7 +191,6 @@ def test_export_of_a_run_ending_in_a_proposal_reaches_the_same_decision(
 
 
 def test_export_waits_for_the_progress_between_commands(site: Page, home: Path, run: str) -> None:
-    """It waits for a minority's timeouts, a request's arrival, and the reply after the heal."""
     assert run
     with Listener(site) as listener:
         site.command(partition=[["n1", "n2"], ["n3", "n4", "n5"]])
@@ -216,7 +213,6 @@ def test_export_waits_for_the_progress_between_commands(site: Page, home: Path, 
 
 
 def test_proposals_create_the_instances_they_name(site: Page, run: str) -> None:
-    """The first exists already, ``new`` starts another, and the default is the latest."""
     assert run
     assert site.live()["instances"] == {"live-1": 1}
     with Listener(site) as listener:
@@ -241,7 +237,6 @@ def test_proposals_create_the_instances_they_name(site: Page, run: str) -> None:
 def test_a_value_is_chosen_in_an_instance_that_began_later(
     site: Page, home: Path, run: str
 ) -> None:
-    """The checker treats it as one of the run's instances."""
     assert run
     with Listener(site) as listener:
         site.command(propose={"at": "n3", "value": "kiwi", "instance": "new"})
@@ -286,7 +281,6 @@ IMPOSSIBLE: Final[list[tuple[dict[str, Any], str]]] = [
 
 
 def test_impossible_command_is_rejected_with_a_reason(site: Page, run: str) -> None:
-    """The reason comes from the parser or the current state, and nothing is done."""
     assert run
     before = site.live()
     for step, why in IMPOSSIBLE:
@@ -295,8 +289,7 @@ def test_impossible_command_is_rejected_with_a_reason(site: Page, run: str) -> N
     assert {**site.live(), "line_count": before["line_count"]} == before
 
 
-def test_commands_to_a_node_that_is_down_or_paused(site: Page, run: str) -> None:
-    """A pause is not a crash, so a paused node must not be killed by mistake."""
+def test_command_is_refused_if_its_node_is_in_the_wrong_state(site: Page, run: str) -> None:
     assert run
     site.command(pause="n2")
     assert refused(site, kill="n2") == "Cannot kill n2: it is paused: resume it first."
@@ -313,7 +306,6 @@ def test_commands_to_a_node_that_is_down_or_paused(site: Page, run: str) -> None
 
 
 def test_cuts_accumulate_and_a_new_partition_replaces_the_old(site: Page, run: str) -> None:
-    """Each cut has its own name, by which it is healed."""
     assert run
     site.command(cut=["n1", "n2"])
     site.command(cut=["n3", "n4"])
@@ -334,7 +326,6 @@ def test_cuts_accumulate_and_a_new_partition_replaces_the_old(site: Page, run: s
 
 
 def test_node_that_exits_by_itself_is_noticed(site: Page, home: Path, run: str) -> None:
-    """After a failpoint, the log has the exit and the contents of the disk."""
     assert run
     with Listener(site) as listener:
         site.command(failpoint={"node": "n4", "point": "after_sync"})
@@ -353,7 +344,6 @@ def test_node_that_exits_by_itself_is_noticed(site: Page, home: Path, run: str) 
 def test_disk_faults_are_allowed_and_the_next_run_has_new_disks(
     site: Page, home: Path, run: str
 ) -> None:
-    """The disks are temporary. A node whose disk was changed refuses to restart."""
     assert run
     with Listener(site) as listener:
         site.command(propose={"at": "n3", "value": "fig"})
@@ -372,7 +362,7 @@ def test_disk_faults_are_allowed_and_the_next_run_has_new_disks(
 
 
 def test_verdict_is_streamed_during_the_run(site: Page, run: str) -> None:
-    """It covers a consistent cut of the log, so a late event causes no false violation."""
+    """The verdict covers a consistent cut, so a late event causes no false violation."""
     assert run
     with Listener(site) as listener:
         site.command(propose={"at": "n1", "value": "fig"})
@@ -389,14 +379,12 @@ def test_verdict_is_streamed_during_the_run(site: Page, run: str) -> None:
 
 
 def test_one_run_at_a_time_and_every_tab_sees_it(site: Page, run: str) -> None:
-    """A second ``begin`` is told which run to attach to."""
     status, told = site.post("live/begin", {})
     assert (status, told["run"]) == (409, run)
     assert site.live()["run"] == run
 
 
 def test_commands_are_carried_out_one_after_another(site: Page, run: str) -> None:
-    """Two tabs send commands at once, and neither sees the other's command half done."""
     assert run
 
     def toggle(node: str) -> list[int]:
@@ -418,8 +406,6 @@ class TestInternalErrors:
     def test_partly_applied_fault_is_undone(
         self, at_work: AtWork, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """After any exception. A run is saved even if its faults cannot be undone."""
-
         def broken(*_: object, **__: object) -> str:
             raise RuntimeError("unforeseen")
 
@@ -452,8 +438,6 @@ class TestInternalErrors:
         *,
         is_collected: bool,
     ) -> None:
-        """For example, a full disk leaves no half-written run and no hidden directory."""
-
         def full(*_: object, **__: object) -> str:
             raise OSError(28, "No space left on device")
 
@@ -470,8 +454,6 @@ class TestInternalErrors:
     def test_aborted_run_fails_the_web_command(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """The exit code reports it, whichever client ended the run."""
-
         def broke_off(
             _logs: Path, _port: int, desk: LiveController, *_: object, **__: object
         ) -> None:
@@ -486,8 +468,6 @@ class TestInternalErrors:
     def test_fault_that_cannot_be_undone_fails_the_web_command(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """The run was saved, but the remaining fault needs the user's attention."""
-
         def served(_logs: Path, _port: int, desk: LiveController, *_: object, **__: object) -> None:
             desk._begin(None)
             desk.command({"pause": "n1"})
@@ -506,7 +486,6 @@ class TestInternalErrors:
     def test_leftovers_of_a_killed_server_are_cleared_at_the_next_start(
         self, home: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """After a kill during collection, the events are restored and nothing stays hidden."""
         place = home / "killed"
         with lab_web(place, "--world", "local", "--nodes", "3") as (site, process):
             run = site.post("live/begin", {})[1]["run"]
@@ -539,7 +518,6 @@ def until(last: str, rows: Iterable[str]) -> Iterator[str]:
 
 class TestCommand:
     def test_web_command_prints_a_short_summary(self, home: Path) -> None:
-        """The URL comes first, then runs, live run and sandbox, in 80 columns without colour."""
         with lab_web(home / "rows", "--world", "local", "--nodes", "7") as (site, process):
             assert site.live()["members"] == [f"n{number}" for number in range(1, 8)]
             assert process.stdout is not None
@@ -557,10 +535,9 @@ class TestCommand:
         assert "\x1b" not in printed
 
     @pytest.mark.parametrize("engine_answers", [False, True])
-    def test_without_containers_it_starts_local_nodes(
+    def test_live_run_uses_local_nodes_if_no_containers_are_up(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, engine_answers: bool
     ) -> None:
-        """Either there is no Docker engine, or it has no cluster."""
         monkeypatch.setenv("DOCKER_HOST", f"unix://{tmp_path}/no-engine.sock")
         if engine_answers:
             monkeypatch.setattr(backend, "engine_answers", lambda: True)
@@ -576,7 +553,7 @@ class TestCommand:
     def test_containers_that_are_up_are_preferred_and_get_no_disk_faults(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """Their disks outlive the run."""
+        """The disks of these containers outlive the run."""
         monkeypatch.setattr(backend, "engine_answers", lambda: True)
         monkeypatch.setattr(backend, "clusters_up", lambda: [3])
         world = LabWorld(Places(tmp_path), None, None)
@@ -593,7 +570,6 @@ class TestCommand:
     def test_requested_docker_without_an_engine_says_what_to_do(
         self, home: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """Everything except live runs works."""
         monkeypatch.setenv("DOCKER_HOST", f"unix://{home}/no-engine.sock")
         places = Places(home / "engine")
         with serving_desk(places.logs, LiveController(LabWorld(places, "docker", None))) as site:
@@ -607,12 +583,7 @@ class TestCommand:
 
 class TestEnd:
     def test_interrupt_ends_the_run_cleanly(self, site: Page, home: Path) -> None:
-        """Ctrl-C undoes the faults, collects the run and notifies the event streams.
-
-        SIGTERM and another Ctrl-C while it ends do not drop the run.
-        It is a second server, whose run is refused while the first one's goes on: they
-        would share the disks.
-        """
+        """A second server shares the disks, so it can start a run only after the first one's ends."""
         with lab_web(home, "--world", "local") as (second, process):
             with live_run(site):
                 status, told = second.post("live/begin", {})
@@ -649,7 +620,6 @@ class TestEnd:
         assert [line["fault"] for line in undone] == ["isolate"]
 
     def test_interrupt_during_a_command_ends_the_run(self, home: Path) -> None:
-        """The command is not waited for: faults are undone, and the run is collected."""
         with (
             ThreadPoolExecutor(1) as pool,
             lab_web(home / "third", "--world", "local", "--nodes", "3") as (site, process),

@@ -84,7 +84,6 @@ def still_down(lines: list[Line]) -> set[str]:
 
 
 def test_killed_node_is_restarted_at_the_end(site: Page, home: Path, run: str) -> None:
-    """Both the log and the exported scenario show the restart."""
     assert run
     begin_and_learn(site)
     site.command(kill="n2")
@@ -107,7 +106,6 @@ def test_killed_node_is_restarted_at_the_end(site: Page, home: Path, run: str) -
 def test_run_is_saved_on_a_windows_drive(
     site: Page, home: Path, run: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The feed's directory is renamed, and the event stream still reports the end."""
     begin_and_learn(site)
     pretend_disk_of_windows(monkeypatch)
     with Listener(site) as listener:
@@ -121,7 +119,7 @@ def test_run_is_saved_on_a_windows_drive(
 def test_node_with_a_corrupt_disk_stays_down_and_is_reported(
     site: Page, home: Path, run: str
 ) -> None:
-    """It would refuse to start, so the result must not claim that every fault was undone."""
+    """The node would refuse to start, so the result must not claim that every fault was undone."""
     assert run
     begin_and_learn(site)
     site.command(kill="n2")
@@ -135,7 +133,6 @@ def test_node_with_a_corrupt_disk_stays_down_and_is_reported(
 
 
 def test_a_start_that_was_refused_is_not_tried_again(site: Page, home: Path, run: str) -> None:
-    """The node's disk is lost, so it stays down, and the run directory says so."""
     assert run
     begin_and_learn(site)
     site.command(kill="n3")
@@ -147,7 +144,6 @@ def test_a_start_that_was_refused_is_not_tried_again(site: Page, home: Path, run
 
 
 def test_armed_disk_fault_is_reported_as_not_undone(site: Page, home: Path, run: str) -> None:
-    """It was armed but never triggered."""
     assert run
     begin_and_learn(site)
     site.command(disk_fault={"node": "n3", "fault": "fail_sync"})
@@ -156,7 +152,6 @@ def test_armed_disk_fault_is_reported_as_not_undone(site: Page, home: Path, run:
 
 
 def test_node_restarts_after_a_failed_sync(site: Page, home: Path, run: str) -> None:
-    """The node exited on its own, and its disk has everything that it had synced."""
     assert run
     begin_and_learn(site)
     site.command(disk_fault={"node": "n3", "fault": "fail_sync"})

@@ -63,7 +63,7 @@ def ask(
         connection.close()
 
 
-class TestWhatIsServed:
+class TestServedFiles:
     @pytest.mark.parametrize(
         ("path", "kind"),
         [
@@ -75,18 +75,16 @@ class TestWhatIsServed:
         ],
     )
     def test_static_files_are_served(self, address: str, path: str, kind: str) -> None:
-        """Each has the content type that a browser requires."""
         status, headers, body = ask(address, path)
         assert (status, headers.get_content_type()) == (200, kind)
         assert body
 
     def test_catalogue_is_the_one_python_uses(self, address: str) -> None:
-        """So the web UI and the terminal describe events in the same words."""
+        """The web UI and the terminal then describe events in the same words."""
         _, _, body = ask(address, "/catalogue.json")
         assert json.loads(body) == CATALOGUE
 
     def test_runs_are_listed(self, address: str) -> None:
-        """A run is listed once, with its metadata and its files."""
         _, _, body = ask(address, "/runs.json")
         (entry,) = json.loads(body)["runs"]
         assert entry["run"] == "20260101-partition"
@@ -99,7 +97,6 @@ class TestWhatIsServed:
     def test_log_is_served_exactly_and_compressed_if_accepted(
         self, address: str, logs: Path
     ) -> None:
-        """Logs are long, and repeat themselves."""
         original = (logs / "20260101-partition" / "events.jsonl").read_bytes()
         _, _, plain = ask(address, "/runs/20260101-partition/events.jsonl")
         assert plain == original
@@ -126,10 +123,9 @@ class TestWhatIsServed:
     @pytest.mark.parametrize(
         ("given", "first", "last"), [("bytes=-50", -50, None), ("bytes=200-", 200, None)]
     )
-    def test_a_range_may_be_open(
+    def test_range_may_be_open_at_either_end(
         self, address: str, logs: Path, given: str, first: int, last: int | None
     ) -> None:
-        """The last fifty bytes; all from the two-hundredth on."""
         original = (logs / "20260101-partition" / "events.jsonl").read_bytes()
         path = "/runs/20260101-partition/events.jsonl"
         status, _, body = ask(address, path, Range=given)
@@ -143,7 +139,6 @@ class TestWhatIsServed:
         assert headers["Content-Range"].startswith("bytes */")
 
     def test_the_newest_run_comes_first(self, tmp_path: Path) -> None:
-        """A run with damaged metadata is listed by its name."""
         for number, run in enumerate(("b", "c", "a")):
             folder = write_run(tmp_path, run, scripted("legal-resent-accept"), title=run)
             for path in folder.iterdir():
@@ -167,11 +162,10 @@ class TestWhatIsServed:
         assert entries["b"]["title"] == "b"
 
     def test_missing_logs_directory_has_no_runs(self, tmp_path: Path) -> None:
-        """The web UI can be opened before the first run."""
         assert list_runs(tmp_path / "logs") == []
 
 
-class TestWhatIsMadeOnDemand:
+class TestDerivedFiles:
     @pytest.fixture
     def made(self, tmp_path: Path) -> Iterator[tuple[str, Path]]:
         """A server of one run, and the run's folder."""
@@ -182,7 +176,6 @@ class TestWhatIsMadeOnDemand:
             yield urllib.parse.urlsplit(url).netloc, folder
 
     def test_missing_explanations_are_computed_and_cached(self, made: tuple[str, Path]) -> None:
-        """For a run from an older version. The write is atomic and leaves no other file."""
         address, folder = made
         before = {path.name for path in folder.iterdir()}
         status, _, body = ask(address, "/runs/one/why.json")
@@ -194,7 +187,6 @@ class TestWhatIsMadeOnDemand:
     def test_explanations_are_recomputed_only_when_the_log_is_newer(
         self, made: tuple[str, Path]
     ) -> None:
-        """A file that is newer than the log is reused, and an older one is not."""
         address, folder = made
         (folder / "why.json").write_text('{"v": 1, "whys": []}', encoding="utf-8")
         assert ask(address, "/runs/one/why.json")[2] == b'{"v": 1, "whys": []}'
@@ -202,7 +194,6 @@ class TestWhatIsMadeOnDemand:
         assert json.loads(ask(address, "/runs/one/why.json")[2])["whys"]
 
     def test_malformed_log_gets_an_error_message(self, made: tuple[str, Path]) -> None:
-        """Nothing is cached for it."""
         address, folder = made
         (folder / "events.jsonl").write_text("no log\n", encoding="utf-8")
         status, headers, body = ask(address, "/runs/one/why.json")
@@ -211,7 +202,7 @@ class TestWhatIsMadeOnDemand:
         assert not (folder / "why.json").exists()
 
     def test_index_is_built_and_sent_uncompressed(self, made: tuple[str, Path]) -> None:
-        """In full or as a range. It is never compressed, because it may be 60 MB."""
+        """The index may be 60 MB, so it is never compressed."""
         address, folder = made
         gzip_too = {"Accept-Encoding": "gzip"}
         status, headers, body = ask(address, "/runs/one/columns.bin", **gzip_too)
@@ -228,7 +219,6 @@ class TestWhatIsMadeOnDemand:
     def test_symlink_in_place_of_a_derived_file_is_not_followed(
         self, made: tuple[str, Path], tmp_path: Path
     ) -> None:
-        """It is not written through either."""
         address, folder = made
         secret = tmp_path / "secret.json"
         secret.write_text('{"secret": 1}', encoding="utf-8")
@@ -268,11 +258,9 @@ class TestWhatIsMadeOnDemand:
 
     @pytest.mark.parametrize("run", ["latest", "..", "no-such-run"])
     def test_nothing_is_derived_outside_the_logs_directory(self, address: str, run: str) -> None:
-        """Only a real directory in ``logs`` is a run."""
         assert ask(address, f"/runs/{run}/why.json")[0] == 404
 
     def test_stories_are_served(self, address: str) -> None:
-        """The list and each file of a story, with the same bytes every time."""
         stories = json.loads(ask(address, "/stories.json")[2])["stories"]
         entry = next(story for story in stories if story["name"] == "late-proposer")
         assert {"events.jsonl", "why.json", "run.json"} <= set(entry["files"])
@@ -303,7 +291,6 @@ class TestWhatIsMadeOnDemand:
         assert not [record for record in caplog.records if record.exc_info]
 
     def test_failed_generation_is_retried(self) -> None:
-        """A successful result is cached."""
         tries: list[int] = []
 
         def make() -> int:
@@ -329,16 +316,13 @@ class TestWhatIsMadeOnDemand:
         ],
     )
     def test_unknown_story_or_sandbox_file_is_not_found(self, address: str, path: str) -> None:
-        """No other file on this machine is reachable."""
         assert ask(address, path)[0] == 404
 
     def test_variants_are_served_with_their_handlers(self, address: str) -> None:
-        """As plain data."""
         variants = json.loads(ask(address, "/variants.json")[2])["variants"]
         assert {"ignore-accepted", "small-quorum"} <= {variant["name"] for variant in variants}
 
     def test_sandbox_reports_whether_it_is_available(self, address: str) -> None:
-        """It loads the core archive."""
         state = json.loads(ask(address, "/sandbox.json")[2])
         assert isinstance(state["available"], bool)
         assert state["why"].endswith(".")
@@ -347,7 +331,7 @@ class TestWhatIsMadeOnDemand:
         assert "Content-Encoding" not in headers
 
 
-class TestWhatIsNotServed:
+class TestRefusedRequests:
     @pytest.mark.parametrize(
         "path",
         [
@@ -377,7 +361,6 @@ class TestWhatIsNotServed:
         ],
     )
     def test_other_files_are_not_served(self, address: str, path: str) -> None:
-        """No path leads out of the runs and the static files."""
         status, _, body = ask(address, path)
         assert status == 404
         assert b"secret" not in body
@@ -402,7 +385,6 @@ class TestWhatIsNotServed:
         ["/", "/runs.json", "/runs/20260101-partition/events.jsonl", "/live.json", "/live/events"],
     )
     def test_read_routes_accept_only_get(self, address: str, path: str, method: str) -> None:
-        """The files are read-only."""
         status, _, _ = ask(address, path, method)
         assert status == 405
 
@@ -414,7 +396,7 @@ class TestWhatIsNotServed:
         assert b"partition" not in body
 
     def test_localhost_is_accepted(self, address: str) -> None:
-        """With any port, because a tunnel may change it."""
+        """A tunnel may change the port, so any port is accepted."""
         status, _, _ = ask(address, "/runs.json", Host="localhost:9999")
         assert status == 200
 
@@ -425,7 +407,6 @@ class TestWhatIsNotServed:
     def test_every_response_has_the_content_security_policy(
         self, address: str, path: str, host: str, expected: int
     ) -> None:
-        """Nothing but the page's own files runs in it, and no text becomes markup."""
         status, headers, _ = ask(address, path, Host=host)
         assert status == expected
         policy = headers["Content-Security-Policy"]
@@ -440,7 +421,6 @@ class TestWhatIsNotServed:
 
 class TestServe:
     def test_server_prints_its_url_responds_and_stops_on_ctrl_c(self, logs: Path) -> None:
-        """This runs the process that ``make web`` starts."""
         command = (
             "import sys; from pathlib import Path; from orchestrator.web import serve;"
             " serve(Path(sys.argv[1]), 0)"
@@ -466,7 +446,6 @@ class TestServe:
         assert (process.returncode, errors) == (0, "")
 
     def test_slow_response_does_not_delay_the_exit(self, logs: Path) -> None:
-        """Ctrl-C stops the server while a thread is still computing ``why.json``."""
         command = (
             "import sys, threading; from pathlib import Path;"
             " from orchestrator.web import serve; import orchestrator.web.serve as module;"
@@ -496,7 +475,6 @@ class TestServe:
                 process.kill()
 
     def test_a_port_in_use_is_named(self, logs: Path) -> None:
-        """The error says what to do."""
         with socket.create_server(("127.0.0.1", 0)) as taken:
             port = taken.getsockname()[1]
             with pytest.raises(PageError, match=rf"127.0.0.1:{port} .*--port"):
@@ -528,7 +506,6 @@ class TestFiles:
         assert deeper == deep
 
     def test_the_vendored_library_is_the_one_that_the_lock_names(self) -> None:
-        """It is unmodified, has its licence, and is the version used for type checking."""
         lock = json.loads((PAGE / "package-lock.json").read_text("utf-8"))
         package = json.loads((PAGE / "package.json").read_text("utf-8"))
         version = package["devDependencies"]["lit-html"]
@@ -541,11 +518,10 @@ class TestFiles:
                 assert (vendored / name).read_bytes() == (installed / name).read_bytes()
 
     def test_the_lock_names_no_registry(self) -> None:
-        """So npm uses whichever registry the machine is configured for."""
+        """Without one, npm uses the registry that the machine is configured for."""
         assert '"resolved"' not in (PAGE / "package-lock.json").read_text("utf-8")
 
     def test_web_ui_loads_nothing_from_other_hosts(self) -> None:
-        """Every import and link is relative, so it works offline."""
         own = [path for path in page_files().values() if "vendor" not in path.parts]
         assert len(own) > 100
         for path in own:

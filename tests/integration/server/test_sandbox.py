@@ -85,15 +85,13 @@ def expected(request):
 
 class TestSameBytes:
     @pytest.mark.parametrize("name", MANY)
-    def test_recipe(self, site, name):
-        """The result and the log equal those of the web worker's entry point."""
+    def test_recipe_gives_the_same_result_and_log_as_in_the_web_worker(self, site, name):
         request = {"do": "run", "recipe": MANY[name]}
         status, body = compute(site, request)
         assert (status, body) == expected(request)
         assert body.startswith(b'{"ok":true')
 
-    def test_check_and_search_of_a_log(self, site):
-        """A dropped log has no recipe, so the log itself is sent."""
+    def test_uploaded_log_can_be_checked_and_searched(self, site):
         result = run(recipe((6, PEAR), variant=VARIANT, nodes=3), scenario_data())
         log = {"jsonl": result["lines"], "run": result["run"]}
         for request in ({"do": "judge", **log}, {"do": "whatif", "at": 30, **log}):
@@ -131,8 +129,7 @@ class TestAccess:
     @pytest.mark.parametrize(
         "body", [b"", b"\xff", b"[]", b"[" * 100_000, b'{"do":[]}', b'{"do":"run","x":1}'], ids=len
     )
-    def test_malformed_request(self, site, body):
-        """Invalid JSON, unknown requests and unknown fields get status 400."""
+    def test_malformed_request_gets_status_400(self, site, body):
         assert refusal(site, body)[0] == 400
 
 
@@ -146,7 +143,6 @@ class TestEditedCode:
         assert not trace.exists()
 
     def test_every_request_with_code_is_refused(self, site, code):
-        """The last request has the key ``do`` twice."""
         edit = {"variant": VARIANT, "source": code}
         for request in (
             {"do": "repair", **edit},
@@ -165,7 +161,6 @@ class TestEditedCode:
             assert "make pyodide" in sentence
 
     def test_code_elsewhere_in_a_recipe_or_log_is_invalid(self, site, code, tmp_path):
-        """A branch is a recipe with more commands, and an export is part of a run's result."""
         file = tmp_path / "edited.py"
         file.write_text(code)
         log = run(recipe((6, PEAR)), scenario_data())
@@ -181,7 +176,6 @@ class TestEditedCode:
 
 class TestLimits:
     def test_size_limit_fits_every_legal_recipe(self, site):
-        """The limit covers the theoretical maximum, and a very large recipe runs."""
         longest_part = len(json.dumps("🍐" * MOST_TEXT) + ", ")
         assert _sandbox._LIMITS.body_bytes > MOST_PARTS * longest_part + 1000
         propose = {"propose": {"at": "n1", "value": "🍐" * MOST_TEXT}}
@@ -192,30 +186,27 @@ class TestLimits:
         assert (status, body) == expected(request)
         assert body.startswith(b'{"ok":true')
 
-    def test_size(self, limited, children):
-        """A body over the limit never reaches a child process."""
+    def test_oversized_body_never_reaches_a_child_process(self, limited, children):
         request = {"do": "judge", "jsonl": "x" * 3_000_000}
         status, sentence = refusal(limited(body_bytes=1_000_000), request)
         assert status == 413
         assert "size limit of 1 MB" in sentence
         assert children.asked == []
 
-    def test_time(self, limited, children):
-        """The child is killed before the error is sent."""
+    def test_child_is_killed_at_the_time_limit(self, limited, children):
         status, sentence = refusal(limited(time_s=1.0), LONG_SEARCH)
         assert status == 504
         assert "time limit of 1 s" in sentence
         assert children.of_request(1).poll() == -signal.SIGKILL
 
-    def test_memory(self, limited):
-        """The next request gets a new process."""
+    def test_child_over_the_memory_limit_is_replaced(self, limited):
         site = limited(memory_bytes=70_000_000)
         status, sentence = refusal(site, LONG_SEARCH)
         assert status == 507
         assert "memory limit of 70 MB" in sentence
         assert compute(site, SHORT) == expected(SHORT)
 
-    def test_concurrency(self, limited, children):
+    def test_concurrent_requests_are_limited(self, limited, children):
         """Both children are suspended, so that they cannot finish too early."""
         site = limited(wait_s=0.1)
         with send(site, LONG_SEARCH), send(site, LONG_SEARCH):
@@ -228,7 +219,7 @@ class TestLimits:
 
 
 class TestProcess:
-    def test_disconnect_kills_it_and_frees_its_slot(self, limited, children):
+    def test_disconnect_kills_the_child_and_frees_its_slot(self, limited, children):
         """The Stop button closes the connection."""
         site = limited(process_count=1, wait_s=60)
         with send(site, LONG_SEARCH):
@@ -236,8 +227,7 @@ class TestProcess:
         assert compute(site, SHORT) == expected(SHORT)
         assert process.poll() == -signal.SIGKILL
 
-    def test_it_is_reused_and_replaced_if_it_dies(self, limited, children):
-        """Only the request in progress fails."""
+    def test_child_is_reused_and_replaced_if_it_dies(self, limited, children):
         site = limited()
         assert compute(site, SHORT) == compute(site, SHORT)
         process = children.of_request(1)
@@ -249,8 +239,7 @@ class TestProcess:
             assert b"ended with exit code -9" in response.read()
         assert compute(site, SHORT) == expected(SHORT)
 
-    def test_shutdown_kills_it(self, tmp_path, children):
-        """The waiting client is told that the server is shutting down."""
+    def test_shutdown_kills_the_child(self, tmp_path, children):
         with contextlib.ExitStack() as stack:
             with serving(tmp_path) as url:
                 connection = stack.enter_context(send(Page(url), LONG_SEARCH))
@@ -258,15 +247,15 @@ class TestProcess:
             assert connection.getresponse().status == 503
         assert process.poll() == -signal.SIGKILL
 
-    def test_it_exits_when_the_server_is_killed(self, tmp_path):
+    def test_child_exits_when_the_server_is_killed(self, tmp_path):
         """The child shares the server's stderr, so that pipe ends only when both have exited."""
         with lab_web(tmp_path, "--world", "local") as (site, server):
             assert compute(site, SHORT)[0] == 200
             server.kill()
             assert server.communicate(timeout=120)[1] == ""
 
-    def test_it_exits_during_a_request_when_its_input_closes(self):
-        """That is all that a child notices of a killed server."""
+    def test_child_exits_during_a_request_when_its_input_closes(self):
+        """The closed input is all that a child notices of a killed server."""
         child = _sandbox._Child(_sandbox._LIMITS.memory_bytes)
         try:
             assert child.ask(json.dumps(SHORT).encode())[0] == 200
@@ -280,19 +269,17 @@ class TestProcess:
 
 class TestEngineChoice:
     def test_pyodide_is_preferred(self, site):
-        """It can also run edited code."""
+        """Only Pyodide can run edited code."""
         need_pyodide()
         assert json.loads(site.get("sandbox.json")[2])["engine"] == "pyodide"
 
     def test_server_is_the_engine_without_pyodide(self, site, monkeypatch):
-        """The message presents Pyodide as optional."""
         hide_pyodide(monkeypatch)
         state = json.loads(site.get("sandbox.json")[2])
         assert (state["available"], state["engine"]) == (True, "server")
         assert "which is optional: run `make pyodide`" in state["why"]
 
     def test_damaged_pyodide_is_reported(self, site, monkeypatch, tmp_path):
-        """The sandbox still works, on the server."""
         monkeypatch.setattr(pyodide, "_PLACE", tmp_path)
         monkeypatch.setattr(pyodide, "pyodide_files", lambda *_: "A checksum is wrong.")
         state = json.loads(site.get("sandbox.json")[2])

@@ -58,7 +58,6 @@ def test_unauthorised_command_has_no_effect(
     status: int,
     headers: dict[str, str | None],
 ) -> None:
-    """It is rejected with a message, and the live run is unaffected."""
     before = site.live()
     found, told = site.post(f"live/{verb}", KILL, **headers)
     assert found == status
@@ -75,7 +74,6 @@ def test_matching_foreign_host_and_origin_are_rejected(site: Page, commands: lis
 
 
 def test_unknown_host_error_lists_the_alternatives(site: Page) -> None:
-    """For example, behind a tunnel or under a shared machine's name."""
     status, _, body = site.get("", Host="lab.example:8642")
     port = site.host.partition(":")[2]
     assert status == 400
@@ -83,7 +81,7 @@ def test_unknown_host_error_lists_the_alternatives(site: Page) -> None:
         assert help_ in body.decode()
 
 
-def test_framed_web_ui_is_told_to_use_a_tab(site: Page) -> None:
+def test_web_ui_in_a_frame_gets_a_hint_to_use_a_tab(site: Page) -> None:
     """The browser that is built into VS Code uses a frame."""
     frame = {"Sec-Fetch-Mode": "navigate", "Sec-Fetch-Dest": "iframe"}
     status, _, body = site.get("", **{"Sec-Fetch-Site": "cross-site", **frame})
@@ -94,10 +92,6 @@ def test_framed_web_ui_is_told_to_use_a_tab(site: Page) -> None:
 def test_configured_host_name_is_accepted_and_other_checks_remain(
     tmp_path: Path,
 ) -> None:
-    """Only that name; and a command needs its Origin and the token there, too.
-
-    By https as well, which a proxy may speak before that name, and nothing before loopback.
-    """
     with lab_web(tmp_path, "--world", "local", "--host-name", "Lab.example") as (named, _):
         site = Page(named.url, named.token)
         assert site.get("", Host="lab.example:99")[0] == 200
@@ -132,7 +126,6 @@ def test_error_names_commands_that_exist(monkeypatch: pytest.MonkeyPatch) -> Non
 
 
 def test_localhost_is_a_valid_origin(site: Page, commands: list[Any]) -> None:
-    """With any port that a tunnel gives it."""
     name = "localhost:9999"
     status, _ = site.post("live/commands", KILL, Host=name, Origin=f"http://{name}")
     assert (status, commands) == (200, [KILL])
@@ -153,13 +146,11 @@ def test_localhost_is_a_valid_origin(site: Page, commands: list[Any]) -> None:
 def test_invalid_or_oversized_body_is_rejected(
     site: Page, commands: list[Any], status: int, body: bytes
 ) -> None:
-    """Refused before anything is done."""
     found, told = site.post("live/commands", body)
     assert (found, told["ok"], commands) == (status, False, [])
 
 
 def test_a_body_of_the_largest_size_is_read(site: Page, commands: list[Any]) -> None:
-    """The limit itself is allowed."""
     body = json.dumps(KILL).encode().ljust(BODY_LIMIT_BYTES)
     assert site.post("live/commands", body)[0] == 200
     assert commands == [KILL]
@@ -167,7 +158,6 @@ def test_a_body_of_the_largest_size_is_read(site: Page, commands: list[Any]) -> 
 
 @pytest.mark.parametrize("method", ["GET", "HEAD", "PUT", "DELETE", "OPTIONS"])
 def test_no_method_but_post_has_an_effect(site: Page, commands: list[Any], method: str) -> None:
-    """A link or an image cannot send a command, and a preflight allows nothing."""
     for verb in ("begin", "commands", "end"):
         connection = http.client.HTTPConnection(site.host, timeout=20)
         with contextlib.closing(connection):
@@ -192,10 +182,9 @@ def test_cross_site_requests_are_rejected(site: Page, path: str, asked_by: str) 
 
 
 @pytest.mark.parametrize(("dest", "expected"), [("document", 200), ("iframe", 403), ("embed", 403)])
-def test_a_link_from_elsewhere_is_followed_and_a_frame_is_not(
+def test_other_sites_may_link_to_the_web_ui_but_not_frame_it(
     site: Page, dest: str, expected: int
 ) -> None:
-    """A lecturer's notes may link to the page; no page may hold it in a frame."""
     headers = {
         "Sec-Fetch-Site": "cross-site",
         "Sec-Fetch-Mode": "navigate",
@@ -205,7 +194,6 @@ def test_a_link_from_elsewhere_is_followed_and_a_frame_is_not(
 
 
 def test_no_response_has_cors_headers(site: Page) -> None:
-    """Not even for a valid CORS request."""
     for path in ("", "live.json", "runs.json", "no-such-file"):
         _, headers, _ = site.get(path, Origin="https://evil.example")
         assert not [name for name in headers if name.lower().startswith("access-control")]
@@ -213,7 +201,6 @@ def test_no_response_has_cors_headers(site: Page) -> None:
 
 
 def test_token_is_in_no_response(site: Page) -> None:
-    """It appears only in the printed URL."""
     for path in ("", "main.js", "live.json", "runs.json", "sandbox.json"):
         _, headers, body = site.get(path)
         assert site.token.encode() not in body
@@ -221,7 +208,6 @@ def test_token_is_in_no_response(site: Page) -> None:
 
 
 def test_policy_allows_only_own_scripts_and_requires_trusted_types() -> None:
-    """Only the worker, which has no document, may compile WebAssembly."""
     policy = policy_of("/")
     assert "script-src 'self';" in policy
     assert "worker-src 'self'" in policy
@@ -234,7 +220,6 @@ def test_policy_allows_only_own_scripts_and_requires_trusted_types() -> None:
 
 
 def test_streams_are_bounded(site: Page) -> None:
-    """The thirteenth stream is refused until another one closes."""
     with contextlib.ExitStack() as open_ones:
         listeners = [open_ones.enter_context(Listener(site)) for _ in range(12)]
         for listener in listeners:
@@ -254,7 +239,6 @@ def _has_place(site: Page) -> bool:
 
 
 def test_live_run_cannot_start_without_a_cluster(tmp_path: Path) -> None:
-    """The response says why, and everything else works."""
     from orchestrator.web.live.controller import NoWorld  # noqa: PLC0415
     from tests.benchmarks.feed_load import serving_desk  # noqa: PLC0415
 

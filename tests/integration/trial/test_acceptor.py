@@ -54,7 +54,6 @@ DISKS = ["acceptor.py", "acceptor.js", "sqlite", "sqlite wal", "log literal", "l
     ],
 )
 def test_correct_acceptor_passes(part, name):
-    """It passes with any storage design, and whichever of the papers it follows."""
     result = _judged(part, name)
     assert result.outcome is Outcome.KEPT, result
 
@@ -79,7 +78,6 @@ def test_correct_acceptor_passes(part, name):
     ],
 )
 def test_faulty_acceptor_fails_with_shortest_sequence(part, name, rule, row_count):
-    """The report names the violated rule and uses the fewest possible steps."""
     result = _judged(part, name)
     assert (result.outcome, result.rule) == (Outcome.BROKEN, rule), result
     assert row_count in (None, len(result.story)), result
@@ -111,14 +109,12 @@ def test_durability_mistake_fails_with_advice(part, name, advice):
     ],
 )
 def test_faulty_javascript_acceptor_fails(part, right, wrong, tmp_path):
-    """Each program is the JavaScript example with one change."""
     shutil.copy(EXAMPLES / "paxos.proto", tmp_path)
     (tmp_path / "a.js").write_text((EXAMPLES / "acceptor.js").read_text().replace(right, wrong))
     assert _judged(part, str(tmp_path / "a.js")).outcome is Outcome.BROKEN
 
 
 def test_failure_report_uses_simple_ballots_and_saves_a_run():
-    """`check` finds the same violation in the run directory."""
     result = _judged(checks.short_sequences, "log forgets-pair")
     assert result.told(80)[:4] == [
         "The acceptor forgets the proposal it accepted when it is killed.",

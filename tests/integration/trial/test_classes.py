@@ -93,7 +93,7 @@ def tried(tmp_path, lab):
 
 
 def test_acceptor_from_the_paper_passes(tried, lab):
-    """It refuses a repeated Prepare, always writes, and accepts 1 after 2."""
+    """The paper's acceptor refuses a repeated Prepare, always writes, and accepts 1 after 2."""
     parts = tried(EXAMPLE.read_text())["parts"]
     assert [part["outcome"] for part in parts] == ["kept"] * 3
     checked = lab("check", parts[-1]["run"])
@@ -205,7 +205,6 @@ BROKEN = {
 
 @pytest.mark.parametrize("name", BROKEN)
 def test_a_broken_variant_is_caught_as_a_file(judges, monkeypatch, name):
-    """The variant's own source file is tested unchanged."""
     monkeypatch.setattr("orchestrator.trial.classes.checks._SHRINK_LINE_COUNT", 2_000)
     mine = judges(Path(sys.modules[BROKEN[name].__module__].__file__).read_text())
     variant = VARIANTS[name]
@@ -239,7 +238,7 @@ class Remembers(Proposer):
 
 
 def test_classes_that_use_both_relaxed_rules_pass(judges, monkeypatch):
-    """They also complete every scripted run, so none of those passes by ending early."""
+    """The classes must complete every scripted run, so that no run passes by ending early."""
     monkeypatch.setattr("orchestrator.trial.classes.checks._STATE_LIMIT_COUNT", 3_000)
     mine = judges(HEAD + RELAXED)
     results = [part() for part in (mine.explore, mine.fuzz, mine.processes)]
@@ -256,7 +255,6 @@ def test_classes_that_use_both_relaxed_rules_pass(judges, monkeypatch):
     ids=["lowers its promise", "prefers the remembered report"],
 )
 def test_unsafe_neighbour_of_a_relaxed_rule_fails(judges, monkeypatch, old, new, part, rule):
-    """Its run directory gets the same verdict."""
     monkeypatch.setattr("orchestrator.trial.classes.checks._STATE_LIMIT_COUNT", 30_000)
     monkeypatch.setattr("orchestrator.trial.classes.checks._SHRINK_LINE_COUNT", 2_000)
     result = getattr(judges(HEAD + RELAXED.replace(old, new)), part)()
@@ -296,7 +294,6 @@ def test_real_nodes_run_an_imported_class_that_prints(tried, tmp_path):
 @pytest.mark.parametrize("world", ["sim", "local"])
 @pytest.mark.parametrize("variant", ["mine.py", "own-classes"])
 def test_no_scenario_loads_a_file(lab, tmp_path, monkeypatch, world, variant):
-    """Neither a path nor the variant name with an environment variable loads the file."""
     (tmp_path / "mine.py").write_text(f"open({str(tmp_path / 'ran')!r}, 'w').close()")
     monkeypatch.setenv("PAXOS_UNSAFE_CLASSES", str(tmp_path / "mine.py"))
     monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path / "home"))
@@ -343,7 +340,6 @@ UNUSABLE = {
 
 @pytest.mark.parametrize("sentence", UNUSABLE)
 def test_invalid_class_is_reported_with_its_source_line(judges, sentence):
-    """This is an error, not a rule violation."""
     with pytest.raises(custom_roles.BadClass, match=sentence) as raised:
         judges(UNUSABLE[sentence]).explore()
     assert "mine.py" in str(raised.value)
@@ -353,7 +349,6 @@ def test_invalid_class_is_reported_with_its_source_line(judges, sentence):
     ("line", "exit_code"), [("if", 2), ("os._exit(0)", 2), ("while True: print('x' * 99)", 3)]
 )
 def test_trial_survives_a_class_that_exits_or_hangs(tried, line, exit_code):
-    """The report still names the source line."""
     report = tried(preparing(line), time_s=45)
     assert report["exit_code"] == exit_code
     assert report["parts"][0]["sentence"].startswith("mine.py, line 7: ")

@@ -44,7 +44,6 @@ def play(*actions):
 
 @pytest.mark.parametrize("part", checks.PARTS, ids=lambda part: part.name)
 def test_example_node_passes_with_only_durability_unchecked(example, part):
-    """The run can be checked again from its directory."""
     result = part.play(trial(example()))
     assert result.outcome is Outcome.KEPT, result
     verdict = check_lines(lines(result))
@@ -57,7 +56,7 @@ def test_example_node_passes_with_only_durability_unchecked(example, part):
 
 @pytest.mark.parametrize("part", checks.PARTS, ids=lambda part: part.name)
 def test_built_in_node_does_not_fail(part, monkeypatch):
-    """It calls its own acceptor internally, so some scenarios end early and rules go unchecked."""
+    """The node calls its own acceptor internally, so scenarios end early and rules go unchecked."""
     monkeypatch.setattr(checks, "_patience_s", lambda _: 1)
     result = part.play(trial(lab_node()))
     assert result.outcome is Outcome.NOT_JUDGED, result
@@ -74,7 +73,6 @@ def test_built_in_node_does_not_fail(part, monkeypatch):
     ],
 )
 def test_other_correct_designs_do_not_fail(example, habits, unseen):
-    """The report names the rules that their traffic does not show."""
     result = checks.random_faults(trial(example(*habits)))
     is_blind = "answers itself inside" in habits
     assert result.outcome is (Outcome.NOT_JUDGED if is_blind else Outcome.KEPT), result
@@ -82,7 +80,6 @@ def test_other_correct_designs_do_not_fail(example, habits, unseen):
 
 
 def test_violation_is_reproduced_alone_and_reported_in_few_steps(example):
-    """The crash that the violation needs is one of the steps."""
     result = scenario(example("forgets the pair"), "basic", "restart-all")
     assert (result.outcome, result.rule) == (Outcome.BROKEN, "R2")
     assert "restart-all" in result.detail
@@ -102,7 +99,7 @@ def test_traps_catch_a_node_that_uses_its_own_link(example, mistake, name, rule)
 
 
 def test_cluster_that_decides_nothing_times_out(example, monkeypatch):
-    """It does not fail either, because it may only be slow."""
+    """The trial must not fail the cluster, because it may only be slow."""
     monkeypatch.setattr(checks, "_READ_LIMIT_MS", 100)
     given = trial(example("never decides"))
 
@@ -116,7 +113,6 @@ def test_cluster_that_decides_nothing_times_out(example, monkeypatch):
 
 
 def test_deadline_during_an_extra_round_still_passes(example):
-    """The unfinished round is not counted."""
     given = trial(example())
 
     def rounds():
@@ -134,7 +130,6 @@ def test_deadline_during_an_extra_round_still_passes(example):
     [("ends at a Learn", "exit code 7"), ("replies nothing", "the reply is empty")],
 )
 def test_node_that_crashes_or_replies_invalidly_is_an_error(example, monkeypatch, mistake, words):
-    """It neither passes nor fails."""
     monkeypatch.setattr(checks, "_READ_LIMIT_MS", 300)
     result = checks.judge(trial(example(mistake)), "plays", 3, itertools.repeat(play()))
     assert result.outcome is Outcome.UNUSABLE
@@ -163,7 +158,6 @@ def test_proxies_apply_every_message_fault(example):
 
 
 def test_link_stays_disconnected_while_any_cut_includes_it(example, monkeypatch):
-    """Cuts are undone from the last to the first."""
     plugged = []
     monkeypatch.setattr(Processes, "unplug", lambda *_: None, raising=False)
     monkeypatch.setattr(

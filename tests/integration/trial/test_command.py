@@ -67,7 +67,6 @@ def _children(junit):
     ],
 )
 def test_program_that_does_not_run_is_an_error(words, told, tmp_path):
-    """No part appears as passed or skipped in the JUnit report."""
     done = _try("--junit", tmp_path / "junit.xml", "--", *words)
     assert done.exit_code == 2
     assert told in done.output
@@ -75,7 +74,6 @@ def test_program_that_does_not_run_is_an_error(words, told, tmp_path):
 
 
 def test_program_that_never_listens_is_an_error():
-    """The message names the variable with the address to listen on."""
     done = _try("--time=1", "--", "sleep", "170")
     assert done.exit_code == 2
     assert "PAXOS_LISTEN" in done.output
@@ -101,7 +99,6 @@ def test_program_that_hangs_times_out_without_failing():
     ],
 )
 def test_program_over_a_resource_limit_is_killed(script, told, tmp_path):
-    """Its child processes are killed too."""
     words = ["sh", "-c", f'echo $$ >> "$PIDS"; {script}; sleep 170']
     greedy = LocalProgram(words, disk_limit_bytes=1 << 20, process_limit_count=5)
     with pytest.raises(base.Trouble, match=told):
@@ -110,7 +107,6 @@ def test_program_over_a_resource_limit_is_killed(script, told, tmp_path):
 
 
 def test_noisy_forking_program_is_tested_normally(tmp_path):
-    """A kill reaches processes that left the group, and the output's tail is sanitised."""
     noisy = python(HERE / "acceptor.py", "chatters", "forks")
     with noisy.node() as node:
         played = driver.AcceptorDriver(trial(noisy), node, sequences.PLAIN).play(sequences.every(2))
@@ -125,7 +121,6 @@ def test_noisy_forking_program_is_tested_normally(tmp_path):
 def test_no_process_survives_an_interrupted_or_killed_trial(
     number, code, tmp_path, temporary, monkeypatch
 ):
-    """This holds even if the command is ended while a call hangs."""
     os.mkfifo(fifo := tmp_path / "fifo")
     monkeypatch.setenv("HANGS_FIFO", str(fifo))
     words = [sys.executable, "-m", "orchestrator", "try", "--time=170", "--", *ACCEPTOR]
@@ -157,8 +152,7 @@ def test_json_lists_every_part_and_describes_the_failure():
     assert {part["outcome"] for part in told["parts"][1:]} == {"not judged"}
 
 
-def test_an_acceptor_does_not_pass_for_a_whole_node():
-    """The verdict says "as an acceptor only", and `--require` turns that into no verdict."""
+def test_acceptor_does_not_pass_as_a_complete_node():
     kept = Part("acceptor.a", lambda _: Result(Outcome.KEPT), 1)
     whole = Part("cluster.b", kept.play, 1, frozenset({"Propose"}))
     results = dict(play(LocalProgram([]), [kept, whole], frozenset(), time.monotonic() + 170))
@@ -173,7 +167,6 @@ def test_an_acceptor_does_not_pass_for_a_whole_node():
 
 
 def test_timed_out_part_gives_no_verdict():
-    """The exit code is 3, and later parts do not start."""
     late = [Part(name, Trial.left_s, 1) for name in "ab"]
     report = Report("node", dict(play(LocalProgram([]), late, frozenset(), 0)))
     assert [result.outcome for result in report.results.values()] == ["out of time", "not judged"]
@@ -182,7 +175,6 @@ def test_timed_out_part_gives_no_verdict():
 
 @pytest.mark.parametrize("option", ["--only", "--require"])
 def test_an_unknown_part_is_refused(option):
-    """The error lists the valid names."""
     done = _try(option, "accept", "--", "true")
     assert done.exit_code == 2
     assert "acceptor.sequences" in done.output

@@ -27,7 +27,6 @@ def test_table_lists_every_program():
 
 @pytest.mark.parametrize(("name", "kind", "part"), ROWS)
 def test_program_gets_the_grade_in_the_table(name, kind, part, tmp_path, monkeypatch):
-    """Only the part that the table names is run."""
     monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
     command = [] if name.startswith("class_") else ["--", sys.executable]
     words = ["--json", "--time=170", f"--only={part}", *command, str(FOLDER / name)]

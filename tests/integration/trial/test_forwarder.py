@@ -15,7 +15,6 @@ __all__ = ["relay"]
 @pytest.mark.skipif(sys.platform != "linux", reason="the forwarder is used only on Linux")
 @pytest.mark.parametrize(("caller", "heard"), [("127.0.0.1", b"hello"), ("127.0.0.2", b"")])
 def test_forwarder_accepts_only_its_caller(relay, caller, heard):
-    """A connection from another address receives nothing from the proxy."""
     with contextlib.closing(Forwarder("127.0.0.1", caller, relay)) as forwarder:
         host, port = forwarder.address.split(":")
         with socket.create_connection((host, port), LIMIT_S) as way:

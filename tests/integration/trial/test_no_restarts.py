@@ -36,15 +36,13 @@ def _diskless_node(folder):
     return replace(trial(program, ["Prepare", "Accept", "Propose"]), restarts=False)
 
 
-def test_acceptor_without_a_disk_fails_and_is_told_of_the_option():
-    """The failure points to the option."""
+def test_acceptor_without_a_disk_fails_with_a_hint_at_the_option():
     done = _try("--only=acceptor.sequences", "--", *NO_DISK)
     assert done.exit_code == 1
     assert "use --no-restarts" in done.output
 
 
 def test_acceptor_without_a_disk_passes_without_restarts():
-    """The verdict says what was left out."""
     done = _try("--no-restarts", "--", *NO_DISK)
     assert done.exit_code == 0, done.output
     assert done.output.count("skipped by --no-restarts") == 3
@@ -52,7 +50,6 @@ def test_acceptor_without_a_disk_passes_without_restarts():
 
 
 def test_other_mistakes_still_fail_without_restarts():
-    """The option is not suggested for a mistake that needs no kill."""
     report = json.loads(_try("--no-restarts", "--json", "--", *NO_DISK, "omits-pair").output)
     assert (report["outcome"], report["restarts"]) == ("broken", False)
     assert (report["parts"][0]["rule"], report["parts"][0]["hint"]) == ("R2", "")
@@ -65,7 +62,7 @@ def test_required_durability_part_gives_no_verdict_without_restarts():
 
 
 def test_proposer_without_a_disk_fails_only_with_restarts(tmp_path):
-    """After a restart it reuses a ballot."""
+    """After a restart the proposer reuses a ballot."""
     cases = [next(case for case in CASES if case.must_choose)]
     cases += [case for case in CASES if case.is_killed][:1]
     without = _diskless_node(tmp_path)
@@ -74,7 +71,6 @@ def test_proposer_without_a_disk_fails_only_with_restarts(tmp_path):
 
 
 def test_cluster_skips_schedules_with_a_restart(tmp_path):
-    """The row counts only the schedules that ran."""
     names = "too few acceptances", "a proposer comes back"
     plays = [play for play in schedules.traps(1.0) if play.name in names]
     result = cluster.judge(_diskless_node(tmp_path), "traps", schedules.TRAP_NODE_COUNT, plays)
@@ -82,7 +78,6 @@ def test_cluster_skips_schedules_with_a_restart(tmp_path):
 
 
 def test_random_rounds_pause_nodes_instead_of_restarting_them(tmp_path):
-    """The log has no kill."""
     result = cluster.random_faults(_diskless_node(tmp_path))
     assert (result.outcome, result.detail[:8]) == (Outcome.KEPT, "2 rounds"), result
     log = "".join(file.read_text() for file in result.run.rglob("*.jsonl"))
@@ -92,7 +87,7 @@ def test_random_rounds_pause_nodes_instead_of_restarting_them(tmp_path):
 
 
 def test_option_is_refused_for_classes():
-    """It would be ignored otherwise."""
+    """Otherwise the option would be ignored silently."""
     done = _try("--no-restarts", "classes.py")
     assert done.exit_code == 2
     assert "--no-restarts cannot be used" in done.output

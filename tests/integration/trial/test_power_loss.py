@@ -45,7 +45,6 @@ def _result(design):
     ],
 )
 def test_design_that_syncs_passes(design):
-    """It does not matter which call, descriptor, thread or process syncs."""
     result = _result(design)
     assert result.outcome is Outcome.KEPT, result
 
@@ -78,7 +77,7 @@ def test_mmap_with_msync_is_not_checked():
 
 
 def test_program_that_needs_io_uring_is_not_checked():
-    """It cannot start while io_uring is disabled, which is not its mistake."""
+    """The trial disables io_uring, so the failure to start is not the program's mistake."""
     if (ring := ctypes.CDLL(None).syscall(425, 1, ctypes.create_string_buffer(120))) < 0:
         pytest.skip("this system has no io_uring")
     os.close(ring)

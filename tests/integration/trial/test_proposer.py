@@ -39,7 +39,6 @@ def two_answer(case):
 
 @pytest.mark.parametrize("name", ["", "asks one by one"])
 def test_correct_proposer_passes_all_cases(tried, name):
-    """The order in which it calls the acceptors does not matter."""
     result = tried(name)
     assert result.outcome is Outcome.KEPT, result
     assert result.detail.startswith("116 cases")
@@ -54,7 +53,6 @@ def test_proposer_that_calls_itself_internally_is_not_checked(tried, name):
 
 
 def test_a_proposer_needs_no_acceptor_of_its_own(tried):
-    """Paxos Lab then simulates all three acceptors."""
     assert tried("", two_answer, ["Propose"]).outcome is Outcome.KEPT
 
 
@@ -69,14 +67,12 @@ def test_a_proposer_needs_no_acceptor_of_its_own(tried):
     ],
 )
 def test_faulty_proposer_fails_and_its_run_shows_the_same_rule(tried, name, fits, rule):
-    """This includes a node that calls its own acceptor internally."""
     result = tried(name, fits)
     assert (result.outcome, result.rule) == (Outcome.BROKEN, rule), result
     assert judge_path(result.run / "events.jsonl").violations[0].rule == rule
 
 
 def test_report_describes_the_simplest_failing_case(tried):
-    """One reported proposal is enough, and the run contains no other case."""
     result = tried("ignores reports", two_answer)
     assert result.story[:2] == [
         "n3 accepts (1.n1, 'apple') from another proposer",
@@ -88,7 +84,7 @@ def test_report_describes_the_simplest_failing_case(tried):
 
 
 def test_proposer_that_never_decides_times_out(tried, monkeypatch):
-    """It violates no rule, and cannot be distinguished from a slow proposer."""
+    """Such a proposer violates no rule, and cannot be distinguished from a slow one."""
     monkeypatch.setattr(checks, "PATIENCE_S", 0)
     with pytest.raises(TimeIsUp, match="n3 received a proposal but "):
         tried("never decides", two_answer)

@@ -68,7 +68,9 @@ def assert_result(result, rule):
     ],
     ids=["changes nothing", "lowers its promise", "ignores the ballot"],
 )
-def test_acceptor_that_acknowledges_again(patched, monkeypatch, condition, action, rule):
+def test_repeated_accepted_reply_passes_only_if_it_is_safe(
+    patched, monkeypatch, condition, action, rule
+):
     """The required sequences decide this, not those that run only if time allows."""
     every = sequences.every
     monkeypatch.setattr(sequences, "every", lambda _: every(1)[:1])
@@ -82,8 +84,8 @@ def test_acceptor_that_acknowledges_again(patched, monkeypatch, condition, actio
     [("self.kept[instance]", None), ("self.kept[instance][:1]", "R4")],
     ids=["takes the highest", "prefers the remembered one"],
 )
-def test_proposer_that_remembers_reports(patched, reports, rule):
-    """One ballot hears a single report, and the next one's quorum reports another."""
+def test_proposer_that_remembers_reports_must_use_the_highest(patched, reports, rule):
+    """One ballot receives a single report, and the next ballot's quorum reports another."""
     choice = {"        if reports:\n": f"        if reports := {reports}:\n"}
     cases = [case for case in CASES if case.low and case.high and len(case.reached) == 2]
     assert len(cases) == 2

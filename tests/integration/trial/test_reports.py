@@ -52,27 +52,23 @@ def test_crash_report_has_the_request_the_cause_and_the_complete_output():
 
 
 def test_crash_of_a_proposer_names_the_request(tmp_path):
-    """The node exits while it handles a client request."""
     crashing = trial(LocalProgram(whole_node(tmp_path, "ends at a Propose")), ["Propose"])
     with pytest.raises(Trouble, match=r"did not answer Propose\('cherry'\) in instance 1\."):
         proposer.play(crashing, [Case(must_choose=True)])
 
 
 def test_crash_in_a_cluster_names_the_request(tmp_path):
-    """The proxies know which calls failed."""
     crashing = trial(LocalProgram(whole_node(tmp_path, "ends at a Propose")))
     result = cluster.judge(crashing, "plays", 3, [schedules.Play("no faults", ["fruit"], [])])
     assert "did not answer Propose('plum of n1') in instance 1" in result.sentence
 
 
 def test_short_output_is_shown_completely():
-    """No gap is marked, and no line is repeated."""
     text = "\n".join(map(str, range(16)))
     assert _output.Excerpt.of(text.encode()) == text
 
 
 def test_endless_output_keeps_its_start_and_end():
-    """The file says how much is missing."""
     kept = _output.Buffer()
     for data in (b"first\n", *[b"x" * (1 << 16)] * 48, b"\nlast"):
         kept.add(data)
@@ -81,7 +77,6 @@ def test_endless_output_keeps_its_start_and_end():
 
 
 def test_silent_acceptor_gets_a_hint_without_using_up_the_time():
-    """It is a timeout and not a failure. No later part waits for a Nack."""
     first, second, *_ = _parts("--", *ACCEPTOR, "silent")
     assert first["outcome"] == "out of time"
     assert "did not answer Prepare(1.g1) within" in first["sentence"]
@@ -96,7 +91,7 @@ def test_slow_acceptor_is_not_taken_for_silent(switch):
 
 
 def test_one_promise_for_all_instances_gets_a_hint():
-    """It is safe, so it is not reported as a failure."""
+    """One promise for all instances is safe, so it is not reported as a failure."""
     done = _try("--only=acceptor.sequences", "--", *ACCEPTOR, "one-promise")
     assert done.exit_code == 2
     assert "Multi-Paxos" in done.output.replace("-\n", "-")
@@ -109,7 +104,6 @@ def test_nack_without_any_reason_gets_no_multi_paxos_hint():
 
 
 def test_missing_program_file_is_reported_in_one_line():
-    """The interpreter's own message is left out."""
     done = _try("--", sys.executable, "nothing.py")
     assert done.exit_code == 2
     assert done.output == (
@@ -127,7 +121,7 @@ def test_missing_program_file_is_reported_in_one_line():
     ],
 )
 def test_file_counts_as_missing_only_if_the_output_and_the_disk_agree(words, output, missing):
-    """Otherwise the one line would hide the real error."""
+    """Otherwise the one-line message would hide the real error."""
     assert _crashes.missing_file(words, output) == missing
 
 

@@ -85,7 +85,6 @@ def test_each_failure_points_to_the_next_fill(language, count, story, tmp_path):
 
 @pytest.mark.parametrize("language", FILLINGS)
 def test_completed_skeleton_passes(language, tmp_path):
-    """It also survives a power loss, if this machine can simulate one."""
     trial = programs.trial(filled(language, tmp_path, 4))
     assert checks.short_sequences(trial).outcome is Outcome.KEPT
     assert checks.power_lost(trial).outcome in {Outcome.KEPT, Outcome.NOT_JUDGED}
@@ -93,7 +92,6 @@ def test_completed_skeleton_passes(language, tmp_path):
 
 @pytest.mark.parametrize("language", LANGUAGES)
 def test_skeleton_has_proto_file_four_fills_and_a_command(language, tmp_path):
-    """A skeleton that no test runs says so."""
     folder = tmp_path / "new" / "mine"
     done = CliRunner().invoke(try_command, ["--skeleton", language, str(folder)])
     assert done.exit_code == 0, done.output
@@ -109,7 +107,6 @@ def test_skeleton_has_proto_file_four_fills_and_a_command(language, tmp_path):
     ("name", "said"), [("paxos.proto", "already contains paxos.proto"), ("src", "cannot write")]
 )
 def test_existing_file_is_kept_and_nothing_is_written(name, said, tmp_path):
-    """This also holds if the conflict appears only after some files were written."""
     (tmp_path / name).write_text("mine")
     with pytest.raises(LabError, match=said):
         write_skeleton("rust", tmp_path)
@@ -118,14 +115,12 @@ def test_existing_file_is_kept_and_nothing_is_written(name, said, tmp_path):
 
 @pytest.mark.parametrize("more", [["--json"], ["--image", "mine"], ["--", "node", "a.js"]])
 def test_skeleton_rejects_other_arguments(more, tmp_path):
-    """Arguments that would be ignored are rejected."""
     done = CliRunner().invoke(try_command, ["--skeleton", "js", str(tmp_path), *more])
     assert done.exit_code == 2
     assert not any(tmp_path.iterdir())
 
 
 def test_docs_show_the_code_that_is_tested_here():
-    """The page also lists every part."""
     text = (CODE / "docs/how-to/test-your-implementation.md").read_text(encoding="utf-8")
     shown = re.findall(r"```python\n(.*?)\n```", text, re.DOTALL)
     assert shown

@@ -51,7 +51,6 @@ def as_proposer(tmp_path):
 
 @pytest.mark.parametrize("trait", ["one lock", "rejects while locked", "repeats nothing"])
 def test_correct_acceptor_passes(as_acceptor, trait):
-    """It may be slow, reject a concurrent call, or leave the repeated fields empty."""
     result = as_acceptor(trait)
     assert result.outcome is Outcome.KEPT, result
 
@@ -67,7 +66,6 @@ def test_correct_acceptor_passes(as_acceptor, trait):
     ],
 )
 def test_acceptor_that_damages_a_value_fails(as_acceptor, trait, rule, value):
-    """The report shows the value that caused it."""
     result = as_acceptor(trait)
     assert (result.outcome, result.rule) == (Outcome.BROKEN, rule), result
     assert result.story[1] == f"Accept(1.g1, {value})\tAccepted"
@@ -76,7 +74,6 @@ def test_acceptor_that_damages_a_value_fails(as_acceptor, trait, rule, value):
 
 @pytest.mark.parametrize("trait", ["no lock", "no lock in Prepare", "saves after the lock"])
 def test_acceptor_with_a_race_fails(as_acceptor, trait):
-    """The run directory shows the same violation."""
     result = as_acceptor(trait)
     assert result.outcome is Outcome.BROKEN, result
     assert "sent with step 2" in result.story[2]
@@ -86,7 +83,6 @@ def test_acceptor_with_a_race_fails(as_acceptor, trait):
 
 @pytest.mark.parametrize("trait", ["first word", "saves after the lock"])
 def test_mistake_on_disk_is_not_tested_without_restarts(as_acceptor, trait):
-    """The value and race sequences obey ``--no-restarts``."""
     assert as_acceptor(trait, restarts=False).outcome is Outcome.KEPT
 
 
@@ -121,14 +117,12 @@ def _three_reports(case):
     ],
 )
 def test_faulty_proposer_fails(as_proposer, name, fits, rule):
-    """The run directory shows the same violation."""
     result = as_proposer(name, fits)
     assert (result.outcome, result.rule) == (Outcome.BROKEN, rule), result
     assert judge_path(result.run).violations[0].rule == rule
 
 
 def test_proposer_may_refuse_an_unusual_value_of_a_client(as_proposer):
-    """Nothing unsafe follows from that."""
     result = as_proposer("refuses an empty value", lambda case: case.wanted is not None)
     assert result.outcome is Outcome.KEPT, result
 

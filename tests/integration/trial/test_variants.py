@@ -97,13 +97,12 @@ def test_every_variant_is_in_one_list():
 
 @pytest.mark.parametrize("variant", BY_SEQUENCES)
 def test_acceptor_sequences_catch_variant(variant):
-    """``acceptor.sequences``."""
     assert_broken(played("acceptor.sequences", variant), BY_SEQUENCES[variant])
 
 
 @pytest.mark.parametrize("variant", BY_CRASHES)
 def test_crash_parts_catch_variant(variant):
-    """These race with the program or the kernel, so a part may need several attempts."""
+    """These parts race with the program or the kernel, so they may need several attempts."""
     results = (played(BY_CRASHES[variant], variant) for _ in range(20))
     result = next(one for one in results if one.outcome is not Outcome.KEPT)
     if result.outcome is Outcome.NOT_JUDGED:
@@ -113,20 +112,17 @@ def test_crash_parts_catch_variant(variant):
 
 @pytest.mark.parametrize("variant", BY_CASES)
 def test_proposer_cases_catch_variant(variant):
-    """``proposer.cases``, limited to the cases with two reported proposals."""
     cases = [case for case in CASES if case.must_choose and case.low and case.high]
     assert_broken(proposer.play(trial(lab_node(variant), SERVES), cases), BY_CASES[variant])
 
 
 @pytest.mark.parametrize("variant", BY_TRAPS)
 def test_cluster_traps_catch_variant(variant):
-    """``cluster.traps``."""
     name, rules = BY_TRAPS[variant]
     assert_broken(trap(patient(variant), name), rules)
 
 
 @pytest.mark.parametrize("variant", BY_SCENARIOS)
 def test_cluster_scenarios_catch_variant(variant):
-    """``cluster.scenarios``."""
     name, rules = BY_SCENARIOS[variant]
     assert_broken(scenario(patient(variant), name), rules)

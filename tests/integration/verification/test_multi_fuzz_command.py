@@ -19,7 +19,6 @@ def _fuzz(home, *arguments):
 
 class TestFuzzMulti:
     def test_a_clean_run_prints_its_counts_and_how_to_repeat_it(self, tmp_path):
-        """The exit code is 0."""
         result = _fuzz(tmp_path, "--seeds", "1..2")
         assert result.exit_code == 0
         assert "operations checked" in result.output
@@ -27,7 +26,6 @@ class TestFuzzMulti:
         assert "multi" in result.output.partition("Again:")[2]
 
     def test_replace_counts_replacements_and_is_part_of_the_repeat_command(self, tmp_path):
-        """Without the flag, the JSON keys stay as they were."""
         output = _fuzz(tmp_path, "--seeds", "2..2", "--replace").output
         assert re.search(r"replacements finished +[1-9]", output)
         assert "--replace" in output.partition("Again:")[2]
@@ -35,7 +33,6 @@ class TestFuzzMulti:
         assert "replacements" not in totals
 
     def test_a_failure_is_shrunk_and_saved_as_a_run_that_can_be_checked(self, tmp_path):
-        """The saved log has the same violation."""
         result = _fuzz(tmp_path, "--seeds", "1..5", "--variant", "leader-reads-alone", "--json")
         assert result.exit_code == 1
         found = json.loads(result.stdout)["found"]
@@ -55,5 +52,4 @@ class TestFuzzMulti:
         ],
     )
     def test_an_option_of_the_other_protocol_is_refused(self, tmp_path, arguments, text):
-        """The error says which protocol it belongs to."""
         assert text in str(_fuzz(tmp_path, *arguments).exception)

@@ -86,7 +86,6 @@ def answers(result):
     ],
 )
 def test_cluster_gives_same_result_as_one_process(lab, client, address, words, code, count):
-    """This includes the first failure, and the cluster must have done the work."""
     before = client.cluster.scheduler.n_tasks
     there, here = lab(f"{words} --json --scheduler {address}"), lab(f"{words} --json --jobs 1")
     assert answers(there) == answers(here)
@@ -95,7 +94,6 @@ def test_cluster_gives_same_result_as_one_process(lab, client, address, words, c
 
 
 def test_killed_worker_loses_no_seed(client, address, monkeypatch):
-    """No seed is counted twice either."""
     monkeypatch.setattr("orchestrator.verification.fuzz_batches.CLUSTER_BLOCK", 1)
     wish, before = replace(BILLION, count=30), client.run(os.getpid)
 
@@ -111,7 +109,6 @@ def test_killed_worker_loses_no_seed(client, address, monkeypatch):
 
 @pytest.mark.parametrize("seconds", [None, 1.0])
 def test_interrupt_or_timeout_frees_the_workers(client, address, seconds):
-    """Running tasks are cancelled too, so each worker's only thread is free again."""
     tasks = itertools.chain([int], itertools.repeat(ENDLESS))
     results = parallel.results(tasks, scheduler=address, seconds=seconds)
     if seconds is None:
@@ -150,7 +147,6 @@ def test_different_code_is_rejected_per_task_and_at_start(address, monkeypatch):
 
 
 def test_worker_without_paxos_lab_is_named(client, address):
-    """It is reported before any work is done."""
     worker, name = min(client.nthreads()), serialization.__name__
     client.run(lambda: sys.modules.update({name: None}), workers=[worker])
     try:
@@ -162,7 +158,6 @@ def test_worker_without_paxos_lab_is_named(client, address):
 
 @pytest.mark.usefixtures("client")
 def test_late_worker_is_awaited_and_runs_one_task_at_a_time(monkeypatch):
-    """Both are reported, and so is the fuzzer's progress when the scheduler goes."""
     notes = []
     monkeypatch.setattr("orchestrator.verification.fuzz_batches.CLUSTER_BLOCK", 2)
     with local_cluster(0, threads=2) as cluster:
@@ -181,7 +176,6 @@ def test_late_worker_is_awaited_and_runs_one_task_at_a_time(monkeypatch):
 
 @pytest.mark.parametrize("call", ["broadcast", "ncores"])
 def test_scheduler_that_does_not_answer_is_reported(client, address, monkeypatch, call):
-    """The calls are the check of the workers' code and the count of the workers."""
     scheduler, released = client.cluster.scheduler, asyncio.Event()
 
     async def hang(**_):
@@ -214,7 +208,6 @@ def test_scheduler_that_is_frozen_from_the_start_is_reported(lab, monkeypatch):
 
 
 def test_invalid_scheduler_options_are_rejected(lab, address, monkeypatch):
-    """The cases are an empty address, --jobs with --scheduler, and missing Dask."""
     assert "is not an address" in lab("fuzz --scheduler ''").output
     assert (
         "cannot be combined with --scheduler"

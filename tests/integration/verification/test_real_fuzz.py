@@ -52,7 +52,6 @@ def logged(home, event):
 
 
 def test_correct_nodes_pass_on_their_own_disks_and_the_run_opens(tmp_path):
-    """The merged log must also pass by itself, without ``run.json``."""
     disk = tmp_path / "state/local/3/n1/mine"
     disk.parent.mkdir(parents=True)
     disk.write_text("the user's cluster")
@@ -113,7 +112,6 @@ def test_ctrl_c_heals_every_fault_and_checks_the_run(tmp_path, monkeypatch):
 
 
 def test_node_that_exits_by_itself_fails_the_run(tmp_path, monkeypatch):
-    """No further fault may hide the exit. The node is restarted, and the log is checked."""
     clusters, start = [], LocalCluster.start
     monkeypatch.setattr(LocalCluster, "start", lambda *own: (clusters.append(own[0]), start(*own)))
 

@@ -49,7 +49,6 @@ def _needs_tlc() -> None:
 def test_tlc_and_model_checker_visit_equally_many_states(
     bounds: tlc.Bounds, tmp_path: Path
 ) -> None:
-    """The depth is equal too, and agreement holds in both."""
     explored = explore(Model(*bounds))
     assert explored.complete
     assert explored.distinct == DISTINCT[bounds]
