@@ -20,7 +20,7 @@ from tests.support.multi.schedules import (
 )
 
 
-def test_rule_8_a_waiting_command_is_forwarded_to_each_new_leader():
+def test_a_waiting_command_is_forwarded_to_each_new_leader():
     """n1 dies with n2's command. n2 needs no timeout, because it hears of n3's ballot."""
     cluster = led_by_n1()
     name = cluster.request(2, "put", "a", "1")
@@ -34,7 +34,7 @@ def test_rule_8_a_waiting_command_is_forwarded_to_each_new_leader():
     assert cluster.results[name].status is Status.OK
 
 
-def test_rule_9_an_idle_cluster_sends_nothing_even_without_a_leader():
+def test_an_idle_cluster_sends_nothing_even_without_a_leader():
     """There are no heartbeats, so only a client makes a node notice the leader's death."""
     cluster = led_by_n1()
     cluster.kill(1)
@@ -42,7 +42,7 @@ def test_rule_9_an_idle_cluster_sends_nothing_even_without_a_leader():
     assert (cluster.network, cluster.timers()) == ([], [])
 
 
-def test_rule_9_a_follower_starts_an_election_after_a_timeout_that_doubles():
+def test_a_follower_starts_an_election_after_a_timeout_that_doubles():
     """n2 is cut off, so every election fails."""
     cluster = led_by_n1()
     cluster.request(2, "get", "a")
@@ -62,7 +62,7 @@ def test_rule_9_a_follower_starts_an_election_after_a_timeout_that_doubles():
 
 
 @pytest.mark.parametrize("reason", ["no ballot", "its own ballot", "the leader's link is down"])
-def test_rule_9_a_node_with_no_leader_to_wait_for_starts_an_election_at_once(reason):
+def test_a_node_with_no_leader_to_wait_for_starts_an_election_at_once(reason):
     """No timer fires in this test."""
     cluster = Cluster() if reason == "no ballot" else led_by_n1()
     node = 1 if reason == "its own ballot" else 2
@@ -75,7 +75,7 @@ def test_rule_9_a_node_with_no_leader_to_wait_for_starts_an_election_at_once(rea
 
 @core_and_variant("no-sessions")
 @pytest.mark.parametrize("session", ["alice", ""], ids=["own session", "lent session"])
-def test_rule_10_a_repeated_write_does_not_undo_a_later_one(replica_class, session):
+def test_a_repeated_write_does_not_undo_a_later_one(replica_class, session):
     """The network delivers a Forward a second time, after another client's write."""
     cluster = led_by_n1(3, replica_class)
     cluster.request(2, "put", "a", "old", session=session, number=1)
@@ -89,7 +89,7 @@ def test_rule_10_a_repeated_write_does_not_undo_a_later_one(replica_class, sessi
     assert read(cluster, 1, "a") == ("new" if replica_class is Replica else "old")
 
 
-def test_rule_10_a_snapshot_answers_a_write_that_it_contains():
+def test_a_snapshot_answers_a_write_that_it_contains():
     """n3's write is chosen and compacted while n3 hears nothing."""
     cluster = led_by_n1(checkpoint_slot_count=1)
     name = cluster.request(3, "put", "a", "1")
@@ -104,7 +104,7 @@ def test_rule_10_a_snapshot_answers_a_write_that_it_contains():
 
 
 @core_and_variant("leader-reads-alone")
-def test_rule_11_a_replaced_leader_does_not_answer_a_read_from_its_own_store(replica_class):
+def test_a_replaced_leader_does_not_answer_a_read_from_its_own_store(replica_class):
     """n1 is cut off while n2 takes over and completes a write."""
     cluster = led_by_n1(3, replica_class)
     write = campaign(cluster, 2, "put", "a", "1")
@@ -115,7 +115,7 @@ def test_rule_11_a_replaced_leader_does_not_answer_a_read_from_its_own_store(rep
 
 @pytest.mark.parametrize("command", [("get", "a"), ("put", "a", "lost")], ids=["get", "put"])
 @pytest.mark.parametrize("next_command", [("get", "a"), ("put", "a", "new")], ids=["get", "put"])
-def test_rule_18_a_restarted_node_does_not_reuse_the_name_of_a_command(command, next_command):
+def test_a_restarted_node_does_not_reuse_the_name_of_a_command(command, next_command):
     """n2 replays slot 2, its own old command, while the first command after its restart waits."""
     cluster = led_by_n1()
     old_name = cluster.request(2, *command, session="alice" * (command[0] == "get"), number=1)
@@ -131,7 +131,7 @@ def test_rule_18_a_restarted_node_does_not_reuse_the_name_of_a_command(command, 
     assert check_history(cluster.lines).conflicts == ()
 
 
-def test_rule_18_a_read_ignores_the_clients_session():
+def test_a_read_ignores_the_clients_session():
     """The client uses one session and number for both reads."""
     cluster = led_by_n1()
     cluster.request(2, "get", "a", session="alice", number=1)
@@ -145,7 +145,7 @@ def test_rule_18_a_read_ignores_the_clients_session():
     assert cluster.results[name].found
 
 
-def test_rule_18_a_write_below_the_last_number_of_its_session_is_superseded():
+def test_a_write_below_the_last_number_of_its_session_is_superseded():
     """Write 1 is still on its way when the client gives up and completes write 2."""
     cluster = led_by_n1()
     first = cluster.request(2, "put", "a", "1", session="alice", number=1)
@@ -174,7 +174,7 @@ def test_an_abandoned_write_cannot_overtake_the_next_one_in_its_lent_session():
 
 
 @pytest.mark.parametrize("cut", [{(1, 3)}, {(3, 1)}, {(1, 3), (3, 1)}], ids=str)
-def test_rule_19_a_node_that_is_cut_off_from_a_busy_leader_serves_its_clients(cut):
+def test_a_node_that_is_cut_off_from_a_busy_leader_serves_its_clients(cut):
     """n1 always has clients. n3 reaches n2, and is not told that its link to n1 is down."""
     cluster = led_by_n1()
 
@@ -199,7 +199,7 @@ def test_rule_19_a_node_that_is_cut_off_from_a_busy_leader_serves_its_clients(cu
     assert cluster[1].leader.leads
 
 
-def test_rule_19_a_forward_is_passed_on_only_once():
+def test_a_forward_is_passed_on_only_once():
     """n2 believes in n1 and n1 in n3, so a second hop would return the command to its sender."""
     cluster = led_by_n1()
     campaign(cluster, 3, "get", "a")
@@ -215,7 +215,7 @@ def test_rule_19_a_forward_is_passed_on_only_once():
     assert events(cluster, "multi_forward_received", 1)[-1]["ignored"] == "this node does not lead"
 
 
-def test_rule_22_a_full_store_remembers_a_refusal_and_still_admits_a_disk(monkeypatch):
+def test_a_full_store_remembers_a_refusal_and_still_admits_a_disk(monkeypatch):
     """There is room for one key. A delete frees it, although a session has written it."""
     monkeypatch.setattr(store, "MAX_STORE_BYTES", store.entry_bytes("a", "1"))
     cluster = led_by_n1()

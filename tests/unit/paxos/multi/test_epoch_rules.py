@@ -37,7 +37,7 @@ def replace(cluster, node, disk, via=1):
     assert cluster.results[name].status is Status.OK
 
 
-def test_rule_12_the_slots_after_an_admit_are_skipped_even_if_they_are_chosen():
+def test_the_slots_after_an_admit_are_skipped_even_if_they_are_chosen():
     """The put is chosen in slot 3 before the admit in slot 2. It runs once, in the next epoch."""
     cluster = led_by_n1()
     cluster.replace_disk(3, "new")
@@ -61,7 +61,7 @@ def test_rule_12_the_slots_after_an_admit_are_skipped_even_if_they_are_chosen():
     assert cluster.results[name].revision == 2
 
 
-def test_rule_13_a_new_disk_does_not_vote_before_it_is_admitted():
+def test_a_new_disk_does_not_vote_before_it_is_admitted():
     """n1 and n3 choose a value. With a vote, n3's empty disk would help n2 to choose another."""
     cluster = led_by_n1()
     cluster.request(1, "put", "a", "1")
@@ -77,7 +77,7 @@ def test_rule_13_a_new_disk_does_not_vote_before_it_is_admitted():
     assert disputed_slots(cluster) == []
 
 
-def test_rule_13_an_old_disk_does_not_vote_in_the_next_epoch():
+def test_an_old_disk_does_not_vote_in_the_next_epoch():
     """n3 returns with its old disk. It asks for the log before it votes, and finds it replaced."""
     cluster = led_by_n1()
     old_disk = cluster.disks[3]
@@ -106,7 +106,7 @@ def test_a_commit_from_the_old_disk_does_not_cover_the_same_ballot_of_the_new_di
     assert cluster[2].learner.applied == 1
 
 
-def test_rule_16_a_late_admit_does_not_undo_a_finished_replacement():
+def test_a_late_admit_does_not_undo_a_finished_replacement():
     """The first attempt is abandoned while its admit is on the way to the leader."""
     cluster = led_by_n1()
     abandoned = admit(cluster, 2, 3, "first")
@@ -121,8 +121,8 @@ def test_rule_16_a_late_admit_does_not_undo_a_finished_replacement():
 
 
 @pytest.mark.parametrize("epoch", [0, 1])
-def test_rule_16_admitting_the_voting_disk_again_succeeds_without_a_new_epoch(epoch):
-    """So an interrupted replacement can be run again."""
+def test_admitting_the_voting_disk_again_succeeds_without_a_new_epoch(epoch):
+    """An interrupted replacement must be safe to run again."""
     cluster = led_by_n1()
     replace(cluster, 3, "new")
     name = admit(cluster, 2, 3, "new", epoch)
@@ -131,7 +131,7 @@ def test_rule_16_admitting_the_voting_disk_again_succeeds_without_a_new_epoch(ep
     assert cluster[1].learner.store.epoch == 1
 
 
-def test_rule_17_a_new_disk_votes_for_good_only_after_its_checkpoint():
+def test_a_new_disk_votes_for_good_only_after_its_checkpoint():
     """n3 loses power just before that checkpoint. After it, n2's disk may be lost as well."""
     cluster = led_by_n1(checkpoint_slot_count=1)
     cluster.request(1, "put", "a", "1")
@@ -156,7 +156,7 @@ def test_rule_17_a_new_disk_votes_for_good_only_after_its_checkpoint():
     assert read(cluster, 2, "a") == "1"
 
 
-def test_rule_20_a_new_disk_that_missed_its_admission_asks_for_it():
+def test_a_new_disk_that_missed_its_admission_asks_for_it():
     """The leader dies after the admit, so n2 and the new disk are the only quorum."""
     cluster = led_by_n1()
     cluster.replace_disk(3, "new")
@@ -175,7 +175,7 @@ def test_rule_20_a_new_disk_that_missed_its_admission_asks_for_it():
     assert name in cluster.results
 
 
-def test_rule_21_blank_disks_do_not_form_a_quorum_in_epoch_0():
+def test_blank_disks_do_not_form_a_quorum_in_epoch_0():
     """Two nodes have lost their disks, and with them a chosen value."""
     cluster = Cluster()
     cluster.request(2, "put", "a", "1")
@@ -190,7 +190,7 @@ def test_rule_21_blank_disks_do_not_form_a_quorum_in_epoch_0():
         cluster.request(2, "put", "a", "3")
 
 
-def test_rule_21_a_replacement_votes_on_later_replacements():
+def test_a_replacement_votes_on_later_replacements():
     """In the end no original disk is left, and n3's has been replaced twice."""
     cluster = led_by_n1()
     cluster.request(1, "put", "a", "1")

@@ -32,7 +32,7 @@ def open_slots(replica):
     return {number: keys_in(slot.value) for number, slot in replica.leader.open.items()}
 
 
-def test_rule_1_phase_1_runs_once_and_reports_all_unapplied_slots():
+def test_phase_1_runs_once_and_reports_all_unapplied_slots():
     """The leader opens slots 2 and 3 without a Prepare. One Promise then reports both."""
     cluster = led_by_n1()
     cluster.request(1, "put", "a", "1")
@@ -47,7 +47,7 @@ def test_rule_1_phase_1_runs_once_and_reports_all_unapplied_slots():
 
 
 @core_and_variant("promise-one-slot")
-def test_rule_1_a_promise_holds_for_all_slots(replica_class):
+def test_a_promise_holds_for_all_slots(replica_class):
     """n3 promises n2's ballot from slot 2 on, and then gets n1's old Accept for slot 3."""
     cluster = led_by_n1(3, replica_class)
     cluster.request(1, "put", "a", "1")
@@ -65,7 +65,7 @@ def test_rule_1_a_promise_holds_for_all_slots(replica_class):
 
 
 @pytest.mark.parametrize("voters", [(1, 3), (3, 1)])
-def test_rule_2_a_new_leader_proposes_the_highest_reports_and_fills_gaps(voters):
+def test_a_new_leader_proposes_the_highest_reports_and_fills_gaps(voters):
     """Slot 2 has two reports, slot 3 has none, and slot 4 has one."""
     cluster = led_by_n1(window_slot_count=4)
     for key in ("older", "lost", "last"):
@@ -85,7 +85,7 @@ def test_rule_2_a_new_leader_proposes_the_highest_reports_and_fills_gaps(voters)
     assert cluster[3].leader.open[3].value == NO_OP
 
 
-def test_rule_3_commands_that_wait_for_the_window_become_one_batch():
+def test_commands_that_wait_for_the_window_become_one_batch():
     """The window has two slots."""
     cluster = led_by_n1()
     for key in "abcde":
@@ -97,7 +97,7 @@ def test_rule_3_commands_that_wait_for_the_window_become_one_batch():
     assert open_slots(cluster[1]) == {3: ["b"], 4: ["c", "d", "e"]}
 
 
-def test_rule_4_a_commit_travels_at_once_in_the_next_accept_or_by_timer():
+def test_a_commit_travels_at_once_in_the_next_accept_or_by_timer():
     """Only n2 has a client that waits, so n3 hears of each slot later."""
     cluster = led_by_n1()
     cluster.request(2, "put", "a", "1")
@@ -114,7 +114,7 @@ def test_rule_4_a_commit_travels_at_once_in_the_next_accept_or_by_timer():
 
 
 @core_and_variant("commit-any-ballot")
-def test_rule_4_a_commit_covers_only_the_proposals_of_its_ballot(replica_class):
+def test_a_commit_covers_only_the_proposals_of_its_ballot(replica_class):
     """n1 has accepted its own value in slot 2, but gets only the Commit of n2's value."""
     cluster = led_by_n1(3, replica_class)
     cluster.request(1, "put", "loser", "1")
@@ -128,7 +128,7 @@ def test_rule_4_a_commit_covers_only_the_proposals_of_its_ballot(replica_class):
 
 
 class StubbornLeader(Leader):
-    """A leader without rule 5."""
+    """A leader that does not resign when another value is chosen in a slot that it proposed in."""
 
     def is_contradicted(self, _number, _chosen):
         """Never resign."""
@@ -136,13 +136,13 @@ class StubbornLeader(Leader):
 
 
 class Overtaken(Replica):
-    """A node with that leader."""
+    """A node whose leader is a ``StubbornLeader``."""
 
     leader_class = StubbornLeader
 
 
 @pytest.mark.parametrize("replica_class", [Replica, Overtaken])
-def test_rule_5_a_leader_resigns_when_another_value_is_chosen(replica_class):
+def test_a_leader_resigns_when_another_value_is_chosen(replica_class):
     """n1 learns the other value from Entries, which say nothing about a higher ballot."""
     cluster = led_by_n1(5, replica_class)
     cluster.request(1, "put", "loser", "1")
@@ -161,7 +161,7 @@ def test_rule_5_a_leader_resigns_when_another_value_is_chosen(replica_class):
 
 
 @pytest.mark.parametrize(("checkpoint_slot_count", "reply"), [(500, Entries), (1, Snapshot)])
-def test_rule_6_a_node_sends_chosen_values_instead_of_votes(checkpoint_slot_count, reply):
+def test_a_node_sends_chosen_values_instead_of_votes(checkpoint_slot_count, reply):
     """n3 has missed slots 2 and 3. A late Accept gets the same reply as its Prepare."""
     cluster = led_by_n1(checkpoint_slot_count=checkpoint_slot_count)
     cluster.request(1, "put", "a", "1")
@@ -179,7 +179,7 @@ def test_rule_6_a_node_sends_chosen_values_instead_of_votes(checkpoint_slot_coun
 
 
 @core_and_variant("votes-after-compaction")
-def test_rule_6_a_node_does_not_vote_where_it_has_forgotten_its_vote(replica_class):
+def test_a_node_does_not_vote_where_it_has_forgotten_its_vote(replica_class):
     """n1 and n2 choose slot 2. n2 compacts it, and then forms a quorum with n3."""
     cluster = led_by_n1(3, replica_class, checkpoint_slot_count=1)
     cluster.request(2, "put", "a", "1")
@@ -191,7 +191,7 @@ def test_rule_6_a_node_does_not_vote_where_it_has_forgotten_its_vote(replica_cla
     assert disputed_slots(cluster) == ([] if replica_class is Replica else [2])
 
 
-def test_rule_7_learning_writes_nothing_and_a_forgotten_slot_is_chosen_again():
+def test_learning_writes_nothing_and_a_forgotten_slot_is_chosen_again():
     """All nodes restart before any checkpoint."""
     cluster = led_by_n1()
     cluster.lines.clear()
@@ -207,7 +207,7 @@ def test_rule_7_learning_writes_nothing_and_a_forgotten_slot_is_chosen_again():
     assert disputed_slots(cluster) == []
 
 
-def test_rule_7_a_checkpoint_keeps_the_store_the_promise_the_round_and_later_votes():
+def test_a_checkpoint_keeps_the_store_the_promise_the_round_and_later_votes():
     """n1 writes its checkpoint after slot 2, when it has already accepted slot 3."""
     cluster = led_by_n1(checkpoint_slot_count=2)
     cluster.request(1, "put", "a", "1")
@@ -223,8 +223,8 @@ def test_rule_7_a_checkpoint_keeps_the_store_the_promise_the_round_and_later_vot
 
 
 @core_and_variant("applied-slot-reused")
-def test_rule_14_a_candidate_that_applies_its_first_slot_starts_a_new_ballot(replica_class):
-    """Otherwise it proposes W in a slot where it has applied V, and declares the slot chosen."""
+def test_a_candidate_that_applies_its_first_slot_starts_a_new_ballot(replica_class):
+    """The variant proposes W in a slot where it has applied V, and declares the slot chosen."""
     cluster = Cluster(5, replica_class)
     v = {"op": "put", "key": "V", "value": "1", "session": "alice", "number": 1}
     cluster.request(1, **v)
@@ -258,7 +258,7 @@ def test_rule_14_a_candidate_that_applies_its_first_slot_starts_a_new_ballot(rep
     assert disputed_slots(cluster) == ([] if replica_class is Replica else [1])
 
 
-def test_rule_15_a_candidate_asks_for_the_rest_of_a_shortened_promise():
+def test_a_candidate_asks_for_the_rest_of_a_shortened_promise():
     """n2 and n1 have chosen five slots, but a Promise holds only two values."""
     cluster = led_by_n1(message_value_count=2)
     for key in "abcd":
@@ -285,7 +285,7 @@ def test_rule_15_a_candidate_asks_for_the_rest_of_a_shortened_promise():
     assert disputed_slots(cluster) == []
 
 
-def test_rule_15_an_election_finishes_when_the_reports_exceed_one_message():
+def test_an_election_finishes_when_the_reports_exceed_one_message():
     """All nodes restart with 40 large values that no checkpoint covers."""
     cluster = led_by_n1(checkpoint_bytes=2**30)
     for number in range(40):

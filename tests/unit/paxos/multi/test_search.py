@@ -64,7 +64,7 @@ def test_the_search_finds_a_broken_variant(name, bound, violation):
 
 
 def test_the_search_reports_a_broken_invariant(monkeypatch):
-    """Without rule 14, a candidate keeps its election after it has applied the slot."""
+    """The patched candidate keeps its ballot after it has applied the slot of its Prepare."""
     monkeypatch.setattr(Replica, "restart_outdated_election", lambda _self: None)
     violation = Search(ONE_SLOT).run().violation
     assert violation == "a candidate has not applied the first slot of its Prepare"
