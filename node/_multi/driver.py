@@ -124,7 +124,7 @@ class Driver:
         if self._is_stopping:
             raise CallRefused(f"{self._log.node} is stopping; try another node")
         call: asyncio.Future[Result] = self._loop.create_future()
-        command = self._calls.open(request, call, votes=self.replica.clients.votes)
+        command = self._calls.open(request, call, votes=self.replica.learner.votes)
         name = command.name
         self._new[name] = command
         self._open_names.add(name)

@@ -150,7 +150,7 @@ class _KvService(grpc.GenericRpcHandler):
     async def _status(self, request: wire.StatusRequest, _context: _Context) -> Message:
         kv_codec.check_fields(request)
         replica = self._driver.replica
-        store, highest = replica.learner.store, replica.clients.highest
+        store, highest = replica.learner.store, replica.elector.highest
         return wire.StatusResponse(
             header=self._header(store.revision),
             version=VERSION,
@@ -167,7 +167,7 @@ class _KvService(grpc.GenericRpcHandler):
         return wire.ResponseHeader(
             member_id=replica.context.node_id,
             revision=revision,
-            raft_term=replica.clients.highest.round,
+            raft_term=replica.elector.highest.round,
         )
 
 

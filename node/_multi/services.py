@@ -81,7 +81,7 @@ class MultiControl(BaseControl):
         role = "follower" if leader.ballot is None else "leader" if leader.leads else "candidate"
         return wire.ReplicaStateReply(
             role=role,
-            highest=_ballot(replica.clients.highest),
+            highest=_ballot(replica.elector.highest),
             promised=_ballot(replica.acceptor.promised),
             applied_slot=learner.applied,
             checkpoint_slot=learner.snapshot.slot,
@@ -90,7 +90,7 @@ class MultiControl(BaseControl):
             ],
             epoch=epoch_of(learner.applied),
             disk=replica.context.disk,
-            votes=replica.clients.votes,
+            votes=replica.learner.votes,
             voting_disks={name: store.voting_disk(name) for name in names},
             revision=store.revision,
             key_count=len(store.entries),

@@ -11,8 +11,9 @@ Read the modules in this order. ``docs/explanation/multi-paxos.md`` gives the re
 - ``leader``: phase 1 once, no-ops in gaps, batching and pipelining.
 - ``learner``: applies slots in order; catch-up, snapshots and checkpoints.
 - ``store``: the state machine, with the sessions that make a write take effect at most once.
-- ``clients``: keeps a command until it is applied, and decides when to start an *election*, in
-  which this node runs phase 1 as a *candidate* for leader.
+- ``election``: decides when to start an *election*, in which this node runs phase 1 as a
+  *candidate* for leader.
+- ``clients``: keeps a command until it is applied, and gets it to the leader.
 - ``replica``: one node with all of these roles; the driver's entry point.
 - ``messages``, ``effects``, ``records``, ``commands``, ``context``: data types and settings.
 - ``invariants``: what must hold after every step.

@@ -6,7 +6,7 @@ Every driver uses this table to give each call's command a *name*: a session and
 from typing import Final, Generic, TypeVar
 
 from paxos._multi.commands import WRITES, Command, InvalidCommand, Name, validate
-from paxos._multi.store import lender_of
+from paxos._multi.store import session_owner
 
 MAX_OPEN_CALL_COUNT: Final = 1024
 NUMBERS_PER_INCARNATION: Final = 10**10
@@ -61,7 +61,7 @@ class Calls(Generic[_Call]):
             InvalidCommand: the command is malformed or too large.
             CallRefused: the node cannot take it now.
         """
-        if lender_of(request.session) is not None:
+        if session_owner(request.session) is not None:
             raise InvalidCommand("a session name must not contain a slash")
         validate(request if request.session else request._replace(session="none"))
         if self._count >= MAX_OPEN_CALL_COUNT:
@@ -85,7 +85,7 @@ class Calls(Generic[_Call]):
         """Remove and return the calls that wait for a command."""
         calls = self._calls.pop(name, [])
         self._count -= len(calls)
-        if calls and lender_of(name[0]) is not None and name[0] != self._prefix + "read":
+        if calls and session_owner(name[0]) is not None and name[0] != self._prefix + "read":
             self._free_sessions.append(name[0])
         return calls
 

@@ -1,13 +1,12 @@
-"""The client side of a node: it gets each command to the leader, and starts elections.
+"""The client side of a node: it gets each command to the leader, and the result to the client.
 
 A command waits at the node that its client called until that node applies it. The node forwards the
 command to the leader, and again to each new leader. So a client need not find the leader, and a
 change of leader loses no command. Reads go through the log too, which makes them linearizable
 without a clock.
 
-There are no heartbeats. A node starts an election when a command waits and either the node knows of
-no leader that it can reach, or the log has not grown for a timeout. So an idle cluster sends
-nothing. Nothing in this module affects safety.
+Which client gets which result affects safety. The route of a command affects only progress:
+``election`` says which node is believed to lead, and whether this node should take over.
 """
 
 from collections.abc import Iterable, Sequence
@@ -16,49 +15,39 @@ from typing import Final
 from paxos._multi.commands import WRITES, Command, Name, Result, decode_batch, split_into_batches
 from paxos._multi.context import Context
 from paxos._multi.effects import Answer, Timer
+from paxos._multi.election import Elector
 from paxos._multi.leader import MAX_QUEUED_COMMAND_COUNT, Leader
 from paxos._multi.learner import Learner
 from paxos._multi.messages import Forward, Have
-from paxos.protocol import Ballot, NodeId, node_name
+from paxos.protocol import Ballot, NodeId
 
 DETOUR_COMMAND_COUNT: Final = 1000
 """How many commands a node sends to all peers after a timeout, instead of only to the leader."""
-_MAX_TIMEOUT_DOUBLING_COUNT: Final = 3
 
 
 class Clients:
-    """The commands that wait at one node, and the node that it believes to be the leader.
+    """The commands that wait at one node, and those that it has relayed for its peers.
 
     Attributes:
         waiting: the commands of this node's clients that have no result yet.
-        highest: the highest ballot that this node has heard of. The node assumes that this ballot's
-            owner is the leader.
     """
 
-    def __init__(self, context: Context, learner: Learner, leader: Leader, highest: Ballot) -> None:
+    def __init__(
+        self, context: Context, learner: Learner, leader: Leader, elector: Elector
+    ) -> None:
         self.context = context
         self.learner = learner
         self.leader = leader
-        self.highest = highest
+        self.elector = elector
         self.waiting: dict[Name, Command] = {}
         self._must_resubmit = False
-        # The last applied slot and the waiting commands when the election timer was last started.
-        self._applied_before = 0
+        # The commands that were waiting when the election timer was last started.
         self._waiting_before: frozenset[Name] = frozenset()
-        self._election_count = 0
-        self._links_down: set[NodeId] = set()
-        self._has_lost_leader = False
         self._detour_count = 0
         # For commands that this node relayed to the leader: the peer that each command came from,
         # and the last slot that each of those peers has applied.
         self._relayed: dict[Name, NodeId] = {}
         self._relayed_applied: dict[NodeId, int] = {}
-
-    @property
-    def votes(self) -> bool:
-        """Whether this node may vote: the store must list its disk as the node's voting disk."""
-        context = self.context
-        return self.learner.store.voting_disk(node_name(context.node_id)) == context.disk
 
     # --- commands and results ---------------------------------------------------------
 
@@ -90,7 +79,6 @@ class Clients:
         For example, n3 is cut off from the leader n1, so this node relayed n3's command to n1.
         n1's Commit cannot reach n3, so n3 would otherwise not learn the result.
         """
-        self._election_count = 0
         if not self._relayed:
             return
         names = [command.name for command in decode_batch(value)]
@@ -100,25 +88,17 @@ class Clients:
     # --- the way to the leader --------------------------------------------------------
 
     def _submit(self, commands: Sequence[Command]) -> None:
-        context, believed = self.context, self.highest.node_id
+        context, believed = self.context, self.elector.leading_peer
         if self.leader.ballot is not None:
             self.leader.enqueue(commands, context.node_id)
-        elif self._detour_count == 0 and self._should_lead():
-            self.start_election()
-        elif (
-            self._detour_count > 0 or believed not in context.peers or believed in self._links_down
-        ):
+        elif self._detour_count == 0 and self.elector.should_lead():
+            self.take_over()
+        elif self._detour_count > 0 or believed is None or believed in self.elector.links_down:
             # The leader may be cut off from this node only, so let the peers relay the commands.
             self._detour_count = max(0, self._detour_count - len(commands))
             self.forward(commands, context.peers)
         else:
             self.forward(commands, [believed])
-
-    def _should_lead(self) -> bool:
-        """Return whether this node votes and knows of no other leader that it can reach."""
-        return self.votes and (
-            self.highest.node_id not in self.context.peers or self._has_lost_leader
-        )
 
     def forward(
         self, commands: Iterable[Command], peers: Iterable[NodeId], *, relayed: bool = False
@@ -131,28 +111,36 @@ class Clients:
 
     def on_forward(self, source: NodeId, message: Forward) -> None:
         """Queue a peer's commands if this node leads or should lead; otherwise relay them once."""
-        if self.leader.ballot is None and self._should_lead():
-            self.start_election()
+        if self.leader.ballot is None and self.elector.should_lead():
+            self.take_over()
         if self.leader.ballot is not None:
             self.leader.enqueue(message.commands, source)
-        elif message.relayed or self.highest.node_id not in self.context.peers:
+        elif message.relayed or (believed := self.elector.leading_peer) is None:
             self.context.ignore("this node does not lead")
         else:
             if len(self._relayed) > MAX_QUEUED_COMMAND_COUNT:
                 self._relayed.clear()
             self._relayed.update({command.name: source for command in message.commands})
             self._relayed_applied[source] = message.slot
-            self.forward(message.commands, [self.highest.node_id], relayed=True)
+            self.forward(message.commands, [believed], relayed=True)
             if Timer.ELECTION not in self.context.timers:
                 self._restart_timer()
 
+    # --- a change of leader -----------------------------------------------------------
+
     def hear_of(self, ballot: Ballot) -> None:
-        """If this ballot is the highest so far, treat the node that owns it as the leader."""
-        if ballot > self.highest:
-            self.highest = ballot
-            self._has_lost_leader, self._detour_count = False, 0
+        """If this ballot is the highest so far, send the waiting commands to its owner."""
+        if self.elector.hear_of(ballot):
+            self._detour_count = 0
             self._relayed.clear()
             self.resign(f"it heard of the higher ballot {ballot}")
+
+    def take_over(self) -> None:
+        """Start an election, so that this node can propose its waiting commands itself."""
+        self.elector.start(self.waiting.values())
+        self._must_resubmit = False
+        self._relayed.clear()
+        self._restart_timer()
 
     def resign(self, reason: str) -> None:
         """Give up this node's ballot, if any, and resubmit all commands at the end of this step."""
@@ -167,53 +155,32 @@ class Clients:
         self._must_resubmit = False
 
     def on_link_changed(self, peer: NodeId, *, is_up: bool) -> None:
-        """Record that the link to a peer came up or went down.
-
-        If the link to the leader goes down, this node may start an election as soon as it has a
-        command, without waiting for the election timeout.
-        """
-        is_leader = peer == self.highest.node_id
+        """Resubmit the commands if this is the link to the leader. A new link ends a detour."""
         if is_up:
-            self._links_down.discard(peer)
             self._detour_count = 0
-            self._has_lost_leader &= not is_leader
-        elif peer not in self._links_down:
-            self._links_down.add(peer)
-            self._has_lost_leader |= is_leader
-        self._must_resubmit |= is_leader
+        self._must_resubmit |= peer == self.elector.leading_peer
 
-    # --- elections --------------------------------------------------------------------
-
-    def start_election(self) -> None:
-        """Become a candidate, with this node's waiting commands in the queue."""
-        self.highest = self.leader.start_election(self.highest)
-        self.leader.enqueue(self.waiting.values(), self.context.node_id)
-        self._has_lost_leader = self._must_resubmit = False
-        self._relayed.clear()
-        self._election_count += 1
-        self._restart_timer()
+    # --- timeouts ---------------------------------------------------------------------
 
     def on_election_timer(self) -> None:
         """Act on the commands that have waited for a full timeout.
 
-        If the log has not grown in that time, the leader is probably gone. If the log has grown, a
-        leader is active but these commands do not reach it. An election would only disturb that
-        leader, so the commands are sent through the peers instead.
+        If this node should not take over, a leader is active but these commands do not reach it.
+        They are then sent through the peers.
         """
-        context = self.context
-        should_take_over = self.votes and self.learner.applied == self._applied_before
+        context, should_take_over = self.context, self.elector.should_take_over()
         if not self.waiting:
             if self.leader.election is not None:
                 self.leader.resign("its election timed out, and none of its clients is waiting")
             elif self._relayed and should_take_over:
                 # This node relayed a peer's commands, and the log has not grown. That peer may be
                 # a non-voting node, which cannot start an election, so this node starts one.
-                self.start_election()
+                self.take_over()
             return
         overdue = [one for name, one in self.waiting.items() if name in self._waiting_before]
         if overdue and not self.leader.leads:
             if should_take_over:
-                self.start_election()
+                self.take_over()
                 return
             self.take_detour(overdue, context.peers)
             for peer in context.peers:
@@ -233,9 +200,5 @@ class Clients:
         self.forward(commands, peers)
 
     def _restart_timer(self) -> None:
-        self._applied_before, self._waiting_before = self.learner.applied, frozenset(self.waiting)
-        # The timeout is random and doubles after each failed election, so that two candidates do
-        # not keep pre-empting each other.
-        doubling_count = min(max(self._election_count - 1, 0), _MAX_TIMEOUT_DOUBLING_COUNT)
-        least_ms = self.context.settings.election_timeout_ms << doubling_count
-        self.context.set_timer(Timer.ELECTION, least_ms, 2 * least_ms)
+        self._waiting_before = frozenset(self.waiting)
+        self.elector.restart_timer()

@@ -15,7 +15,7 @@ def broken_invariants(replica: Replica) -> list[str]:
 
 def _invariants(replica: Replica) -> Iterator[tuple[str, bool]]:
     acceptor, learner, leader = replica.acceptor, replica.learner, replica.leader
-    clients, applied = replica.clients, replica.learner.applied
+    elector, clients, applied = replica.elector, replica.clients, replica.learner.applied
     yield (
         "no accepted ballot is higher than the promised ballot",
         all(proposal.ballot <= acceptor.promised for proposal in acceptor.accepted.values()),
@@ -26,11 +26,11 @@ def _invariants(replica: Replica) -> Iterator[tuple[str, bool]]:
     )
     yield (
         "the highest ballot that the node knows of is at least the ballot that it promised",
-        acceptor.promised <= clients.highest,
+        acceptor.promised <= elector.highest,
     )
     yield (
         "a node is a candidate or the leader only while it votes and knows of no higher ballot",
-        leader.ballot is None or (leader.ballot == clients.highest and clients.votes),
+        leader.ballot is None or (leader.ballot == elector.highest and learner.votes),
     )
     yield (
         "a candidate has not applied the first slot of its Prepare",

@@ -15,7 +15,7 @@ from paxos._multi.effects import Applied, EpochStarted, Installed
 from paxos._multi.messages import EPOCH_SLOT_COUNT, Entries, Snapshot, epoch_of
 from paxos._multi.records import Checkpoint
 from paxos._multi.store import Store
-from paxos.protocol import NodeId
+from paxos.protocol import NodeId, node_name
 
 _SNAPSHOT_BYTES_PER_REQUEST: Final = 1024 * 1024
 
@@ -39,6 +39,15 @@ class Learner:
         self.snapshot = Snapshot(stored.slot, stored.store)
         self._bytes_since_checkpoint = 0
         self._requests_to_skip: dict[NodeId, int] = {}
+
+    @property
+    def votes(self) -> bool:
+        """Whether this node may vote: the store must list its disk as the node's voting disk.
+
+        Safety depends on this, because a new disk has forgotten the votes of the old one.
+        """
+        context = self.context
+        return self.store.voting_disk(node_name(context.node_id)) == context.disk
 
     def apply(self, value: str, awaited: Container[Name]) -> list[tuple[Name, Result]]:
         """Run the batch of the next slot, and return the results of the awaited commands."""

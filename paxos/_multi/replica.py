@@ -6,6 +6,7 @@ from paxos._multi import effects
 from paxos._multi.acceptor import Acceptor
 from paxos._multi.clients import Clients
 from paxos._multi.context import Context
+from paxos._multi.election import Elector
 from paxos._multi.leader import Leader
 from paxos._multi.learner import Learner
 from paxos._multi.messages import (
@@ -34,7 +35,7 @@ proposal's slot.
 
 
 class Replica:
-    """A node's acceptor, leader, learner and client side, started from what its disk holds."""
+    """A node's acceptor, leader, learner, elector and client side, started from what its disk holds."""
 
     # A broken variant replaces one of these classes, or overrides a method below.
     acceptor_class: ClassVar[type[Acceptor]] = Acceptor
@@ -47,7 +48,8 @@ class Replica:
         self.acceptor = self.acceptor_class(context, stored)
         self.learner = self.learner_class(context, stored)
         self.leader = self.leader_class(context, self.learner, stored)
-        self.clients = self.clients_class(context, self.learner, self.leader, stored.promised)
+        self.elector = Elector(context, self.learner, self.leader, stored.promised)
+        self.clients = self.clients_class(context, self.learner, self.leader, self.elector)
 
     def step(self, given: effects.Input) -> list[effects.Effect]:
         """Handle one input, and return the effects in the order in which they must happen."""
@@ -66,6 +68,7 @@ class Replica:
                 else:
                     self.leader.on_resend_timer(reachable)
             case effects.LinkChanged(peer, is_up):
+                self.elector.on_link_changed(peer, is_up=is_up)
                 self.clients.on_link_changed(peer, is_up=is_up)
                 if is_up:
                     self.leader.on_link_up(peer)
@@ -113,7 +116,7 @@ class Replica:
         if self.is_closed(message.slot):
             self.learner.catch_up(source, message.slot - 1)
             return
-        if not self.clients.votes:
+        if not self.learner.votes:
             self.context.ignore("this node's disk does not vote")
         elif isinstance(message, Prepare):
             self.acceptor.on_prepare(source, message)
@@ -146,7 +149,7 @@ class Replica:
         if election is None or election.first > self.learner.applied:
             return
         if self.clients.waiting or self.leader.queue:
-            self.clients.start_election()
+            self.clients.take_over()
         else:
             self.leader.resign("its commands were chosen without it")
 
@@ -207,7 +210,7 @@ class Replica:
             # A leader cannot tell whether the skipped slots hold the values that it proposed.
             self.clients.resign("it fell behind and installed a snapshot")
         self.learner.install(message)
-        self._write_checkpoint()
+        self.write_checkpoint()
         self.clients.answer_from_sessions(list(self.clients.waiting.values()))
         self._ask_for_entries(source)
 
@@ -235,25 +238,27 @@ class Replica:
         results = self.learner.apply(value, self.clients.waiting)
         self.acceptor.accepted.pop(self.learner.applied, None)
         self.clients.answer(results)
+        self.elector.on_applied()
         self.clients.on_applied(value)
         self.leader.on_applied(self.learner.applied, value)
         if self.learner.has_epoch_ended():
             self.start_next_epoch()
         elif self.learner.is_checkpoint_due():
-            self._write_checkpoint()
+            self.write_checkpoint()
 
     def start_next_epoch(self) -> None:
         """Move to the next epoch. The set of voting disks has changed, so phase 1 runs again."""
         was_leader = self.leader.leads
         self.clients.resign("the epoch ended")
         self.learner.skip_to_next_epoch()
-        self._write_checkpoint()
-        if was_leader and self.clients.votes:
-            self.clients.start_election()
+        self.write_checkpoint()
+        if was_leader and self.learner.votes:
+            self.clients.take_over()
 
     # --- compaction -------------------------------------------------------------------
 
-    def _write_checkpoint(self) -> None:
+    def write_checkpoint(self) -> None:
+        """Persist a copy of the store, and discard the votes in the slots that it covers."""
         snapshot = self.learner.take_snapshot()
         self.acceptor.accepted = dict(self.acceptor.accepted_from(snapshot.slot + 1))
         self.context.emit(effects.Persist(self.checkpoint(snapshot)))

@@ -24,7 +24,7 @@ def entry_bytes(key: str, value: str) -> int:
     return byte_count(to_json(key)) + byte_count(to_json(value)) + ENTRY_OVERHEAD_BYTES
 
 
-def lender_of(session: str) -> tuple[str, str] | None:
+def session_owner(session: str) -> tuple[str, str] | None:
     """Return the node and disk of a session that a node lent, such as ``n1/original/7``."""
     node, slash, rest = session.partition("/")
     return (node, rest.partition("/")[0]) if slash else None
@@ -76,10 +76,10 @@ class Store:
         number, result = self.sessions.get(command.session, (-1, None))
         if command.number == number:
             return result
-        lender = lender_of(command.session)
+        owner = session_owner(command.session)
         # A replaced disk's sessions are deleted, so a repeat of one of its writes would look new.
         # All writes in those sessions are therefore refused.
-        if command.number < number or (lender and self.voting_disk(lender[0]) != lender[1]):
+        if command.number < number or (owner and self.voting_disk(owner[0]) != owner[1]):
             return Result(Status.SUPERSEDED, self.revision)
         return None
 
@@ -88,7 +88,7 @@ class Store:
         return self.disks.get(node, ORIGINAL_DISK)
 
     def _write_once(self, command: Command) -> Result:
-        if command.session not in self.sessions and lender_of(command.session) is None:
+        if command.session not in self.sessions and session_owner(command.session) is None:
             # The refusal below need not be remembered: client sessions never expire, so the store
             # stays at the limit and refuses every repeat of this command too.
             if self.client_session_count >= MAX_CLIENT_SESSION_COUNT:
@@ -135,7 +135,9 @@ class Store:
         node, disk = command.key, str(command.value)
         if self.is_current(command) and disk not in (ORIGINAL_DISK, self.voting_disk(node)):
             old = node, self.voting_disk(node)
-            self.sessions = {k: last for k, last in self.sessions.items() if lender_of(k) != old}
+            self.sessions = {
+                k: last for k, last in self.sessions.items() if session_owner(k) != old
+            }
             self.disks[node] = disk
             self.epoch += 1
         is_admitted = self.voting_disk(node) == disk
@@ -180,5 +182,5 @@ class Store:
         for name, last in data["sessions"].items():
             result = Result(Status(last["status"]), last["revision"], last["found"], repeated=True)
             store.sessions[name] = last["number"], result
-            store.client_session_count += lender_of(name) is None
+            store.client_session_count += session_owner(name) is None
         return store

@@ -184,7 +184,7 @@ class MultiNode(Node):
             self.later(0, self._take_after_pause, (call,))
             return
         try:
-            command = self._calls.open(call.request, call, votes=self.replica.clients.votes)
+            command = self._calls.open(call.request, call, votes=self.replica.learner.votes)
         except (InvalidCommand, CallRefused) as refusal:
             del self._open_calls[call]
             call.finish(NoResult("failed", str(refusal)))

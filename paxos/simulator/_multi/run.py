@@ -252,7 +252,7 @@ class PlanRun:
         applied = {node_name(number): replica.learner.applied for number, replica in up.items()}
         if behind := [name for name, slot in applied.items() if slot < max(applied.values())]:
             return f"the cluster is idle, but {', '.join(behind)} did not apply the last slot"
-        voters = [number for number, replica in up.items() if replica.clients.votes]
+        voters = [number for number, replica in up.items() if replica.learner.votes]
         if self.plan.replaces and (left := [one for one in world.members if one not in voters]):
             return f"{', '.join(map(node_name, left))} did not get a vote back"
         return ""

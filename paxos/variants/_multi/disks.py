@@ -4,7 +4,6 @@ import json
 from dataclasses import replace
 from typing import ClassVar, Final
 
-from paxos._multi.clients import Clients
 from paxos._multi.commands import to_json
 from paxos._multi.learner import Learner
 from paxos._multi.messages import Snapshot
@@ -50,7 +49,7 @@ CHECKPOINT_DROPS_TAIL: Final = MultiVariant(
 )
 
 
-class _AnyDiskVotes(Clients):
+class _AnyDiskVotes(Learner):
     @property
     def votes(self) -> bool:
         # The bug: the node does not check that the log has admitted its disk.
@@ -58,7 +57,7 @@ class _AnyDiskVotes(Clients):
 
 
 class _NewDiskVotes(Replica):
-    clients_class: ClassVar[type[Clients]] = _AnyDiskVotes
+    learner_class: ClassVar[type[Learner]] = _AnyDiskVotes
 
 
 NEW_DISK_VOTES: Final = MultiVariant(
@@ -73,7 +72,7 @@ NEW_DISK_VOTES: Final = MultiVariant(
 class _PastTheStop(Replica):
     def start_next_epoch(self) -> None:
         # The bug: the new disk is recorded, but the node continues with the next slot.
-        self._write_checkpoint()
+        self.write_checkpoint()
 
 
 PAST_THE_STOP: Final = MultiVariant(

@@ -170,7 +170,7 @@ class TestOperations:
     def test_status_reports_the_nodes_own_view(self, kv, driver):
         assert kv(wire.StatusRequest()).leader == 0
         kv(PUT_K)
-        driver.replica.clients.highest = Ballot(7, 3)
+        driver.replica.elector.highest = Ballot(7, 3)
         status = kv(wire.StatusRequest())
         assert (status.header.member_id, status.leader, status.raft_term) == (2, 3, 7)
         assert (status.header.revision, status.db_size) == (2, entry_bytes("k", "new"))

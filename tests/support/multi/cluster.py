@@ -74,7 +74,7 @@ class Cluster:
     def request(self, node, op, key, value=None, *, session="", number=0, **arguments):
         """Send a client's command to a node, and return its name."""
         request = Command(session, number, op, key, value, **arguments)
-        command = self.calls[node].open(request, object(), votes=self[node].clients.votes)
+        command = self.calls[node].open(request, object(), votes=self[node].learner.votes)
         self.step(node, effects.Requested((command,)))
         return command.name
 

@@ -90,8 +90,8 @@ def _frozen(value):
 
 def _fingerprint(replica):
     """Return all state of a replica. Fields are found by reflection, so none can be forgotten."""
-    roles = (replica.acceptor, replica.learner, replica.leader, replica.clients)
-    links = {"context", "learner", "leader", "store"}
+    roles = (replica.acceptor, replica.learner, replica.leader, replica.elector, replica.clients)
+    links = {"context", "learner", "leader", "elector", "store"}
     fields = [
         _frozen(dict(sorted(value.items())) if name == "accepted" else value)
         for role in (*roles, replica.learner.store)
@@ -105,12 +105,12 @@ def _forget_time(replica):
     """Reset the fields that only decide when a timer fires, or whether a message is repeated."""
     leader, clients = replica.leader, replica.clients
     leader.peers_applied, leader._resend_below, leader._resend_count = {}, 0, 0
-    clients._election_count = 0
+    replica.elector.attempt_count = 0
     replica.context.timers.discard(effects.Timer.RESEND)
     if leader.ballot is None:
         leader.next_slot = 0
     if not clients.waiting and not clients._relayed:
-        clients._applied_before, clients._waiting_before = 0, frozenset()
+        replica.elector.applied_before, clients._waiting_before = 0, frozenset()
         if leader.election is None:
             replica.context.timers.clear()
 

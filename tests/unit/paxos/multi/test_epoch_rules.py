@@ -117,7 +117,7 @@ def test_a_late_admit_does_not_undo_a_finished_replacement():
     cluster.deliver(late_forward)
     cluster.settle()
     assert cluster[3].learner.applied == EPOCH_SLOT_COUNT + 1
-    assert cluster[3].clients.votes
+    assert cluster[3].learner.votes
 
 
 @pytest.mark.parametrize("epoch", [0, 1])
@@ -142,7 +142,7 @@ def test_a_new_disk_votes_for_good_only_after_its_checkpoint():
 
     done = cluster.step(3, Received(1, cluster[1].learner.snapshot), crash_after=1)
     assert [type(effect) for effect in done] == [Installed]
-    assert not cluster[3].clients.votes
+    assert not cluster[3].learner.votes
 
     # A read through n3 is answered only after the checkpoint, which survives a restart.
     assert read(cluster, 3, "a") == "1"
@@ -150,7 +150,7 @@ def test_a_new_disk_votes_for_good_only_after_its_checkpoint():
     since_restart = order[len(order) - order[::-1].index("node_started") :]
     assert since_restart.index("checkpoint_persisted") < since_restart.index("commands_answered")
     cluster.start(3)
-    assert cluster[3].clients.votes
+    assert cluster[3].learner.votes
 
     replace(cluster, 2, "newer")
     assert read(cluster, 2, "a") == "1"
@@ -166,11 +166,11 @@ def test_a_new_disk_that_missed_its_admission_asks_for_it():
 
     name = cluster.request(3, "get", "a")
     cluster.flush()
-    assert not cluster[3].clients.votes
+    assert not cluster[3].learner.votes
 
     cluster.fire(3, Timer.ELECTION)
     cluster.flush()
-    assert cluster[3].clients.votes
+    assert cluster[3].learner.votes
     cluster.settle()
     assert name in cluster.results
 

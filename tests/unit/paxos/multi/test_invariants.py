@@ -20,7 +20,7 @@ DAMAGE = [
     ("the acceptor holds", FOLLOWER, "acceptor.accepted", {1: VOTE}),
     ("the acceptor holds", FOLLOWER, "acceptor.accepted", {EPOCH_SLOT_COUNT + 1: VOTE}),
     ("the highest ballot", FOLLOWER, "acceptor.promised", HIGH),
-    ("a node is a candidate", LEADER, "clients.highest", HIGH),
+    ("a node is a candidate", LEADER, "elector.highest", HIGH),
     ("a node is a candidate", LEADER, "context.disk", "new"),
     ("a candidate has not", CANDIDATE, "leader.election.first", 1),
     ("a leader's open slots", LEADER, "leader.open", {}),

@@ -70,7 +70,7 @@ class Run:
             command = Command(session, number, "put", "a", f"{session}{number}")
         else:
             command = Command("", 0, op, rng.choice("ab"), f"v{step}" if op == "put" else None)
-        if op == "get" or session or self.cluster[node].clients.votes:
+        if op == "get" or session or self.cluster[node].learner.votes:
             self.cluster.request(node, *command[2:5], session=session, number=command.number)
 
     def deliver(self, packet):

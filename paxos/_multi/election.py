@@ -1,0 +1,99 @@
+"""Leader election: which node this node believes to lead, and when it should try to lead itself.
+
+There are no heartbeats. A node starts an election when a command waits and either the node knows of
+no leader that it can reach, or the log has not grown for a timeout. So an idle cluster sends
+nothing. These choices affect only progress: any node may run phase 1 at any time ("Paxos Made
+Simple" §2.4). Phase 1 itself is in ``leader``.
+"""
+
+from collections.abc import Iterable
+from typing import Final
+
+from paxos._multi.commands import Command
+from paxos._multi.context import Context
+from paxos._multi.effects import Timer
+from paxos._multi.leader import Leader
+from paxos._multi.learner import Learner
+from paxos.protocol import Ballot, NodeId
+
+_MAX_TIMEOUT_DOUBLING_COUNT: Final = 3
+
+
+class Elector:
+    """One node's belief about the leader, and its election timer.
+
+    Attributes:
+        highest: the highest ballot that this node has heard of. The node assumes that this ballot's
+            owner is the leader.
+        links_down: the peers to which the driver has reported that the link is down.
+        attempt_count: how many elections this node has started since it last applied a slot.
+        applied_before: the last applied slot when the election timer was last started.
+    """
+
+    def __init__(self, context: Context, learner: Learner, leader: Leader, highest: Ballot) -> None:
+        self.context = context
+        self.learner = learner
+        self.leader = leader
+        self.highest = highest
+        self.links_down: set[NodeId] = set()
+        self.attempt_count = 0
+        self.applied_before = 0
+        self._has_lost_leader = False
+
+    @property
+    def leading_peer(self) -> NodeId | None:
+        """The peer that this node believes to be the leader, if any."""
+        return self.highest.node_id if self.highest.node_id in self.context.peers else None
+
+    def should_lead(self) -> bool:
+        """Return whether this node votes and knows of no other leader that it can reach."""
+        return self.learner.votes and (self.leading_peer is None or self._has_lost_leader)
+
+    def should_take_over(self) -> bool:
+        """Return whether this node votes and the log has not grown since the timer started.
+
+        The leader is then probably gone. If the log has grown, a leader is active, and an election
+        would only disturb it.
+        """
+        return self.learner.votes and self.learner.applied == self.applied_before
+
+    def start(self, commands: Iterable[Command]) -> None:
+        """Become a candidate, with these commands in the queue."""
+        self.highest = self.leader.start_election(self.highest)
+        self.leader.enqueue(commands, self.context.node_id)
+        self._has_lost_leader = False
+        self.attempt_count += 1
+
+    def hear_of(self, ballot: Ballot) -> bool:
+        """Treat a ballot's owner as the leader if it is the highest so far. Return whether it is."""
+        is_higher = ballot > self.highest
+        if is_higher:
+            self.highest, self._has_lost_leader = ballot, False
+        return is_higher
+
+    def on_applied(self) -> None:
+        """Go back to the shortest timeout, because the log has grown."""
+        self.attempt_count = 0
+
+    def on_link_changed(self, peer: NodeId, *, is_up: bool) -> None:
+        """Record that the link to a peer came up or went down.
+
+        If the link to the leader goes down, this node may start an election as soon as it has a
+        command, without waiting for the election timeout.
+        """
+        is_leader = peer == self.leading_peer
+        if is_up:
+            self.links_down.discard(peer)
+            self._has_lost_leader &= not is_leader
+        elif peer not in self.links_down:
+            self.links_down.add(peer)
+            self._has_lost_leader |= is_leader
+
+    def restart_timer(self) -> None:
+        """Start the election timeout again."""
+        self.applied_before = self.learner.applied
+        # The timeout is random and doubles after each failed election, so that two candidates do
+        # not keep pre-empting each other.
+        doubling_count = min(max(self.attempt_count - 1, 0), _MAX_TIMEOUT_DOUBLING_COUNT)
+        least_ms = self.context.settings.election_timeout_ms << doubling_count
+        self.context.set_timer(Timer.ELECTION, least_ms, 2 * least_ms)
