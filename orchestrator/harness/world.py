@@ -24,6 +24,7 @@ from orchestrator.utils._protocols import MULTI
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import undisturbed
 from paxos.events import Line, line_id
+from paxos.lab._multi.backend import MultiBackend
 from paxos.lab.world import KILLED, SECOND, ClientAnswer, Exit, World
 from paxos.scenario import Lines
 from paxos.scenario import model as do
@@ -43,13 +44,6 @@ class WatchedWorld(World):
         self.answering = self._answered = threading.Condition()
         self.watch = watch
         self.journal = journal or Journal(watch.put)
-        self._created_us = time.time_ns() // 1000
-
-    @property
-    def _first_command_number(self) -> int:
-        # Number the writes from the current time in microseconds. No run sends a million writes a
-        # second, so the next run starts above every number that this run has used.
-        return self._created_us
 
     def now_ns(self) -> int:
         return self.journal.now_ns()
@@ -114,14 +108,9 @@ class RealWorld(WatchedWorld):
             self._store = KvCalls(clients, watch, self._answered, manual=manual)
             log_disk = partial(write_disk_read, cluster, self.journal)
             self._replacer = RealReplacing(cluster, clients, watch, self._answered, log_disk)
-
-    @property
-    def _kv(self) -> KvCalls | None:
-        return self._store
-
-    @property
-    def _replacing(self) -> RealReplacing | None:
-        return self._replacer
+            # Number the writes from the current time in microseconds. No run sends a million writes
+            # a second, so the next run starts above every number that this run has used.
+            self._multi_backend = MultiBackend(self._store, self._replacer, time.time_ns() // 1000)
 
     @property
     def manual(self) -> bool:

@@ -94,12 +94,13 @@ def _refusal(request: bytes) -> tuple[int, str] | None:
 
 def _respond(request: bytes, stories: Mapping[str, Any]) -> tuple[int, bytes]:
     """Return the HTTP status and the body, which is the answer or the reason for a refusal."""
-    from paxos.sandbox.border import _OUT_OF_MEMORY, answer  # noqa: PLC0415 - only in the child
+    from paxos.sandbox._responses import OUT_OF_MEMORY_RESPONSE  # noqa: PLC0415
+    from paxos.sandbox.border import answer  # noqa: PLC0415 - only in the child
 
     if refused := _refusal(request):
         return refused[0], refused[1].encode()
     text, log = answer(request.decode(), stories)
-    if text == _OUT_OF_MEMORY:
+    if text == OUT_OF_MEMORY_RESPONSE:
         raise MemoryError
     # A lone surrogate becomes \udXXX, which is also its escape in a JSON string.
     return 200, b"\n".join((text.encode(errors="backslashreplace"), log))

@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from paxos.lab._multi.backend import multi_backend_of
 from paxos.lab.errors import StepFailed
 from paxos.lab.operations import Operation, Operations
 from paxos.lab.script import AnyStep, AtLine, Cue, script_of
@@ -39,7 +40,7 @@ class Player:
         """Log ``run_started``. ``heading`` is the scenario's name, title and ``predict`` text."""
         world = self._world
         name, title, predict = heading
-        if world._kv is not None:
+        if multi_backend_of(world) is not None:
             more["protocol"] = MULTI
         world.write(
             "run_started",

@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 
 from paxos.events import node_key
+from paxos.lab._multi.backend import multi_backend_of
 from paxos.lab._multi.kv_operations import KvOperations
 from paxos.lab._multi.replace_procedure import Replacement, restore_disk, start_on_new_disk
 from paxos.lab._multi.steps import await_replacement, logged_epoch, run_client, wait_until_applied
@@ -36,8 +37,8 @@ class Stage:
 
     def __init__(self, world: World, rows: Mapping[str, list[str]]) -> None:
         self.world = world
-        kv = world._kv
-        self.operations = Operations(world) if kv is None else KvOperations(world, kv)
+        multi = multi_backend_of(world)
+        self.operations = Operations(world) if multi is None else KvOperations(world, multi)
         self.faults = Faults(world)
         self.measured: dict[str, list[Operation]] = {}
         self._rows = rows

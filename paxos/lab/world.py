@@ -13,8 +13,7 @@ from dataclasses import dataclass
 from typing import Any, Final, Protocol
 
 from paxos.events import Line
-from paxos.lab._multi.kv_interface import KvClient
-from paxos.lab._multi.replace_interface import Replacing
+from paxos.lab._multi.backend import MultiBackend
 from paxos.lab.errors import NotPossible
 from paxos.scenario import Lines
 from paxos.scenario import model as do
@@ -143,6 +142,7 @@ class World(ABC):
     errors: tuple[type[Exception], ...] = (NotPossible,)
     own_end = "disk_fault"
     answering: AbstractContextManager[object] = nullcontext()
+    _multi_backend: MultiBackend | None = None
 
     # --- clock and log ------------------------------------------------------------
 
@@ -279,28 +279,13 @@ class World(ABC):
         """The interface for manual delivery."""
         raise self._lacks("deliver messages or fire timers manually")
 
-    @property
-    def _kv(self) -> KvClient | None:
-        """The interface to the key-value store, if the nodes run Multi-Paxos."""
-        return None
-
-    @property
-    def _replacing(self) -> Replacing | None:
-        """The interface for replacing a node's disk, if the nodes run Multi-Paxos."""
-        return None
-
-    @property
-    def _first_command_number(self) -> int:
-        """The number of the clients' first write. Earlier runs on these disks used lower ones."""
-        return 1
-
     def check(self, action: do.Action) -> None:
         """Raise ``NotPossible`` if this world does not support the action."""
         _part: object
         match action:
-            case Request() | Retry() | Workload() | Applied() if self._kv is None:
+            case Request() | Retry() | Workload() | Applied() if self._multi_backend is None:
                 raise NotPossible("this step needs Multi-Paxos; the nodes run single-decree Paxos")
-            case Replace() | NewDisk() | RestoreDisk() if self._replacing is None:
+            case Replace() | NewDisk() | RestoreDisk() if self._multi_backend is None:
                 raise self._lacks("replace a disk in this cluster")
             case do.Cut() | do.GateRule() | do.Release():
                 _part = self.links

@@ -1,34 +1,19 @@
 """The sandbox's cluster for Multi-Paxos: the simulator's, with the sandbox's limits and commands."""
 
-from collections import deque
-from typing import Any, Final
-
-from paxos._multi import effects
 from paxos.lab._multi.replace_procedure import Replacement
 from paxos.lab.errors import NotPossible
-from paxos.lab.faults import Faults
 from paxos.lab.stage import Stage
-from paxos.lab.world import MS
 from paxos.sandbox.recipe import OnMessage, Recipe
-from paxos.sandbox.takeover import RememberingNetwork, _hold_messages, _keep_only
+from paxos.sandbox.takeover import RememberingNetwork
 from paxos.sandbox.world import CutWorld, SandboxWorld
 from paxos.scenario import model as do
 from paxos.scenario._multi.actions import TIMEOUT_MS, NewDisk, Replace, RestoreDisk
-from paxos.simulator._multi.node import MultiNode
 from paxos.simulator._multi.virtual import MultiVirtualWorld
-from paxos.simulator._multi.world import MultiWorld, _MultiNetwork
-from paxos.simulator.network import Network
-
-_UNINTERRUPTED: Final = (
-    MultiNode._sync,
-    MultiNode._write_checkpoint,
-    MultiNode._end_write,
-    MultiNode._take_after_pause,
-)
-"""The scheduled work that continues under manual delivery: writes, and calls to a paused node."""
+from paxos.simulator._multi.world import MultiNetwork, MultiWorld
+from paxos.simulator.network import Network, Sent
 
 
-class _RememberingMultiNetwork(RememberingNetwork, _MultiNetwork):
+class _RememberingMultiNetwork(RememberingNetwork, MultiNetwork):
     """A Multi-Paxos network that records every message, and which of them were lost."""
 
     def __init__(self, world: MultiWorld) -> None:
@@ -38,6 +23,12 @@ class _RememberingMultiNetwork(RememberingNetwork, _MultiNetwork):
     def _lost(self, name: str) -> None:
         self.lost.add(name)
         super()._lost(name)
+
+    def remembered(self, arrived: set[str]) -> list[Sent]:
+        """Return every message that was sent, marking those that arrived or were lost."""
+        # A leader resends to a dead node again and again. Listing all those lost messages would
+        # hide the few that matter, so they count as delivered.
+        return super().remembered(arrived | self.lost)
 
     def send_pending(self) -> None:
         """Send the messages that were waiting for manual delivery."""
@@ -60,32 +51,13 @@ class MultiSandboxWorld(SandboxWorld, MultiWorld):
     def _new_network(self) -> Network:
         return _RememberingMultiNetwork(self)
 
-    def _take_over(self, faults: Faults) -> None:
-        _hold_messages(self, self.remembering)
-        # A leader resends to a dead node again and again. Listing all those lost messages would
-        # hide the few that matter, so they count as delivered.
-        for sent in self.network.sent:
-            sent.delivered = sent.delivered or sent.name in self.remembering.lost
-        for node in self.processes.values():
-            _put_back(node)
-        _keep_only(self, _continues)
-        faults.heal()
-
     def hand_back(self) -> None:
         """Return to automatic delivery: send the pending messages, and restart the timers."""
         self.manual = False
         self.remembering.send_pending()
-        settings = self.replica_settings
         for node in self.processes.values():
-            for timer, number in node._timer_numbers.items():
-                least_ms = most_ms = settings.resend_interval_ms
-                if timer is effects.Timer.ELECTION:
-                    least_ms, most_ms = (settings.election_timeout_ms * n for n in (1, 2))
-                after_ns = self.chance.between(least_ms, most_ms) * MS
-                node.later(after_ns, node._expire, (timer, number))
-            for call in node._open_calls:
-                self.after(TIMEOUT_MS * MS, node.cancel, call)
-            # Under manual delivery, no node is told that a peer has crashed or restarted.
+            node.restart_timers(TIMEOUT_MS)
+            # Under manual delivery, no node finds out that a peer has crashed or restarted.
             for peer in self.members:
                 if peer != node.node_id:
                     is_linked = self.network.linked(node.node_id, peer)
@@ -107,7 +79,7 @@ class MultiSandboxWorld(SandboxWorld, MultiWorld):
         sent.delivered = True
         if (receiver := self.nodes[sent.to]).up:
             self._note("message_dropped", receiver, sent.given, sent.name)
-        self.network._lost(sent.name)
+        self.remembering._lost(sent.name)
 
 
 class MultiCutWorld(CutWorld, MultiVirtualWorld):
@@ -117,9 +89,9 @@ class MultiCutWorld(CutWorld, MultiVirtualWorld):
 class MultiStage(Stage):
     """A step runner that finishes changing a node's disk before the scenario is interrupted."""
 
-    def __init__(self, world: CutWorld) -> None:
+    def __init__(self, world: CutWorld, cluster: SandboxWorld) -> None:
         super().__init__(world, {})
-        self._uncut = world._sandbox.uncut
+        self._uncut = cluster.uncut
 
     def command(self, action: do.Action, limit_s: float = 0.0) -> None:
         """Perform an action that changes nodes or links."""
@@ -131,22 +103,3 @@ class MultiStage(Stage):
     def _begin_replacement(self, action: Replace) -> Replacement:
         replacement: Replacement = self._uncut(super()._begin_replacement, action)
         return replacement
-
-
-def _put_back(node: MultiNode) -> None:
-    """Remove the unprocessed messages and timeouts from a node's queue. Client requests stay."""
-    kept: deque[tuple[effects.Input, str | None]] = deque()
-    for given, cause in node._inputs:
-        if isinstance(given, effects.TimerFired):
-            node._timer_count += 1
-            node._timer_numbers[given.timer] = node._timer_count
-        elif not isinstance(given, effects.Received):
-            kept.append((given, cause))
-    node._inputs = kept
-    node._deferred = [args for args in node._deferred if _continues(args)]
-    node.gate.clear()
-
-
-def _continues(args: tuple[Any, ...]) -> bool:
-    """Return whether a node's scheduled call still runs under manual delivery."""
-    return getattr(args[1], "__func__", None) in _UNINTERRUPTED

@@ -7,9 +7,10 @@ so it is returned separately as bytes, which avoids copying it.
 
 import json
 from collections.abc import Callable, Mapping
-from typing import Any, Final
+from typing import Any
 
 from paxos._limits import LimitError, check_json
+from paxos.sandbox._responses import OUT_OF_MEMORY_RESPONSE
 from paxos.sandbox.logs import judge
 from paxos.sandbox.recipe import SandboxError, Stories, quoted
 from paxos.sandbox.repair import repair, variants
@@ -18,8 +19,6 @@ from paxos.sandbox.stories import bundled_stories
 from paxos.sandbox.whatif import whatif
 
 Answered = tuple[dict[str, Any], bytes]
-
-_OUT_OF_MEMORY: Final = '{"ok":false,"error":"The sandbox ran out of memory."}'
 
 
 def answer(request: str, stories: Stories | None = None) -> tuple[str, bytes]:
@@ -42,7 +41,7 @@ def answer(request: str, stories: Stories | None = None) -> tuple[str, bytes]:
     except LimitError as error:
         response = {"ok": False, "error": f"The request cannot be read: {error}."}
     except MemoryError:
-        return _OUT_OF_MEMORY, b""
+        return OUT_OF_MEMORY_RESPONSE, b""
     except RecursionError:
         response = {"ok": False, "error": "The request is nested too deeply."}
     except Exception as error:

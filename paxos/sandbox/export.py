@@ -7,8 +7,9 @@ run. On the simulator and with the recipe's seed, the scenario therefore produce
 from collections.abc import Iterator, Mapping
 from typing import Any, Final
 
+from paxos.sandbox._background import Awaitable, in_background
 from paxos.sandbox.play import Play
-from paxos.sandbox.recipe import Stories, _Awaitable, _in_background
+from paxos.sandbox.recipe import Stories
 from paxos.scenario import VERSION
 from paxos.scenario import model as do
 from paxos.scenario._multi.actions import MULTI, Applied
@@ -27,20 +28,20 @@ def as_scenario(play: Play, stories: Stories) -> tuple[dict[str, Any] | None, st
         express the recipe. The second says why there is no scenario, or why the scenario
         produces a different log. It is empty if the scenario produces the same log.
     """
-    recipe, told = play.recipe, play.told
+    recipe, transcript = play.recipe, play.told
     if recipe.node_count not in NODE_COUNTS:
         sizes = ", ".join(map(str, NODE_COUNTS))
         return None, f"A scenario's node count must be one of {sizes}, not {recipe.node_count}."
-    if told.link_only:
-        return None, told.link_only
+    if transcript.link_only:
+        return None, transcript.link_only
     begun: Mapping[str, Any] = {}
     steps: list[Mapping[str, Any]] = []
-    why = told.inexact
+    why = transcript.inexact
     if recipe.story is not None:
         begun = stories[recipe.story]
         if not recipe.commands:
             return dict(begun), ""
-        steps = list(_flat(begun["steps"]))[: told.step_count]
+        steps = list(_flat(begun["steps"]))[: transcript.step_count]
         cut = _cut_step(play, begun)
         if cut is None:
             return (
@@ -48,15 +49,15 @@ def as_scenario(play: Play, stories: Stories) -> tuple[dict[str, Any] | None, st
                 "A scenario cannot stop in the middle of a measure step, as this recipe does.",
             )
         steps += cut
-        if told.is_closed:
+        if transcript.is_closed:
             why = why or (
                 "The export is not exact: the recipe continues after its scenario has undone all "
                 "faults, but a scenario undoes them only at its end."
             )
-    done = list(told.done)
-    if told.said and done:
+    done = list(transcript.done)
+    if transcript.said and done:
         # The step's `say` was logged, but the scenario was interrupted before its action.
-        done[0] = {"say": told.said, **done[0]}
+        done[0] = {"say": transcript.said, **done[0]}
     return _written(play, begun, [*steps, *done], why, stories), why
 
 
@@ -123,8 +124,8 @@ def _cut_step(play: Play, begun: Mapping[str, Any]) -> list[Mapping[str, Any]] |
     say = {"say": data["say"]} if "say" in data else {}
     if isinstance(action, do.Command):
         return [{**say, action.verb: list(play.told.cut_nodes)}]
-    if isinstance(action, _Awaitable):
-        asked = {**data, **_in_background(action, data)}
+    if isinstance(action, Awaitable):
+        asked = {**data, **in_background(action, data)}
         return [asked] if wait is None else [asked, wait]
     if isinstance(action, _LINES_ONLY):
         # The step waited only until the event at which it was interrupted.

@@ -136,7 +136,9 @@ def _super_within(owner: type) -> Callable[..., object]:
 
     def above(*given: Any) -> object:
         if not given:
-            caller = sys._getframe(1)
+            frame = inspect.currentframe()
+            caller = frame and frame.f_back
+            assert caller is not None, "super() is always called from Python code"
             known = caller.f_locals
             given = known.get("__class__", owner), known[caller.f_code.co_varnames[0]]
         return super(*given)

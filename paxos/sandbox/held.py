@@ -72,7 +72,7 @@ def _multi_message(sent: Sent, packet: Packet) -> dict[str, Any]:
 
 def _timers(node: Node, names: dict[int, str]) -> list[dict[str, Any]]:
     if isinstance(node, MultiNode):
-        timers = ({"node": node.name, "timer": str(one)} for one in sorted(node._timer_numbers))
+        timers = ({"node": node.name, "timer": str(one)} for one in sorted(node.timer_numbers))
         return [{"what": "timer", **one, "instance": None, "step": {"fire": one}} for one in timers]
     kinds = {(instance, str(timer)) for instance, timer, _ in node._timers}
     return [

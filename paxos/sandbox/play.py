@@ -16,6 +16,7 @@ from paxos.lab.world import MS, SECOND
 from paxos.sandbox._multi import MultiCutWorld, MultiSandboxWorld, MultiStage
 from paxos.sandbox.possible import Possible
 from paxos.sandbox.recipe import OnMessage, Recipe, RecipeCommand
+from paxos.sandbox.takeover import take_over
 from paxos.sandbox.world import CutWorld, Full, SandboxWorld, ScenarioCut
 from paxos.scenario import Step
 from paxos.scenario import model as do
@@ -106,7 +107,7 @@ class Play(Player):
         self._virtual = (MultiCutWorld if is_multi else CutWorld)(world, self.instances)
         super().__init__(self._virtual, rows)
         if is_multi:
-            self.stage = MultiStage(self._virtual)
+            self.stage = MultiStage(self._virtual, world)
         self.starts, self.settings = self._virtual.starts, self._virtual.settings
         self.stopped = REST
         self.refused: list[Refused] = []
@@ -201,20 +202,20 @@ class Play(Player):
             self._known_down = self._logged_down()
 
     def _perform(self, number: int, step: Step) -> None:
-        world, told = self.world, self.told
-        told.said = step.say
+        world, transcript = self.world, self.told
+        transcript.said = step.say
         world.begin_step()
-        told.said = ""
+        transcript.said = ""
         before = world.wait_count
         try:
             self.stage.carry_out(number, step)
         except ScenarioCut:
-            told.cut_step = number - 1
-            told.cut_nodes = self._virtual.done_to
+            transcript.cut_step = number - 1
+            transcript.cut_nodes = self._virtual.done_to
             if world.wait_count > before:
-                told.cut_wait = self._wait_for_last()
+                transcript.cut_wait = self._wait_for_last()
             raise
-        told.step_count = number
+        transcript.step_count = number
 
     # --- commands ---------------------------------------------------------------------
 
@@ -259,7 +260,7 @@ class Play(Player):
         self._note_act(number)
         say = "From here on, you deliver every message and fire every timer."
         self.world.tell({"event": "step_started", "step": number + 1, "say": say})
-        self.world._take_over(self.stage.faults)
+        take_over(self.world, self.world.remembering, self.stage.faults)
         self._note_link_only("cannot switch to manual delivery in the middle of a run")
 
     def _hand_back(self, number: int) -> None:

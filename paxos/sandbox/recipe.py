@@ -10,10 +10,10 @@ from typing import Any, Final
 
 from paxos.lab.script import AtLine, Cue, rows_of
 from paxos.parts import parts_of
+from paxos.sandbox._background import Awaitable, in_background
 from paxos.scenario import Names, Scenario, ScenarioError, Step, parse, read_step, verbs
-from paxos.scenario import model as do
 from paxos.scenario._multi import fields as multi_fields
-from paxos.scenario._multi.actions import MULTI, PROTOCOLS, SINGLE, ClientAction, Replace, Workload
+from paxos.scenario._multi.actions import MULTI, PROTOCOLS, SINGLE, Workload
 from paxos.scenario._multi.protocols import AUTOMATIC, verbs_of
 from paxos.scenario.reading import DataNode, Fields, Path, dotted
 from paxos.scenario.steps import read_settings
@@ -53,9 +53,6 @@ BY_HAND: Final = "by_hand"
 
 If the recipe's scenario already uses manual delivery, the command only ends the scenario.
 """
-
-_Awaitable = do.Propose | ClientAction | Replace
-"""The actions that have a name, and can run in the background."""
 
 Stories = Mapping[str, Any]
 """The scenarios that a recipe may start with, as plain data, by name (``broken/number-reused``)."""
@@ -361,7 +358,7 @@ def _commands(fields: Fields, names: Names, scenario: Scenario | None) -> tuple[
     found: list[RecipeCommand] = []
     steps = () if scenario is None else scenario.steps
     actions = (step.action for step in steps)
-    operations = {one.name for one in actions if isinstance(one, _Awaitable)}
+    operations = {one.name for one in actions if isinstance(one, Awaitable)}
     for entry in entries:
         ends_story = scenario is not None and not found
         command = _command(entry, names, ends_story=ends_story)
@@ -382,7 +379,7 @@ def _named(
 ) -> tuple[Step, Mapping[str, Any]]:
     """Give a client request a unique name, so that the web UI need not choose one."""
     action = step.action
-    if not isinstance(action, _Awaitable):
+    if not isinstance(action, Awaitable):
         return step, data
     name, count = action.name, 1
     while name and name in operations:
@@ -390,17 +387,8 @@ def _named(
         name = f"{action.name}-{count}"
     operations.add(name)
     # The web UI does not wait for the reply, which appears as a later event.
-    written = _in_background(action, data, **({"name": name} if name else {}))
+    written = in_background(action, data, **({"name": name} if name else {}))
     return replace(step, action=replace(action, name=name, background=True)), written
-
-
-def _in_background(action: _Awaitable, data: Mapping[str, Any], **more: str) -> dict[str, Any]:
-    """Rewrite a step, as plain data, so that it does not wait for its result."""
-    verb = verbs.verb_of(action)
-    content = data[verb.name]
-    # Some steps may be shortened to their first field, as in `get: fruit`.
-    fields = content if isinstance(content, Mapping) else {verb.fields[0].name: content}
-    return {verb.name: {**fields, **more, "background": True}}
 
 
 def _command(entry: DataNode, names: Names, *, ends_story: bool) -> RecipeCommand:

@@ -5,13 +5,11 @@ process would, and after that nothing happens without a command.
 """
 
 import heapq
-from collections import deque
 from collections.abc import Callable
 from typing import Any
 
 from paxos.lab.errors import NotPossible
 from paxos.lab.faults import Faults
-from paxos.protocol import Received, TimeoutFired
 from paxos.simulator.network import Network, Sent
 from paxos.simulator.node import Node
 from paxos.simulator.steps import Given
@@ -48,15 +46,6 @@ def take_over(world: World, network: RememberingNetwork, faults: Faults) -> None
     Raises:
         NotPossible: the run already uses manual delivery.
     """
-    _hold_messages(world, network)
-    for node in world.nodes.values():
-        _put_back(node)
-    _keep_only(world, _syncs)
-    faults.heal()
-
-
-def _hold_messages(world: World, network: RememberingNetwork) -> None:
-    """Make every message that has not arrived wait for manual delivery."""
     if world.manual:
         raise NotPossible("the run already uses manual delivery")
     world.manual = True
@@ -69,37 +58,8 @@ def _hold_messages(world: World, network: RememberingNetwork) -> None:
         if "cause" in line and line["event"].endswith("_received")
     }
     network.sent = network.remembered(arrived)
-
-
-def _keep_only(world: World, continues: Callable[[tuple[Any, ...]], bool]) -> None:
-    """Empty the event queue, except for the nodes' scheduled calls that ``continues`` selects."""
-    world._agenda[:] = [
-        (max(entry[0], world.now_ns), *entry[1:])
-        for entry in world._agenda
-        if getattr(entry[2], "__func__", None) is Node._act and continues(entry[3])
-    ]
-    heapq.heapify(world._agenda)
-
-
-def _put_back(node: Node) -> None:
-    """Remove the unprocessed messages and timeouts from a node's inbox."""
-    # Nothing is lost: the user can deliver a removed message again, and a removed timeout becomes
-    # a pending timer again. Client requests stay in the inbox.
-    kept: deque[tuple[Given, str | None]] = deque()
-    for given, cause in node._inbox:
-        match given.input:
-            case Received():
-                continue
-            case TimeoutFired(instance, timer, token):
-                node._timer_count += 1
-                node._timers[instance, timer, token] = node._timer_count
-            case _:
-                kept.append((given, cause))
-    node._inbox = kept
-    node._deferred = [args for args in node._deferred if _syncs(args)]
-    node.gate.clear()
-
-
-def _syncs(args: tuple[Any, ...]) -> bool:
-    """Return whether a queued call is the completion of a disk sync."""
-    return getattr(args[1], "__func__", None) is Node._synced
+    agenda = world._agenda
+    kept = [entry for node in world.nodes.values() for entry in node._switch_to_manual(agenda)]
+    agenda[:] = [(max(entry[0], world.now_ns), *entry[1:]) for entry in kept]
+    heapq.heapify(agenda)
+    faults.heal()

@@ -22,11 +22,10 @@ from typing import Any, Final
 
 from paxos.faults.gate import Passage
 from paxos.lab.errors import NotPossible
-from paxos.lab.faults import Faults
 from paxos.lab.world import MS, Exit
 from paxos.protocol import ProposeRequested
 from paxos.sandbox.recipe import OnMessage, Recipe
-from paxos.sandbox.takeover import Entry, RememberingNetwork, take_over
+from paxos.sandbox.takeover import Entry, RememberingNetwork
 from paxos.simulator.network import Network
 from paxos.simulator.node import Node
 from paxos.simulator.stage import Stage
@@ -98,9 +97,6 @@ class SandboxWorld(World):
 
     def _new_network(self) -> Network:
         return RememberingNetwork(self)
-
-    def _take_over(self, faults: Faults) -> None:
-        take_over(self, self.remembering, faults)
 
     @property
     def log_count(self) -> int:

@@ -1,7 +1,6 @@
 """The disk of a simulated node: the real storage code on in-memory files."""
 
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import replace
 from functools import lru_cache, partial
 from typing import Final
@@ -113,7 +112,6 @@ class SimulatedDisk:
         _need_protocol(protocol)
         self._protocol = protocol
         self._files: VirtualFiles | None = None
-        self._aside: VirtualFiles | None = None
         self.tears = False
         self.sync_fails = False
         self.lost_byte_count = 0
@@ -232,19 +230,6 @@ class SimulatedDisk:
             record = replace(record, protocol="multi", disk=disk, epoch=epoch)
         self.files.lose({})
         make_segment(self.files, segment_name(1), first_line(record))
-
-    def _set_aside(self) -> None:
-        """Keep the current files for :meth:`_restore`, and leave an empty directory."""
-        self._aside, self._files = self.files, VirtualFiles({}, self._name)
-
-    def _restore(self, starts: int) -> None:
-        """Exchange the files with those set aside, for a node that was started ``starts`` times."""
-        assert self._aside is not None, "only a disk that was set aside can be restored"
-        self._aside, self._files = self.files, self._aside
-        # Event IDs contain the incarnation, so skip those that the other disk has used.
-        with suppress(StorageError):
-            for _ in range(self.read().incarnation, starts):
-                self.open(list)
 
 
 Disk = SimulatedDisk  # Kept for compatibility.

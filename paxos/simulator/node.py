@@ -1,7 +1,7 @@
 """A simulated node process: the protocol driver in virtual time, with crashes and pauses."""
 
 from collections import deque
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from functools import cache, lru_cache
 from typing import Any, Final, Protocol
 
@@ -401,6 +401,40 @@ class Node:
             self._deferred.append((incarnation, action, args))
             return
         action(*args)  # type: ignore[operator]
+
+    # --- the switch to manual delivery --------------------------------------------
+
+    def _switch_to_manual(self, agenda: Iterable[Any]) -> list[Any]:
+        """Give up all work that now needs a command. A write that has begun still finishes.
+
+        Returns:
+            The entries of the world's event queue that this node still needs.
+        """
+        self._put_back_inputs()
+        kept = self._uninterrupted()
+        self._deferred = [args for args in self._deferred if args[1] in kept]
+        self.gate.clear()
+        return [entry for entry in agenda if entry[2] == self._act and entry[3][1] in kept]
+
+    def _uninterrupted(self) -> tuple[object, ...]:
+        """Return the callbacks of :meth:`later` that still run under manual delivery."""
+        return (self._synced,)
+
+    def _put_back_inputs(self) -> None:
+        """Remove the unprocessed messages and timeouts from the queue. Client requests stay."""
+        # Nothing is lost: the user can deliver a removed message again, and a removed timeout
+        # becomes a pending timer again.
+        kept: deque[tuple[steps.Given, str | None]] = deque()
+        for given, cause in self._inbox:
+            match given.input:
+                case protocol.Received():
+                    continue
+                case protocol.TimeoutFired(instance, timer, token):
+                    self._timer_count += 1
+                    self._timers[instance, timer, token] = self._timer_count
+                case _:
+                    kept.append((given, cause))
+        self._inbox = kept
 
     # --- links and log events -----------------------------------------------------
 

@@ -33,15 +33,15 @@ slow Accepts           in a quarter of the free plans, Accepts take 100 to 300 m
 """
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from typing import Any, Final
 
 from paxos.chance import Chance
-from paxos.events.messages import KINDS
 from paxos.lab.script import LONGEST_WAIT_S, AtLine, Cue
 from paxos.protocol import node_name, tolerated
 from paxos.protocol.config import PUBLIC_NAMES
 from paxos.scenario import model as do
+from paxos.simulator._fault_generator import FaultGenerator
 
 NODE_COUNTS: Final = (3, 3, 4, 5)
 INSTANCES: Final = ("fruit", "drink")
@@ -57,7 +57,6 @@ _MOST_COMMANDS: Final = 16
 _LEAST_ONE_BY_ONE: Final = 20
 _MOST_ONE_BY_ONE: Final = 90
 _MOST_LINES: Final = 40
-_HELD_KINDS: Final = ("prepare", "promise", "accept", "accept", "accepted", "learn")
 _PHASES: Final = ("prepare", "promise", "accept", "accepted", "nack")
 _RECOVERIES: Final = 1 << 62
 _TIMEOUTS_MS: Final = (300, 2_000, 20_000)
@@ -171,19 +170,8 @@ def with_recoveries(plan: Plan) -> Plan:
     return replace(plan, commands=tuple(commands))
 
 
-@dataclass(slots=True)
-class _PlanGenerator:
-    """A generator of random commands, which tracks the faults that it has planned."""
-
-    chance: Chance
-    node_count: int
-    instances: tuple[str, ...]
-    down: list[str] = field(default_factory=list)
-    paused: list[str] = field(default_factory=list)
-    rules: list[do.GateRule] = field(default_factory=list)
-    cuts: list[str] = field(default_factory=list)
-    hurt: list[str] = field(default_factory=list)
-    rule_count: int = 0
+class _PlanGenerator(FaultGenerator):
+    """A generator of the commands of a plan, in each of the styles."""
 
     def free(self) -> list[PlanEntry]:
         """Generate a plan in which messages flow normally."""
@@ -197,7 +185,7 @@ class _PlanGenerator:
         for _ in range(chance.between(2, _MOST_COMMANDS)):
             if chance.percent(25) and len(values) > len(VALUES) - clients:
                 actions.append(self._propose(values.pop(0)))
-            actions += self._draw()
+            actions += self.draw()
         while len(values) > len(VALUES) - clients:
             actions.append(self._propose(values.pop(0)))
         return [PlanEntry(self._lines(), action) for action in actions]
@@ -233,9 +221,9 @@ class _PlanGenerator:
             PlanEntry(chance.between(0, 4), self._propose(value)) for value in VALUES[:clients]
         ]
         for _ in range(chance.between(0, 8)):
-            makers = (self._kill, self._start, self._start, self._failpoint, self._pause)
-            action = chance.among((*makers, self._resume, self._heal))()
-            group = self._disk_trouble() if chance.percent(10) else [action]
+            makers = (self.kill, self.start, self.start, self.failpoint, self.pause)
+            action = chance.among((*makers, self.resume, self.heal))()
+            group = self.disk_trouble() if chance.percent(10) else [action]
             commands += [
                 PlanEntry(chance.between(5, 60), action) for action in group if action is not None
             ]
@@ -258,14 +246,14 @@ class _PlanGenerator:
         for _ in range(chance.between(_LEAST_ONE_BY_ONE, _MOST_ONE_BY_ONE)):
             actions: list[do.Action | None] = [self._release_one()]
             if chance.percent(12):
-                makers = (self._kill, self._start, self._start, self._failpoint)
+                makers = (self.kill, self.start, self.start, self.failpoint)
                 actions = [chance.among(makers)()]
             elif chance.percent(2):
-                actions = [*self._disk_trouble()]
+                actions = [*self.disk_trouble()]
             elif chance.percent(4) and values:
                 actions = [self._propose(values.pop(0))]
             elif chance.percent(2):
-                actions = [self._rule()]
+                actions = [self.rule()]
             commands += [
                 PlanEntry(chance.between(0, 3), action) for action in actions if action is not None
             ]
@@ -273,7 +261,7 @@ class _PlanGenerator:
 
     def recovery(self, value: str) -> list[PlanEntry]:
         """Generate commands that destroy a disk, recover its node, and propose to that node."""
-        node = self._node()
+        node = self.node()
         actions = (
             do.Command(self.chance.among(("kill", "power_loss")), (node,)),
             do.DiskFault(node, self.chance.among(("corrupt", "lose"))),
@@ -289,203 +277,29 @@ class _PlanGenerator:
             ONE_BY_ONE,
             first=1,
             kinds=(chance.among(_PHASES),) if chance.percent(50) else (),
-            sources=(self._node(),) if chance.percent(40) else (),
-            to=(self._node(),) if chance.percent(60) else (),
+            sources=(self.node(),) if chance.percent(40) else (),
+            to=(self.node(),) if chance.percent(60) else (),
         )
 
     def _lines(self) -> int:
         # Prefer short gaps, so that faults often hit a node just after it has received an input.
         return self.chance.between(0, self.chance.among((0, 6, 15, _MOST_LINES)))
 
-    def _draw(self) -> list[do.Action]:
-        """Draw one fault or repair, or a group of commands that only matter together."""
-        if self.chance.percent(10):
-            return self._disk_trouble()
-        makers = (
-            *([self._kill] * 4),
-            *([self._start] * 6),
-            *([self._failpoint] * 3),
-            *([self._pause] * 2),
-            *([self._resume] * 2),
-            *([self._cut] * 3),
-            *([self._hold] * 3),
-            *([self._release] * 3),
-            *([self._rule] * 3),
-            *([self._heal] * 3),
-            self._tear,
-        )
-        action = self.chance.among(makers)()
-        return [] if action is None else [action]
-
-    # --- clients ----------------------------------------------------------------------
-
     def _propose(self, value: str) -> do.Propose:
         return do.Propose(
             name=value,
-            at=self._node(),
+            at=self.node(),
             value=value,
             instance=self.chance.among(self.instances),
             background=True,
             timeout_ms=self.chance.among(_TIMEOUTS_MS),
         )
 
-    # --- processes --------------------------------------------------------------------
-
-    def _kill(self) -> do.Action:
-        verb = self.chance.among(("kill", "kill", "power_loss", "power_loss", "power_loss", "stop"))
-        node = self._node()
-        self.down.append(node)
-        return do.Command(verb, (node,))
-
-    def _start(self) -> do.Action | None:
-        if not self.down:
-            return None
-        return do.Command("start", (self._taken(self.down),))
-
-    def _pause(self) -> do.Action:
-        node = self._node()
-        self.paused.append(node)
-        return do.Command("pause", (node,))
-
-    def _resume(self) -> do.Action | None:
-        if not self.paused:
-            return None
-        return do.Command("resume", (self._taken(self.paused),))
-
-    def _failpoint(self) -> do.Action:
-        node = self._node()
-        point = self.chance.among(do.FAILPOINTS)
-        kinds = ("prepare", "accept") if point == "between_sends" else ("", "prepare", "accept")
-        self.down.append(node)
-        return do.Failpoint(
-            node=node,
-            point=point,
-            kind=self.chance.among(kinds),
-            instance=self.chance.among(self.instances),
-            power=self.chance.percent(50),
-        )
-
-    # --- the network ------------------------------------------------------------------
-
-    def _cut(self) -> do.Action:
-        members = self._members()
-        match self.chance.among(("partition", "isolate", "cut", "one_way")):
-            case "partition":
-                side = [node for node in members if self.chance.percent(50)]
-                other = [node for node in members if node not in side]
-                if not side or not other:
-                    side, other = members[:1], members[1:]
-                cut = do.Cut("partition", "partition", (tuple(side), tuple(other)))
-            case "isolate":
-                cut = do.Cut.isolation("isolate", self._node(), tuple(members))
-            case "cut":
-                low, high = self._two()
-                cut = do.Cut.link("cut", low, high, tuple(members))
-            case _:
-                source, to = self._two()
-                rule = do.GateRule("cut", self._name("one-way"), (source,), (to,))
-                self.rules.append(rule)
-                return rule
-        self.cuts.append(cut.name)
-        return cut
-
-    def _hold(self) -> do.Action:
-        rule = do.GateRule(
-            "hold",
-            self._name("held"),
-            sources=self._some(),
-            to=self._some(),
-            kinds=(self.chance.among(_HELD_KINDS),),
-        )
-        self.rules.append(rule)
-        return rule
-
-    def _release(self) -> do.Action | None:
-        holding = [rule for rule in self.rules if rule.action == "hold"]
-        if not holding:
-            return None
-        rule = self.chance.among(holding)
-        if self.chance.percent(50):
-            return do.Release(rule.name, first=1)
-        self.rules.remove(rule)
-        return do.Release(rule.name)
-
-    def _rule(self) -> do.Action:
-        action = self.chance.among(("drop", "delay", "duplicate", "reorder"))
-        kinds = (self.chance.among(KINDS),) if self.chance.percent(50) else ()
-        rule = do.GateRule(
-            action,
-            self._name(action),
-            sources=self._some(),
-            to=self._some(),
-            kinds=kinds,
-            percent=0 if action == "delay" else self.chance.between(5, 60),
-            delay_ms=1 if action == "delay" else 0,
-            delay_most_ms=self.chance.between(2, 200) if action in {"delay", "reorder"} else 0,
-            copies=self.chance.between(1, 2) if action == "duplicate" else 0,
-        )
-        self.rules.append(rule)
-        return rule
-
-    def _heal(self) -> do.Action | None:
-        names = [rule.name for rule in self.rules] + sorted(set(self.cuts))
-        if not names:
-            return None
-        name = self.chance.among(names)
-        self.rules = [rule for rule in self.rules if rule.name != name]
-        self.cuts = [cut for cut in self.cuts if cut != name]
-        return do.Heal((name,))
-
     def _slow_accepts(self) -> do.Action:
         least_ms = self.chance.between(100, 300)
         return do.GateRule(
             "delay", WEATHER, kinds=("accept",), delay_ms=least_ms, delay_most_ms=least_ms
         )
-
-    # --- disks ------------------------------------------------------------------------
-
-    def _tear(self) -> do.Action:
-        return do.DiskFault(self._node(), "tear")
-
-    def _disk_trouble(self) -> list[do.Action]:
-        """Draw a disk fault, the commands that expose it, and a restart."""
-        fault = self.chance.among(("tear", "fail_sync", "fail_sync", "corrupt", "lose"))
-        node = self._node()
-        start = do.Command("start", (node,))
-        if fault in {"tear", "fail_sync"}:
-            # Only a power loss discards data that never reached the disk.
-            return [do.DiskFault(node, fault), do.Command("power_loss", (node,)), start]
-        # Damage only a minority of the disks, so that the cluster must still choose a value.
-        if node not in self.hurt:
-            if len(self.hurt) >= tolerated(self.node_count):
-                return []
-            self.hurt.append(node)
-        return [do.Command("kill", (node,)), do.DiskFault(node, fault), start]
-
-    # --- names ------------------------------------------------------------------------
-
-    def _members(self) -> list[str]:
-        return [node_name(number) for number in range(1, self.node_count + 1)]
-
-    def _node(self) -> str:
-        return node_name(self.chance.between(1, self.node_count))
-
-    def _two(self) -> tuple[str, str]:
-        members = self._members()
-        return self._taken(members), self.chance.among(members)
-
-    def _some(self) -> tuple[str, ...]:
-        """Draw a random subset of the nodes. An empty tuple matches any node."""
-        if self.chance.percent(40):
-            return ()
-        return tuple(node for node in self._members() if self.chance.percent(50))
-
-    def _taken(self, nodes: list[str]) -> str:
-        return nodes.pop(self.chance.between(0, len(nodes) - 1))
-
-    def _name(self, word: str) -> str:
-        self.rule_count += 1
-        return f"{word}-{self.rule_count}"
 
 
 Command = PlanEntry  # Kept for compatibility.

@@ -85,7 +85,7 @@ def play(
     world.read_disks()
     world.tell(closing_fields(world.lines[first:], virtual.starts, instances))
     record.end({node.name: node.seq if node.up else None for node in world.nodes.values()})
-    played = SimulatedRun(
+    run = SimulatedRun(
         scenario=scenario,
         world=world,
         instances=instances,
@@ -96,8 +96,8 @@ def play(
         rows=record.rows,
         failure=record.failure,
     )
-    played.record, record.elapsed_s = record, played.elapsed_s
-    return played
+    run.record, record.elapsed_s = record, run.elapsed_s
+    return run
 
 
 def _ready_cluster(

@@ -7,10 +7,11 @@ first. Settings and the gaps between commands are then reduced too.
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
-from typing import Final, TypeVar
+from typing import Final
 
 from paxos.checker import check_lines
 from paxos.scenario import parse
+from paxos.simulator._delta_debugging import ddmin
 from paxos.simulator.fuzz import LIVENESS, Outcome, rare_collections, run_plan
 from paxos.simulator.parts import CORRECT, Parts
 from paxos.simulator.plan import Plan, PlanEntry
@@ -19,8 +20,6 @@ from paxos.simulator.saved import as_scenario
 
 RUN_LIMIT: Final = 2_000
 """The maximum number of plans to try."""
-
-_Thing = TypeVar("_Thing")
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,7 +60,7 @@ def shrink(
             size = -1
             while size != len(shrinker.best.plan.commands):
                 size = len(shrinker.best.plan.commands)
-                _ddmin(shrinker.best.plan.commands, shrinker.commands)
+                ddmin(shrinker.best.plan.commands, shrinker.commands)
                 shrinker.conditions()
         except _Limit:
             return Shrunk(shrinker.best, shrinker.run_count, complete=False)
@@ -81,10 +80,10 @@ def reproduces(outcome: Outcome, parts: Parts) -> bool:
     cluster was idle but a paused node still had work to do. The saved scenario runs such a command
     earlier than the original run did.
     """
-    played = replayed(outcome, parts)
+    run = replayed(outcome, parts)
     if outcome.rule == LIVENESS:
-        return played.failure is not None
-    violations = check_lines(played.world.lines, trusted=True).violations
+        return run.failure is not None
+    violations = check_lines(run.world.lines, trusted=True).violations
     return bool(violations) and violations[0].rule == outcome.rule
 
 
@@ -126,20 +125,3 @@ class _Shrinker:
             if commands[place].after:
                 commands[place] = replace(commands[place], after=0)
                 self.commands(commands)
-
-
-def _ddmin(things: Sequence[_Thing], fails: Callable[[Sequence[_Thing]], bool]) -> Sequence[_Thing]:
-    """Return a failing subsequence from which no single element can be removed."""
-    pieces = 2
-    while len(things) >= 1:
-        size = max(1, len(things) // pieces)
-        for start in range(0, len(things), size):
-            rest = [*things[:start], *things[start + size :]]
-            if fails(rest):
-                things, pieces = rest, max(2, pieces - 1)
-                break
-        else:
-            if size == 1:
-                break
-            pieces = min(len(things), pieces * 2)
-    return things

@@ -220,18 +220,18 @@ class VirtualWorld(lab.World):
     def _answered(self, node: Node, answer: Answer) -> None:
         if (node.name, answer.request) not in self._waiting:
             return
-        proposed, tell = self._waiting.pop((node.name, answer.request))
+        proposed, reply = self._waiting.pop((node.name, answer.request))
         if answer.outcome is Outcome.CHOSEN:
             assert answer.learned is not None, "a reply of CHOSEN must include the value"
             value = answer.learned.value
-            tell(ClientAnswer("ok", value, value == proposed, answer.reason))
+            reply(ClientAnswer("ok", value, value == proposed, answer.reason))
         else:
-            tell(ClientAnswer(str(answer.outcome), reason=answer.reason))
+            reply(ClientAnswer(str(answer.outcome), reason=answer.reason))
 
     def _ended(self, node: Node) -> None:
         for key in [key for key in self._waiting if key[0] == node.name]:
-            _, tell = self._waiting.pop(key)
-            tell(ClientAnswer("unknown", reason=f"{node.name} ended before it answered"))
+            _, reply = self._waiting.pop(key)
+            reply(ClientAnswer("unknown", reason=f"{node.name} ended before it answered"))
 
     # --- links ------------------------------------------------------------------------
 

@@ -8,6 +8,7 @@ from orchestrator.results._latency import FaultSpan
 from orchestrator.verification._real_fuzz.plan import CRASHES, PROCESS_FAULTS, REPLACE, Fault, Step
 from orchestrator.verification._real_fuzz.replacer import Replacer
 from paxos._multi.messages import KINDS as MULTI_KINDS
+from paxos.lab._multi.backend import multi_backend_of
 from paxos.lab.faults import Faults
 from paxos.lab.world import World
 from paxos.scenario.model import Cut, GateRule
@@ -38,7 +39,7 @@ class Injector:
         self.spans: list[FaultSpan] = []
         self._world = world
         self._clock = clock
-        self._messages = _MESSAGES if world._kv is None else tuple(MULTI_KINDS.values())
+        self._messages = tuple(MULTI_KINDS.values()) if multi_backend_of(world) else _MESSAGES
         self._faults = Faults(world)
         self._active: dict[Fault, float] = {}
         self.replacer = Replacer(world, self._faults, clock, self.spans) if replaces else None

@@ -12,7 +12,7 @@ from orchestrator.results.journal import Journal
 from paxos.chance import Chance
 from paxos.events import line_id
 from paxos.lab._multi.kv_interface import KvReply, KvRequest
-from paxos.lab._multi.kv_operations import _as_call, _reply_fields, _request_fields
+from paxos.lab._multi.kv_operations import as_call, reply_fields, request_fields
 from paxos.lab._multi.workload import _OPERATIONS
 from paxos.scenario._multi.actions import Request
 
@@ -87,7 +87,7 @@ class KvRequests:
             session, number = self._free_sessions.pop(), next(self._numbers)
             expected = self._seen.get(key) if op == "cas" else None
         value = f"v{number}" if op in {"put", "cas"} else None
-        request = _as_call(Request(op, key, value, expected))
+        request = as_call(Request(op, key, value, expected))
         if op != "get":
             request = replace(request, session=session, number=number)
         replies = []
@@ -107,13 +107,13 @@ class KvRequests:
             self._call_count += 1
             operation = self._call_count
         invoked = self._journal.write(
-            "command_invoked", operation=operation, client=client, **_request_fields(request)
+            "command_invoked", operation=operation, client=client, **request_fields(request)
         )
         replies: SimpleQueue[KvReply] = SimpleQueue()
         self._rpc._call_store(request, line_id(invoked), replies.put)
         reply = replies.get()
         self._journal.write(
-            "command_completed", operation=operation, outcome=reply.outcome, **_reply_fields(reply)
+            "command_completed", operation=operation, outcome=reply.outcome, **reply_fields(reply)
         )
         return reply
 

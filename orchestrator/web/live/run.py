@@ -17,6 +17,7 @@ from orchestrator.backends.base import Cluster, Condition, Follower
 from orchestrator.backends.membership import NO_CONTAINER
 from orchestrator.backends.readiness import make_whole, running
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
+from orchestrator.harness._multi.replacement_actions import RealReplacing
 from orchestrator.harness.instances import first_free
 from orchestrator.harness.runner import RealRun, Runner
 from orchestrator.harness.world import RealWorld, write_disk_read
@@ -48,6 +49,7 @@ from orchestrator.web.live.scenario_export import as_yaml
 from orchestrator.web.live.wait_conditions import Seen, cut_off
 from orchestrator.web.security import Refusal, sentence
 from paxos.events import narrate
+from paxos.lab._multi.backend import multi_backend_of
 from paxos.lab._multi.kv_operations import KvOperation
 from paxos.lab._multi.replace_procedure import NoQuorum
 from paxos.lab.errors import StepFailed
@@ -123,8 +125,8 @@ class LiveRun(Runner):
         self._world = RealWorld(
             self._cluster, self._clients, self._watch, manual=self._situation.manual
         )
-        if self._world._replacing is not None:
-            self._world._replacing.on_join = self._add_node
+        if self._replacing is not None:
+            self._replacing.on_join = self._add_node
         instances = self._situation.instances
         scenario = replace(recorder.notes.played(instances), variant=self._variant)
         self._played = RealRun(scenario, run, instances, self._world)
@@ -138,6 +140,11 @@ class LiveRun(Runner):
         self._begin(self._played)
         infos = at_once(self._clients.info, self._present)
         recorder.begin(max(info.highest_instance for info in infos))
+
+    @property
+    def _replacing(self) -> RealReplacing | None:
+        multi = multi_backend_of(self._world)
+        return multi.replacing if multi and isinstance(multi.replacing, RealReplacing) else None
 
     def _add_node(self, node: str, incarnation: int) -> None:
         """Let a node take part that had no usable disk when the run started."""
@@ -290,8 +297,8 @@ class LiveRun(Runner):
         request = self._played.operations.named(name)
         assert request.outcome, f"the request {name!r} must have completed"
         if isinstance(request, KvOperation) and request.reply is None:
-            assert self._world._replacing is not None, "only a replacement ends without a reply"
-            return answer_of_replacement(request, self._world._replacing.kept.get(request.node))
+            assert self._replacing is not None, "only a replacement ends without a reply"
+            return answer_of_replacement(request, self._replacing.kept.get(request.node))
         if isinstance(request, KvOperation):
             return answer_of(request)
         answer = ClientAnswer(request.outcome, request.told, request.yours, request.reason)

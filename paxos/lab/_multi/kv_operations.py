@@ -7,7 +7,8 @@ from functools import partial
 from typing import Any, Final
 
 from paxos.events import logged_value
-from paxos.lab._multi.kv_interface import KvClient, KvReply, KvRequest
+from paxos.lab._multi.backend import MultiBackend
+from paxos.lab._multi.kv_interface import KvReply, KvRequest
 from paxos.lab._multi.workload import CLIENT_PREFIX, WorkloadClient, clients_of
 from paxos.lab.errors import NotPossible
 from paxos.lab.operations import Operation, Operations
@@ -67,13 +68,13 @@ class KvOperations(Operations):
     """The run's clients of the key-value store.
 
     The store never forgets a session, so the clients share the few names ``lab-1``, ``lab-2``
-    and so on. The writes are numbered from the world's ``_first_command_number``.
+    and so on. The writes are numbered from the backend's ``first_command_number``.
     """
 
-    def __init__(self, world: World, kv: KvClient) -> None:
+    def __init__(self, world: World, backend: MultiBackend) -> None:
         super().__init__(world)
-        self._kv = kv
-        self._next_number = world._first_command_number
+        self._kv = backend.kv
+        self._first_number = self._next_number = backend.first_command_number
         self._session_count = self._call_count = self._workload_count = 0
         self._free_sessions: list[str] = []
         self._reserved_sessions: deque[str] = deque()
@@ -132,10 +133,10 @@ class KvOperations(Operations):
             for call in operation.calls if isinstance(operation, KvOperation) else ():
                 head = {"operation": call.number, "name": operation.name}
                 invoked = {"type": "invoked", "at_ns": call.invoked_ns}
-                entries.append(head | invoked | _request_fields(call.request))
+                entries.append(head | invoked | request_fields(call.request))
                 if call.reply is not None:
                     ended = {"type": call.reply.outcome, "at_ns": call.ended_ns}
-                    entries.append(head | ended | _reply_fields(call.reply))
+                    entries.append(head | ended | reply_fields(call.reply))
         return sorted(entries, key=lambda entry: (entry["at_ns"], entry["operation"]))
 
     # --- requests and workloads -------------------------------------------------------
@@ -153,7 +154,7 @@ class KvOperations(Operations):
 
     def _request_of(self, action: Request | Retry) -> KvRequest:
         if isinstance(action, Request):
-            return _as_call(action)
+            return as_call(action)
         earlier = next((one for one in reversed(self.all) if one.name == action.of), None)
         request = earlier.request if isinstance(earlier, KvOperation) else None
         if request is None or not request.session:
@@ -186,7 +187,7 @@ class KvOperations(Operations):
         self._workload_count += 1
         label = f"{CLIENT_PREFIX}{self._workload_count}"
         # The suffix makes the values differ from those of earlier workloads and earlier runs.
-        first = self._world._first_command_number
+        first = self._first_number
         suffix = "" if self._workload_count == 1 else f".{self._workload_count}"
         suffix += "" if first == 1 else f"-{first % 16**4:04x}"
 
@@ -203,7 +204,7 @@ class KvOperations(Operations):
                 client.note(action, reply)
                 send_next(client, session, own_nodes)
 
-            request = self._numbered(_as_call(action), session)
+            request = self._numbered(as_call(action), session)
             until_ns = self._world.now_ns() + workload.timeout_ms * MS
             name = f"{label}.{client.number}"
             self._call(_Attempts(operation, name, request, own_nodes, until_ns, on_end))
@@ -253,7 +254,7 @@ class KvOperations(Operations):
         call = self._open_calls[self._call_count] = Call(self._call_count, request, world.now_ns())
         operation.calls.append(call)
         operation.number, operation.node = call.number, request.node
-        fields = _request_fields(request)
+        fields = request_fields(request)
         cause = world.write(
             "command_invoked", operation=call.number, client=attempts.client, **fields
         )
@@ -272,7 +273,7 @@ class KvOperations(Operations):
             "command_completed",
             operation=call.number,
             outcome=reply.outcome,
-            **_reply_fields(reply),
+            **reply_fields(reply),
         )
 
     def _go_on(self, attempts: _Attempts, call: Call, reply: KvReply) -> None:
@@ -310,7 +311,8 @@ class KvOperations(Operations):
             self._due.clear()
 
 
-def _as_call(action: Request) -> KvRequest:
+def as_call(action: Request) -> KvRequest:
+    """Return the call for a step's request, without its node, timeout and session."""
     request = KvRequest("", action.op, action.key, 0.0, action.value)
     if action.op != "cas":
         return request
@@ -325,7 +327,8 @@ def _summary(outcomes: dict[str, int]) -> KvReply:
     return KvReply(worst, reason=", ".join(f"{outcomes[one]:,} {one}" for one in sorted(outcomes)))
 
 
-def _request_fields(request: KvRequest) -> dict[str, Any]:
+def request_fields(request: KvRequest) -> dict[str, Any]:
+    """Return a request's fields for the ``command_invoked`` event."""
     fields: dict[str, Any] = {"to": request.node, "op": request.op, "key": request.key}
     if request.value is not None:
         fields["value"] = logged_value(request.value)
@@ -338,7 +341,8 @@ def _request_fields(request: KvRequest) -> dict[str, Any]:
     return fields
 
 
-def _reply_fields(reply: KvReply) -> dict[str, Any]:
+def reply_fields(reply: KvReply) -> dict[str, Any]:
+    """Return a reply's fields for the ``command_completed`` event."""
     fields = {
         "status": reply.status,
         "revision": reply.revision,

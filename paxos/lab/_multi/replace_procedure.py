@@ -16,6 +16,7 @@ from functools import partial
 from typing import Any, Final
 
 from paxos.events import node_key
+from paxos.lab._multi.backend import multi_backend_of
 from paxos.lab._multi.kv_operations import KvOperation
 from paxos.lab._multi.replace_interface import ORIGINAL_DISK, DiskState, NodeState, Replacing
 from paxos.lab.errors import NotPossible
@@ -37,9 +38,9 @@ class NoQuorum(NotPossible):
 
 def replacing_of(world: World) -> Replacing:
     """Return a world's interface for replacements, or raise ``NotPossible``."""
-    if world._replacing is None:
+    if (multi := multi_backend_of(world)) is None:
         raise NotPossible("this step needs Multi-Paxos; the nodes run single-decree Paxos")
-    return world._replacing
+    return multi.replacing
 
 
 def start_on_new_disk(world: World, faults: Faults, node: str, epoch: int) -> None:

@@ -13,13 +13,13 @@ from typing import Final
 from paxos._multi.commands import WRITES
 from paxos.checker import VIOLATED, Verdict, check_lines
 from paxos.events import Line
+from paxos.simulator._delta_debugging import ddmin
 from paxos.simulator._multi.moves import Move, MultiPlan
 from paxos.simulator._multi.plan import NODE_COUNTS, make_plan
 from paxos.simulator._multi.run import PlanRun
 from paxos.simulator._multi.world import MultiParts
 from paxos.simulator.fuzz import LIVENESS, Tally, rare_collections
 from paxos.simulator.parts import CORRECT, Parts
-from paxos.simulator.shrink import _ddmin
 
 INVARIANT: Final = "invariant"
 """The name of the failure in which an assertion about a replica's state does not hold."""
@@ -213,7 +213,7 @@ def shrink(
         while size:
             if size > len(best.plan.commands) or not still_fails(best.plan.commands[:-size]):
                 size //= 2
-        _ddmin(best.plan.commands, still_fails)
+        ddmin(best.plan.commands, still_fails)
     return best, run_count
 
 

@@ -17,7 +17,8 @@ from paxos.events import Line
 from paxos.events.failpoints import Failpoint
 from paxos.faults.failpoints import due
 from paxos.protocol import NodeId, node_name
-from paxos.simulator.disk import CLUSTER, SimulatedDisk
+from paxos.simulator._multi.disk import MultiDisk
+from paxos.simulator.disk import CLUSTER
 from paxos.simulator.node import EXIT_STATE_REFUSED, Node, Surroundings
 from paxos.simulator.steps import Given
 from paxos.storage import StorageError
@@ -110,19 +111,21 @@ class MultiNode(Node):
 
     Attributes:
         replica: the protocol state; ``None`` while the node is down.
+        timer_numbers: the running timers. The number distinguishes each from an earlier timer of
+            the same kind.
     """
 
     world: MultiSurroundings  # type: ignore[mutable-override]
+    disk: MultiDisk  # type: ignore[mutable-override]
 
-    def __init__(self, world: MultiSurroundings, node_id: NodeId, disk: SimulatedDisk) -> None:
+    def __init__(self, world: MultiSurroundings, node_id: NodeId, disk: MultiDisk) -> None:
         super().__init__(world, node_id, disk)
         self.replica: Replica | None = None
         self._inputs: deque[tuple[effects.Input, str | None]] = deque()
         self._calls: Calls[Call] = Calls(self.name, "", 0)
         self._open_calls: dict[Call, None] = {}
         self._command_causes: dict[Name, str] = {}
-        # The number distinguishes a running timer from an earlier one of the same kind.
-        self._timer_numbers: dict[effects.Timer, int] = {}
+        self.timer_numbers: dict[effects.Timer, int] = {}
 
     # --- inputs -----------------------------------------------------------------------
 
@@ -297,21 +300,47 @@ class MultiNode(Node):
             if isinstance(entry[0], effects.TimerFired) and entry[0].timer is effect.timer:
                 self._inputs.remove(entry)
         self._timer_count += 1
-        self._timer_numbers[effect.timer] = self._timer_count
+        self.timer_numbers[effect.timer] = self._timer_count
         if not self.world.manual:
             self.later(after_ms * _MS, self._expire, (effect.timer, self._timer_count))
         return after_ms
 
     def _expire(self, timer: effects.Timer, number: int) -> None:
-        if self._timer_numbers.get(timer) == number:
+        if self.timer_numbers.get(timer) == number:
             self.fire_timer(timer)
 
     def fire_timer(self, timer: effects.Timer) -> bool:
         """Fire a timer now if it is running, and return whether it was."""
-        if self._timer_numbers.pop(timer, None) is None:
+        if self.timer_numbers.pop(timer, None) is None:
             return False
         self._queue(effects.TimerFired(timer, self.world.network.reachable(self.node_id)))
         return True
+
+    # --- switches between automatic and manual delivery -------------------------------
+
+    def _uninterrupted(self) -> tuple[object, ...]:
+        return self._sync, self._write_checkpoint, self._end_write, self._take_after_pause
+
+    def _put_back_inputs(self) -> None:
+        kept: deque[tuple[effects.Input, str | None]] = deque()
+        for given, cause in self._inputs:
+            if isinstance(given, effects.TimerFired):
+                self._timer_count += 1
+                self.timer_numbers[given.timer] = self._timer_count
+            elif not isinstance(given, effects.Received):
+                kept.append((given, cause))
+        self._inputs = kept
+
+    def restart_timers(self, call_timeout_ms: int) -> None:
+        """Schedule the timers and the timeouts of open calls, which manual delivery suspended."""
+        world, settings = self.world, self.world.replica_settings
+        for timer, number in self.timer_numbers.items():
+            least_ms = most_ms = settings.resend_interval_ms
+            if timer is effects.Timer.ELECTION:
+                least_ms, most_ms = (settings.election_timeout_ms * n for n in (1, 2))
+            self.later(world.chance.between(least_ms, most_ms) * _MS, self._expire, (timer, number))
+        for call in self._open_calls:
+            world.push(world.now_ns + call_timeout_ms * _MS, self.cancel, (call,))
 
     # --- start and exit ---------------------------------------------------------------
 
@@ -353,7 +382,7 @@ class MultiNode(Node):
         self.replica = None
         self._inputs.clear()
         self._command_causes.clear()
-        self._timer_numbers.clear()
+        self.timer_numbers.clear()
         super().end(code, reason)
         for call in calls:
             call.finish(NoResult("unknown", f"{self.name} ended before it answered"))

@@ -31,6 +31,7 @@ from paxos._multi.commands import COMPARED, WRITES
 from paxos._multi.messages import KINDS
 from paxos.chance import Chance
 from paxos.scenario import model as do
+from paxos.simulator._fault_generator import FaultGenerator
 from paxos.simulator._multi.moves import (
     Action,
     ArmFailpoint,
@@ -49,7 +50,6 @@ from paxos.simulator._multi.moves import (
     StartAll,
     Target,
 )
-from paxos.simulator.plan import _PlanGenerator
 
 NODE_COUNTS: Final = (3, 3, 4, 5, 5, 5)
 
@@ -85,7 +85,7 @@ class _Generator:
 
     def __init__(self, chance: Chance, node_count: int) -> None:
         self._chance = chance
-        self._faults = _PlanGenerator(chance, node_count, ("",))
+        self._faults = FaultGenerator(chance, node_count, ("",))
         self._moves: list[Move] = []
         self._name_count = self._waited_us = 0
         self._keys = "abc"[: chance.between(1, 3)]
@@ -113,7 +113,7 @@ class _Generator:
     def _usual_faults(self) -> None:
         chance = self._chance
         for _ in range(chance.between(3, 10)):
-            for action in self._faults._draw():
+            for action in self._faults.draw():
                 self._add(self._for_multi(action), chance.among((0, 3, 15, 100)))
             self._requests(0, 2, within_ms=3)
         if chance.percent(70):

@@ -36,17 +36,17 @@ class SimulatedReplacing:
         """Set the node's disk aside, format a new one, and return its name."""
         process = self._process(node)
         self._world.read_disk(process)
-        process.disk._set_aside()
+        process.disk.set_aside()
         process.disk.replace(process.incarnation, epoch=epoch)
         return process.disk.read().disk
 
     def restore_old_disk(self, node: str) -> str:
         """Exchange the node's disk with the one that was set aside last, and return its name."""
         process = self._process(node)
-        if process.disk._aside is None:
+        if process.disk.aside is None:
             raise NotPossible(f"{node} has no old disk to restore: its disk was never replaced")
         self._world.read_disk(process)
-        process.disk._restore(process.incarnation)
+        process.disk.restore(process.incarnation)
         found = self.inspect_disk(node)
         return "" if found is None else found.name
 

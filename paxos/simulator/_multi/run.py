@@ -121,7 +121,7 @@ class PlanRun:
             case moves.ChangeDisk(verb, at):
                 number = self._select(at)
                 name = node_name(number)
-                if verb == "restore_disk" and self.world.nodes[number].disk._aside is None:
+                if verb == "restore_disk" and self.world.processes[number].disk.aside is None:
                     return
                 changes: dict[str, do.Action] = {
                     "new_disk": NewDisk(name),

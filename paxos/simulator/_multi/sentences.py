@@ -24,7 +24,7 @@ def describe_request(command: Command, node: str) -> str:
 
 def describe_stall(stall: Stall, source: NodeId | None, to: NodeId | None) -> str:
     """Describe a stall between the nodes that were selected for it."""
-    words: list[str | int | None] = [
+    phrases: list[str | int | None] = [
         "drop" if stall.drops else "stall",
         "all" if stall.percent == 100 else f"{stall.percent} % of",
         " and ".join(kind.title() for kind in stall.kinds),
@@ -34,7 +34,7 @@ def describe_stall(stall: Stall, source: NodeId | None, to: NodeId | None) -> st
         stall.only_one_slot and "of the next slot",
         stall.only_deposing and "that would end their receiver's ballot",
     ]
-    return f"{' '.join(str(word) for word in words if word)} ({stall.name})"
+    return f"{' '.join(str(one) for one in phrases if one)} ({stall.name})"
 
 
 def describe_fault(action: do.Action) -> str:

@@ -2,12 +2,13 @@
 
 from collections.abc import Callable, Mapping
 from dataclasses import asdict
-from typing import Any, Final, Self
+from typing import Any, Final
 
 from paxos._multi.commands import Command, Result, Status
 from paxos._multi.effects import Timer
 from paxos.events import node_key
 from paxos.faults.failpoints import armed_at
+from paxos.lab._multi.backend import MultiBackend
 from paxos.lab._multi.kv_interface import KvReply, KvRequest
 from paxos.lab.errors import NotPossible
 from paxos.lab.world import ClientAnswer
@@ -21,22 +22,11 @@ from paxos.simulator.virtual import VirtualWorld
 _ALL_SLOTS: Final = {"first_instance": 1, "last_instance": 2**53 - 1}
 
 
-class MultiVirtualWorld(VirtualWorld):
-    """One run on a simulated Multi-Paxos cluster. The run begins when this object is created."""
+class _SimulatedKv:
+    """Calls to the store of a simulated cluster. Implements ``KvClient``."""
 
-    _world: MultiWorld  # type: ignore[mutable-override]
-
-    def __init__(self, world: MultiWorld, instances: Mapping[str, int] | None = None) -> None:
-        super().__init__(world, instances or {})
-        self.settings = dict.fromkeys(self.members, asdict(world.replica_settings))
-
-    @property
-    def _kv(self) -> Self:
-        return self
-
-    @property
-    def _replacing(self) -> SimulatedReplacing:
-        return SimulatedReplacing(self._world)
+    def __init__(self, world: MultiWorld) -> None:
+        self._world = world
 
     def call(self, request: KvRequest, cause: str, answer: Callable[[KvReply], None]) -> None:
         """Send the request that was logged as event ``cause``.
@@ -53,12 +43,23 @@ class MultiVirtualWorld(VirtualWorld):
             request.expected,
         )
         self._world.call(
-            self._nodes[request.node].node_id,
+            node_key(request.node),
             command,
             lambda result: answer(reply_of(result)),
             timeout_ms=round(request.timeout_s * 1_000),
             cause=cause,
         )
+
+
+class MultiVirtualWorld(VirtualWorld):
+    """One run on a simulated Multi-Paxos cluster. The run begins when this object is created."""
+
+    _world: MultiWorld  # type: ignore[mutable-override]
+
+    def __init__(self, world: MultiWorld, instances: Mapping[str, int] | None = None) -> None:
+        super().__init__(world, instances or {})
+        self.settings = dict.fromkeys(self.members, asdict(world.replica_settings))
+        self._multi_backend = MultiBackend(_SimulatedKv(world), SimulatedReplacing(world))
 
     def ask(self, wish: do.Propose, cause: str, answer: Callable[[ClientAnswer], None]) -> None:  # noqa: ARG002
         raise NotPossible(f"{wish.at} runs Multi-Paxos and takes no proposal; use put instead")

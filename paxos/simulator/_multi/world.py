@@ -8,9 +8,9 @@ from paxos._multi.commands import Command, Result
 from paxos._multi.context import Settings
 from paxos._multi.replica import Replica
 from paxos.protocol import NodeId
+from paxos.simulator._multi.disk import MultiDisk
 from paxos.simulator._multi.node import Call, MultiNode, NoResult, Packet
 from paxos.simulator.conditions import CALM, Conditions
-from paxos.simulator.disk import SimulatedDisk
 from paxos.simulator.network import Network
 from paxos.simulator.node import Node
 from paxos.simulator.parts import CORRECT, Parts
@@ -37,7 +37,7 @@ Intercept = Callable[[MultiNode, Packet, str], bool]
 """A hook called with (receiver, message, message ID). Returning ``True`` withholds the message."""
 
 
-class _MultiNetwork(Network):
+class MultiNetwork(Network):
     """The simulated network without the status exchange: a replica itself asks what it missed."""
 
     _world: "MultiWorld"  # type: ignore[mutable-override]
@@ -85,10 +85,10 @@ class MultiWorld(World):
         super().__init__(seed, node_count, conditions=conditions, variant=parts.name, manual=manual)
 
     def _new_network(self) -> Network:
-        return _MultiNetwork(self)
+        return MultiNetwork(self)
 
     def _new_node(self, member: NodeId, keeping: Keeping) -> Node:
-        disk = SimulatedDisk(keeping, member, self.members, self.chance, protocol="multi")
+        disk = MultiDisk(keeping, member, self.members, self.chance, protocol="multi")
         node = self.processes[member] = MultiNode(self, member, disk)
         return node
 

@@ -1,0 +1,30 @@
+"""The parts that a world has only if its nodes run Multi-Paxos."""
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from paxos.lab._multi.kv_interface import KvClient
+from paxos.lab._multi.replace_interface import Replacing
+
+if TYPE_CHECKING:
+    from paxos.lab.world import World
+
+
+@dataclass(frozen=True, slots=True)
+class MultiBackend:
+    """A world's interfaces to the key-value store and for replacing a disk.
+
+    Attributes:
+        first_command_number: the number of the clients' first write. Earlier runs on these disks
+            used lower ones.
+    """
+
+    kv: KvClient
+    replacing: Replacing
+    first_command_number: int = 1
+
+
+def multi_backend_of(world: "World") -> MultiBackend | None:
+    """Return a world's Multi-Paxos parts, or ``None`` if its nodes run single-decree Paxos."""
+    # The attribute is private, so that these interfaces are no part of World's public API.
+    return world._multi_backend
