@@ -26,9 +26,9 @@ seed := $(if $(SEED),--seed '$(SEED)')
 variant := $(if $(VARIANT),--variant '$(VARIANT)')
 # A WORLD from the environment does not move `make fuzz` out of the simulator.
 fuzz_world := $(if $(and $(real_world),$(findstring command,$(origin WORLD))),$(real_world) $(seed) )
-# Run on all cores, report progress and list the slowest tests. Bytecode caching must be on,
+# Run on all cores, report progress and list the slowest files. Bytecode caching must be on,
 # because the tests start hundreds of interpreters, and each would recompile everything.
-paced := env -u PYTHONDONTWRITEBYTECODE $(PY) -m pytest --numprocesses=auto --pace --durations=15
+paced := env -u PYTHONDONTWRITEBYTECODE $(PY) -m pytest --numprocesses=auto --pace
 cluster_protocol := $(if $(PROTOCOL), --protocol '$(PROTOCOL)')
 disk_faults := $(if $(filter-out 0,$(DISK_FAULTS)),--disk-faults)
 

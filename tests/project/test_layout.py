@@ -5,10 +5,12 @@ import shlex
 import subprocess
 import sys
 from collections import Counter
+from types import SimpleNamespace
 
 import pytest
 from _pytest.mark.expression import Expression
 
+from tests.support.pace import Pace
 from tests.support.paths import ROOT
 
 TESTS = ROOT / "tests"
@@ -83,3 +85,18 @@ def test_skips_are_summarised_by_reason(tmp_path):
     command = [sys.executable, "-m", "pytest", "-p", "tests.support.skips", str(tmp_path)]
     printed = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True).stdout
     assert "\n    2  no engine\n    1  no browser\n" in printed
+
+
+def test_only_test_all_runs_the_full_lists_of_cases():
+    targets = ("test", "test-quick", "test-slow", "test-all")
+    assert [one for one in targets if "--thorough" in pytest_arguments(one)] == ["test-all"]
+
+
+def test_slowest_files_are_listed_first(capsys):
+    pace = Pace(config=None)
+    for test, seconds in [("a.py::one", 2), ("b.py::one", 3), ("a.py::two", 2)]:
+        pace.pytest_runtest_logreport(
+            pytest.TestReport(test, (), {}, "passed", None, "call", duration=seconds)
+        )
+    pace.pytest_terminal_summary(SimpleNamespace(section=lambda _: None, write_line=print))
+    assert capsys.readouterr().out.split() == ["4.0", "s", "a.py", "3.0", "s", "b.py"]

@@ -1,12 +1,13 @@
 """Scheduling of tests across workers, and progress reports.
 
 The longest files start first, so that no worker is left running one alone at the end.
-``pytest --pace`` periodically prints the progress and the estimated time left.
+``pytest --pace`` periodically prints the progress and the estimated time left, and ends
+with the slowest files.
 """
 
 import json
 import time
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Any, Final
@@ -17,7 +18,8 @@ TIMES: Final = Path(__file__).with_name("times.json")
 """Seconds per test file, recorded by ``--keep-times``. Only the ratios matter."""
 NEW_TEST_S: Final = 0.1
 """Assumed duration of a test whose file has no recorded time."""
-TOLD_EVERY_S: Final = 20.0
+REPORT_INTERVAL_S: Final = 20.0
+SLOWEST_FILE_COUNT: Final = 15
 
 
 def add_options(parser: pytest.Parser) -> None:
@@ -74,9 +76,9 @@ class Pace:
         self._config = config
         self._expected: dict[str, float] = {}
         self._left: dict[str, float] = {}
-        self._spent: dict[str, float] = defaultdict(float)
+        self._spent: Counter[str] = Counter()
         self._failed = 0
-        self._began = self._told = 0.0
+        self._began = self._reported = 0.0
 
     @pytest.hookimpl(optionalhook=True)
     def pytest_xdist_node_collection_finished(self, ids: Sequence[str]) -> None:
@@ -94,7 +96,7 @@ class Pace:
         if not self._left:
             self._expected = expected_seconds(list(ids))
             self._left = dict(self._expected)
-            self._began = self._told = time.monotonic()
+            self._began = self._reported = time.monotonic()
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_report_teststatus(self, report: Any) -> tuple[str, str, str] | None:
@@ -113,18 +115,18 @@ class Pace:
             self._write(f"FAILED {report.nodeid} ({report.when})", red=True)
         if report.when == "teardown":
             self._left.pop(report.nodeid, None)
-            if time.monotonic() - self._told >= TOLD_EVERY_S:
-                self._tell()
+            if time.monotonic() - self._reported >= REPORT_INTERVAL_S:
+                self._report_progress()
 
-    def _tell(self) -> None:
-        now = self._told = time.monotonic()
+    def _report_progress(self) -> None:
+        now = self._reported = time.monotonic()
         whole = sum(self._expected.values())
         done = 1 - sum(self._left.values()) / whole
         count = len(self._expected) - len(self._left)
         left_s = (now - self._began) * (1 - done) / max(done, 1e-3)
         failed = f", {self._failed} failed" if self._failed else ""
         self._write(
-            f"{done:4.0%}  {count:,} of {len(self._expected):,} tests{failed}, {_words(left_s)} left"
+            f"{done:4.0%}  {count:,} of {len(self._expected):,} tests{failed}, {_duration_text(left_s)} left"
         )
 
     def _write(self, line: str, **markup: bool) -> None:
@@ -133,6 +135,12 @@ class Pace:
 
     def _terminal(self) -> Any:
         return self._config.pluginmanager.getplugin("terminalreporter")
+
+    def pytest_terminal_summary(self, terminalreporter: pytest.TerminalReporter) -> None:
+        """Print the files that took longest, including their fixtures."""
+        terminalreporter.section(f"slowest files, of {sum(self._spent.values()):,.0f} s in all")
+        for file, spent in self._spent.most_common(SLOWEST_FILE_COUNT):
+            terminalreporter.write_line(f"{spent:7.1f} s  {file}")
 
     def pytest_sessionfinish(self) -> None:
         """Save the measured times if ``--keep-times`` was given."""
@@ -143,5 +151,5 @@ class Pace:
             TIMES.write_text(json.dumps(kept, indent=1) + "\n", encoding="utf-8")
 
 
-def _words(seconds: float) -> str:
+def _duration_text(seconds: float) -> str:
     return f"{seconds:.0f} s" if seconds < 90 else f"{seconds / 60:.0f} min"
