@@ -17,10 +17,11 @@ from typing import Any, Final, Self
 from node.state._voting import Claim, voters_among
 from node.state.files import LOCK, RealFiles
 from paxos import storage
+from paxos._protocols import protocol_info
 from paxos.protocol import NodeId, majority, node_name
 from paxos.storage.errors import StrayFile
 from paxos.storage.formatting import read_prepared
-from paxos.storage.records import _PROTOCOLS, FormatRecord, _need_protocol
+from paxos.storage.records import FormatRecord
 from paxos.storage.segments import SEGMENT_BYTES
 
 READ_ATTEMPT_COUNT: Final = 5
@@ -100,7 +101,7 @@ def survey(
 
     A disk that was formatted for another protocol is ``FOREIGN``.
     """
-    _need_protocol(protocol)
+    protocol_info(protocol)  # Reject an unknown name.
     claims: dict[NodeId, Claim] = {}
     findings = [
         _inspect(root / node_name(member), (cluster, member, members), protocol, claims)
@@ -173,7 +174,8 @@ def _inspect(
         )
         return Finding(node_id, Health.FOREIGN, reason)
     if found.protocol != protocol:
-        reason = f"its disk is for {_PROTOCOLS[found.protocol]}, not {_PROTOCOLS[protocol]}"
+        theirs, ours = protocol_info(found.protocol), protocol_info(protocol)
+        reason = f"its disk is for {theirs.title}, not {ours.title}"
         return Finding(node_id, Health.FOREIGN, reason)
     if isinstance(found, FormatRecord):
         return Finding(node_id, Health.PREPARED, "its format was not finished", found.identity)

@@ -16,9 +16,9 @@ from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.membership import NO_CONTAINER
 from orchestrator.backends.selection import engine_answers
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, NODE_COUNTS, Layout
-from orchestrator.utils._protocols import MULTI, SINGLE, TITLES, make_setting, suffix
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
+from paxos._protocols import MULTI, PROTOCOL_NAMES, SINGLE, protocol_info
 from paxos.events import node_key
 
 NO_PROCESS: Final = "no process"
@@ -43,7 +43,7 @@ class FoundCluster:
     node_count: int
     why: str
     keeper: LiveClient | None = None
-    protocol: str = field(default=SINGLE, kw_only=True)
+    protocol: str = field(default=SINGLE.name, kw_only=True)
 
     @property
     def unsafe(self) -> Unsafe:
@@ -70,7 +70,7 @@ def find(
     Raises:
         LabError: there is no cluster.
     """
-    protocols = [protocol] if protocol else list(TITLES)
+    protocols = [protocol] if protocol else list(PROTOCOL_NAMES)
     if (keeper := keeper_of(places, world, node_count)) and keeper.protocol in protocols:
         return _first([(keeper.world, keeper.node_count, keeper.protocol)], keeper)
     # Try the default size first.
@@ -80,18 +80,19 @@ def find(
         if found := _in_docker(counts, protocols):
             return _first(found)
         if world == "docker":
-            up = f"make up{make_setting(protocols[0])}"
+            up = f"make up{protocol_info(protocols[0]).make_setting}"
             raise LabError(f"no Docker cluster found; start one with `{up}`")
+    local = places.state / "local"
     found = [
         ("local", count, name)
         for name in protocols
         for count in counts
-        if any((places.state / "local" / f"{count}{suffix(name)}").glob("n*/segment-*"))
+        if any((local / f"{count}{protocol_info(name).path_suffix}").glob("n*/segment-*"))
     ]
     if found:
         return _first(found)
     size = "" if node_count is None else f" of {node_count} nodes"
-    if protocol == MULTI:
+    if protocol == MULTI.name:
         raise LabError(f"found no Multi-Paxos cluster{size}; `make up PROTOCOL=multi` starts one")
     raise LabError(
         f"found no running cluster{size} and no state directories; "
@@ -103,8 +104,8 @@ def _first(found: Sequence[_Candidate], keeper: LiveClient | None = None) -> Fou
     """Return the first cluster. Its ``why`` mentions any Multi-Paxos disks that were skipped."""
     world, count, protocol = found[0]
     what = "docker" if world == "docker" else "local processes"
-    why = f"World: {what}, {count} nodes{', Multi-Paxos' if protocol == MULTI else ''}."
-    if protocol == SINGLE and any(other == MULTI for _, _, other in found):
+    why = f"World: {what}, {count} nodes{', Multi-Paxos' if protocol == MULTI.name else ''}."
+    if protocol == SINGLE.name and any(other == MULTI.name for _, _, other in found):
         why += " For the Multi-Paxos disks, add --protocol multi."
     return FoundCluster(world, count, why, keeper, protocol=protocol)
 
@@ -194,7 +195,7 @@ class ClusterInspector:
 
 @contextlib.contextmanager
 def inside(
-    node_count: int, unsafe: Unsafe = SAFE, *, protocol: str = SINGLE
+    node_count: int, unsafe: Unsafe = SAFE, *, protocol: str = SINGLE.name
 ) -> Iterator[ClusterInspector]:
     """Open an inspector for a cluster of containers.
 

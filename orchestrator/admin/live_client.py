@@ -26,10 +26,11 @@ from orchestrator.admin._clients.http_client import KeeperPlan as KeeperPlan
 from orchestrator.admin._clients.http_client import LiveClient as LiveClient
 from orchestrator.utils import interpreter
 from orchestrator.utils._container import IN_CONTAINER
-from orchestrator.utils._protocols import SINGLE, other_is_running
+from orchestrator.utils._protocol_errors import other_is_running
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import lock, writing
 from orchestrator.utils.paths import HOME_VARIABLE, Places
+from paxos._protocols import SINGLE
 
 READY: Final = "ready"
 """The daemon's message to its parent after a successful start. Any other text is an error."""
@@ -59,7 +60,7 @@ def noted(places: Places, holder: LiveClient) -> Iterator[Path]:
     try:
         lock(handle, fcntl.LOCK_EX)
         fields = asdict(holder)
-        if holder.protocol == SINGLE:
+        if holder.protocol == SINGLE.name:
             # Older releases reject a field that they do not know.
             del fields["protocol"]
         os.write(handle, json.dumps(fields).encode())

@@ -10,11 +10,11 @@ import click
 
 from orchestrator.admin.live_client import KeeperPlan, LiveClient, keep, keeper_of
 from orchestrator.console.spinner import waiting
-from orchestrator.utils._protocols import SINGLE
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from orchestrator.utils.wrapping import text_width, wrapped
+from paxos._protocols import SINGLE
 
 
 def tell(*sentences: str, aside: bool = False) -> None:
@@ -68,7 +68,7 @@ def borrowed(
     clusters: Iterable[tuple[str, int]],
     *,
     but_for: str = "",
-    protocol: str = SINGLE,
+    protocol: str = SINGLE.name,
 ) -> Iterator[None]:
     """End the live runs on these clusters for the block, and restart the local ones afterwards.
 

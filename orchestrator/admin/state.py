@@ -19,10 +19,10 @@ from orchestrator.backends.docker.cluster import DockerCluster, copy_steadily, d
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
 from orchestrator.backends.state_directory import read_state_directory
 from orchestrator.console.report import new_table, paragraph, show_table
-from orchestrator.utils._protocols import MULTI
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import in_use
 from orchestrator.utils.paths import Places
+from paxos._protocols import MULTI
 from paxos.events import logged_value, show
 from paxos.protocol import node_name
 
@@ -57,7 +57,7 @@ class NodeState:
     def take_disk(self, found: Mapping[str, Any]) -> None:
         """Store the state that was read from the node's disk."""
         self.incarnation = found["incarnation"]
-        if found.get("protocol") == MULTI:
+        if found.get("protocol") == MULTI.name:
             self._contents = found
         self.disk = {entry["instance"]: entry for entry in found["instances"]}
 
@@ -176,7 +176,7 @@ def _ask(cluster: Cluster, nodes: list[NodeState]) -> None:
             if node.condition != Condition.RUNNING:
                 return
             try:
-                if cluster.roster.protocol == MULTI:
+                if cluster.roster.protocol == MULTI.name:
                     node._replica = clients._replica_state(node.node, _KEY_LIMIT, CALL_TIMEOUT_S)
                     return
                 told = clients.status(node.node)

@@ -26,11 +26,11 @@ from orchestrator.backends.membership import Membership
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
 from orchestrator.backends.state_directory import read_state_directory
 from orchestrator.console.report import new_table, paragraph, show_table
-from orchestrator.utils._protocols import MULTI, make_setting
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import in_use
 from orchestrator.utils.paths import Places
+from paxos._protocols import MULTI, SINGLE, protocol_info
 from paxos.events import node_key
 from paxos.events._slots import slot_name
 
@@ -86,9 +86,9 @@ def _of_local(places: Places, found: FoundCluster) -> dict[str, Any]:
         with contextlib.suppress(LabError):
             disk = read_state_directory(folder / f"n{number}")
             node["incarnation"] = disk["incarnation"]
-            if disk.get("protocol") == MULTI:
+            if disk.get("protocol") == MULTI.name:
                 node["on_disk"] = replicas.on_disk(disk)
-            elif found.protocol != MULTI:
+            elif found.protocol != MULTI.name:
                 node["highest_instance"] = max(
                     (i["instance"] for i in disk["instances"]), default=0
                 )
@@ -108,8 +108,8 @@ def _at_rest(nodes: list[dict[str, Any]], roster: Membership) -> dict[str, Any]:
 
 def _of_roster(roster: Membership, nodes: list[dict[str, Any]]) -> dict[str, Any]:
     found = {**roster.as_json(), "remarks": [typed(text) for text in roster.sentences()]}
-    if roster.protocol == MULTI:
-        found |= {"protocol": MULTI, "leader": replicas.leader_of(_memories(nodes))}
+    if roster.protocol == MULTI.name:
+        found |= {"protocol": MULTI.name, "leader": replicas.leader_of(_memories(nodes))}
         found["epoch"] = max((one["epoch"] for one in _reports(nodes).values()), default=None)
     return found
 
@@ -137,7 +137,7 @@ def _of_docker(places: Places, found: FoundCluster) -> dict[str, Any]:
         DockerCluster(places, found.node_count, only_look=True, layout=cluster.layout)
     ) as asked:
         # `muster` does not inspect throwaway disks, but only the disks show which nodes vote.
-        roster = asked._by_volumes() if found.protocol == MULTI else asked.muster()
+        roster = asked._by_volumes() if found.protocol == MULTI.name else asked.muster()
         return _of_running(asked, name, nodes, roster, unplugged)
 
 
@@ -202,7 +202,7 @@ def _ask(cluster: Cluster, nodes: list[dict[str, Any]]) -> dict[str, control_pb2
                 return
             try:
                 info = clients.info(name, CALL_TIMEOUT_S)
-                if cluster.roster.protocol == MULTI:
+                if cluster.roster.protocol == MULTI.name:
                     reply = clients._replica_state(name, 0, CALL_TIMEOUT_S)
                     node["in_memory"] = replicas.in_memory(reply)
             except NodeSilent as silent:
@@ -210,7 +210,7 @@ def _ask(cluster: Cluster, nodes: list[dict[str, Any]]) -> dict[str, control_pb2
                 return
             infos[name] = info
             node["incarnation"] = info.incarnation
-            if cluster.roster.protocol != MULTI:
+            if cluster.roster.protocol != MULTI.name:
                 node["highest_instance"] = info.highest_instance
             node["links_up"] = [f"n{peer}" for peer in sorted(info.links_up)]
             node["failpoints"] = list(info.failpoints)
@@ -259,11 +259,11 @@ def rule_in_words(rule: control_pb2.GateRule) -> str:
 
 def show_status(console: Console, status: dict[str, Any]) -> None:
     """Print the nodes, the links and the faults."""
-    is_multi = status.get("protocol") == MULTI
+    protocol = protocol_info(status.get("protocol", SINGLE.name))
     headings = (
         "condition",
         "incarnation",
-        "role and\nlast slot" if is_multi else "highest\ninstance",
+        "highest\ninstance" if protocol.has_instances else "role and\nlast slot",
         "links ready",
     )
     table = new_table("", *headings, "client\nport", "control\nport")
@@ -290,7 +290,7 @@ def show_status(console: Console, status: dict[str, Any]) -> None:
         paragraph(
             console,
             "Local nodes exit when their run ends, so this table was read from their disks. "
-            f"`make up WORLD=local{make_setting(MULTI) * is_multi}` starts nodes that keep running.",
+            f"`make up WORLD=local{protocol.make_setting}` starts nodes that keep running.",
         )
         return
     links = status["links"]

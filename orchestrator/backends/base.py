@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any, Protocol
 
 from orchestrator.backends.membership import Membership
-from orchestrator.utils._protocols import MULTI, SINGLE, node_environment
+from paxos._protocols import MULTI, SINGLE, protocol_info
 from paxos.events import Line
 from paxos.lab.world import Exit
 from paxos.scenario import Scenario
@@ -47,18 +47,18 @@ class Unsafe:
     faults: bool = False
     apart: str = ""
     classes: str = ""
-    protocol: str = field(default=SINGLE, kw_only=True)
+    protocol: str = field(default=SINGLE.name, kw_only=True)
 
     @classmethod
     def of(cls, scenario: Scenario) -> "Unsafe":
         """Return the settings that a scenario needs."""
         faults = any(isinstance(step.action, DiskFault) for step in scenario.steps)
         protocol = scenario.protocol
-        apart = scenario.name if faults or protocol == MULTI else ""
+        apart = scenario.name if faults or protocol == MULTI.name else ""
         return cls(scenario.variant or "", scenario.manual, faults, apart, protocol=protocol)
 
     @classmethod
-    def live(cls, flag: str, *, protocol: str = SINGLE) -> "Unsafe":
+    def live(cls, flag: str, *, protocol: str = SINGLE.name) -> "Unsafe":
         """Return the settings of a live run.
 
         Args:
@@ -87,7 +87,7 @@ class Unsafe:
             "PAXOS_UNSAFE_CLASSES": self.classes,
             "PAXOS_UNSAFE_MANUAL": "yes" if self.manual else "",
             "PAXOS_UNSAFE_FAULTS": "yes" if self.faults else "",
-            **node_environment(self.protocol),
+            **protocol_info(self.protocol).environment,
         }
         return {name: text for name, text in variables.items() if text}
 

@@ -4,9 +4,9 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Final, Self
 
-from orchestrator.utils._protocols import SINGLE, make_setting
 from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
+from paxos._protocols import SINGLE, protocol_info
 from paxos.protocol import majority, node_name
 
 if TYPE_CHECKING:
@@ -49,11 +49,16 @@ class Membership:
     members: tuple[str, ...]
     out: Mapping[str, Absence] = field(default_factory=dict)
     voteless: tuple[str, ...] = ()
-    protocol: str = field(default=SINGLE, kw_only=True)
+    protocol: str = field(default=SINGLE.name, kw_only=True)
 
     @classmethod
     def of(
-        cls, world: str, disks: "Survey", removed: Collection[str] = (), *, protocol: str = SINGLE
+        cls,
+        world: str,
+        disks: "Survey",
+        removed: Collection[str] = (),
+        *,
+        protocol: str = SINGLE.name,
     ) -> Self:
         """Derive the membership from a disk survey and the nodes that have no container."""
         found = {node_name(one.node_id): one for one in disks.findings}
@@ -107,7 +112,7 @@ class Membership:
 
     def told(self, node: str) -> str:
         """Explain why a node does not vote, and what to do about it."""
-        if node not in self.out and self.protocol != SINGLE:
+        if node not in self.out and self.protocol != SINGLE.name:
             return (
                 f"{node} does not vote: its replacement is unfinished, or it has an old disk. "
                 f"`{self._replace(node)}` gives it its vote back."
@@ -146,8 +151,8 @@ class Membership:
                 }
                 for node, absence in self.out.items()
             ],
-            "never_vote": list(self.voteless) if self.protocol == SINGLE else [],
-            **({} if self.protocol == SINGLE else {"non_voting": list(self.voteless)}),
+            "never_vote": list(self.voteless) if self.protocol == SINGLE.name else [],
+            **({} if self.protocol == SINGLE.name else {"non_voting": list(self.voteless)}),
             "voters": list(self.voters),
             "quorum": self.quorum,
             "can_choose": self.can_choose,
@@ -169,8 +174,8 @@ class Membership:
 
     @property
     def _start(self) -> str:
-        target = "scenario-sizes" if (self.world, self.protocol) == ("local", SINGLE) else "up"
-        return f"make {target} {self._cluster}{make_setting(self.protocol)}"
+        target = "scenario-sizes" if (self.world, self.protocol) == ("local", SINGLE.name) else "up"
+        return f"make {target} {self._cluster}{protocol_info(self.protocol).make_setting}"
 
     @property
     def _clean(self) -> str:
@@ -202,7 +207,7 @@ class Membership:
                 self._clean,
                 "Restore its disk exactly as it last was, or delete all disks with {}.",
             )
-        if self.protocol != SINGLE:
+        if self.protocol != SINGLE.name:
             return self._replace(
                 node
             ), "While the cluster is up, {} gives it a new disk and a vote."

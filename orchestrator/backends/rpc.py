@@ -17,7 +17,7 @@ from node.wire import control_pb2, control_pb2_grpc, paxos_pb2, paxos_pb2_grpc
 from orchestrator.backends._multi import kv_client
 from orchestrator.backends._timeouts import WAIT_LIMIT_S
 from orchestrator.backends.base import Cluster, Condition
-from orchestrator.utils._protocols import MULTI
+from paxos._protocols import MULTI
 from paxos.events import node_key
 from paxos.lab._multi.kv_interface import KvReply, KvRequest
 from paxos.lab._timeouts import TimedOut
@@ -208,7 +208,7 @@ class Clients:
 
     @property
     def _is_multi(self) -> bool:
-        return self._cluster.roster.protocol == MULTI
+        return self._cluster.roster.protocol == MULTI.name
 
     def _call_store(
         self, request: KvRequest, cause: str | None, answer: Callable[[KvReply], None]

@@ -8,8 +8,8 @@ from typing import Final
 
 from orchestrator.backends.base import Unsafe
 from orchestrator.backends.docker.context import engine_address
-from orchestrator.utils._protocols import MULTI
 from orchestrator.utils.errors import LabError
+from paxos._protocols import MULTI
 from paxos.scenario import Scenario
 
 _ANSWER_LIMIT_S: Final = 2.0
@@ -30,7 +30,7 @@ class Choice:
 
 def choose_world(world: str | None, scenario: Scenario, counts: Sequence[int]) -> Choice:
     """Choose the requested world, or else Docker if a suitable cluster is up, or else local."""
-    if Unsafe.of(scenario).protocol == MULTI and world is None:
+    if Unsafe.of(scenario).protocol == MULTI.name and world is None:
         return Choice("local", counts, "World: local processes, on new disks.")
     if Unsafe.of(scenario) and world is None:
         return Choice("local", counts, "World: local processes, the default for unsafe nodes.")
@@ -43,7 +43,7 @@ def choose_world(world: str | None, scenario: Scenario, counts: Sequence[int]) -
         return Choice(
             "local", counts, "World: local processes (no containers are up; `make up` starts them)."
         )
-    if not (up := [count for count in up if _containers_protocol(count) != MULTI]):
+    if not (up := [count for count in up if _containers_protocol(count) != MULTI.name]):
         return Choice("local", counts, "World: local processes (the containers run Multi-Paxos).")
     why = f"World: docker (a cluster of {', '.join(map(str, up))} is up)."
     return Choice("docker", up, why, "" if counts else _left_out(scenario, up))

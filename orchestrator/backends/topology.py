@@ -15,8 +15,8 @@ from ipaddress import IPv4Address, IPv4Network
 from itertools import combinations
 from typing import Final, Self
 
-from orchestrator.utils._protocols import SINGLE
 from orchestrator.utils.errors import LabError
+from paxos._protocols import SINGLE, protocol_info
 
 NODE_COUNTS: Final = (3, 5, 7, 9)
 DEFAULT_NODE_COUNT: Final = 5
@@ -49,9 +49,6 @@ HEALTH_FILE: Final = "/run/paxos/healthy"
 
 _LAB_LABEL: Final = "lab.paxos.lab"
 """The label of the ``lab`` service's containers and network. Its value is the project name."""
-
-_PROTOCOL_LABEL: Final = "lab.paxos.protocol"
-"""The label of a node's container that names its protocol, unless that is single-decree Paxos."""
 
 _PROJECT: Final = re.compile(r"[a-z][a-z0-9-]{0,30}[a-z0-9]")
 _CABLE_PREFIX_BITS: Final = 29
@@ -177,7 +174,7 @@ class Layout:
     node_count: int
     settings: ComposeSettings = DEFAULT_SETTINGS
     unsafe: tuple[tuple[str, str], ...] = ()
-    protocol: str = field(default=SINGLE, kw_only=True)
+    protocol: str = field(default=SINGLE.name, kw_only=True)
 
     def __post_init__(self) -> None:
         """Reject an unsupported number of nodes."""
@@ -267,8 +264,7 @@ class Layout:
 
     def volume_name(self, node_id: int) -> str:
         """Return the name of the volume that holds a node's state directory."""
-        kind = "" if self.protocol == SINGLE else f"{self.protocol}-"
-        return f"{self.project}_{kind}n{node_id}"
+        return f"{self.project}_{protocol_info(self.protocol).volume_prefix}n{node_id}"
 
     def network_name(self, cable: Cable) -> str:
         """Return the name of a link's Docker network."""

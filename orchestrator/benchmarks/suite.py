@@ -19,9 +19,10 @@ from orchestrator.benchmarks import latency, throughput
 from orchestrator.benchmarks.etcd import NoEtcd, etcd
 from orchestrator.benchmarks.throughput import Contender, Rate
 from orchestrator.harness.instances import first_free
-from orchestrator.utils._protocols import SINGLE, need_single
+from orchestrator.utils._protocol_errors import need_single
 from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import interruptible_once, undisturbed
+from paxos._protocols import SINGLE
 
 Progress = Callable[[str, int], contextlib.AbstractContextManager[Callable[[int], None]]]
 """A progress display. It takes a label and a step count, and yields a callback to count steps."""
@@ -112,7 +113,7 @@ def _opened(
     if world == "docker":
         from orchestrator.backends.docker.cluster import DockerCluster  # noqa: PLC0415 - slow to load
 
-        protocol = _containers_protocol(size) or SINGLE
+        protocol = _containers_protocol(size) or SINGLE.name
         need_single("this benchmark", protocol, "use local processes (WORLD=local)")
         cluster = DockerCluster(places, size)
     else:

@@ -23,6 +23,7 @@ from orchestrator.utils._terminal import clean_output
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.startup import Loading
 from orchestrator.utils.wrapping import NO_READER, print_error, text_width, wrapped
+from paxos._protocols import PROTOCOL_NAMES
 
 # Import nothing slow here: --help, --version and shell completion must respond at once.
 # ruff: noqa: PLC0415
@@ -245,7 +246,7 @@ def scenario(
 @JSON
 @click.option(
     "--protocol",
-    type=click.Choice(["single", "multi"]),
+    type=click.Choice(PROTOCOL_NAMES),
     default="single",
     help="Run the scenarios of single-decree Paxos (the default) or of Multi-Paxos.",
 )
@@ -365,7 +366,7 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool) -> None:
 )
 @click.option(
     "--protocol",
-    type=click.Choice(["single", "multi"]),
+    type=click.Choice(PROTOCOL_NAMES),
     help="Protocol of the live cluster (default: single, unless Multi-Paxos is already running).",
 )
 @NODES

@@ -6,6 +6,8 @@ from typing import Final
 
 import click
 
+from paxos._protocols import PROTOCOL_NAMES
+
 Decorator = Callable[[Callable[..., None]], Callable[..., None]]
 
 NODES: Final = click.option(
@@ -38,7 +40,7 @@ SCHEDULER: Final = click.option(
 
 def _protocol_option(text: str) -> Decorator:
     """Return ``--protocol`` with this help text."""
-    choice = click.Choice(["single", "multi"])
+    choice = click.Choice(PROTOCOL_NAMES)
     return click.option("--protocol", type=choice, default="single", help=text)
 
 

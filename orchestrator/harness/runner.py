@@ -17,9 +17,9 @@ from orchestrator.harness.instances import first_free
 from orchestrator.harness.log_watcher import Start, Watch
 from orchestrator.harness.world import RealWorld, write_disk_read
 from orchestrator.results.journal import NODE as LAB
-from orchestrator.utils._protocols import MULTI
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import Brake, braked
+from paxos._protocols import MULTI
 from paxos.events import Line, closing_fields, ends_together
 from paxos.lab._timeouts import is_timeout
 from paxos.lab.run import Player, RunRecord, Starts
@@ -165,7 +165,7 @@ class Runner:
         # run's part of the node's log, and identifies the run.
         identity = secrets.token_hex(8)
         seqs = at_once(lambda node: self._clients.set_gate(node, [], identity), self._present)
-        is_multi = self._cluster.roster.protocol == MULTI
+        is_multi = self._cluster.roster.protocol == MULTI.name
         if is_multi:
             infos = at_once(self._clients.info, self._present)
             # Read the settings before the run changes them.

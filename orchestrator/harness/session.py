@@ -21,10 +21,11 @@ from orchestrator.harness.preflight import ONLY_VIRTUAL, NodesUnavailable, cast,
 from orchestrator.harness.runner import Runner, _Aborted
 from orchestrator.results._stopped import StoppedResult
 from orchestrator.results.writer import Result, collect, new_run_name
-from orchestrator.utils._protocols import MULTI, need_single
+from orchestrator.utils._protocol_errors import need_single
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import UNDONE, braked
+from paxos._protocols import MULTI
 from paxos.events import Line, narrate
 from paxos.lab._timeouts import is_timeout
 from paxos.lab.run import RunRecord
@@ -320,14 +321,14 @@ class Session:
         if unsafe:
             from orchestrator.backends.docker.provision import UnsafeDockerCluster  # noqa: PLC0415
 
-            kind = "new disks" if unsafe.protocol == MULTI else "unsafe settings"
+            kind = "new disks" if unsafe.protocol == MULTI.name else "unsafe settings"
             self.say(f"Starting {node_count} temporary containers with {kind}, for this run only.")
             return UnsafeDockerCluster(self.places, node_count, unsafe, lambda _sentence: None)
         from orchestrator.backends.docker.cluster import DockerCluster  # noqa: PLC0415
 
-        if _containers_protocol(node_count) == MULTI:
+        if _containers_protocol(node_count) == MULTI.name:
             need_single(
-                "a single-decree scenario", MULTI, "run it on local processes (WORLD=local)"
+                "a single-decree scenario", MULTI.name, "run it on local processes (WORLD=local)"
             )
         return DockerCluster(self.places, node_count)
 

@@ -20,9 +20,9 @@ from orchestrator.harness.manual_network import ManualNetwork
 from orchestrator.harness.message_filters import rules_of
 from orchestrator.harness.network import Network
 from orchestrator.results.journal import Journal
-from orchestrator.utils._protocols import MULTI
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import undisturbed
+from paxos._protocols import MULTI
 from paxos.events import Line, line_id
 from paxos.lab._multi.backend import MultiBackend
 from paxos.lab.world import KILLED, SECOND, ClientAnswer, Exit, World
@@ -104,7 +104,7 @@ class RealWorld(WatchedWorld):
         self._behind: set[str] = set()
         self._armed_power: dict[str, bool] = {}
         self._store = self._replacer = None
-        if cluster.roster.protocol == MULTI:
+        if cluster.roster.protocol == MULTI.name:
             self._store = KvCalls(clients, watch, self._answered, manual=manual)
             log_disk = partial(write_disk_read, cluster, self.journal)
             self._replacer = RealReplacing(cluster, clients, watch, self._answered, log_disk)

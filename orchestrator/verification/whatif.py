@@ -13,10 +13,10 @@ from orchestrator.console.report import paragraph
 from orchestrator.console.spinner import waiting
 from orchestrator.harness.variants import parts_of
 from orchestrator.scenarios.files import write_scenario
-from orchestrator.utils._protocols import MULTI
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
+from paxos._protocols import MULTI
 from paxos.checker import LogFormatError, check_lines, log_files, torn_ends, whole_lines
 from paxos.checker.sources import _check_limits
 from paxos.checker.table import Run, _check_instance_count, _read_table, run_told
@@ -60,7 +60,9 @@ def run_whatif(
         LabError: there is no such run or event.
     """
     lines, table, torn = _read(given)
-    if any(line.get("protocol") == MULTI or line["event"] == "multi_recovered" for line in lines):
+    if any(
+        line.get("protocol") == MULTI.name or line["event"] == "multi_recovered" for line in lines
+    ):
         raise LabError("whatif does not support Multi-Paxos, which this run used")
     named = variant or variant_of(lines, table)
     known = {name: number for name, number in bounds.items() if number is not None}

@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from paxos._protocols import MULTI
 from paxos.lab._multi.backend import multi_backend_of
 from paxos.lab.errors import StepFailed
 from paxos.lab.operations import Operation, Operations
@@ -11,7 +12,6 @@ from paxos.lab.script import AnyStep, AtLine, Cue, script_of
 from paxos.lab.stage import Stage
 from paxos.lab.world import MS, World
 from paxos.scenario import Scenario, Step
-from paxos.scenario._multi.actions import MULTI
 
 Starts = Mapping[str, tuple[int, int]]
 """For each node, the incarnation and sequence number of its first event in the run."""
@@ -41,7 +41,7 @@ class Player:
         world = self._world
         name, title, predict = heading
         if multi_backend_of(world) is not None:
-            more["protocol"] = MULTI
+            more["protocol"] = MULTI.name
         world.write(
             "run_started",
             run=run,

@@ -7,12 +7,13 @@ run. On the simulator and with the recipe's seed, the scenario therefore produce
 from collections.abc import Iterator, Mapping
 from typing import Any, Final
 
+from paxos._protocols import MULTI
 from paxos.sandbox._background import Awaitable, in_background
 from paxos.sandbox.play import Play
 from paxos.sandbox.recipe import Stories
 from paxos.scenario import VERSION
 from paxos.scenario import model as do
-from paxos.scenario._multi.actions import MULTI, Applied
+from paxos.scenario._multi.actions import Applied
 from paxos.scenario.parse import NODE_COUNTS
 from paxos.variants import load
 
@@ -65,14 +66,14 @@ def _written(
     play: Play, begun: Mapping[str, Any], steps: list[Mapping[str, Any]], why: str, stories: Stories
 ) -> dict[str, Any]:
     recipe = play.recipe
-    is_multi = recipe.protocol == MULTI
+    is_multi = recipe.protocol == MULTI.name
     data: dict[str, Any] = {
         "version": VERSION,
         "title": f"{play.title}, continued in the sandbox" if begun else play.title,
         # Only a recipe that starts with a scenario has a `predict` question.
         **({"predict": begun["predict"]} if "predict" in begun else {}),
         "nodes": recipe.node_count,
-        **({"protocol": MULTI} if is_multi else {"instances": list(recipe.instances)}),
+        **({"protocol": MULTI.name} if is_multi else {"instances": list(recipe.instances)}),
     }
     if recipe.manual:
         data["manual"] = True

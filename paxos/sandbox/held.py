@@ -2,11 +2,11 @@
 
 from typing import Any
 
+from paxos._protocols import MULTI
 from paxos.events.messages import MARKS
 from paxos.protocol import Promise, Received, node_name
 from paxos.recorder import carried_by
 from paxos.sandbox.play import Play
-from paxos.scenario._multi.actions import MULTI
 from paxos.simulator._multi.node import MultiNode, Packet
 from paxos.simulator.gate import Held
 from paxos.simulator.network import Sent
@@ -98,7 +98,7 @@ def _held(play: Play, held: Held, names: dict[int, str]) -> dict[str, Any]:
         "from": source,
         "to": to,
         "instance": names.get(passage.instance),
-        **({"slot": passage.instance} if play.recipe.protocol == MULTI else {}),
+        **({"slot": passage.instance} if play.recipe.protocol == MULTI.name else {}),
         **dict.fromkeys(MARKS),
         "rule": rule,
         "step": {

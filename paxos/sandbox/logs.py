@@ -5,12 +5,12 @@ from collections.abc import Mapping
 from typing import Any
 
 from paxos import _limits
+from paxos._protocols import protocol_info
 from paxos.checker import merge
 from paxos.events import Line, LogFormatError, decode, encode
 from paxos.judging import verdict_and_why
 from paxos.sandbox.play import Play
 from paxos.sandbox.recipe import SandboxError
-from paxos.scenario._multi.actions import MULTI
 from paxos.simulator.player import WORLD
 
 _ORCHESTRATOR = "orchestrator"
@@ -43,7 +43,7 @@ def table_of(play: Play) -> dict[str, Any]:
         "pieces": pieces,
         "settings": play.settings,
         "variant": play.recipe.parts.name,
-        **({"protocol": MULTI} if play.recipe.protocol == MULTI else {}),
+        **protocol_info(play.recipe.protocol).json_fields,
     }
 
 

@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
+from paxos._protocols import MULTI, protocol_info
 from paxos.events import Line, closing_fields
 from paxos.lab.errors import NotPossible, StepFailed
 from paxos.lab.run import Player
@@ -20,7 +21,7 @@ from paxos.sandbox.takeover import take_over
 from paxos.sandbox.world import CutWorld, Full, SandboxWorld, ScenarioCut
 from paxos.scenario import Step
 from paxos.scenario import model as do
-from paxos.scenario._multi.actions import MULTI, DiskAction
+from paxos.scenario._multi.actions import DiskAction
 from paxos.simulator.node import EXIT_STATE_REFUSED, Node
 
 PARTITION: Final = "partition"
@@ -98,7 +99,7 @@ class Play(Player):
 
     def __init__(self, recipe: Recipe) -> None:
         self.recipe = recipe
-        is_multi = recipe.protocol == MULTI
+        is_multi = recipe.protocol == MULTI.name
         self.world = world = (MultiSandboxWorld if is_multi else SandboxWorld)(recipe)
         rows = recipe.rows
         names = [*recipe.instances, *(name for row in rows.values() for name in row)]
@@ -129,7 +130,7 @@ class Play(Player):
         if scenario is not None:
             return scenario.title
         count = self.recipe.node_count
-        kind = "Multi-Paxos " if self.recipe.protocol == MULTI else ""
+        kind = protocol_info(self.recipe.protocol).title_prefix
         return f"A {kind}sandbox of {count} {'node' if count == 1 else 'nodes'}"
 
     @property

@@ -8,12 +8,13 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
+from paxos._protocols import MULTI, PROTOCOL_NAMES, SINGLE, protocol_info
 from paxos.lab.script import AtLine, Cue, rows_of
 from paxos.parts import parts_of
 from paxos.sandbox._background import Awaitable, in_background
 from paxos.scenario import Names, Scenario, ScenarioError, Step, parse, read_step, verbs
 from paxos.scenario._multi import fields as multi_fields
-from paxos.scenario._multi.actions import MULTI, PROTOCOLS, SINGLE, Workload
+from paxos.scenario._multi.actions import Workload
 from paxos.scenario._multi.protocols import AUTOMATIC, verbs_of
 from paxos.scenario.reading import DataNode, Fields, Path, dotted
 from paxos.scenario.steps import read_settings
@@ -134,7 +135,7 @@ class Recipe:
     parts: Parts = CORRECT
     most_lines: int = DEFAULT_LINES
     most_ms: int = DEFAULT_MS
-    protocol: str = field(default=SINGLE, kw_only=True)
+    protocol: str = field(default=SINGLE.name, kw_only=True)
 
     @property
     def members(self) -> tuple[str, ...]:
@@ -262,11 +263,13 @@ def _read(node: DataNode, stories: Stories) -> Recipe:
     story = _text_or_none(fields, "scenario")
     scenario = None
     named = (
-        None if fields.data.get("protocol") is None else fields["protocol"].text(among=PROTOCOLS)
+        None
+        if fields.data.get("protocol") is None
+        else fields["protocol"].text(among=PROTOCOL_NAMES)
     )
-    protocol = named or SINGLE
+    protocol = named or SINGLE.name
     instances: tuple[str, ...] = ()
-    if story is None and protocol == MULTI:
+    if story is None and not protocol_info(protocol).has_instances:
         if fields.data.get("instances"):
             raise fields["instances"].error("Multi-Paxos has slots instead, so leave this out")
     elif story is None:
@@ -311,7 +314,7 @@ def _read(node: DataNode, stories: Stories) -> Recipe:
 def _settings(fields: Fields, names: Names) -> tuple[tuple[str, Any], ...]:
     if not fields.data.get("settings"):
         return ()
-    if names.protocol == MULTI:
+    if names.protocol == MULTI.name:
         return tuple(multi_fields.SETTINGS.read(fields["settings"], names))
     return read_settings(fields["settings"])
 
@@ -441,7 +444,7 @@ def _takes_over(node: DataNode, after: int, names: Names, *, ends_story: bool) -
 
 
 def _hands_back(node: DataNode, after: int, names: Names) -> RecipeCommand:
-    if names.protocol != MULTI:
+    if names.protocol != MULTI.name:
         raise node.error("only a Multi-Paxos run can return to automatic delivery")
     if node.fields(AUTOMATIC.name)[AUTOMATIC.name].data is not True:
         raise node.error(f"write it as `{AUTOMATIC.name}: true`")
@@ -451,6 +454,6 @@ def _hands_back(node: DataNode, after: int, names: Names) -> RecipeCommand:
 
 
 def _on_message(node: DataNode, verb: str, names: Names) -> OnMessage:
-    if names.manual and (names.protocol, verb) != (MULTI, "drop_message"):
+    if names.manual and (names.protocol, verb) != (MULTI.name, "drop_message"):
         raise node.error(f"{verb} is not available with manual delivery; use deliver")
     return OnMessage(verb, **verbs.VERBS[verb].read(node.fields(verb)[verb], names))

@@ -4,9 +4,9 @@ from collections.abc import Iterable, Iterator
 from itertools import groupby
 from typing import Final
 
+from paxos._protocols import MULTI
 from paxos.scenario import contents, patterns, steps
 from paxos.scenario._multi import fields as multi_fields
-from paxos.scenario._multi.actions import MULTI
 from paxos.scenario._multi.protocols import verbs_of
 from paxos.scenario._multi.replies import REPLY
 from paxos.scenario._multi.verbs import OWN_VERBS
@@ -79,7 +79,11 @@ def _multi_paragraphs() -> Iterator[str]:
         "### Multi-Paxos steps",
         "With `protocol: multi`, these actions are added or differ from those above.",
     )
-    for verb in (*OWN_VERBS.values(), verbs_of(MULTI)["deliver"], verbs_of(MULTI)["fire"]):
+    for verb in (
+        *OWN_VERBS.values(),
+        verbs_of(MULTI.name)["deliver"],
+        verbs_of(MULTI.name)["fire"],
+    ):
         does = _does(verb).replace(" (Multi-Paxos)", "")
         yield from (f"**`{verb.name}`**: {does}", _table(verb.fields))
     yield from ("### Multi-Paxos expectations", "The only kind is `answer`, with these fields:")

@@ -9,6 +9,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from paxos._protocols import SINGLE
 from paxos.events import failpoints, messages, node_key
 from paxos.scenario._multi import actions as _multi
 from paxos.scenario.pattern import Sight
@@ -484,7 +485,7 @@ class Scenario:
     breaks: str | None = None
     manual: bool = False
     show: tuple[Sight, ...] = ()
-    protocol: str = field(default=_multi.SINGLE, kw_only=True)
+    protocol: str = field(default=SINGLE.name, kw_only=True)
     measures: int = field(init=False, default=0)
 
     def __post_init__(self) -> None:

@@ -4,11 +4,12 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Any, Final
 
+from paxos._protocols import MULTI, PROTOCOL_NAMES, SINGLE
 from paxos.events.rules import RULEBOOK
 from paxos.scenario import contents, shapes
 from paxos.scenario import model as do
 from paxos.scenario._multi import fields as multi_fields
-from paxos.scenario._multi.actions import MULTI, PROTOCOLS, SINGLE, Reply
+from paxos.scenario._multi.actions import Reply
 from paxos.scenario._multi.replies import REPLY, describe_reply
 from paxos.scenario.model import Answer, Knows, Measured, Scenario
 from paxos.scenario.patterns import SIGHT
@@ -130,9 +131,9 @@ _MANUAL: Final = Field(
 )
 _PROTOCOL: Final = Field(
     "protocol",
-    choice(PROTOCOLS),
+    choice(PROTOCOL_NAMES),
     "single for single-decree Paxos (the default), or multi for Multi-Paxos.",
-    SINGLE,
+    SINGLE.name,
 )
 FILE: Final = record(
     _VERSION,
@@ -208,7 +209,7 @@ def parse(name: str, data: object) -> Scenario:
         ScenarioError: the first mistake and its location. ``others`` lists the rest.
     """
     names = _names(DataNode(data))
-    file = _MULTI_FILE if names.protocol == MULTI else FILE
+    file = _MULTI_FILE if names.protocol == MULTI.name else FILE
     values = {"instances": (), **file.read(DataNode(data), names)}
     del values["version"]
     values["expectations"] = tuple(map(_expectation, values["expectations"]))
@@ -232,10 +233,10 @@ def _names(file: DataNode) -> FileNames:
     protocol = MULTI if str(top.data.get("protocol")).lower().startswith("mu") else SINGLE
     return FileNames(
         tuple(f"n{number}" for number in range(1, count + 1)),
-        () if protocol == MULTI else said(_INSTANCES) or tuple(sorted(file.words())),
+        (said(_INSTANCES) or tuple(sorted(file.words()))) if protocol.has_instances else (),
         bool(file.words() & {"deliver", "fire"}) if manual is None else manual,
         doubtful=set() if isinstance(top.data.get("steps"), list) else file.words(),
-        protocol=protocol,
+        protocol=protocol.name,
     )
 
 

@@ -3,9 +3,10 @@
 from dataclasses import dataclass, field, replace
 from typing import Final
 
+from paxos._protocols import protocol_info
 from paxos.scenario import model as do
 from paxos.scenario import shapes
-from paxos.scenario._multi.actions import MULTI, Replace, Request, Retry, Workload
+from paxos.scenario._multi.actions import Replace, Request, Retry, Workload
 from paxos.scenario.reading import DataNode, Errors, Names, hint
 
 
@@ -46,7 +47,7 @@ class FileNames(Names):
             case do.Measure(row=row):
                 self.rows.add(row)
             case do.Await(names=names):
-                kind = "request" if self.protocol == MULTI else "proposal"
+                kind = protocol_info(self.protocol).request_noun
                 self.need(step, self.operations, f"earlier {kind}", *names)
             case do.Release(name=name):
                 self.need(step, self.faults, "earlier message filter", name)

@@ -7,7 +7,7 @@ such as whether ``n7`` or a named filter exists, or whether manual delivery is o
 import json
 from typing import Any
 
-from paxos.scenario._multi.actions import MULTI
+from paxos._protocols import MULTI
 from paxos.scenario._multi.verbs import OWN_VERBS
 from paxos.scenario.parse import _MULTI_FILE, FILE
 from paxos.scenario.patterns import pattern_schema
@@ -25,7 +25,7 @@ def json_schema() -> dict[str, Any]:
         **_file(),
         "definitions": {
             "step": step_schema(),
-            "multi_step": step_schema(protocol=MULTI),
+            "multi_step": step_schema(protocol=MULTI.name),
             "pattern": pattern_schema(),
             "command": _command(),
         },
@@ -40,7 +40,7 @@ def _file() -> dict[str, Any]:
     return {
         **FILE.schema,
         "properties": single | described,
-        "if": {"properties": {"protocol": {"const": MULTI}}, "required": ["protocol"]},
+        "if": {"properties": {"protocol": {"const": MULTI.name}}, "required": ["protocol"]},
         "then": {"properties": {name: multi.get(name, False) for name in differing}},
         "else": {"properties": {name: single[name] for name in differing}},
     }

@@ -4,9 +4,9 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any, Final
 
+from paxos._protocols import PROTOCOL_NAMES, SINGLE, protocol_info
 from paxos.scenario import contents, reading, shapes, verbs
 from paxos.scenario import model as do
-from paxos.scenario._multi.actions import PROTOCOLS, SINGLE
 from paxos.scenario._multi.protocols import verbs_of, wrong_protocol
 from paxos.scenario._size import MOST_TIMES, check_length
 from paxos.scenario.model import Step
@@ -27,7 +27,7 @@ NEW: Final = Field(
     "new", shapes.TRUTH, "For a wait: match only events since the last command began.", False
 )
 _TIMES: Final = Field("times", shapes.whole(1, MOST_TIMES), "The number of repetitions.")
-_FILE_VERBS: Final = {protocol: verbs_of(protocol, Place.FILE) for protocol in PROTOCOLS}
+_FILE_VERBS: Final = {protocol: verbs_of(protocol, Place.FILE) for protocol in PROTOCOL_NAMES}
 _KEYS: Final = {
     protocol: (*(one.name for one in (*BESIDE, NEW)), *table)
     for protocol, table in _FILE_VERBS.items()
@@ -137,7 +137,7 @@ def _reject_common_mistakes(node: DataNode, protocol: str) -> None:
         if reason := wrong_protocol(key, protocol):
             raise node.at(key).error(reason)
         if key == "sleep" or (key == "wait" and str(content)[:1].isdigit()):
-            wait = "learned" if protocol == SINGLE else "applied"
+            wait = protocol_info(protocol).wait_step
             raise node.at(key).error(
                 f"a step cannot sleep; wait for an event with `{wait}: {{by: all}}`, "
                 "`await: NAME` or `wait: {event: ...}`"
@@ -198,12 +198,12 @@ def write_step(step: Step, names: Names) -> dict[str, Any]:
     return data
 
 
-def step_schema(*, protocol: str = SINGLE) -> shapes.Schema:
+def step_schema(*, protocol: str = SINGLE.name) -> shapes.Schema:
     """Return the JSON Schema of one entry in a list of steps."""
     ways = [
         Field(verb.name, verb.shape, verb.help, None) for verb in _FILE_VERBS[protocol].values()
     ]
-    ways.append(REPEAT if protocol == SINGLE else _MULTI_REPEAT)
+    ways.append(REPEAT if protocol == SINGLE.name else _MULTI_REPEAT)
     return shapes.record(
         *BESIDE,
         NEW,

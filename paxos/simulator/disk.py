@@ -5,6 +5,7 @@ from dataclasses import replace
 from functools import lru_cache, partial
 from typing import Final
 
+from paxos._protocols import protocol_info
 from paxos.chance import Chance
 from paxos.protocol import Ballot, NodeId, Stored
 from paxos.storage import (
@@ -19,7 +20,7 @@ from paxos.storage import (
 )
 from paxos.storage.damage import corrupt, emptied
 from paxos.storage.formatting import first_line
-from paxos.storage.records import Entry, FormatRecord, _need_protocol, derived_identity, encode_line
+from paxos.storage.records import Entry, FormatRecord, derived_identity, encode_line
 from paxos.storage.recovery import SoundDirectory, read_disk
 from paxos.storage.segments import make_segment, segment_name
 from paxos.storage.virtual import Verb, VirtualFiles
@@ -109,7 +110,7 @@ class SimulatedDisk:
         *,
         protocol: str = "single",
     ) -> None:
-        _need_protocol(protocol)
+        protocol_info(protocol)  # Reject an unknown name.
         self._protocol = protocol
         self._files: VirtualFiles | None = None
         self.tears = False

@@ -3,10 +3,11 @@
 from collections.abc import Collection
 
 from paxos._multi.records import ORIGINAL_DISK
+from paxos._protocols import protocol_info
 from paxos.protocol import NodeId
 from paxos.storage.errors import Damaged, NotEmpty
 from paxos.storage.files import Files
-from paxos.storage.records import FormatRecord, _need_protocol, derived_identity, encode_line
+from paxos.storage.records import FormatRecord, derived_identity, encode_line
 from paxos.storage.recovery import located
 from paxos.storage.segments import PREPARED, TEMPORARY, make_segment, read_segment, segment_name
 
@@ -90,7 +91,7 @@ def _original(
     cluster: str, node_id: NodeId, members: tuple[NodeId, ...], identity: str, protocol: str
 ) -> FormatRecord:
     """Return the format record of a disk that is formatted together with its cluster."""
-    _need_protocol(protocol)
+    protocol_info(protocol)  # Reject an unknown name.
     if protocol == "single":
         return FormatRecord(cluster, node_id, members, identity)
     identity = identity or derived_identity(cluster, members)

@@ -28,7 +28,6 @@ VERSION: Final = 2
 """The newest format version of a single-decree disk. This program also reads version 1."""
 _MULTI_VERSION: Final = 3
 """The format version of a Multi-Paxos disk, whose promise holds for all slots."""
-_PROTOCOLS: Final = {"single": "single-decree Paxos", "multi": "Multi-Paxos"}
 _LONG_BYTES: Final = 1024
 
 IDENTITY_DIGIT_COUNT: Final = 16
@@ -270,11 +269,6 @@ def _format_fields(entry: FormatRecord) -> dict[str, Any]:
     if entry.identity:
         fields |= {"identity": entry.identity, "votes": entry.votes, "starts": entry.starts}
     return fields
-
-
-def _need_protocol(protocol: str) -> None:
-    if protocol not in _PROTOCOLS:
-        raise ValueError(f"unknown protocol {protocol!r}: use 'single' or 'multi'")
 
 
 def _decode(body: bytes) -> Entry:

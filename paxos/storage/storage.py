@@ -5,6 +5,7 @@ from dataclasses import replace
 from typing import Final, TypeVar, TypeVarTuple
 
 from paxos._multi.records import Checkpoint
+from paxos._protocols import protocol_info
 from paxos.protocol import NodeId, Record, node_name
 from paxos.storage._checkpoints import (
     CheckpointRecord,
@@ -16,11 +17,9 @@ from paxos.storage.errors import SEE_TO_IT, ForeignDirectory, StorageError, Stor
 from paxos.storage.files import Files
 from paxos.storage.formatting import format_directory as format_directory  # noqa: PLC0414 - programs find it here, too
 from paxos.storage.records import (
-    _PROTOCOLS,
     Entry,
     IncarnationRecord,
     SealedRecord,
-    _need_protocol,
     encode_line,
 )
 from paxos.storage.recovery import Recovered, SoundDirectory, located, read_disk
@@ -218,7 +217,7 @@ def open_storage(
         Damaged: it has damage that a crash cannot cause.
         StorageFailed: it could not be read, written or synced.
     """
-    _need_protocol(protocol)
+    configured = protocol_info(protocol)
     if protocol == "multi":
         need_removal(files)
     with located(files):
@@ -226,8 +225,8 @@ def open_storage(
         found, segment = disk.recovered, disk.segment
         if found.protocol != protocol:
             raise ForeignDirectory(
-                f"this disk was formatted for {_PROTOCOLS[found.protocol]}, but the node is "
-                f"configured for {_PROTOCOLS[protocol]}. Start the node with the protocol "
+                f"this disk was formatted for {protocol_info(found.protocol).title}, but the node "
+                f"is configured for {configured.title}. Start the node with the protocol "
                 f"{found.protocol!r}, or give it another directory."
             )
         _verify(found, cluster, node_id, tuple(sorted(members)))

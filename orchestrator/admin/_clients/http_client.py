@@ -7,8 +7,8 @@ from dataclasses import dataclass, field
 from typing import Any, Final
 
 from orchestrator.utils._container import IN_CONTAINER
-from orchestrator.utils._protocols import SINGLE
 from orchestrator.utils.errors import LabError
+from paxos._protocols import SINGLE
 
 TOKEN_HEADER: Final = "X-Paxos-Lab-Token"  # noqa: S105 - the name of a header
 _GREETING_LIMIT_S: Final = 20.0
@@ -40,7 +40,7 @@ class KeeperPlan:
     port_base: int | None = None
     lender: int = 0
     unsafe: str = ""
-    protocol: str = field(default=SINGLE, kw_only=True)
+    protocol: str = field(default=SINGLE.name, kw_only=True)
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,7 +59,7 @@ class LiveClient:
     port: int
     token: str = field(repr=False)
     unsafe: str = ""
-    protocol: str = field(default=SINGLE, kw_only=True)
+    protocol: str = field(default=SINGLE.name, kw_only=True)
 
     @property
     def cluster(self) -> str:

@@ -11,9 +11,9 @@ from orchestrator.backends.docker.provision import _own_for_start, make_disks_re
 from orchestrator.backends.docker.volumes import survey_volumes
 from orchestrator.backends.topology import Layout
 from orchestrator.utils._container import START_NODES, need_host
-from orchestrator.utils._protocols import MULTI
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
+from paxos._protocols import MULTI
 from paxos.events import node_key
 
 
@@ -26,7 +26,7 @@ def with_container(places: Places, client: LiveClient, node: str) -> LiveClient:
     Raises:
         LabError: the container cannot be created.
     """
-    layout = replace(engine.layout_of(client.node_count), protocol=MULTI)
+    layout = replace(engine.layout_of(client.node_count), protocol=MULTI.name)
     if node not in layout.members:
         return client
     with engine.connect() as api:
@@ -46,7 +46,7 @@ def with_container(places: Places, client: LiveClient, node: str) -> LiveClient:
         with _own_for_start(places, layout, lambda _sentence: None), engine.connect() as api:
             make_disks_ready(api, layout)
             compose_up(api, layout, find_compose(), [node])
-    return keep(places, KeeperPlan("docker", client.node_count, protocol=MULTI))
+    return keep(places, KeeperPlan("docker", client.node_count, protocol=MULTI.name))
 
 
 def _controls(client: LiveClient, node: str) -> bool:

@@ -11,9 +11,9 @@ from orchestrator.admin._multi import replicas
 from orchestrator.admin._multi.replicas import Data
 from orchestrator.admin.state import _KEY_LIMIT, ClusterState, _promised, show_state
 from orchestrator.console.report import new_table, paragraph, show_table
-from orchestrator.utils._protocols import MULTI
 from orchestrator.utils.command_hints import typed
 from paxos._multi.commands import InvalidCommand, decode_batch
+from paxos._protocols import MULTI
 from paxos.events._slots import slot_name
 
 _SHOWN_KEY_COUNT: Final = 20
@@ -50,7 +50,7 @@ def describe(state: ClusterState, last: int, slot: int | None) -> Data:
         if not disk["disk"] == voting[node] == replicas.voting_disks({node: disk}, [node])[node]
     ]
     return data | {
-        "protocol": MULTI,
+        "protocol": MULTI.name,
         "leader": replicas.leader_of(memories),
         "epoch": max(
             (one["on_disk"]["epoch"] for one in data["nodes"] if one["on_disk"]), default=0

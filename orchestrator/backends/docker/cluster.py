@@ -37,11 +37,11 @@ from orchestrator.backends.rpc import Clients, NodeSilent, at_once
 from orchestrator.backends.state_directory import read_state_directory
 from orchestrator.backends.topology import CONTROL_PORT, DEFAULT_PROJECT, PAXOS_PORT, Layout
 from orchestrator.utils._container import IN_CONTAINER
-from orchestrator.utils._protocols import MULTI, SINGLE, suffix
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import own_folder
 from orchestrator.utils.paths import Places
 from paxos._limits import shortened
+from paxos._protocols import MULTI, SINGLE, protocol_info
 from paxos.events import node_key
 from paxos.lab.world import Exit
 
@@ -145,7 +145,7 @@ class DockerCluster:
         # because a scenario may damage a disk on purpose to see how the node reacts at start-up.
         if not self._layout.unsafe:
             # A Multi-Paxos node does not serve the call that reports its identity.
-            asked = self._by_nodes() if self._layout.protocol == SINGLE else None
+            asked = self._by_nodes() if self._layout.protocol == SINGLE.name else None
             self.roster = asked or self._by_volumes()
         return self.roster
 
@@ -246,7 +246,7 @@ class DockerCluster:
 
     def follow(self, sink: Sink) -> ContainerFollower:
         """Stream all future events to ``sink``."""
-        if self._layout.protocol == MULTI:
+        if self._layout.protocol == MULTI.name:
             # Follow the nodes without a usable disk too, because a replacement can start them.
             there = (node for node in self.members if node not in self._removed)
             containers = {node: self._container(node) for node in there}
@@ -434,7 +434,7 @@ def disk_folder(places: Places, layout: Layout) -> Path:
     """Return the directory for copies of a container cluster's disks."""
     default = layout.settings.project == DEFAULT_PROJECT and not layout.unsafe
     name = str(layout.node_count) if default else layout.project
-    return places.state / "docker" / f"{name}{suffix(layout.protocol)}"
+    return places.state / "docker" / f"{name}{protocol_info(layout.protocol).path_suffix}"
 
 
 def own(places: Places, layout: Layout) -> contextlib.ExitStack:
@@ -452,7 +452,7 @@ def own(places: Places, layout: Layout) -> contextlib.ExitStack:
         # Take a file lock too, because older releases do not check the container lock. The file
         # lock also protects the copies of the disks.
         what = f"the cluster {layout.project}"
-        folder = disk_folder(places, replace(layout, protocol=SINGLE))
+        folder = disk_folder(places, replace(layout, protocol=SINGLE.name))
         held.enter_context(own_folder(places, folder, what))
         return held.pop_all()
 

@@ -17,8 +17,8 @@ from ruamel.yaml.scalarstring import DoubleQuotedScalarString as Quoted
 from orchestrator.backends import topology as names
 from orchestrator.backends.topology import DEFAULT_SETTINGS, ComposeSettings, Layout
 from orchestrator.utils._container import PASSED_SETTINGS
-from orchestrator.utils._protocols import MULTI, SINGLE, node_environment
 from orchestrator.utils.paths import HOME_VARIABLE
+from paxos._protocols import MULTI, protocol_info
 
 _FRAME: Final = Path(__file__).with_name("compose_frame.yml")
 LIMITS: Final = {"pids_limit": 256, "mem_limit": "512m", "cpus": 1.0}
@@ -89,11 +89,10 @@ def document_of(layout: Layout, context: str = ".", without: Collection[str] = (
 
 def _multi_override(layout: Layout) -> str:
     """Return the text of the file that changes a cluster's Compose file to Multi-Paxos."""
-    layout = Layout(layout.node_count, layout.settings, protocol=MULTI)
-    services: dict[str, Any] = {"format": {"environment": node_environment(MULTI)}}
+    layout = Layout(layout.node_count, layout.settings, protocol=MULTI.name)
+    services: dict[str, Any] = {"format": {"environment": dict(MULTI.environment)}}
     for node in layout.members:
-        labels = {names._PROTOCOL_LABEL: MULTI}
-        services[node] = {"environment": node_environment(MULTI), "labels": labels}
+        services[node] = {"environment": dict(MULTI.environment), "labels": dict(MULTI.labels)}
     text = io.StringIO()
     yaml = YAML()
     yaml.width = 4096
@@ -145,7 +144,10 @@ def _fill(document: CommentedMap, layout: Layout) -> None:
         command=["format-all", *layout.disk_flags],
         # Use environment variables, because the image of an older release would reject an unknown
         # flag. Plain `docker compose up` uses the existing image, however old it is.
-        environment={"PAXOS_IDENTITY_FILE": _IDENTITY_FILE, **node_environment(layout.protocol)},
+        environment={
+            "PAXOS_IDENTITY_FILE": _IDENTITY_FILE,
+            **protocol_info(layout.protocol).environment,
+        },
         volumes=[
             *(f"{node}:{names.STATES_FOLDER}/{node}" for node in nodes),
             f"identity:{_IDENTITY_FOLDER}",
@@ -222,8 +224,7 @@ def _node_service(layout: Layout, node_id: int) -> dict[str, Any]:
     ends = {f"cable-{cable.name}": cable.address(node_id) for cable in cables.values()}
     port = names.PAXOS_PORT
     labels = _labels(layout, node=node)
-    if layout.protocol != SINGLE:
-        labels[names._PROTOCOL_LABEL] = layout.protocol
+    labels.update(protocol_info(layout.protocol).labels)
     return {
         "container_name": layout.container_name(node_id),
         "hostname": node,
@@ -242,7 +243,7 @@ def _node_service(layout: Layout, node_id: int) -> dict[str, Any]:
                 f"n{peer}={cable.address(peer)}:{port}" for peer, cable in cables.items()
             ),
             "PAXOS_HEALTH_FILE": names.HEALTH_FILE,
-            **node_environment(layout.protocol),
+            **protocol_info(layout.protocol).environment,
             # Compose v1 reads YAML 1.1, in which an unquoted ``yes`` is a boolean.
             **{name: Quoted(text) for name, text in layout.unsafe},
         },

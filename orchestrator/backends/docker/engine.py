@@ -24,9 +24,9 @@ from orchestrator.backends.docker.context import (
     engine_address,
     other_machine,
 )
-from orchestrator.backends.topology import _PROTOCOL_LABEL, NODE_COUNTS, ComposeSettings, Layout
-from orchestrator.utils._protocols import SINGLE
+from orchestrator.backends.topology import NODE_COUNTS, ComposeSettings, Layout
 from orchestrator.utils.errors import LabError
+from paxos._protocols import PROTOCOL_LABEL, SINGLE
 
 LABEL: Final = "lab.paxos"
 COUNT_LABEL: Final = "lab.paxos.nodes"
@@ -182,7 +182,7 @@ def _protocol_of(api: docker.APIClient, layout: Layout) -> str | None:
     found = containers_of(api, layout)
     for name in map(layout.container_name, layout.node_ids):
         if name in found:
-            return str(found[name]["Labels"].get(_PROTOCOL_LABEL, SINGLE))
+            return str(found[name]["Labels"].get(PROTOCOL_LABEL, SINGLE.name))
     return None
 
 

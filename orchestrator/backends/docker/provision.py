@@ -23,9 +23,10 @@ from orchestrator.backends.readiness import await_serving, make_whole
 from orchestrator.backends.rpc import Clients
 from orchestrator.backends.topology import Layout
 from orchestrator.utils._container import need_host
-from orchestrator.utils._protocols import SINGLE, other_is_running
+from orchestrator.utils._protocol_errors import other_is_running
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import PROJECT, Places
+from paxos._protocols import SINGLE
 
 _ANSWER_LIMITS_S: Final = (2.0, 15.0, 160.0)
 """The lengths of successive waits for the nodes. Between waits, their ports are checked."""
@@ -42,7 +43,7 @@ def bring_up(places: Places, node_count: int, say: Say) -> Layout:
 
 
 def start_majority(
-    places: Places, node_count: int, say: Say, *, protocol: str = SINGLE
+    places: Places, node_count: int, say: Say, *, protocol: str = SINGLE.name
 ) -> Membership:
     """Start the nodes that have usable disks, and wait until they and their links are ready.
 

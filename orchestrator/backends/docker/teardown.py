@@ -20,10 +20,10 @@ from orchestrator.backends.docker.trial_resources import abandoned
 from orchestrator.backends.rpc import at_once
 from orchestrator.backends.topology import _LAB_LABEL, Layout
 from orchestrator.utils._container import IN_CONTAINER
-from orchestrator.utils._protocols import TITLES
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import WAIT_FOR_IT, in_use
 from orchestrator.utils.paths import PROJECT, Places
+from paxos._protocols import PROTOCOL_NAMES
 
 _STOP_LIMIT_S: Final = 5
 _REMOVAL_LIMIT_S: Final = 60
@@ -266,7 +266,7 @@ def _folders(places: Places, layouts: Sequence[Layout]) -> list[Path]:
         # The pattern includes the disks of variants, such as 5-promise-forgotten.
         found += sorted((places.state / "local").glob(f"{count}*"))
         found += sorted((places.state / "live").glob(f"*-{count}.stderr"))
-        found += [disk_folder(places, replace(layout, protocol=name)) for name in TITLES]
+        found += [disk_folder(places, replace(layout, protocol=name)) for name in PROTOCOL_NAMES]
         found.append(made_path(PROJECT, layout))
     return [path for path in dict.fromkeys(found) if path.exists()]
 

@@ -21,8 +21,8 @@ from node.state.recovery import Replacement
 from orchestrator.backends.docker.engine import COUNT_LABEL, LABEL, doing, volumes_of
 from orchestrator.backends.membership import _NOT_INSPECTED
 from orchestrator.backends.topology import STATES_FOLDER, Layout
-from orchestrator.utils._protocols import node_environment
 from orchestrator.utils.errors import LabError
+from paxos._protocols import protocol_info
 
 _LIMIT_S: Final = 300
 _COPY_COUNT: Final = 3
@@ -159,7 +159,7 @@ def _run(api: docker.APIClient, layout: Layout, image: str, words: Sequence[str]
                 image,
                 command=[*words, *layout.disk_flags],
                 name=name,
-                environment=node_environment(layout.protocol) or None,
+                environment=dict(protocol_info(layout.protocol).environment) or None,
                 labels={LABEL: "1", COUNT_LABEL: str(layout.node_count)},
                 host_config=api.create_host_config(
                     binds=binds,

@@ -23,10 +23,10 @@ from orchestrator.backends.log_files import FileFollower
 from orchestrator.backends.membership import Membership
 from orchestrator.backends.state_directory import read_state_directory
 from orchestrator.backends.topology import PORT_BASE_VARIABLE
-from orchestrator.utils._protocols import MULTI, SINGLE, node_environment, suffix
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import own_folder
 from orchestrator.utils.paths import HOME_VARIABLE, Places
+from paxos._protocols import MULTI, SINGLE, protocol_info
 from paxos.events import node_key
 from paxos.lab.world import Exit
 from paxos.storage import StorageError
@@ -71,7 +71,7 @@ class LocalCluster:
         *,
         keeps_disks: bool = True,
         port_base: int | None = None,
-        protocol: str = SINGLE,
+        protocol: str = SINGLE.name,
     ) -> None:
         self.members = tuple(f"n{number}" for number in range(1, node_count + 1))
         self._protocol = unsafe.protocol if unsafe else protocol
@@ -82,7 +82,8 @@ class LocalCluster:
         self._unsafe = unsafe
         self._keeps_disks = keeps_disks
         # Unsafe nodes get separate disks: a correct node must never load what a variant wrote.
-        name = f"{node_count}{suffix(self._protocol)}{f'-{unsafe.name}' if unsafe else ''}"
+        suffix = protocol_info(self._protocol).path_suffix
+        name = f"{node_count}{suffix}{f'-{unsafe.name}' if unsafe else ''}"
         self._folder = places.state / "local" / name
         # Leave out the scenario's name, because a cluster name has a length limit.
         self._cluster = f"paxos-lab-local-{node_count}{'-unsafe' if unsafe else ''}"
@@ -124,7 +125,7 @@ class LocalCluster:
         self._format()
         for node in self.members:
             self._roll_log(node)
-            if self._protocol == MULTI:
+            if self._protocol == MULTI.name:
                 self._log_starts[node] = self._log_path(node).stat().st_size
         self.start(self.roster.present)
 
@@ -307,7 +308,7 @@ class LocalCluster:
             "PAXOS_CONTROL_LISTEN": self._endpoints[node].control,
             "PAXOS_PEERS": ",".join(peers),
         }
-        return {**given, **node_environment(self._protocol), **self._unsafe.environment}
+        return {**given, **protocol_info(self._protocol).environment, **self._unsafe.environment}
 
     def _log_path(self, node: str) -> Path:
         return self._folder / f"{node}.log"

@@ -17,10 +17,10 @@ from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.rpc import CHANNEL_OPTIONS, Clients
 from orchestrator.benchmarks import etcd, latency
 from orchestrator.utils import interpreter
-from orchestrator.utils._protocols import MULTI
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import undisturbed
+from paxos._protocols import MULTI
 
 NODE_COUNT: Final = 3
 KEY_COUNT: Final = 1000
@@ -115,7 +115,7 @@ class Nodes:
 @contextlib.contextmanager
 def nodes(folder: Path) -> Iterator[Nodes]:
     """Start nodes on new disks in ``folder``, and make the first one the leader."""
-    cluster = LocalCluster(Places(folder), NODE_COUNT, keeps_disks=False, protocol=MULTI)
+    cluster = LocalCluster(Places(folder), NODE_COUNT, keeps_disks=False, protocol=MULTI.name)
     with contextlib.ExitStack() as stack:
         stack.callback(_close, cluster)
         cluster.open()

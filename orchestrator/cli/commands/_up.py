@@ -6,10 +6,10 @@ from typing import TYPE_CHECKING
 from orchestrator.admin import live_client, live_session
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, Layout
 from orchestrator.console.spinner import waiting
-from orchestrator.utils._protocols import MULTI
 from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
+from paxos._protocols import MULTI
 
 if TYPE_CHECKING:
     from orchestrator.backends.membership import Membership
@@ -26,7 +26,7 @@ def variant_flag(variant: str | None, protocol: str) -> str:
     """
     if variant is None:
         return ""
-    if protocol != MULTI:
+    if protocol != MULTI.name:
         raise LabError("`up --variant` needs --protocol multi; `scenario --variant` does not")
     from paxos.variants._multi import VARIANTS
 
@@ -80,7 +80,7 @@ def up_local(places: Places, count: int, port_base: int | None, protocol: str) -
         f"The cluster is up{' already' if was_up else ''}. {keeper.state()['why']}",
         *([f"Active faults: {'; '.join(orders)}."] if orders else []),
     )
-    if protocol == MULTI:
+    if protocol == MULTI.name:
         _print_endpoints(range(base + 1, base + count + 1))
         return
     live_session.tell(
@@ -102,7 +102,7 @@ def up_unsafe(places: Places, world: str, count: int, flag: str, protocol: str) 
             places, live_client.KeeperPlan(world, count, base, unsafe=flag, protocol=protocol)
         )
     live_session.tell(f"{keeper.state()['why']} Their disks are used for this run only.")
-    if protocol == MULTI:
+    if protocol == MULTI.name:
         first = (
             unsafe_layout_of(count, Unsafe.live(flag)).paxos_port(1)
             if base is None
@@ -142,7 +142,7 @@ def print_docker_summary(layout: Layout, roster: "Membership", elapsed_s: float)
         f"\n{layout.project} is up after {elapsed_s:.1f} s: {healthy} nodes are healthy, {links} ready."
     )
     live_session.tell(*roster.sentences())
-    if roster.protocol == MULTI:
+    if roster.protocol == MULTI.name:
         _print_endpoints([layout.paxos_port(number) for number in layout.node_ids])
         return
     print(

@@ -13,8 +13,8 @@ from click.core import ParameterSource
 
 from orchestrator.admin.live_session import borrowed
 from orchestrator.cli.options import JSON
-from orchestrator.utils._protocols import MULTI, SINGLE
 from orchestrator.utils.paths import Places
+from paxos._protocols import MULTI, PROTOCOL_NAMES, SINGLE
 
 _SIZES: Final = ("3", "5", "7", "9")
 _BURST_MS: Final = 500
@@ -46,8 +46,8 @@ _GROWTH_WRITES: Final = (20_000, 200_000)
 @click.option("--rounds", default=5, show_default=True, help="Repetitions of each fault; 0 skips.")
 @click.option(
     "--protocol",
-    type=click.Choice([SINGLE, MULTI]),
-    default=SINGLE,
+    type=click.Choice(PROTOCOL_NAMES),
+    default=SINGLE.name,
     show_default=True,
     help="Single-decree Paxos, or the Multi-Paxos store on 3 local nodes.",
 )
@@ -70,7 +70,7 @@ def bench(
     as_json: bool,
     all_sizes: bool = False,
     burst_ms: int = _BURST_MS,
-    protocol: str = SINGLE,
+    protocol: str = SINGLE.name,
     growth_writes: tuple[int, int] = _GROWTH_WRITES,
 ) -> None:
     """Benchmark latency, throughput and fault injection.
@@ -85,7 +85,7 @@ def bench(
         raise click.UsageError("--decisions must be at least 1, and --rounds at least 0.")
     if all_sizes and world != "local":
         raise click.UsageError("--all-sizes works only with --world local.")
-    if protocol == MULTI:
+    if protocol == MULTI.name:
         if (
             world != "local"
             or all_sizes
@@ -144,7 +144,7 @@ def _bench_multi(
     plan = suite.Plan(call_count, burst_ms / 1000, write_counts if many else ())
     figures = suite.measure(Places.from_environment(), plan, partial(_progress, hidden=as_json))
     if as_json:
-        click.echo(json.dumps({"protocol": MULTI, **asdict(figures)}, indent=1))
+        click.echo(json.dumps({"protocol": MULTI.name, **asdict(figures)}, indent=1))
     else:
         click.echo("\n".join(report.rows(figures)))
 

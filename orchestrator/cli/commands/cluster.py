@@ -20,24 +20,18 @@ from orchestrator.backends.topology import DEFAULT_NODE_COUNT, Layout
 from orchestrator.cli.commands._up import print_docker_summary, up_local, up_unsafe, variant_flag
 from orchestrator.cli.options import FORCE, JSON, NODES, REAL_WORLD, last_option
 from orchestrator.utils._container import REMOVE_ALL, START_NODES, need_host
-from orchestrator.utils._protocols import (
-    MULTI,
-    SINGLE,
-    TITLES,
-    make_setting,
-    need_single,
-    other_is_running,
-)
+from orchestrator.utils._protocol_errors import need_single, other_is_running
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import PROJECT, Places
+from paxos._protocols import MULTI, PROTOCOL_NAMES, SINGLE, protocol_info
 
 # Each command does its own slow imports, to keep --help fast.
 # ruff: noqa: PLC0415
 
 _WORLDS: Final = click.Choice(["docker", "local"])
-_PROTOCOLS: Final = click.Choice(list(TITLES))
+_PROTOCOLS: Final = click.Choice(PROTOCOL_NAMES)
 _WHOSE_DISKS: Final = click.option(
     "--protocol",
     type=_PROTOCOLS,
@@ -89,7 +83,7 @@ class _Progress:
 @click.option(
     "--protocol",
     type=_PROTOCOLS,
-    default=SINGLE,
+    default=SINGLE.name,
     help="Single-decree Paxos (the default), or Multi-Paxos with a key-value store for etcdctl.",
 )
 @click.option("--disk-faults", is_flag=True, help="Use throwaway disks, to allow disk faults.")
@@ -102,7 +96,7 @@ def up(
     world: str | None = None,
     disk_faults: bool = False,
     manual: bool = False,
-    protocol: str = SINGLE,
+    protocol: str = SINGLE.name,
     variant: str | None = None,
 ) -> None:
     """Start a live cluster, on containers or local processes.
@@ -133,7 +127,7 @@ def up(
         if take_over:
             teardown.take_over([count])
         roster = provision.start_majority(places, count, progress.say, protocol=protocol)
-        if protocol == MULTI:
+        if protocol == MULTI.name:
             # Normally the first lab command starts the live run. An external client such as etcdctl
             # cannot do that, so start the run now.
             progress.say("starting the live run, which records all events")
@@ -226,10 +220,10 @@ def down(nodes: str | None, *, take_over: bool, world: str | None = None) -> Non
 
 def _same_cluster(holder: live_client.LiveClient) -> str:
     """Return the variables that `make up` needs to restart this Multi-Paxos cluster, or ""."""
-    if holder.protocol == SINGLE or holder.unsafe:
+    if holder.protocol == SINGLE.name or holder.unsafe:
         return ""
     size = "" if holder.node_count == DEFAULT_NODE_COUNT else f" NODES={holder.node_count}"
-    return size + make_setting(holder.protocol)
+    return size + protocol_info(holder.protocol).make_setting
 
 
 def _down_docker(
@@ -370,7 +364,7 @@ def state(
     places = Places.from_environment()
     found = find(places, world, _count(nodes), protocol=protocol)
     read = read_cluster(places, found)
-    if found.protocol == MULTI:
+    if found.protocol == MULTI.name:
         data = state_report.describe(read, last, instance)
         print(indented(data) if as_json else typed(found.why))
         if not as_json:

@@ -10,6 +10,7 @@ import click
 
 from orchestrator.cli.options import JSON, SCHEDULER, jobs_option
 from orchestrator.utils.errors import LabError
+from paxos._protocols import PROTOCOL_NAMES
 
 
 @click.command("fuzz")
@@ -36,7 +37,7 @@ from orchestrator.utils.errors import LabError
 )
 @click.option(
     "--protocol",
-    type=click.Choice(["single", "multi"]),
+    type=click.Choice(PROTOCOL_NAMES),
     default="single",
     help="Fuzz single-decree Paxos (the default), or Multi-Paxos.",
 )

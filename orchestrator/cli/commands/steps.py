@@ -20,10 +20,10 @@ from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.cli.options import JSON, NODES, REAL_WORLD
 from orchestrator.console.spinner import waiting
 from orchestrator.utils import json_io
-from orchestrator.utils._protocols import MULTI, SINGLE, TITLES, make_setting
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
+from paxos._protocols import MULTI, SINGLE, protocol_info
 from paxos.scenario import shapes, steps
 from paxos.scenario._multi.protocols import verbs_of, wrong_protocol
 from paxos.scenario._multi.verbs import OWN_VERBS
@@ -114,7 +114,9 @@ def _fields(verb: Verb) -> tuple[Field, ...]:
     own = _own_fields(verb)
     names = {one.name for one in own}
     return *own, *(
-        one for one in _own_fields(verbs_of(MULTI).get(verb.name, verb)) if one.name not in names
+        one
+        for one in _own_fields(verbs_of(MULTI.name).get(verb.name, verb))
+        if one.name not in names
     )
 
 
@@ -128,10 +130,10 @@ def _need_protocol(verb: Verb, values: dict[str, Any], protocol: str) -> None:
     Raises:
         LabError: the command or one of its options does not apply to ``protocol``.
     """
-    runs = f"this cluster runs {TITLES[protocol]}"
-    if protocol == SINGLE and verb.name == "replace":
+    runs = f"this cluster runs {protocol_info(protocol).title}"
+    if protocol == SINGLE.name and verb.name == "replace":
         raise LabError(f"replace needs Multi-Paxos, but {runs}; use `paxos-lab recover` instead")
-    if protocol == SINGLE and verb.name in OWN_VERBS:
+    if protocol == SINGLE.name and verb.name in OWN_VERBS:
         raise LabError(f"{verb.name} needs Multi-Paxos (`make up PROTOCOL=multi`), but {runs}")
     if reason := wrong_protocol(verb.name, protocol):
         raise LabError(reason)
@@ -159,11 +161,11 @@ def _value_hint(shape: Shape) -> str:
 
 def _multi_hint(verb: Verb, field: Field) -> str:
     """For a step that both protocols have, describe how ``field`` differs in Multi-Paxos."""
-    if verb.name not in VERBS or verb.name not in verbs_of(MULTI):
+    if verb.name not in VERBS or verb.name not in verbs_of(MULTI.name):
         return ""
     if field.name not in {one.name for one in _own_fields(verb)}:
         return " Multi-Paxos only."
-    other = {one.name: one.shape for one in _own_fields(verbs_of(MULTI)[verb.name])}
+    other = {one.name: one.shape for one in _own_fields(verbs_of(MULTI.name)[verb.name])}
     among = _choices(other.get(field.name, field.shape))
     return f" In Multi-Paxos: {', '.join(among)}." if among != _choices(field.shape) else ""
 
@@ -341,7 +343,7 @@ def _connect(places: Places, world: str | None, node_count: int | None, verb: Ve
     counts = [] if world == "local" else [n for n in clusters_up() if node_count in {None, n}]
     if not counts:
         up = "make up" + (f" NODES={node_count}" if node_count and verb.name in OWN_VERBS else "")
-        up += make_setting(MULTI if verb.name in OWN_VERBS else SINGLE)
+        up += (MULTI if verb.name in OWN_VERBS else SINGLE).make_setting
         raise LabError(
             f"no {'such ' if world or node_count else ''}cluster is up: "
             f"start local processes with `{up} WORLD=local`, or containers with `{up}`"

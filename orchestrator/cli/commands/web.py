@@ -9,7 +9,6 @@ import click
 from orchestrator.admin.live_client import LiveClient
 from orchestrator.results.staging import clear_leftovers
 from orchestrator.utils._container import IN_CONTAINER
-from orchestrator.utils._protocols import SINGLE
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
@@ -24,6 +23,7 @@ from orchestrator.web.live.proxy import Relay
 from orchestrator.web.live.terminal_api import SharedWorld
 from orchestrator.web.security import host_name
 from orchestrator.web.serve import serve
+from paxos._protocols import SINGLE
 
 _INDENT: Final = 9
 
@@ -62,7 +62,7 @@ def run_web(
         world,
         node_count,
         disk_faults=disk_faults,
-        protocol=protocol or SINGLE,
+        protocol=protocol or SINGLE.name,
         is_strict=protocol is not None,
     )
     shared = SharedWorld(places, source)

@@ -4,7 +4,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
-from orchestrator.utils._protocols import MULTI, SINGLE, suffix
+from paxos._protocols import MULTI, SINGLE, protocol_info
 from paxos.simulator.fuzz import LIVENESS_S
 
 DEFAULT_SECONDS: Final = 30.0
@@ -32,25 +32,25 @@ class Options:
     client_count: int = DEFAULT_CLIENT_COUNT
     variant: str | None = None
     stall_limit_s: float = LIVENESS_S
-    protocol: str = SINGLE
+    protocol: str = SINGLE.name
     replaces: bool = False
 
     @property
     def is_multi(self) -> bool:
         """Whether the nodes run Multi-Paxos."""
-        return self.protocol == MULTI
+        return self.protocol == MULTI.name
 
     @property
     def name(self) -> str:
         """The run's name, without its date."""
         nodes = f"{self.world}-{self.variant or 'correct'}"
-        return f"fuzz{suffix(self.protocol)}-{nodes}-seed-{self.seed}"
+        return f"fuzz{protocol_info(self.protocol).path_suffix}-{nodes}-seed-{self.seed}"
 
     @property
     def flags(self) -> str:
         """The options of ``paxos-lab fuzz`` that repeat the run, without those at their default."""
         given = [
-            ("protocol", self.protocol, SINGLE),
+            ("protocol", self.protocol, SINGLE.name),
             ("world", self.world, None),
             ("seed", self.seed, None),
             ("time", f"{self.seconds:g}", None),

@@ -3,8 +3,8 @@
 from collections.abc import Mapping
 from typing import Any, NamedTuple, Protocol, runtime_checkable
 
-from orchestrator.utils._protocols import MULTI, TITLES
 from orchestrator.web.security import Refusal
+from paxos._protocols import MULTI, PROTOCOL_NAMES
 
 
 class Choice(NamedTuple):
@@ -31,10 +31,10 @@ def read_choice(data: Mapping[str, Any]) -> Choice | None:
     protocol, variant = data.get("protocol"), data.get("variant")
     if protocol is None and variant is None:
         return None
-    if variant is not None and protocol != MULTI:
+    if variant is not None and protocol != MULTI.name:
         raise Refusal(400, 'A live run can have a variant only with "protocol": "multi".')
-    if not isinstance(protocol, str) or protocol not in TITLES:
-        raise Refusal(400, f"Unknown protocol {protocol!r:.60}; use {' or '.join(TITLES)}.")
+    if not isinstance(protocol, str) or protocol not in PROTOCOL_NAMES:
+        raise Refusal(400, f"Unknown protocol {protocol!r:.60}; use {' or '.join(PROTOCOL_NAMES)}.")
     if variant is None:
         return Choice(protocol)
     from paxos.variants._multi import VARIANTS  # noqa: PLC0415 - slow to load

@@ -24,9 +24,9 @@ from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.writer import _write_verdict
 from orchestrator.scenarios.files import schema_comment
 from orchestrator.utils import json_io
-from orchestrator.utils._protocols import MULTI
 from orchestrator.web.live._closer import outcome_of
 from orchestrator.web.live.scenario_export import as_yaml
+from paxos._protocols import MULTI
 from paxos.checker import OK, UNKNOWN, VIOLATED, Verdict
 from paxos.checker._multi.operations import check_history
 from paxos.events import Line, encode
@@ -61,7 +61,7 @@ def close_part(job_file: Path, staging: Path) -> list[dict[str, Any]]:
         text = schema_comment(folder / "scenario.yaml") + as_yaml(job["scenario"])
         (staging / "scenario.yaml").write_text(text, encoding="utf-8")
     outcome = _check(staging, table["run"], job["expectations"])
-    if table.get("protocol") == MULTI:
+    if table.get("protocol") == MULTI.name:
         if earlier and "operations" in outcome:
             shared = _operations_up_to(earlier[0]["part"]["ends"], events_in(staging / MERGED))
             outcome["operations"] = max(0, outcome["operations"] - shared)

@@ -11,7 +11,6 @@ from orchestrator.harness.runner import RealRun
 from orchestrator.results.consistent_cut import At
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.writer import _ALL_UNDONE, _LONG_COUNT
-from orchestrator.utils._protocols import MULTI
 from orchestrator.web.live._closer import Closer, Outcome, worst_verdict
 from orchestrator.web.live._fault_record import FaultRecord
 from orchestrator.web.live._part import Part, part_size
@@ -20,6 +19,7 @@ from orchestrator.web.live.commands import _AUTOMATIC, Situation
 from orchestrator.web.live.feed import Bells
 from orchestrator.web.live.scenario_export import Notes
 from orchestrator.web.live.wait_conditions import Seen, Sight
+from paxos._protocols import MULTI, protocol_info
 from paxos.lab._multi.kv_operations import KvOperation
 from paxos.lab.operations import Operation
 
@@ -235,7 +235,7 @@ class Recorder:
         self._sight._skip(self.watch.lines)
         self.notes = self._new_notes()
         self.notes.steps += map(dict, self.faults.steps(settings))
-        if situation._protocol == MULTI:
+        if situation._protocol == MULTI.name:
             # The exported scenario does not repeat the pending requests, so it must not wait for
             # them either.
             self._not_exported = {one.name for one in self._carried}
@@ -264,7 +264,7 @@ class Recorder:
     def _history(self) -> list[dict[str, Any]]:
         """Return the current part's entries of ``history.jsonl``."""
         entries = self.played.operations.history()
-        if self._situation._protocol == MULTI:
+        if self._situation._protocol == MULTI.name:
             # A workload makes many calls, and may span several parts.
             return [one for one in entries if one["at_ns"] >= self._began_ns]
         own = {one.number for one in self._requests()}
@@ -324,5 +324,5 @@ class Recorder:
             "pieces": {node: list(own) for node, own in dict(part.pieces).items()},
             "settings": played.settings,
             "variant": played.scenario.variant,
-            **({"protocol": MULTI} if self._situation._protocol == MULTI else {}),
+            **protocol_info(self._situation._protocol).json_fields,
         }

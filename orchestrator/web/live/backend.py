@@ -13,13 +13,13 @@ from orchestrator.admin.live_client import LiveClient
 from orchestrator.backends.base import Cluster, Unsafe
 from orchestrator.backends.selection import _containers_protocol, clusters_up, engine_answers
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
-from orchestrator.utils._protocols import MULTI, SINGLE, TITLES, make_setting
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from orchestrator.web.live._choice import Choice
 from orchestrator.web.live.controller import Offer
 from orchestrator.web.live.feed import Bells
+from paxos._protocols import MULTI, SINGLE, protocol_info
 
 if TYPE_CHECKING:
     from orchestrator.web.live.run import LiveRun
@@ -51,7 +51,7 @@ class LabWorld:
         disk_faults: bool = False,
         port_base: int | None = None,
         unsafe: str = "",
-        protocol: str = SINGLE,
+        protocol: str = SINGLE.name,
         is_strict: bool = False,
     ) -> None:
         self._places = places
@@ -65,7 +65,7 @@ class LabWorld:
         self._is_strict = is_strict
         self._port_base = port_base
         self._choice: Choice | None = None
-        setting = make_setting(protocol)
+        setting = protocol_info(protocol).make_setting
         self._up_command = f"`make up{setting}`"
         self._instead = typed(
             f"{self._up_command} starts a cluster; "
@@ -121,8 +121,8 @@ class LabWorld:
                 world, why = "local", f"{local} {typed(instead)}"
             else:
                 count, why = up, f"A cluster of {up} containers is up."
-                protocol = _containers_protocol(up) or SINGLE
-        if protocol == MULTI:
+                protocol = _containers_protocol(up) or SINGLE.name
+        if protocol == MULTI.name:
             why += " The nodes run Multi-Paxos." if up else " The default protocol is Multi-Paxos."
         members = tuple(f"n{number}" for number in range(1, count + 1))
         return Offer(True, why, world, members, protocol=protocol, has_choice=up is None)
@@ -158,7 +158,7 @@ class LabWorld:
             fitting = [one for one in fitting if _containers_protocol(one) == self._protocol]
         if not fitting:
             sized = "" if self._count is None else f"{self._count} "
-            sized += f"{TITLES[self._protocol]} " if self._is_strict else ""
+            sized += f"{protocol_info(self._protocol).title} " if self._is_strict else ""
             raise LabError(f"No cluster of {sized}containers is up: {self._instead}")
         return DEFAULT_NODE_COUNT if DEFAULT_NODE_COUNT in fitting else fitting[0]
 
@@ -192,11 +192,11 @@ def _need_containers_to_run(node_count: int, choice: Choice | None) -> None:
         LabError: the containers run something else.
     """
     if choice is not None and choice != Choice(
-        running := _containers_protocol(node_count) or SINGLE
+        running := _containers_protocol(node_count) or SINGLE.name
     ):
         raise LabError(
             typed(
-                f"the containers that are up run correct {TITLES[running]}; to choose another "
-                "protocol or a variant, use `make web WORLD=local`"
+                f"the containers that are up run correct {protocol_info(running).title}; "
+                "to choose another protocol or a variant, use `make web WORLD=local`"
             )
         )

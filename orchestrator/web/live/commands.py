@@ -16,10 +16,10 @@ from node.codec import VALUE_LIMIT_BYTES
 from orchestrator.backends.base import Condition
 from orchestrator.backends.membership import NO_CONTAINER, Membership
 from orchestrator.harness.preflight import ONLY_VIRTUAL, commanded, is_virtual
-from orchestrator.utils._protocols import MULTI, SINGLE, make_setting
 from orchestrator.utils.command_hints import typed
 from orchestrator.web.live._kv_commands import CLIENT_VERBS
 from orchestrator.web.security import Refusal, sentence
+from paxos._protocols import MULTI, SINGLE, protocol_info
 from paxos.scenario import Names, ScenarioError, Step, read_step, steps, verbs
 from paxos.scenario import model as do
 from paxos.scenario._multi.actions import Replace, Request, Retry, Workload
@@ -99,7 +99,7 @@ class Situation:
 
     @property
     def _protocol(self) -> str:
-        return self.roster.protocol if self.roster else SINGLE
+        return self.roster.protocol if self.roster else SINGLE.name
 
     @property
     def verbs(self) -> tuple[str, ...]:
@@ -194,7 +194,7 @@ def read_wait(data: Mapping[str, Any], situation: Situation) -> Step:
     step = _read(data, situation, tuple(situation.instances))
     match step.action:
         case do.Await(names) if unknown := set(names) - situation.operations:
-            if situation._protocol == MULTI:
+            if situation._protocol == MULTI.name:
                 raise Refusal(409, f"There is no request named {min(unknown)!r}: send it first.")
             raise Refusal(409, f"There is no proposal named {min(unknown)!r}: propose it first.")
         case do.Learned(row=str()):
@@ -252,7 +252,7 @@ def _need_possible(action: do.Action, roster: Membership | None) -> None:
         return
     for node in commanded(action):
         if node in roster.out:
-            first = "" if roster.protocol == MULTI else " End the live run first."
+            first = "" if roster.protocol == MULTI.name else " End the live run first."
             raise Refusal(409, typed(f"{roster.told(node)}{first}"))
     absence = roster.out.get(action.node) if isinstance(action, Replace) else None
     if absence is not None and absence.cause == NO_CONTAINER:
@@ -269,8 +269,8 @@ def _verb(data: Mapping[str, Any], situation: Situation) -> str:
         raise Refusal(400, f"A command needs exactly one of {', '.join(situation.verbs)}.")
     verb = str(given[0])
     table = verbs_of(situation._protocol)
-    up = "paxos-lab up --protocol multi" if situation._protocol == MULTI else "paxos-lab up"
-    web = f"make web{make_setting(situation._protocol)}"
+    protocol = protocol_info(situation._protocol)
+    up, web = f"paxos-lab up{protocol.option}", f"make web{protocol.make_setting}"
     if reason := wrong_protocol(verb, situation._protocol):
         raise Refusal(400, sentence(reason))
     if verb in table and table[verb].role is Role.WAITS:
@@ -306,7 +306,7 @@ def _with_defaults(
     """Fill in a live run's defaults; return the step and any instance to create for it."""
     found = {name: content for name, content in data.items() if name not in BESIDE}
     content = found[verb]
-    if situation._protocol == MULTI:
+    if situation._protocol == MULTI.name:
         return {verb: _named(verb, content, situation)} if verb in CLIENT_VERBS else found, ""
     if not isinstance(content, Mapping) or verb not in {"propose", "failpoint", "deliver", "fire"}:
         return found, ""
@@ -350,7 +350,7 @@ def _with_defaults(
 
 def _named(verb: str, content: object, situation: Situation) -> dict[str, Any]:
     """Name a client's request, and run it in the background so that it delays no command."""
-    first_field = verbs_of(MULTI)[verb].fields[0].name
+    first_field = verbs_of(MULTI.name)[verb].fields[0].name
     fields = dict(content) if isinstance(content, Mapping) else {first_field: content}
     numbered = (f"{verb}-{number}" for number in itertools.count(situation._request_count + 1))
     name = fields.get("name") or next(one for one in numbered if one not in situation.operations)

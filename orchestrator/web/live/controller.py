@@ -17,12 +17,12 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any, Final, Protocol
 
-from orchestrator.utils._protocols import MULTI, SINGLE
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import undisturbed
 from orchestrator.web.live._choice import Choice, Chooser, read_choice
 from orchestrator.web.live.feed import Bell, Bells, Feed
 from orchestrator.web.security import Refusal, sentence
+from paxos._protocols import SINGLE, protocol_info
 
 STREAM_LIMIT_COUNT: Final = 12
 """The maximum number of open event streams. A browser opens one per tab."""
@@ -68,7 +68,7 @@ class Offer:
     why: str
     world: str | None = None
     members: tuple[str, ...] = ()
-    protocol: str = field(default=SINGLE, kw_only=True)
+    protocol: str = field(default=SINGLE.name, kw_only=True)
     has_choice: bool = field(default=False, kw_only=True)
 
 
@@ -175,7 +175,7 @@ class LiveController:
             "paused": [],
             "faults": [],
             "commands": [],
-            **({"protocol": MULTI} if offer.protocol == MULTI else {}),
+            **protocol_info(offer.protocol).json_fields,
             **({"has_choice": True} if offer.has_choice else {}),
         }
 

@@ -25,7 +25,6 @@ from orchestrator.results.consistent_cut import At
 from orchestrator.results.metrics import Figures, figures
 from orchestrator.results.writer import collect, new_run_name
 from orchestrator.scenarios.files import schema_comment
-from orchestrator.utils._protocols import MULTI
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
@@ -48,6 +47,7 @@ from orchestrator.web.live.feed import Bells
 from orchestrator.web.live.scenario_export import as_yaml
 from orchestrator.web.live.wait_conditions import Seen, cut_off
 from orchestrator.web.security import Refusal, sentence
+from paxos._protocols import protocol_info
 from paxos.events import narrate
 from paxos.lab._multi.backend import multi_backend_of
 from paxos.lab._multi.kv_operations import KvOperation
@@ -100,7 +100,8 @@ class LiveRun(Runner):
             try:
                 make_whole(cluster, clients)
                 # The real instance number is assigned when the run starts.
-                instances = {} if cluster.roster.protocol == MULTI else {FIRST: 1}
+                protocol = protocol_info(cluster.roster.protocol)
+                instances = {FIRST: 1} if protocol.has_instances else {}
                 self._situation = Situation(
                     cluster.members, instances, hurts_disks, roster=cluster.roster, manual=manual
                 )
@@ -161,10 +162,8 @@ class LiveRun(Runner):
         world = self._cluster.world
         what = "containers" if world == "docker" else "local processes"
         roster = self._cluster.roster
-        is_multi = roster.protocol == MULTI
-        summary = (
-            f"A live {'Multi-Paxos ' * is_multi}run is active on {len(roster.present)} {what}."
-        )
+        protocol = protocol_info(roster.protocol)
+        summary = f"A live {protocol.title_prefix}run is active on {len(roster.present)} {what}."
         return {
             "v": 1,
             "available": True,
@@ -173,7 +172,7 @@ class LiveRun(Runner):
             "members": list(self._cluster.members),
             "instances": dict(self._situation.instances),
             "instance": self._situation.current or None,
-            **({"protocol": MULTI} if is_multi else {}),
+            **protocol.json_fields,
             "down": [
                 n
                 for n in roster.members

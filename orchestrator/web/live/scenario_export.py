@@ -9,9 +9,9 @@ import io
 from collections.abc import Iterable, Mapping
 from typing import Any, Final
 
-from orchestrator.utils._protocols import MULTI, SINGLE
 from orchestrator.web.live.commands import BESIDE
 from orchestrator.web.live.wait_conditions import Seen, Waits
+from paxos._protocols import MULTI, SINGLE
 from paxos.scenario import Scenario, Step
 from paxos.scenario import model as do
 
@@ -30,7 +30,7 @@ class Notes:
     """A record of a live run's commands, in order."""
 
     def __init__(
-        self, members: tuple[str, ...], *, manual: bool = False, protocol: str = SINGLE
+        self, members: tuple[str, ...], *, manual: bool = False, protocol: str = SINGLE.name
     ) -> None:
         self._protocol = protocol
         self._manual = manual
@@ -96,9 +96,9 @@ class Notes:
                 "If two proposals raced, the other one may win this time."
             ),
         }
-        if self._protocol == MULTI:
+        if self._protocol == MULTI.name:
             del data["instances"]
-            return {"version": do.VERSION, "protocol": MULTI} | data | _MULTI_TEXTS
+            return {"version": do.VERSION, "protocol": MULTI.name} | data | _MULTI_TEXTS
         return data
 
     def played(self, instances: Iterable[str]) -> Scenario:

@@ -14,7 +14,6 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
 from orchestrator.admin.live_client import KeeperPlan, LiveClient, noted
-from orchestrator.utils._protocols import SINGLE
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from orchestrator.web.live._choice import Choice
@@ -23,6 +22,7 @@ from orchestrator.web.live.backend import LabWorld
 from orchestrator.web.live.controller import AtWork, LiveController, Offer
 from orchestrator.web.live.feed import Bells
 from orchestrator.web.security import Refusal, sentence
+from paxos._protocols import SINGLE
 from paxos.events._slots import slot_name
 from paxos.events.narration import _plain
 from paxos.lab.script import row_names
@@ -85,7 +85,7 @@ class SharedWorld:
                 os.getpid(),
                 *self.address,
                 plan.unsafe if plan else "",
-                protocol=state.get("protocol", SINGLE),
+                protocol=state.get("protocol", SINGLE.name),
             )
             self._note = self._noting.enter_context(noted(self.places, holder))
         except BaseException:

@@ -3,10 +3,6 @@
 from dataclasses import dataclass
 from typing import Final
 
-SINGLE: Final = "single"
-MULTI: Final = "multi"
-PROTOCOLS: Final = (SINGLE, MULTI)
-
 # The parser does not import the protocol, so it repeats these names. A test compares the copies.
 MESSAGE_KINDS: Final = (
     *("prepare", "promise", "accept", "accepted", "nack"),

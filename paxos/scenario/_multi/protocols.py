@@ -4,9 +4,9 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any, Final
 
+from paxos._protocols import MULTI, SINGLE
 from paxos.scenario import contents, shapes, verbs
 from paxos.scenario._multi import actions, fields
-from paxos.scenario._multi.actions import MULTI, SINGLE
 from paxos.scenario._multi.verbs import OWN_VERBS
 from paxos.scenario.shapes import Field
 from paxos.scenario.verb import Button, Input, Option, Place, Role, Verb
@@ -102,8 +102,8 @@ def _for_multi(verb: Verb) -> Verb:
 
 
 _VERBS: Final = {
-    SINGLE: verbs.VERBS,
-    MULTI: OWN_VERBS
+    SINGLE.name: verbs.VERBS,
+    MULTI.name: OWN_VERBS
     | {name: _for_multi(verb) for name, verb in verbs.VERBS.items() if name not in _REPLACEMENTS}
     | {AUTOMATIC.name: AUTOMATIC},
 }
@@ -121,7 +121,7 @@ def page_verbs() -> list[dict[str, Any]]:
     An entry lists its ``protocols``. A step that differs between them has an entry for each.
     """
     entries: list[dict[str, Any]] = []
-    for name in {**OWN_VERBS, **verbs.VERBS, **_VERBS[MULTI]}:
+    for name in {**OWN_VERBS, **verbs.VERBS, **_VERBS[MULTI.name]}:
         forms = {
             protocol: table[name].as_json()
             for protocol, table in _VERBS.items()
@@ -136,8 +136,8 @@ def page_verbs() -> list[dict[str, Any]]:
 
 def wrong_protocol(verb: object, protocol: str) -> str | None:
     """Return the reason to refuse a step that belongs to the other protocol, or ``None``."""
-    if protocol == MULTI and verb in _REPLACEMENTS:
+    if protocol == MULTI.name and verb in _REPLACEMENTS:
         return f"{verb} is for single-decree Paxos; in Multi-Paxos use {_REPLACEMENTS[str(verb)]}"
-    if protocol == SINGLE and verb in OWN_VERBS:
+    if protocol == SINGLE.name and verb in OWN_VERBS:
         return f"{verb} needs Multi-Paxos (`protocol: multi`), but this is single-decree Paxos"
     return None
