@@ -14,7 +14,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, BinaryIO, Final
 
-from orchestrator.results._feed_index import FeedIndex, outline
+from orchestrator.results._streaming.feed_index import FeedIndex, outline
 from orchestrator.results.consistent_cut import LAB_LATE_NS, At, _MovingCut
 from orchestrator.utils.json_io import compact
 from paxos.checker import OK, VIOLATED

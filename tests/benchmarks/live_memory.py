@@ -28,7 +28,7 @@ from tests.support.terminal import terminal_in
 _WARM_UP_COUNT: Final = 20
 _SAMPLE_EVERY_COUNT: Final = 20
 _SETTLE_S: Final = 4.0
-_ROLES: Final = {b"results.worker\0follow": "checker", b"_close_part": "closing a part"}
+_ROLES: Final = {b"results.worker\0follow": "checker", b"close_part": "closing a part"}
 
 
 def resident_kb(process: int, role: str = "server") -> Counter[str]:

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
 from typing import IO, Final
 
-from orchestrator.results._latency import Request
+from orchestrator.results._latency.chart import Request
 from orchestrator.verification._real_fuzz.workload import Workload
 from paxos.chance import Chance
 

@@ -18,7 +18,7 @@ from orchestrator.backends.rpc import Clients, NodeSilent
 from orchestrator.console.narrator import make_console
 from orchestrator.console.report import paragraph
 from orchestrator.harness.variants import parts_of
-from orchestrator.results._long_log import check_long_run
+from orchestrator.results._streaming.long_log import check_long_run
 from orchestrator.results.staging import clear_leftovers
 from orchestrator.results.writer import _new_folder, _write_verdict, new_run_name
 from orchestrator.utils.errors import LabError

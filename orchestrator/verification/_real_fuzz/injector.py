@@ -4,7 +4,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import Final
 
-from orchestrator.results._latency import FaultSpan
+from orchestrator.results._latency.chart import FaultSpan
 from orchestrator.verification._real_fuzz.plan import CRASHES, PROCESS_FAULTS, REPLACE, Fault, Step
 from orchestrator.verification._real_fuzz.replacer import Replacer
 from paxos._multi.messages import KINDS as MULTI_KINDS

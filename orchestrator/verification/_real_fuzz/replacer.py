@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Callable
 from typing import Final
 
-from orchestrator.results._latency import FaultSpan
+from orchestrator.results._latency.chart import FaultSpan
 from orchestrator.utils.errors import LabError
 from orchestrator.verification._real_fuzz.plan import REPLACE, Fault
 from paxos.lab._multi.replace_procedure import NoQuorum, Replacement, restore_disk

@@ -15,8 +15,8 @@ from orchestrator.backends.base import Cluster, Condition, Follower
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
 from orchestrator.harness.log_watcher import Watch
 from orchestrator.harness.world import RealWorld, write_disk_read
-from orchestrator.results._latency import write_latency
-from orchestrator.results._streamed_log import StreamedLog
+from orchestrator.results._latency.chart import write_latency
+from orchestrator.results._streaming.streamed_log import StreamedLog
 from orchestrator.results.journal import Journal
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import interruptible_once, undisturbed

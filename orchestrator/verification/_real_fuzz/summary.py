@@ -7,7 +7,7 @@ from typing import Any, Final
 from rich.console import Console
 
 from orchestrator.console.report import whole
-from orchestrator.results._latency_svg import OUTCOMES
+from orchestrator.results._latency.svg import OUTCOMES
 from orchestrator.utils.command_hints import command
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places

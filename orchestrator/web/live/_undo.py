@@ -8,7 +8,7 @@ from typing import Final
 from orchestrator.backends.base import Condition
 from orchestrator.backends.rpc import NodeSilent
 from orchestrator.utils.errors import LabError
-from orchestrator.web.live._fault_record import KEEPS_DOWN
+from orchestrator.web.live._recording.fault_record import KEEPS_DOWN
 from paxos.lab.faults import Faults
 
 _DONE_TO_DISK: Final = {

@@ -29,11 +29,11 @@ from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import undisturbed
-from orchestrator.web.live._closer import Outcome, outcome_of, summary
-from orchestrator.web.live._fault_record import KEEPS_DOWN
 from orchestrator.web.live._kv_commands import answer_of, answer_of_replacement, await_applied
-from orchestrator.web.live._part import FEED as FEED  # noqa: PLC0414 - it was released here
-from orchestrator.web.live._recorder import Recorder
+from orchestrator.web.live._recording.closer import Outcome, outcome_of, summary
+from orchestrator.web.live._recording.fault_record import KEEPS_DOWN
+from orchestrator.web.live._recording.part import FEED as FEED  # noqa: PLC0414 - it was released here
+from orchestrator.web.live._recording.recorder import Recorder
 from orchestrator.web.live._undo import faults_left, undo_faults
 from orchestrator.web.live.commands import (
     InForce,

@@ -12,8 +12,8 @@ from orchestrator.backends.docker import teardown
 from orchestrator.cli.commands.steps import command_of, step_of
 from orchestrator.cli.main import app
 from orchestrator.utils.paths import HOME_VARIABLE, Places
-from orchestrator.web.live._close_part import _operations_up_to
 from orchestrator.web.live._kv_commands import _describe
+from orchestrator.web.live._recording.close_part import _operations_up_to
 from paxos._multi.commands import Command, encode_batch
 from paxos.checker._multi.labels import command_text
 from paxos.checker._multi.operations import check_history

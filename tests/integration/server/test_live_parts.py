@@ -10,7 +10,7 @@ from node.wire import paxos_pb2
 from orchestrator.scenarios.files import read_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
-from orchestrator.web.live import _recorder
+from orchestrator.web.live._recording import recorder
 from orchestrator.web.live.backend import LabWorld
 from orchestrator.web.live.feed import Bells
 from orchestrator.web.security import Refusal
@@ -157,7 +157,7 @@ def test_instance_whose_first_part_was_deleted_makes_the_verdict_unknown(run, tm
 
 
 def test_old_automatic_names_are_forgotten_and_not_reused(run, monkeypatch):
-    monkeypatch.setattr(_recorder, "_KEPT_COUNT", 2)
+    monkeypatch.setattr(recorder, "_KEPT_COUNT", 2)
     decide(run, "pear", "fruit")
     next_part(run)
     names = list(run.state()["instances"])

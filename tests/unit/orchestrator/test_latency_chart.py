@@ -5,7 +5,7 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
-from orchestrator.results._latency import FaultSpan, Request, summarize, write_latency
+from orchestrator.results._latency.chart import FaultSpan, Request, summarize, write_latency
 from tests.support.web.latency import write_chart
 
 

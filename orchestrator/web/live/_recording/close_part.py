@@ -1,6 +1,6 @@
 """The process that turns a part of a live run into a run directory, and checks it.
 
-``python -m orchestrator.web.live._close_part JOB STAGING`` prints the results as JSON.
+``python -m orchestrator.web.live._recording.close_part JOB STAGING`` prints the results as JSON.
 
 A long live run is split into consecutive parts. An instance that started in a part is checked on
 that part's log, which holds all of the instance's events so far. An instance that started earlier,
@@ -17,14 +17,21 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any, Final
 
-from orchestrator.results._long_log import check_long_run
-from orchestrator.results._part_logs import MERGED, Event, Pieces, Survey, events_in, write_logs
+from orchestrator.results._streaming.long_log import check_long_run
+from orchestrator.results._streaming.part_logs import (
+    MERGED,
+    Event,
+    Pieces,
+    Survey,
+    events_in,
+    write_logs,
+)
 from orchestrator.results.consistent_cut import At
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.writer import _write_verdict
 from orchestrator.scenarios.files import schema_comment
 from orchestrator.utils import json_io
-from orchestrator.web.live._closer import outcome_of
+from orchestrator.web.live._recording.closer import outcome_of
 from orchestrator.web.live.scenario_export import as_yaml
 from paxos._protocols import MULTI
 from paxos.checker import OK, UNKNOWN, VIOLATED, Verdict

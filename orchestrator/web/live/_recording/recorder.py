@@ -11,10 +11,10 @@ from orchestrator.harness.runner import RealRun
 from orchestrator.results.consistent_cut import At
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.writer import _ALL_UNDONE, _LONG_COUNT
-from orchestrator.web.live._closer import Closer, Outcome, worst_verdict
-from orchestrator.web.live._fault_record import FaultRecord
-from orchestrator.web.live._part import Part, part_size
-from orchestrator.web.live._watch import LiveWatch
+from orchestrator.web.live._recording.closer import Closer, Outcome, worst_verdict
+from orchestrator.web.live._recording.fault_record import FaultRecord
+from orchestrator.web.live._recording.part import Part, part_size
+from orchestrator.web.live._recording.watch import LiveWatch
 from orchestrator.web.live.commands import _AUTOMATIC, Situation
 from orchestrator.web.live.feed import Bells
 from orchestrator.web.live.scenario_export import Notes

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
-from orchestrator.results._latency_svg import OUTCOMES, draw
+from orchestrator.results._latency.svg import OUTCOMES, draw
 from orchestrator.utils.json_io import compact
 
 _MOST_BUCKETS: Final = 150

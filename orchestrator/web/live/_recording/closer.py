@@ -15,10 +15,10 @@ from orchestrator.results.writer import _point_latest
 from orchestrator.utils import interpreter
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
-from orchestrator.web.live._part import Part
+from orchestrator.web.live._recording.part import Part
 from paxos.checker import Verdict
 
-_WORKER: Final = "orchestrator.web.live._close_part"
+_WORKER: Final = "orchestrator.web.live._recording.close_part"
 _JOB: Final = ".closing.json"
 _VERDICTS: Final = ("ok", "unknown", "violated")
 _EXIT_CODES: Final = (0, 3, 2, 1)

@@ -1,0 +1,1 @@
+"""Request latency over time: ``latency.json`` and its drawing, ``latency.svg``."""

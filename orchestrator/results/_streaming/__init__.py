@@ -1,0 +1,1 @@
+"""Writing, indexing and checking logs that are too long to keep in memory."""
