@@ -15,7 +15,8 @@ from pathlib import Path
 from typing import Any, BinaryIO, Final
 
 from orchestrator.results._streaming.feed_index import FeedIndex, outline
-from orchestrator.results.consistent_cut import LAB_LATE_NS, At, _MovingCut
+from orchestrator.results._streaming.moving_cut import MovingCut
+from orchestrator.results.consistent_cut import LAB_LATE_NS, At
 from orchestrator.utils.json_io import compact
 from paxos.checker import OK, VIOLATED
 from paxos.checker.verdict import judge
@@ -52,7 +53,7 @@ class Judgement:
 
     def __init__(self, feed: BinaryIO, members: tuple[str, ...]) -> None:
         self._feed = feed
-        self._part = _MovingCut(members)
+        self._part = MovingCut(members)
         self._index = FeedIndex(feed)
         # Each entry is a size up to which the feed must still be read, and the time at which the
         # feed reached that size.

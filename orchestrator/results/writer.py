@@ -1,22 +1,24 @@
 """The end of a run: checking its events and writing its directory."""
 
 import contextlib
-import gc
-import os
-import shutil
 import time
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final, Protocol
 
+from orchestrator.results._run_folder import (
+    ALL_UNDONE,
+    LONG_COUNT,
+    new_folder,
+    write_verdict,
+)
 from orchestrator.results.checking import begun, judge_and_explain
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.metrics import Figures, figures
-from orchestrator.results.staging import clear_leftovers, made, part_of, rename_held
+from orchestrator.results.staging import clear_leftovers
 from orchestrator.results.worker import COLUMNS
 from orchestrator.utils.json_io import compact, indented
-from orchestrator.utils.locks import writing
 from orchestrator.utils.paths import Places
 from paxos.checker import OK, RULES, VIOLATED, Verdict, merge
 from paxos.events import Line, encode
@@ -25,10 +27,7 @@ from paxos.lab.run import RunRecord
 from paxos.scenario import Finding, Lines, Run, judge
 
 _ALL_STEPS: Final = "every step came to its end"
-_ALL_UNDONE: Final = "every fault was undone in the end"
 SCHEMA_VERSION: Final = 1
-_LONG_COUNT: Final = 20_000
-"""Below this many events, the web UI needs no index, and checking is faster without a worker."""
 _HUGE_COUNT: Final = 500_000
 """To save memory, a run with this many events is indexed only when the web UI opens it."""
 
@@ -128,7 +127,7 @@ def collect(
         )
     events = f"{len(lines):,} events"
     tell(f"Merging and writing {events}.")
-    with _new_folder(places, played.run) as part:
+    with new_folder(places, played.run) as part:
         _write_lines(part, {node: [] for node in played.pieces} | played.world.logs())
         tell(f"Checking {events} against the rules and the protocol core.")
         verdict = _write_folder(part, place, played, findings, rows, len(lines))
@@ -160,45 +159,14 @@ def keep_log(
     table |= {"guests": [], "pieces": last["pieces"], "variant": None}
     if "protocol" in first:
         table |= {"protocol": first["protocol"], "variant": first.get("variant")}
-    with _new_folder(places, first["run"]) as part:
+    with new_folder(places, first["run"]) as part:
         _write_lines(part, logs)
         _write_json(part / "run.json", table)
         for name, text in (texts or {}).items():
             _write_bytes(part / name, [text.encode()])
         (part / "history.jsonl").touch()
-        _write_verdict(part, *judge_and_explain(part, is_long=False))
+        write_verdict(part, *judge_and_explain(part, is_long=False))
     return places.logs / str(first["run"])
-
-
-@contextlib.contextmanager
-def _new_folder(places: Places, run: str, *, collects_garbage: bool = False) -> Iterator[Path]:
-    """Yield a staging directory, then rename it to the run's name and update ``latest``."""
-    part = part_of(places.logs, run)
-    try:
-        with writing(places, places.logs), contextlib.ExitStack() as holding:
-            holding.enter_context(made(part))
-            with contextlib.nullcontext() if collects_garbage else _gc_disabled():
-                yield part
-            rename_held(lambda: part.rename(places.logs / run), holding)
-    except BaseException:
-        shutil.rmtree(part, ignore_errors=True)
-        raise
-    _point_latest(places.logs, run)
-
-
-@contextlib.contextmanager
-def _gc_disabled() -> Iterator[None]:
-    """Disable the cyclic garbage collector, which finds nothing and takes a quarter of the time.
-
-    The collector repeatedly scans all live objects, which include all the events of a long run.
-    """
-    was_enabled = gc.isenabled()
-    gc.disable()
-    try:
-        yield
-    finally:
-        if was_enabled:
-            gc.enable()
 
 
 def _write_folder(
@@ -214,7 +182,7 @@ def _write_folder(
     _write_bytes(folder / "history.jsonl", (compact(entry) + b"\n" for entry in history))
     if rows:
         _write_json(folder / "figures.json", rows)
-    is_long = event_count >= _LONG_COUNT
+    is_long = event_count >= LONG_COUNT
     # Build the index now, so that the web UI does not have to wait for it.
     is_indexed = is_long and event_count < _HUGE_COUNT
     with begun(COLUMNS, folder) if is_indexed else contextlib.nullcontext() as index:
@@ -231,13 +199,8 @@ def _write_folder(
         }
         for finding in findings
     )
-    _write_verdict(folder, verdict, whys)
+    write_verdict(folder, verdict, whys)
     return verdict
-
-
-def _write_verdict(folder: Path, verdict: Verdict, whys: dict[str, Any]) -> None:
-    verdict.write(folder / "verdict.json")
-    (folder / "why.json").write_bytes(compact(whys) + b"\n")
 
 
 def _check_expectations(
@@ -250,7 +213,7 @@ def _check_expectations(
     count, what, expected = len(played.scenario.steps), "step", _ALL_STEPS
     if played.command_count is not None:
         # A live run has no planned steps, so the only expectation is that faults were undone.
-        count, what, expected = played.command_count, "command", _ALL_UNDONE
+        count, what, expected = played.command_count, "command", ALL_UNDONE
     wrong = [played.failure] if played.failure is not None else []
     wrong.extend(played.left)
     evidence = "; ".join(wrong) or f"{count} {what}{'' if count == 1 else 's'}"
@@ -290,11 +253,3 @@ def _write_bytes(path: Path, pieces: Iterable[bytes]) -> None:
 
 def _write_json(path: Path, data: Any) -> None:
     path.write_text(indented(data) + "\n", encoding="utf-8")
-
-
-def _point_latest(logs: Path, run: str) -> None:
-    """Point ``logs/latest`` at a run atomically, so that a reader always finds a target."""
-    temporary = logs / f".latest-{os.getpid()}"
-    temporary.unlink(missing_ok=True)
-    temporary.symlink_to(run, target_is_directory=True)
-    temporary.replace(logs / "latest")

@@ -20,7 +20,7 @@ from orchestrator.backends.docker import _exec_socket, _lab_service, engine
 from orchestrator.backends.topology import Layout
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
-from orchestrator.web import daemon
+from orchestrator.web._daemon_server import run_daemon
 from orchestrator.web.live.terminal_api import SharedWorld
 
 _ALIVE: Final = frozenset({"running", "paused"})
@@ -40,7 +40,7 @@ def main(plan: KeeperPlan) -> None:
         threading.Thread(target=_watch, args=(api, layout, events, shared), daemon=True).start()
 
     try:
-        daemon._hold(plan, watch)
+        run_daemon(plan, watch)
     except LabError as error:
         # `docker compose down` may remove the nodes before their disks have been read.
         print(error, file=sys.stderr)

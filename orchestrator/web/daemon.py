@@ -3,66 +3,16 @@
 :mod:`orchestrator.admin.live_client` starts it as ``python -m orchestrator.web.daemon PLAN``.
 """
 
-import contextlib
 import json
-import os
 import sys
-from collections.abc import Callable
-from concurrent.futures import Future
-from typing import Any
 
-from orchestrator.admin.live_client import READY, KeeperPlan, complaints_of, drop_empty
-from orchestrator.results.staging import clear_leftovers
-from orchestrator.utils.errors import LabError
-from orchestrator.utils.paths import Places
-from orchestrator.web.live.backend import LabWorld
-from orchestrator.web.live.controller import LiveController
-from orchestrator.web.live.terminal_api import SharedWorld
-from orchestrator.web.security import Refusal
-from orchestrator.web.serve import serve
+from orchestrator.admin.live_client import KeeperPlan
+from orchestrator.web._daemon_server import run_daemon
 
 
 def main(plan: KeeperPlan) -> None:
     """Hold a live run until it ends or SIGTERM arrives; report start-up on standard output."""
-    _hold(plan, lambda _shared: None)
-
-
-def _hold(plan: KeeperPlan, prepare: Callable[[SharedWorld], None]) -> None:
-    # PYTHONPATH was set for this process only. Child processes must not inherit it, because Compose
-    # version 1 is also a Python program, and fails if it imports our libraries.
-    os.environ.pop("PYTHONPATH", None)
-    places = Places.from_environment()
-    # The parent reads until the pipe is closed, so no child process may inherit the pipe.
-    starter = os.dup(1)
-    os.dup2(2, 1)
-    clear_leftovers(places.logs)
-    world = LabWorld(
-        places,
-        plan.world,
-        plan.node_count,
-        port_base=plan.port_base,
-        unsafe=plan.unsafe,
-        protocol=plan.protocol,
-    )
-    shared = SharedWorld(places, world, plan)
-    prepare(shared)
-
-    def begun(answer: "Future[dict[str, Any]]") -> None:
-        refusal = answer.exception()
-        said = READY
-        if isinstance(refusal, Refusal):
-            cause = refusal.__cause__
-            said = str(cause) if isinstance(cause, LabError) else refusal.sentence
-            shared.desk.stop()
-        with contextlib.suppress(BrokenPipeError):
-            os.write(starter, said.encode(errors="replace"))
-        os.close(starter)
-
-    def begin(_address: str, desk: LiveController) -> None:
-        desk.ask("begin", {}).add_done_callback(begun)
-
-    serve(places.logs, 0, shared.desk, begin, shared=shared)
-    drop_empty(complaints_of(places, plan))
+    run_daemon(plan, lambda _shared: None)
 
 
 if __name__ == "__main__":

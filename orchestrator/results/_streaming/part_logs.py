@@ -8,7 +8,8 @@ from itertools import islice
 from pathlib import Path
 from typing import BinaryIO, Final
 
-from orchestrator.results.consistent_cut import LAB_LATE_NS, At, _MovingCut
+from orchestrator.results._streaming.moving_cut import MovingCut
+from orchestrator.results.consistent_cut import LAB_LATE_NS, At
 from orchestrator.results.journal import NODE as LAB
 from paxos.checker import merge
 from paxos.events import Line
@@ -118,7 +119,7 @@ def _write_merged(file: BinaryIO, events: Iterator[Event], starts: Mapping[str, 
     A consistent cut contains the causes of all its events, so it can be sorted without the events
     that follow it.
     """
-    cut = _MovingCut(starts)
+    cut = MovingCut(starts)
     rows: dict[int, bytes] = {}
     while chunk := list(islice(events, _CHUNK_COUNT)):
         rows |= {id(line): row for line, row in chunk}

@@ -18,9 +18,10 @@ from orchestrator.backends.rpc import Clients, NodeSilent
 from orchestrator.console.narrator import make_console
 from orchestrator.console.report import paragraph
 from orchestrator.harness.variants import parts_of
+from orchestrator.results._run_folder import new_folder, write_verdict
 from orchestrator.results._streaming.long_log import check_long_run
 from orchestrator.results.staging import clear_leftovers
-from orchestrator.results.writer import _new_folder, _write_verdict, new_run_name
+from orchestrator.results.writer import new_run_name
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
@@ -61,7 +62,7 @@ def run_real_fuzz(options: Options, places: Places, *, as_json: bool) -> int:
     verdict = verdict.with_expectations(
         expectation | {"kind": "expectation"} for expectation in outcome.expectations
     )
-    _write_verdict(folder, verdict, whys)
+    write_verdict(folder, verdict, whys)
     summary = Summary(options, outcome, verdict, folder)
     summary.save()
     if as_json:
@@ -84,7 +85,7 @@ def _record(
         name = new_run_name(places, options.name)
         try:
             make_whole(cluster, rpc)
-            with undisturbed(), stack, _new_folder(places, name, collects_garbage=True) as folder:
+            with undisturbed(), stack, new_folder(places, name, collects_garbage=True) as folder:
                 outcome = Runner(options, cluster, rpc, folder, progress).run(name)
         except NodeSilent as silent:
             raise LabError(f"the run could not start: {silent}") from silent

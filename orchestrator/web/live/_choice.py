@@ -3,8 +3,11 @@
 from collections.abc import Mapping
 from typing import Any, NamedTuple, Protocol, runtime_checkable
 
+from orchestrator.backends.selection import _containers_protocol
+from orchestrator.utils.command_hints import typed
+from orchestrator.utils.errors import LabError
 from orchestrator.web.security import Refusal
-from paxos._protocols import MULTI, PROTOCOL_NAMES
+from paxos._protocols import MULTI, PROTOCOL_NAMES, SINGLE, protocol_info
 
 
 class Choice(NamedTuple):
@@ -18,8 +21,8 @@ class Choice(NamedTuple):
 class Chooser(Protocol):
     """A source of live runs that takes a choice."""
 
-    def _choose(self, choice: Choice | None) -> None:
-        """Set the implementation for the next run; ``None`` selects the server's default."""
+    def choose_implementation(self, protocol: str = "", variant: str = "") -> None:
+        """Set the implementation for the next run; no protocol selects the server's default."""
 
 
 def read_choice(data: Mapping[str, Any]) -> Choice | None:
@@ -42,3 +45,20 @@ def read_choice(data: Mapping[str, Any]) -> Choice | None:
     if not isinstance(variant, str) or variant not in VARIANTS:
         raise Refusal(400, f"Unknown variant {variant!r:.60}; use one of {', '.join(VARIANTS)}.")
     return Choice(protocol, variant)
+
+
+def check_containers_run(node_count: int, choice: Choice | None) -> None:
+    """Check a choice against the containers of ``make up``, which a live run cannot change.
+
+    Raises:
+        LabError: the containers run something else.
+    """
+    if choice is not None and choice != Choice(
+        running := _containers_protocol(node_count) or SINGLE.name
+    ):
+        raise LabError(
+            typed(
+                f"the containers that are up run correct {protocol_info(running).title}; "
+                "to choose another protocol or a variant, use `make web WORLD=local`"
+            )
+        )

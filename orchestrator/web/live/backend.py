@@ -16,7 +16,7 @@ from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
-from orchestrator.web.live._choice import Choice
+from orchestrator.web.live._choice import Choice, check_containers_run
 from orchestrator.web.live.controller import Offer
 from orchestrator.web.live.feed import Bells
 from paxos._protocols import MULTI, SINGLE, protocol_info
@@ -73,8 +73,12 @@ class LabWorld:
         )
         self._no_engine = f"Docker is not responding: start it ({self._instead})"
 
-    def _choose(self, choice: Choice | None) -> None:
-        self._choice = choice
+    def choose_implementation(self, protocol: str = "", variant: str = "") -> None:
+        """Set the next run's protocol and broken variant; see ``Offer.has_choice``.
+
+        Without a protocol, the run uses the one that the constructor was given.
+        """
+        self._choice = Choice(protocol, variant) if protocol else None
 
     def means(self, holder: LiveClient) -> bool:
         """Return whether another process's live run is on the kind of cluster requested."""
@@ -135,7 +139,7 @@ class LabWorld:
         up = self.containers_up()
         unsafe, protocol = self._unsafe, self._protocol
         if up is not None:
-            _need_containers_to_run(up, self._choice)
+            check_containers_run(up, self._choice)
         elif self._choice is not None and unsafe:
             # Only temporary nodes can switch, because other nodes keep the disks of their protocol.
             protocol = self._choice.protocol
@@ -183,20 +187,3 @@ class LabWorld:
             cluster.close()
             raise
         return cluster
-
-
-def _need_containers_to_run(node_count: int, choice: Choice | None) -> None:
-    """Check a choice against the containers of ``make up``, which a live run cannot change.
-
-    Raises:
-        LabError: the containers run something else.
-    """
-    if choice is not None and choice != Choice(
-        running := _containers_protocol(node_count) or SINGLE.name
-    ):
-        raise LabError(
-            typed(
-                f"the containers that are up run correct {protocol_info(running).title}; "
-                "to choose another protocol or a variant, use `make web WORLD=local`"
-            )
-        )

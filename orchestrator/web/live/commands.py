@@ -20,6 +20,7 @@ from orchestrator.utils.command_hints import typed
 from orchestrator.web.live._kv_commands import CLIENT_VERBS
 from orchestrator.web.security import Refusal, sentence
 from paxos._protocols import MULTI, SINGLE, protocol_info
+from paxos.lab.operations import Operation
 from paxos.scenario import Names, ScenarioError, Step, read_step, steps, verbs
 from paxos.scenario import model as do
 from paxos.scenario._multi.actions import Replace, Request, Retry, Workload
@@ -95,20 +96,21 @@ class Situation:
     roster: Membership | None = None
     manual: bool = False
     _forgotten_count: int = field(default=0, init=False)
-    _request_count: int = field(default=0, init=False)
+    _forgotten_request_count: int = field(default=0, init=False)
 
     @property
-    def _protocol(self) -> str:
+    def protocol(self) -> str:
+        """The protocol of the nodes: ``single`` or ``multi``."""
         return self.roster.protocol if self.roster else SINGLE.name
 
     @property
     def verbs(self) -> tuple[str, ...]:
         """The commands that this run accepts."""
-        live = tuple(verbs_of(self._protocol, Place.LIVE))
+        live = tuple(verbs_of(self.protocol, Place.LIVE))
         if self.manual:
             live = tuple(
                 name
-                for name, verb in verbs_of(self._protocol).items()
+                for name, verb in verbs_of(self.protocol).items()
                 if (verb.manual and Place.FILE in verb.places)
                 or (name in live and verb.manual is None)
             )
@@ -125,6 +127,25 @@ class Situation:
         while f"live-{number}" in self.instances:
             number += 1
         return f"live-{number}"
+
+    def forget_names(self, requests: Sequence[Operation], instance_count: int) -> None:
+        """Forget old names, to bound the memory of a long run. Automatic names are not reused.
+
+        Args:
+            requests: the requests to remember, together with their instances.
+            instance_count: how many of the latest automatic instance names to remember.
+        """
+        names = {one.name for one in requests}
+        self._forgotten_request_count += len(self.operations) - len(names)
+        self.operations = names
+        in_use = {one.instance for one in requests}
+        # Keep the first instance's name: changing or restoring settings applies to all instances
+        # from that instance's number on.
+        automatic = [name for name in self.instances if _AUTOMATIC.fullmatch(name)]
+        for name in automatic[1 : max(1, len(automatic) - instance_count)]:
+            if self.instances[name] not in in_use:
+                del self.instances[name]
+                self._forgotten_count += 1
 
 
 @dataclass(frozen=True, slots=True)
@@ -150,7 +171,7 @@ def read_orders(
         Refusal: the command is invalid, or not possible now.
     """
     verb = _verb(data, situation)
-    if stands_for := verbs_of(situation._protocol)[verb].stands_for:
+    if stands_for := verbs_of(situation.protocol)[verb].stands_for:
         end, begin = stands_for
         first = read_orders({end: data[verb]}, situation, conditions)
         assert isinstance(first[0].step.action, do.Command), "the first step must be a node command"
@@ -194,7 +215,7 @@ def read_wait(data: Mapping[str, Any], situation: Situation) -> Step:
     step = _read(data, situation, tuple(situation.instances))
     match step.action:
         case do.Await(names) if unknown := set(names) - situation.operations:
-            if situation._protocol == MULTI.name:
+            if situation.protocol == MULTI.name:
                 raise Refusal(409, f"There is no request named {min(unknown)!r}: send it first.")
             raise Refusal(409, f"There is no proposal named {min(unknown)!r}: propose it first.")
         case do.Learned(row=str()):
@@ -212,7 +233,7 @@ def _read(data: Mapping[str, Any], situation: Situation, instances: Sequence[str
                 situation.members,
                 tuple(reversed(instances)),
                 situation.manual,
-                protocol=situation._protocol,
+                protocol=situation.protocol,
             ),
         )
     except ScenarioError as error:
@@ -268,10 +289,10 @@ def _verb(data: Mapping[str, Any], situation: Situation) -> str:
     if len(given) != 1:
         raise Refusal(400, f"A command needs exactly one of {', '.join(situation.verbs)}.")
     verb = str(given[0])
-    table = verbs_of(situation._protocol)
-    protocol = protocol_info(situation._protocol)
+    table = verbs_of(situation.protocol)
+    protocol = protocol_info(situation.protocol)
     up, web = f"paxos-lab up{protocol.option}", f"make web{protocol.make_setting}"
-    if reason := wrong_protocol(verb, situation._protocol):
+    if reason := wrong_protocol(verb, situation.protocol):
         raise Refusal(400, sentence(reason))
     if verb in table and table[verb].role is Role.WAITS:
         raise Refusal(400, f"Commands cannot wait, so {verb} is not available: watch the events.")
@@ -306,7 +327,7 @@ def _with_defaults(
     """Fill in a live run's defaults; return the step and any instance to create for it."""
     found = {name: content for name, content in data.items() if name not in BESIDE}
     content = found[verb]
-    if situation._protocol == MULTI.name:
+    if situation.protocol == MULTI.name:
         return {verb: _named(verb, content, situation)} if verb in CLIENT_VERBS else found, ""
     if not isinstance(content, Mapping) or verb not in {"propose", "failpoint", "deliver", "fire"}:
         return found, ""
@@ -352,7 +373,8 @@ def _named(verb: str, content: object, situation: Situation) -> dict[str, Any]:
     """Name a client's request, and run it in the background so that it delays no command."""
     first_field = verbs_of(MULTI.name)[verb].fields[0].name
     fields = dict(content) if isinstance(content, Mapping) else {first_field: content}
-    numbered = (f"{verb}-{number}" for number in itertools.count(situation._request_count + 1))
+    request_count = len(situation.operations) + situation._forgotten_request_count
+    numbered = (f"{verb}-{number}" for number in itertools.count(request_count + 1))
     name = fields.get("name") or next(one for one in numbered if one not in situation.operations)
     # The parser rejects a name that is not a string.
     if isinstance(name, str) and name in situation.operations:

@@ -321,7 +321,7 @@ class LiveController:
         self._set_phase("beginning")
         try:
             if isinstance(self._world, Chooser):
-                self._world._choose(choice)
+                self._world.choose_implementation(*(choice or ()))
             self._active = self._world.begin(self.bells)
         except LabError as error:
             raise Refusal(503, sentence(f"Cannot start a live run: {error}")) from error

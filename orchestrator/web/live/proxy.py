@@ -19,8 +19,7 @@ from orchestrator.admin.live_session import as_seen_here
 from orchestrator.utils._container import IN_CONTAINER
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
-from orchestrator.web.live._choice import read_choice
-from orchestrator.web.live.backend import _need_containers_to_run
+from orchestrator.web.live._choice import check_containers_run, read_choice
 from orchestrator.web.live.feed import BATCH_BYTES
 from orchestrator.web.live.terminal_api import SharedWorld
 from orchestrator.web.security import Refusal, said, sentence
@@ -93,7 +92,7 @@ class Relay:
             count = self._shared.world.containers_up()
             if count is None:
                 return None
-            _need_containers_to_run(count, read_choice(data or {}))
+            check_containers_run(count, read_choice(data or {}))
             self._begun = keep(self._shared.places, KeeperPlan("docker", count, lender=os.getpid()))
             state, run = self._begun.state(), self._begun.run
         except LabError as error:

@@ -398,14 +398,12 @@ class LiveRun(Runner):
         """Update the state that the next command is checked against."""
         in_force = self._situation.in_force
         match order.step.action:
-            case do.Propose(name=name):
+            case (
+                do.Propose(name=name) | Request(name=name) | Retry(name=name) | Workload(name=name)
+            ):
                 self._situation.operations.add(name)
-            case Request(name=name) | Retry(name=name) | Workload(name=name):
-                self._situation.operations.add(name)
-                self._situation._request_count += 1
             case Replace(node=node, name=name):
                 self._situation.operations.add(name)
-                self._situation._request_count += 1
                 self._armed.discard(node)
             case NewDisk(node=node):
                 self._armed.discard(node)

@@ -16,7 +16,6 @@ from typing import TYPE_CHECKING, Any, Final
 from orchestrator.admin.live_client import KeeperPlan, LiveClient, noted
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
-from orchestrator.web.live._choice import Choice
 from orchestrator.web.live._kv_commands import CLIENT_VERBS
 from orchestrator.web.live.backend import LabWorld
 from orchestrator.web.live.controller import AtWork, LiveController, Offer
@@ -68,8 +67,9 @@ class SharedWorld:
         """Describe the available cluster."""
         return self.world.offer()
 
-    def _choose(self, choice: Choice | None) -> None:
-        self.world._choose(choice)
+    def choose_implementation(self, protocol: str = "", variant: str = "") -> None:
+        """Set the next run's protocol and broken variant."""
+        self.world.choose_implementation(protocol, variant)
 
     def begin(self, bells: Bells) -> AtWork:
         """Start a live run, and write the file by which the CLI finds it."""

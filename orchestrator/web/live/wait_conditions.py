@@ -6,15 +6,16 @@ reach a majority. Random outcomes, such as a competing ballot or a lost message,
 the next run, so a step that waited for them could fail.
 """
 
-from collections import Counter
+# The names that are imported with ``as`` were released in this module.
+# ruff: noqa: PLC0414
+
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
 from typing import Any, Final
 
 from orchestrator.backends.base import Condition
-from paxos.events import Line
-from paxos.lab.operations import Operation
-from paxos.scenario import Lines
+from orchestrator.web.live._recording.progress import Place as Place
+from orchestrator.web.live._recording.progress import ProgressReader
+from orchestrator.web.live._recording.progress import Seen as Seen
 from paxos.scenario import model as do
 
 _SLOW_MS: Final = 5_000.0
@@ -23,104 +24,12 @@ _LIMIT_S: Final = 60
 _MOST_TRIES: Final = 3
 """The most timeouts to wait for. Three are enough to show that a proposer is stuck."""
 
-Place = tuple[str, str]
-"""A node and the name of an instance."""
 
+class Sight(ProgressReader):
+    """An incremental reader of a live run's whole log, for all of its instances."""
 
-@dataclass(frozen=True, slots=True)
-class Seen:
-    """A snapshot of a live run's progress.
-
-    Attributes:
-        answered: the latency in ms of each completed client request, by name.
-        waiting: the node and instance of each pending client request, by name.
-        learned: the nodes that have learned a value, by instance.
-        received: the number of client requests received, by node and instance.
-        held: the number of messages held, by filter rule.
-        tries: the number of phase timeouts, by node and instance.
-        cut_off: the nodes that cannot reach a majority, even if no message is lost.
-        has_rules: whether any message filter rule was active.
-    """
-
-    answered: Mapping[str, float] = field(default_factory=dict)
-    waiting: Mapping[str, Place] = field(default_factory=dict)
-    learned: Mapping[str, frozenset[str]] = field(default_factory=dict)
-    received: Mapping[Place, int] = field(default_factory=dict)
-    held: Mapping[str, int] = field(default_factory=dict)
-    tries: Mapping[Place, int] = field(default_factory=dict)
-    cut_off: frozenset[str] = frozenset()
-    has_rules: bool = False
-
-
-class Sight:
-    """An incremental reader of a live run's log, which processes each event once.
-
-    Args:
-        _only_proposed: ignore the instances in which no operation proposes. A replay of the run
-            makes no progress in those instances, so it must not wait for them.
-    """
-
-    def __init__(self, *, _only_proposed: bool = False) -> None:
-        self._only_proposed = _only_proposed
-        self._line_count = 0
-        self._received: Counter[Place] = Counter()
-        self._tries: Counter[Place] = Counter()
-        self._held: Counter[str] = Counter()
-        self._learned: dict[str, frozenset[str]] = {}
-
-    def look(
-        self,
-        lines: Lines,
-        operations: Sequence[Operation],
-        cut_off: frozenset[str],
-        *,
-        has_rules: bool,
-    ) -> Seen:
-        """Return the current progress. ``lines`` must belong to the same run in every call."""
-        names = {number: name for name, number in lines.instances.items()}
-        if self._only_proposed:
-            proposed = {one.instance for one in operations}
-            names = {number: name for number, name in names.items() if number in proposed}
-        for place in range(self._line_count, len(lines.all)):
-            line = lines.all[place]
-            if line.get("instance") in names or line["event"] == "message_held":
-                self._take(line, names)
-        self._line_count = len(lines.all)
-        return Seen(
-            answered={one.name: one.latency_ms for one in operations if one.latency_ms is not None},
-            waiting={
-                one.name: (one.node, names[one.instance])
-                for one in operations
-                if one.latency_ms is None and one.instance in names
-            },
-            learned=dict(self._learned),
-            received=dict(self._received),
-            held=dict(self._held),
-            tries=dict(self._tries),
-            cut_off=cut_off,
-            has_rules=has_rules,
-        )
-
-    def _skip(self, lines: Lines) -> None:
-        """Ignore the events so far, which belong to an earlier part of the run."""
-        self._line_count = len(lines.all)
-
-    def _take(self, line: Line, names: Mapping[int, str]) -> None:
-        match line["event"]:
-            case "propose_received":
-                self._received[line["node"], names[line["instance"]]] += 1
-            case "timeout_fired" if line["timer"] == "patience":
-                self._tries[line["node"], names[line["instance"]]] += 1
-            case "message_held":
-                self._held[line["rule"]] += 1
-            case "value_learned" | "state_recovered":
-                # The same logic as ``paxos.scenario.learners``, for all instances at once.
-                name, node = names[line["instance"]], {line["node"]}
-                knows = line["event"] == "value_learned" or line.get("learned") is not None
-                known = self._learned.get(name, frozenset())
-                self._learned[name] = known | node if knows else known - node
-            case _:
-                pass
+    def __init__(self) -> None:
+        super().__init__()
 
 
 def cut_off(

@@ -7,7 +7,7 @@ from orchestrator.backends.base import Condition
 from orchestrator.backends.membership import Membership
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
-from orchestrator.web.live import backend
+from orchestrator.web.live import _choice, backend
 from orchestrator.web.live._choice import Choice
 from orchestrator.web.live.commands import Situation, read_orders
 from orchestrator.web.security import Refusal
@@ -39,14 +39,15 @@ def test_server_attaches_to_the_other_protocol_only_without_the_flag(tmp_path, i
 def test_containers_that_are_up_keep_their_protocol(tmp_path, monkeypatch):
     monkeypatch.setattr(backend, "engine_answers", lambda: True)
     monkeypatch.setattr(backend, "clusters_up", lambda: [3])
-    monkeypatch.setattr(backend, "_containers_protocol", lambda _count: "multi")
+    for module in (backend, _choice):
+        monkeypatch.setattr(module, "_containers_protocol", lambda _count: "multi")
     offer = backend.LabWorld(Places(tmp_path), None, None).offer()
     assert (offer.world, offer.protocol, offer.has_choice) == ("docker", "multi", False)
     strict = backend.LabWorld(Places(tmp_path), None, None, is_strict=True).offer()
     assert (strict.world, strict.protocol, strict.has_choice) == ("local", "single", True)
-    backend._need_containers_to_run(3, Choice("multi"))
+    _choice.check_containers_run(3, Choice("multi"))
     with pytest.raises(LabError, match="run correct Multi-Paxos"):
-        backend._need_containers_to_run(3, Choice("multi", "no-sessions"))
+        _choice.check_containers_run(3, Choice("multi", "no-sessions"))
 
 
 @pytest.mark.parametrize(

@@ -364,6 +364,6 @@ def test_a_long_run_is_indexed_when_it_is_collected(
     """The web UI then need not wait for the index. A short run needs none."""
     place, played = play_sim(read_scenario(FOLDER / "basic.yaml"), 5, 7, "short")
     assert not (collect(Places(tmp_path), place, played).folder / NAME).exists()
-    monkeypatch.setattr("orchestrator.results.writer._LONG_COUNT", 50)
+    monkeypatch.setattr("orchestrator.results.writer.LONG_COUNT", 50)
     place, played = play_sim(read_scenario(FOLDER / "basic.yaml"), 5, 7, "long")
     assert is_current(collect(Places(tmp_path), place, played).folder)

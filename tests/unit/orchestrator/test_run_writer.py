@@ -45,7 +45,7 @@ class TestLongRun:
         """They are equal byte for byte, apart from the added index."""
         told: list[str] = []
         short = collected(tmp_path / "short", told.append).folder
-        monkeypatch.setattr(collecting, "_LONG_COUNT", 1)
+        monkeypatch.setattr(collecting, "LONG_COUNT", 1)
         long = collected(tmp_path / "long").folder
         names = {path.name for path in short.iterdir()}
         assert {path.name for path in long.iterdir()} == {*names, "columns.bin"}
@@ -59,7 +59,7 @@ class TestLongRun:
     def test_huge_run_has_the_same_files_and_no_index(self, tmp_path, monkeypatch) -> None:
         """The index is built in memory, so it waits until the web UI opens the run."""
         short = collected(tmp_path / "short").folder
-        monkeypatch.setattr(collecting, "_LONG_COUNT", 1)
+        monkeypatch.setattr(collecting, "LONG_COUNT", 1)
         monkeypatch.setattr(collecting, "_HUGE_COUNT", 1)
         monkeypatch.setattr("paxos.judging._LONG_BYTES", 1)
         huge = collected(tmp_path / "huge").folder

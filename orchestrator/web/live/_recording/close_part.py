@@ -17,6 +17,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any, Final
 
+from orchestrator.results._run_folder import write_verdict
 from orchestrator.results._streaming.long_log import check_long_run
 from orchestrator.results._streaming.part_logs import (
     MERGED,
@@ -28,7 +29,6 @@ from orchestrator.results._streaming.part_logs import (
 )
 from orchestrator.results.consistent_cut import At
 from orchestrator.results.journal import NODE as LAB
-from orchestrator.results.writer import _write_verdict
 from orchestrator.scenarios.files import schema_comment
 from orchestrator.utils import json_io
 from orchestrator.web.live._recording.closer import outcome_of
@@ -230,7 +230,7 @@ def _framed(
 def _check(folder: Path, run: str, expectations: list[Line]) -> dict[str, Any]:
     found, whys = check_long_run(folder)
     verdict = found.with_expectations({**one, "kind": "expectation"} for one in expectations)
-    _write_verdict(folder, verdict, whys)
+    write_verdict(folder, verdict, whys)
     is_met = all(one["met"] for one in expectations)
     return outcome_of(run, verdict, _exit_code(verdict, is_met=is_met))
 

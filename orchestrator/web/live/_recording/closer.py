@@ -10,8 +10,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any, Final
 
+from orchestrator.results._run_folder import point_latest
 from orchestrator.results.staging import made, part_of, rename_held
-from orchestrator.results.writer import _point_latest
 from orchestrator.utils import interpreter
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
@@ -93,7 +93,7 @@ def _write_run(part: Part) -> list[Outcome]:
                 rename_held(lambda: staging.rename(part.folder), holding)
     finally:
         shutil.rmtree(staging, ignore_errors=True)
-    _point_latest(logs, run)
+    point_latest(logs, run)
     return outcomes
 
 

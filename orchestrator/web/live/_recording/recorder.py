@@ -8,17 +8,17 @@ from typing import Any, Final
 
 from orchestrator.harness.log_watcher import Start
 from orchestrator.harness.runner import RealRun
+from orchestrator.results._run_folder import ALL_UNDONE, LONG_COUNT
 from orchestrator.results.consistent_cut import At
 from orchestrator.results.journal import NODE as LAB
-from orchestrator.results.writer import _ALL_UNDONE, _LONG_COUNT
 from orchestrator.web.live._recording.closer import Closer, Outcome, worst_verdict
 from orchestrator.web.live._recording.fault_record import FaultRecord
 from orchestrator.web.live._recording.part import Part, part_size
+from orchestrator.web.live._recording.progress import ProgressReader, Seen
 from orchestrator.web.live._recording.watch import LiveWatch
-from orchestrator.web.live.commands import _AUTOMATIC, Situation
+from orchestrator.web.live.commands import Situation
 from orchestrator.web.live.feed import Bells
 from orchestrator.web.live.scenario_export import Notes
-from orchestrator.web.live.wait_conditions import Seen, Sight
 from paxos._protocols import MULTI, protocol_info
 from paxos.lab._multi.kv_operations import KvOperation
 from paxos.lab.operations import Operation
@@ -67,7 +67,7 @@ class Recorder:
         self._closer = Closer()
         self._number = 1
         self._bounds: dict[str, Any] = {}
-        self._sight = Sight(_only_proposed=True)
+        self._progress = ProgressReader(only_proposed=True)
         self._first_request = 1
         self._carried: list[Operation] = []
         self._holds: list[None] = []
@@ -119,7 +119,7 @@ class Recorder:
         """Take a snapshot of the progress that this part's exported scenario could wait for."""
         requests = [one for one in self._requests() if one.name not in self._not_exported]
         seen = self.watch.wait_for(
-            lambda lines: self._sight.look(lines, requests, cut_off, has_rules=has_rules), 0.0
+            lambda lines: self._progress.look(lines, requests, cut_off, has_rules=has_rules), 0.0
         )
         assert seen is not None, "wait_for must test its condition once, even with no timeout left"
         return seen
@@ -134,7 +134,7 @@ class Recorder:
     @property
     def is_short(self) -> bool:
         """Whether the run has one part, which is small enough to be checked in memory."""
-        return self._number == 1 and self.watch.part_count < _LONG_COUNT
+        return self._number == 1 and self.watch.part_count < LONG_COUNT
 
     @property
     def is_full(self) -> bool:
@@ -184,7 +184,7 @@ class Recorder:
         played, count = self.played, self.notes.command_count
         wrong = [text for text in (played.failure, *played.left) if text]
         evidence = "; ".join(wrong) or f"{count} command{'' if count == 1 else 's'}"
-        job = self._job([{"expectation": _ALL_UNDONE, "met": not wrong, "evidence": evidence}])
+        job = self._job([{"expectation": ALL_UNDONE, "met": not wrong, "evidence": evidence}])
         self.watch.switch(lambda _lines: None)
         self._close(self.part, job, is_last=True)
         return self._closer.wait()
@@ -224,18 +224,17 @@ class Recorder:
 
     def _new_notes(self) -> Notes:
         situation = self._situation
-        return Notes(situation.members, manual=situation.manual, protocol=situation._protocol)
+        return Notes(situation.members, manual=situation.manual, protocol=situation.protocol)
 
     def _start_notes(self, settings: Mapping[str, Any]) -> None:
         situation, requests = self._situation, self.played.operations.all
         self._carried = [one for one in requests if not one.outcome]
         self._first_request = max((one.number for one in requests), default=0) + 1
         self._began_ns = self.played.world.now_ns()
-        self._sight = Sight(_only_proposed=True)
-        self._sight._skip(self.watch.lines)
+        self._progress = ProgressReader(len(self.watch.lines.all), only_proposed=True)
         self.notes = self._new_notes()
         self.notes.steps += map(dict, self.faults.steps(settings))
-        if situation._protocol == MULTI.name:
+        if situation.protocol == MULTI.name:
             # The exported scenario does not repeat the pending requests, so it must not wait for
             # them either.
             self._not_exported = {one.name for one in self._carried}
@@ -264,7 +263,7 @@ class Recorder:
     def _history(self) -> list[dict[str, Any]]:
         """Return the current part's entries of ``history.jsonl``."""
         entries = self.played.operations.history()
-        if self._situation._protocol == MULTI.name:
+        if self._situation.protocol == MULTI.name:
             # A workload makes many calls, and may span several parts.
             return [one for one in entries if one["at_ns"] >= self._began_ns]
         own = {one.number for one in self._requests()}
@@ -288,10 +287,9 @@ class Recorder:
         ]
 
     def _forget_old_names(self) -> None:
-        situation, operations = self._situation, self.played.operations
+        operations = self.played.operations
         old = operations.all[:-_KEPT_COUNT]
         operations.all = [one for one in old if one in self._carried] + operations.all[len(old) :]
-        situation.operations = {one.name for one in operations.all}
         with self.played.world.answering:
             for one in operations.all:
                 if isinstance(one, KvOperation):
@@ -300,14 +298,7 @@ class Recorder:
                         for call in one.calls
                         if (call.ended_ns or self._began_ns) >= self._began_ns
                     ]
-        in_use = {one.instance for one in operations.all}
-        # Keep the first instance's name: changing or restoring settings applies to all instances
-        # from that instance's number on.
-        automatic = [name for name in situation.instances if _AUTOMATIC.fullmatch(name)]
-        for name in automatic[1:-_KEPT_COUNT]:
-            if situation.instances[name] not in in_use:
-                del situation.instances[name]
-                situation._forgotten_count += 1
+        self._situation.forget_names(operations.all, _KEPT_COUNT)
 
     def _table(self, part: Part) -> dict[str, Any]:
         played = self.played
@@ -324,5 +315,5 @@ class Recorder:
             "pieces": {node: list(own) for node, own in dict(part.pieces).items()},
             "settings": played.settings,
             "variant": played.scenario.variant,
-            **protocol_info(self._situation._protocol).json_fields,
+            **protocol_info(self._situation.protocol).json_fields,
         }

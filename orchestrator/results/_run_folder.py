@@ -1,0 +1,65 @@
+"""The steps that every writer of a run directory shares."""
+
+import contextlib
+import gc
+import os
+import shutil
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any, Final
+
+from orchestrator.results.staging import made, part_of, rename_held
+from orchestrator.utils.json_io import compact
+from orchestrator.utils.locks import writing
+from orchestrator.utils.paths import Places
+from paxos.checker import Verdict
+
+ALL_UNDONE: Final = "every fault was undone in the end"
+"""The only expectation of a live run."""
+LONG_COUNT: Final = 20_000
+"""Below this many events, the web UI needs no index, and checking is faster without a worker."""
+
+
+@contextlib.contextmanager
+def new_folder(places: Places, run: str, *, collects_garbage: bool = False) -> Iterator[Path]:
+    """Yield a staging directory, then rename it to the run's name and update ``latest``."""
+    part = part_of(places.logs, run)
+    try:
+        with writing(places, places.logs), contextlib.ExitStack() as holding:
+            holding.enter_context(made(part))
+            with contextlib.nullcontext() if collects_garbage else _gc_disabled():
+                yield part
+            rename_held(lambda: part.rename(places.logs / run), holding)
+    except BaseException:
+        shutil.rmtree(part, ignore_errors=True)
+        raise
+    point_latest(places.logs, run)
+
+
+@contextlib.contextmanager
+def _gc_disabled() -> Iterator[None]:
+    """Disable the cyclic garbage collector, which finds nothing and takes a quarter of the time.
+
+    The collector repeatedly scans all live objects, which include all the events of a long run.
+    """
+    was_enabled = gc.isenabled()
+    gc.disable()
+    try:
+        yield
+    finally:
+        if was_enabled:
+            gc.enable()
+
+
+def write_verdict(folder: Path, verdict: Verdict, whys: dict[str, Any]) -> None:
+    """Write ``verdict.json`` and ``why.json``."""
+    verdict.write(folder / "verdict.json")
+    (folder / "why.json").write_bytes(compact(whys) + b"\n")
+
+
+def point_latest(logs: Path, run: str) -> None:
+    """Point ``logs/latest`` at a run atomically, so that a reader always finds a target."""
+    temporary = logs / f".latest-{os.getpid()}"
+    temporary.unlink(missing_ok=True)
+    temporary.symlink_to(run, target_is_directory=True)
+    temporary.replace(logs / "latest")

@@ -1,0 +1,94 @@
+"""A consistent cut in bounded memory; see :mod:`orchestrator.results.consistent_cut`."""
+
+from collections.abc import Iterable, Mapping
+from typing import Final
+
+from orchestrator.results.journal import NODE as LAB
+from paxos.events import Line
+
+LAB_LATE_NS: Final = 1_000_000_000
+"""How long after an orchestrator event all earlier node events are assumed to have arrived."""
+At = tuple[int, int]
+
+
+class MovingCut:
+    """The largest consistent cut, which forgets each event after it has returned it.
+
+    Args:
+        members: the nodes that will send events, even if none has arrived yet.
+    """
+
+    def __init__(self, members: Iterable[str] = ()) -> None:
+        self._members = tuple(members)
+        self._own: dict[str, list[Line]] = {}
+        # The arrival time of each orchestrator event.
+        self._came_ns: list[int] = []
+        self._first: dict[str, At] = {}
+        self._last: dict[str, At] = {}
+
+    def add(self, lines: Iterable[Line], now_ns: int = 0) -> None:
+        """Add events. Each writer's events must be in order.
+
+        Args:
+            now_ns: the arrival time, on the same clock as in :meth:`take`.
+        """
+        for line in lines:
+            self._own.setdefault(line["node"], []).append(line)
+            self._first.setdefault(line["node"], _at(line))
+            if line["node"] == LAB:
+                self._came_ns.append(now_ns)
+
+    def take(self, now_ns: int, starts: Mapping[str, At] | None = None) -> list[Line]:
+        """Extend the cut as far as possible, and return its new events, grouped by writer.
+
+        Args:
+            now_ns: the time on a monotonic clock. The orchestrator's events arrive without
+                delay, so they are held for a second until the nodes' events have caught up.
+            starts: where the run begins in each member's log. The default is the member's first
+                event that has arrived. An event does not wait for a cause that precedes the start.
+        """
+        # A member's first events may be late too. Until they arrive, assume that the member's log
+        # starts at 0.
+        begins = {**dict.fromkeys(self._members, (0, 0)), **self._first, **(starts or {})}
+        taken = dict.fromkeys(self._own, 0)
+        moved = True
+        while moved:
+            moved = False
+            for node, found in self._own.items():
+                first = place = taken[node]
+                while (
+                    place < len(found)
+                    and (node != LAB or self._came_ns[place] <= now_ns - LAB_LATE_NS)
+                    and _has_dependencies(found[place], self._last, begins)
+                ):
+                    self._last[node] = _at(found[place])
+                    place += 1
+                taken[node] = place
+                moved = moved or place > first
+        lines = [line for node, found in self._own.items() for line in found[: taken[node]]]
+        del self._came_ns[: taken.get(LAB, 0)]
+        for node, found in self._own.items():
+            del found[: taken[node]]
+        return lines
+
+    def rest(self) -> list[Line]:
+        """Return the events that are not in the cut yet."""
+        return [line for found in self._own.values() for line in found]
+
+
+def _has_dependencies(line: Line, last: Mapping[str, At], begins: Mapping[str, At]) -> bool:
+    for name in (line.get("cause"), line.get("message")):
+        if name is None:
+            continue
+        node, incarnation, seq = name.split("/")
+        at = (int(incarnation), int(seq))
+        # Do not wait for a cause outside the run: one that precedes the run's start, or that comes
+        # from an external client.
+        held = node != line["node"] and (node == LAB or node in begins)
+        if held and at >= begins.get(node, at) and last.get(node, (0, 0)) < at:
+            return False
+    return True
+
+
+def _at(line: Line) -> At:
+    return line["incarnation"], line["seq"]

@@ -1,0 +1,56 @@
+"""The daemon's server, which is the same in a process of the host and in a container."""
+
+import contextlib
+import os
+from collections.abc import Callable
+from concurrent.futures import Future
+from typing import Any
+
+from orchestrator.admin.live_client import READY, KeeperPlan, complaints_of, drop_empty
+from orchestrator.results.staging import clear_leftovers
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import Places
+from orchestrator.web.live.backend import LabWorld
+from orchestrator.web.live.controller import LiveController
+from orchestrator.web.live.terminal_api import SharedWorld
+from orchestrator.web.security import Refusal
+from orchestrator.web.serve import serve
+
+
+def run_daemon(plan: KeeperPlan, prepare: Callable[[SharedWorld], None]) -> None:
+    """Serve one live run until it ends. ``prepare`` is called before the run starts."""
+    # PYTHONPATH was set for this process only. Child processes must not inherit it, because Compose
+    # version 1 is also a Python program, and fails if it imports our libraries.
+    os.environ.pop("PYTHONPATH", None)
+    places = Places.from_environment()
+    # The parent reads until the pipe is closed, so no child process may inherit the pipe.
+    starter = os.dup(1)
+    os.dup2(2, 1)
+    clear_leftovers(places.logs)
+    world = LabWorld(
+        places,
+        plan.world,
+        plan.node_count,
+        port_base=plan.port_base,
+        unsafe=plan.unsafe,
+        protocol=plan.protocol,
+    )
+    shared = SharedWorld(places, world, plan)
+    prepare(shared)
+
+    def begun(answer: "Future[dict[str, Any]]") -> None:
+        refusal = answer.exception()
+        said = READY
+        if isinstance(refusal, Refusal):
+            cause = refusal.__cause__
+            said = str(cause) if isinstance(cause, LabError) else refusal.sentence
+            shared.desk.stop()
+        with contextlib.suppress(BrokenPipeError):
+            os.write(starter, said.encode(errors="replace"))
+        os.close(starter)
+
+    def begin(_address: str, desk: LiveController) -> None:
+        desk.ask("begin", {}).add_done_callback(begun)
+
+    serve(places.logs, 0, shared.desk, begin, shared=shared)
+    drop_empty(complaints_of(places, plan))
