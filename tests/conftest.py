@@ -13,7 +13,7 @@ import pytest
 from hypothesis import settings
 from playwright.sync_api import Browser, Page, Playwright, expect
 
-from tests.support import pace, skips, thorough
+from tests.support import pace, skips, thorough, transcripts
 from tests.support.machine import browser_path, no_browser_reason, no_docker_reason
 from tests.support.paths import ROOT
 from tests.support.web import quiet_browser
@@ -33,14 +33,16 @@ settings.load_profile("ci" if os.environ.get("CI") == "true" else "local")
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    """Add ``--thorough`` and the options of :mod:`tests.support.pace`."""
+    """Add ``--thorough``, ``--rewrite`` and the options of :mod:`tests.support.pace`."""
     parser.addoption("--thorough", action="store_true", help="run the full lists of cases")
+    parser.addoption("--rewrite", action="store_true", help="regenerate the stored transcripts")
     pace.add_options(parser)
 
 
 def pytest_configure(config: pytest.Config) -> None:
     """Apply the options, and make Ctrl-C work however the tests were started."""
     thorough.THOROUGH |= config.getoption("--thorough")
+    transcripts.REWRITE = config.getoption("--rewrite")
     config.pluginmanager.register(skips)
     # A shell makes background jobs ignore SIGINT, and the tests' subprocesses would inherit that.
     if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:

@@ -1,10 +1,9 @@
 """Tests that the recorded counterexamples match what the model checker finds.
 
-To record them again, run this file with ``GOLDEN=record``. Commit a changed step only if you can
+To record them again, run this file with ``--rewrite``. Commit a changed step only if you can
 explain why it changed.
 """
 
-import os
 from dataclasses import asdict
 from typing import Final
 
@@ -17,6 +16,7 @@ from paxos.explorer import ALWAYS, Model, explore
 from paxos.explorer.schedule import scenario
 from paxos.scenario import parse
 from paxos.variants import VARIANTS
+from tests.support.transcripts import REWRITE
 
 QUICK: Final = (
     "accept-below-promise",
@@ -47,12 +47,10 @@ QUICK: Final = (
     "written-in-place",
 )
 SLOW: Final = ("late-promise",)
-"""Those that take more than some seconds to find again: they are only recorded."""
-
-RECORDING: Final = os.environ.get("GOLDEN") == "record"
+"""The search for these takes long, so only ``--rewrite`` repeats it."""
 
 
-@pytest.mark.parametrize("name", (*QUICK, *SLOW) if RECORDING else QUICK)
+@pytest.mark.parametrize("name", (*QUICK, *SLOW) if REWRITE else QUICK)
 def test_recorded_counterexample_matches_model_checker(name: str) -> None:
     """A changed step means that the protocol, the model or the variant changed."""
     variant = VARIANTS[name]
@@ -64,7 +62,7 @@ def test_recorded_counterexample_matches_model_checker(name: str) -> None:
     title = f"Shortest counterexample to {rule_label(rule)} with {name}"
     data = scenario(found.traces[rule], found.model, accused, title=title, breaks=rule)
     path = BROKEN / f"{name}-shortest.yaml"
-    if RECORDING:
+    if REWRITE:
         write_scenario(path, data)
     recorded = read_scenario(path)
     assert recorded.steps == parse(path.stem, data).steps

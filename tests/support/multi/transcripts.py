@@ -1,18 +1,11 @@
-"""Simulated runs of Multi-Paxos scenarios, and what the terminal prints for them.
-
-``python -m tests.support.multi.transcripts`` rewrites the stored transcripts.
-"""
+"""Simulated runs of Multi-Paxos scenarios, and what the terminal prints for them."""
 
 from orchestrator.console._multi.account import multi_account_of
 from orchestrator.harness.session import SCREEN
 from orchestrator.harness.simulation import play_sim
-from orchestrator.scenarios.catalog import _multi_paths
-from orchestrator.scenarios.files import read_scenario
 from paxos.checker import merge
 from paxos.scenario import Run, judge, parse
-from tests.support.paths import ROOT
 
-FOLDER = ROOT / "tests/support/multi/expected"
 SEED = 1
 
 
@@ -43,9 +36,3 @@ def transcript_of(run, **options):
     """Return the message flow and the closing table at 80 columns."""
     account = multi_account_of(run.scenario, events_of(run), SCREEN, 80, **options)
     return "".join(f"{row.plain}\n" for row in account.text)
-
-
-if __name__ == "__main__":
-    FOLDER.mkdir(exist_ok=True)
-    for name, path in _multi_paths().items():
-        (FOLDER / f"{name}.txt").write_text(transcript_of(run_of(read_scenario(path))), "utf-8")

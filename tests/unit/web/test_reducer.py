@@ -7,7 +7,6 @@ under CI=true they fail instead.
 """
 
 import json
-import os
 from functools import reduce
 from pathlib import Path
 from typing import Any
@@ -27,6 +26,7 @@ from paxos.events.fold import empty, fold, quorum
 from paxos.events.narration import _choice
 from tests.support.core.log_builder import LogBuilder, build
 from tests.support.paths import DATA
+from tests.support.transcripts import assert_stored
 from tests.support.web.reducer import FIVE, fault, page, samples, spoiled, walls
 
 FIXTURES = sorted((DATA / "fixtures" / "fold").glob("*.jsonl"))
@@ -77,13 +77,8 @@ class TestTwins:
 
     @pytest.mark.parametrize("path", FIXTURES, ids=lambda path: path.stem)
     def test_a_recorded_run_folds_to_its_recorded_state(self, path: Path) -> None:
-        """What is so at the end of a real run is written down; RECORD=1 writes it anew."""
-        state = after(recorded(path))
-        expected = path.with_suffix(".json")
-        if os.environ.get("RECORD") == "1":
-            text = json.dumps(state, ensure_ascii=False, indent=1)
-            expected.write_text(text + "\n", encoding="utf-8")
-        assert state == json.loads(expected.read_text("utf-8"))
+        text = json.dumps(after(recorded(path)), ensure_ascii=False, indent=1)
+        assert_stored(path.with_suffix(".json"), text + "\n")
 
     @pytest.mark.parametrize("lines", LOGS)
     def test_both_bundle_the_same_lines_to_the_same_sentences(self, lines: list[Line]) -> None:

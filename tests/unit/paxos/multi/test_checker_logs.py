@@ -32,6 +32,7 @@ from tests.support.multi.logs import (
     table_of,
     violated,
 )
+from tests.support.transcripts import assert_transcript
 
 MEMBERS = ["n1", "n2", "n3"]
 STEADY = steady_run(checkpoint_slot_count=4).lines
@@ -83,8 +84,7 @@ def test_a_later_part_says_what_was_not_checked_and_still_finds_a_violation():
     verdict = check_part(STEADY, begin)
     assert verdict.ok
     assert {rule for rules in verdict.not_judged.values() for rule in rules} == {"R4", "L2", "L3"}
-    assert "Not checked (L2): the content of 3 checkpoints, because" in verdict.as_text()
-    assert verdict.sentence().startswith("Safety held as far as the log shows")
+    assert_transcript("multi-check/later-part", f"{verdict.as_text()}\n")
     differing = edited(STEADY, "checkpoint_persisted", {"node": "n2"}, digest="0" * 64)
     assert violated(check_part(differing, begin)) == {"L2"}
     stale = edited(STEADY, "commands_answered", {"slot": 4}, slot=3)
@@ -112,7 +112,8 @@ def test_the_disk_of_a_node_that_stays_down_is_reported_as_not_checked():
     table["pieces"]["n3"][-1]["last"] = None
     verdict = check_lines(STEADY, table)
     assert verdict.ok
-    assert "Not checked (R6): the disk of n3, which went down at" in verdict.as_text()
+    assert [one["rules"] for one in verdict.as_json()["not_checked"]] == [["R6"]]
+    assert_transcript("multi-check/node-stays-down", f"{verdict.as_text()}\n")
 
 
 def test_single_decree_events_in_a_multi_paxos_log_give_unknown():
@@ -195,9 +196,9 @@ def test_why_explains_one_slot(tmp_path):
     """A slot is selected by its number, and an event's entries name their slots."""
     paths = [written(tmp_path, STEADY)]
     text = why_text(paths, "slot:2", 200)
-    assert "n3 may learn that [put 'fruit' = 'pear'] is chosen" in text
     assert "apple" not in text
-    assert "slot 5: n1 starts 1.n1" in why_text(paths, line_id(first(STEADY, "multi_prepare_sent")))
+    of_event = why_text(paths, line_id(first(STEADY, "multi_prepare_sent")))
+    assert_transcript("multi-check/why", f"{text}\n\n{of_event}\n")
     with pytest.raises(LabError, match="no event of slot 9"):
         why_text(paths, "slot:9")
 

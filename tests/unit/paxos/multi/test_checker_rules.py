@@ -19,6 +19,7 @@ from paxos.events import line_id
 from paxos.variants._multi import VARIANTS
 from tests.support.multi.cluster import Cluster, random_run
 from tests.support.multi.logs import edited, erased, first, run_with_disks, steady_run, violated
+from tests.support.transcripts import assert_transcript
 
 RULES = [
     "R1",
@@ -50,8 +51,7 @@ def test_a_correct_run_is_checked_by_every_rule(lines):
     assert (found["verdict"], found["slot_count"], found["operation_count"]) == ("ok", 5, 4)
     assert list(verdict.rules) == RULES
     assert all(rule.judged for rule in verdict.rules.values())
-    assert "13 rules checked over 5 slots, 4 operations and" in verdict.sentence()
-    assert "slot 1: [put 'fruit' = 'apple'] is chosen at 1.n1" in verdict.as_text()
+    assert_transcript("multi-check/correct", f"{verdict.as_text()}\n")
 
 
 @pytest.mark.parametrize("run", [random_run, run_with_disks])
@@ -159,7 +159,7 @@ def test_a_leader_that_ignores_the_highest_report_violates_r4():
     violation = check_lines(cluster.lines).violations[0]
     assert (violation.rule, violation.instance) == ("R4", 1)
     assert violation.at["event"] == "multi_accept_sent"
-    assert "[put 'fruit' = 'pear'] at" in violation.sentence
+    assert_transcript("multi-check/ignored-report", f"{violation.sentence}\n")
 
 
 def test_a_commit_of_any_ballot_violates_r5_agreement_and_l1():
@@ -194,40 +194,40 @@ def test_a_promise_in_pages_passes_unless_it_hides_that_it_is_short():
 
 
 @pytest.mark.parametrize(
-    ("event", "where", "changes", "rule", "words"),
+    ("event", "where", "changes", "rule", "name"),
     [
-        ("slot_applied", {"node": "n2", "slot": 2}, {"slot": 1}, "L1", "went back"),
-        ("slot_applied", {"node": "n3", "slot": 5}, {"value": "[]"}, "L1", "but n3 applied"),
-        ("checkpoint_persisted", {"node": "n2"}, {"digest": "0" * 64}, "L2", "give a store"),
-        ("commands_answered", {"slot": 3}, {"slot": 2}, "L3", "is not in that slot"),
-        ("commands_answered", {"slot": 3}, {"slot": 4}, "L3", "only reached slot 3"),
-        ("slot_opened", {"slot": 2}, {"commands": []}, "L4", "differs from the listed commands"),
-        ("slot_opened", {"slot": 2}, {"origin": "reported"}, "validity", "no client proposed"),
+        ("slot_applied", {"node": "n2", "slot": 2}, {"slot": 1}, "L1", "slot-goes-back"),
+        ("slot_applied", {"node": "n3", "slot": 5}, {"value": "[]"}, "L1", "other-value-applied"),
+        ("checkpoint_persisted", {"node": "n2"}, {"digest": "0" * 64}, "L2", "wrong-digest"),
+        ("commands_answered", {"slot": 3}, {"slot": 2}, "L3", "answer-from-another-slot"),
+        ("commands_answered", {"slot": 3}, {"slot": 4}, "L3", "answer-before-apply"),
+        ("slot_opened", {"slot": 2}, {"commands": []}, "L4", "batch-differs"),
+        ("slot_opened", {"slot": 2}, {"origin": "reported"}, "validity", "value-of-no-client"),
     ],
 )
-def test_an_edited_event_is_caught(lines, event, where, changes, rule, words):
+def test_an_edited_event_is_caught(lines, event, where, changes, rule, name):
     """One wrong field violates the rule that is about it."""
     verdict = check_lines(edited(lines, event, where, **changes))
-    assert any(one.rule == rule and words in one.sentence for one in verdict.violations)
+    assert rule in violated(verdict)
+    assert_transcript(f"multi-check/{name}", f"{verdict.as_text()}\n")
 
 
 @pytest.mark.parametrize(
-    ("event", "where", "rule", "words"),
+    ("event", "where", "rule", "name"),
     [
-        ("multi_persisted", {"node": "n2", "slot": 3}, "R6", "before it was durable"),
-        ("slot_applied", {"node": "n2", "slot": 3}, "L1", "skipped a slot"),
-        ("slot_learned", {"node": "n2", "slot": 3}, "L1", "had not learned"),
-        ("commands_received", {"node": "n2"}, "L4", "no node had received"),
+        ("multi_persisted", {"node": "n2", "slot": 3}, "R6", "reply-before-sync"),
+        ("slot_applied", {"node": "n2", "slot": 3}, "L1", "slot-skipped"),
+        ("slot_learned", {"node": "n2", "slot": 3}, "L1", "applied-before-learned"),
+        ("commands_received", {"node": "n2"}, "L4", "command-never-received"),
     ],
 )
-def test_a_step_that_never_happened_is_caught(lines, event, where, rule, words):
+def test_a_step_that_never_happened_is_caught(lines, event, where, rule, name):
     """The evidence consists of real events, and the heading names the slot."""
     changed = erased(lines, event, **where)
     verdict = check_lines(changed)
     violation = next(one for one in verdict.violations if one.rule == rule)
-    assert words in violation.sentence
     assert all(line in changed for line in violation.lines)
-    assert f"was violated in slot {violation.instance}:" in verdict.as_text(width=999)
+    assert_transcript(f"multi-check/{name}", f"{verdict.as_text()}\n")
 
 
 def test_a_lost_promise_is_caught_at_the_restart():
@@ -249,8 +249,8 @@ def test_a_stale_read_by_an_external_client_shows_the_conflicting_operations():
     verdict = check_lines(cluster.lines)
     assert violated(verdict) == {"L3", "linearizable"}
     (conflict,) = verdict.as_json()["conflicts"]
-    assert conflict["operations"][-1]["text"] == "the get at n1, which found 'pear'"
-    assert "  - the put of 'plum' at n1" in verdict.as_text()
+    assert conflict["operations"][-1]["text"] in verdict.as_text()
+    assert_transcript("multi-check/external-stale-read", f"{verdict.as_text()}\n")
 
 
 def with_client(lines, **reply):

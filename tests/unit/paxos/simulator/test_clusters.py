@@ -1,8 +1,4 @@
-"""Simulated clusters: golden transcripts, determinism and safety.
-
-Re-record a golden transcript with ``GOLDEN=record make test``. Commit it only if you can explain
-every changed line.
-"""
+"""Simulated clusters: golden transcripts, determinism and safety."""
 
 import hashlib
 import os
@@ -17,9 +13,8 @@ from paxos.checker import check_lines
 from paxos.events import Line, problems
 from paxos.protocol import NumberScheme, Settings
 from paxos.simulator import Conditions, World
-from tests.support.paths import DATA, ROOT
-
-GOLDEN = DATA / "golden"
+from tests.support.paths import ROOT
+from tests.support.transcripts import assert_transcript
 
 
 def basic(seed: int) -> World:
@@ -106,11 +101,7 @@ STORIES: dict[str, Callable[[int], World]] = {
 def test_run_matches_its_golden_transcript(name: str) -> None:
     """Any change to the protocol's behaviour shows up here as text."""
     transcript = STORIES[name](7).transcript(("story", "detail"))
-    file = GOLDEN / f"{name}.txt"
-    if os.environ.get("GOLDEN") == "record":
-        file.parent.mkdir(exist_ok=True)
-        file.write_text(transcript, encoding="utf-8")
-    assert transcript == file.read_text(encoding="utf-8")
+    assert_transcript(f"simulator/{name}", transcript)
 
 
 @pytest.mark.parametrize("name", STORIES)
