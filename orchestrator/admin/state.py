@@ -13,7 +13,10 @@ from rich.text import Text
 
 from node.state.inspection import Health, survey
 from node.wire import control_pb2, paxos_pb2
+from orchestrator.admin._multi.replicas import KEY_LIMIT
 from orchestrator.admin.discovery import IN_A_RUN, NO_PROCESS, FoundCluster, inside
+from orchestrator.backends._ballots import ballot_text, promise_text
+from orchestrator.backends._multi.client import replica_state
 from orchestrator.backends.base import Cluster, Condition
 from orchestrator.backends.docker.cluster import DockerCluster, copy_steadily, disk_folder
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
@@ -24,11 +27,8 @@ from orchestrator.utils.locks import in_use
 from orchestrator.utils.paths import Places
 from paxos._protocols import MULTI
 from paxos.events import logged_value, show
-from paxos.protocol import node_name
 
 _VALUE_WIDTH: Final = 18
-_KEY_LIMIT: Final = 1000
-"""The most keys of a Multi-Paxos store that are read."""
 _COMPARED: Final = ("promised", "accepted", "learned")
 
 
@@ -41,6 +41,8 @@ class NodeState:
         incarnation: the latest incarnation recorded on the disk.
         disk: the state of each instance on disk, in the format of log events.
         memory: the state of each instance in memory; ``None`` if the node could not be queried.
+        disk_contents: for Multi-Paxos, the disk as ``python -m node read`` prints it.
+        replica: for Multi-Paxos, the node's reply to ``ReplicaState``, if it could be queried.
     """
 
     node: str
@@ -50,15 +52,14 @@ class NodeState:
     disk: dict[int, dict[str, Any]] = field(default_factory=dict)
     memory: dict[int, dict[str, Any]] | None = None
     remark: str = ""
-    # Multi-Paxos only: everything on the disk, and the node's own report.
-    _contents: Mapping[str, Any] = field(default_factory=dict, init=False)
-    _replica: control_pb2.ReplicaStateReply | None = field(default=None, init=False)
+    disk_contents: Mapping[str, Any] = field(default_factory=dict, init=False)
+    replica: control_pb2.ReplicaStateReply | None = field(default=None, init=False)
 
     def take_disk(self, found: Mapping[str, Any]) -> None:
         """Store the state that was read from the node's disk."""
         self.incarnation = found["incarnation"]
         if found.get("protocol") == MULTI.name:
-            self._contents = found
+            self.disk_contents = found
         self.disk = {entry["instance"]: entry for entry in found["instances"]}
 
 
@@ -159,7 +160,7 @@ def _leave_out_foreign(folder: Path, cluster: str, nodes: list[NodeState], proto
     for node, found in zip(nodes, disks.findings, strict=True):
         if found.health is Health.FOREIGN and not node.remark:
             node.disk, node.incarnation, node.remark = {}, None, found.reason
-            node._contents = {}
+            node.disk_contents = {}
 
 
 def _take_disk(node: NodeState, read: Any) -> None:
@@ -177,7 +178,9 @@ def _ask(cluster: Cluster, nodes: list[NodeState]) -> None:
                 return
             try:
                 if cluster.roster.protocol == MULTI.name:
-                    node._replica = clients._replica_state(node.node, _KEY_LIMIT, CALL_TIMEOUT_S)
+                    node.replica = replica_state(
+                        clients, node.node, CALL_TIMEOUT_S, key_limit=KEY_LIMIT
+                    )
                     return
                 told = clients.status(node.node)
             except NodeSilent as silent:
@@ -197,7 +200,7 @@ def _in_memory(entry: paxos_pb2.InstanceStatus) -> dict[str, Any]:
         }
     return {
         "instance": entry.instance,
-        "promised": _ballot(entry.promised),
+        "promised": ballot_text(entry.promised),
         "accepted": _proposal(entry.accepted) if entry.HasField("accepted") else None,
         "learned": learned,
     }
@@ -205,13 +208,9 @@ def _in_memory(entry: paxos_pb2.InstanceStatus) -> dict[str, Any]:
 
 def _proposal(found: Any) -> dict[str, Any]:
     return {
-        "ballot": _ballot(found.ballot),
+        "ballot": ballot_text(found.ballot),
         "value": logged_value(found.value.decode("utf-8", errors="replace")),
     }
-
-
-def _ballot(ballot: paxos_pb2.Ballot) -> str:
-    return f"{ballot.round}.{node_name(ballot.node_id)}"
 
 
 def show_state(console: Console, state: ClusterState, instances: list[int]) -> None:
@@ -256,7 +255,7 @@ def _table(state: ClusterState, number: int) -> Table:
 
 def _cells(disk: Mapping[str, Any]) -> list[str]:
     return [
-        _promised(disk["promised"]),
+        promise_text(disk["promised"]),
         _pair(disk["accepted"]),
         # The round is negative if the proposer has not used any ballot, in any numbering scheme.
         str(disk["round"]) if disk["round"] >= 0 else "-",
@@ -279,12 +278,8 @@ def _differing(disk: Mapping[str, Any], memory: Mapping[str, Any]) -> Iterator[s
         theirs = memory[name]
         ours = disk.get(name, "0.n0" if name == "promised" else None)
         if ours != theirs:
-            told = _promised(theirs) if name == "promised" else _pair(theirs)
+            told = promise_text(theirs) if name == "promised" else _pair(theirs)
             yield f"{name} {told}"
-
-
-def _promised(ballot: str) -> str:
-    return "-" if ballot == "0.n0" else ballot
 
 
 def _pair(proposal: Mapping[str, Any] | None) -> str:

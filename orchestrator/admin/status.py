@@ -18,6 +18,8 @@ from orchestrator.admin.discovery import (
     inside,
 )
 from orchestrator.admin.live_client import LiveClient
+from orchestrator.backends._multi.reports import latest_reports, memories_of
+from orchestrator.backends._node_api import node_api
 from orchestrator.backends.base import Cluster, Condition, Pair
 from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.networks import DockerCables
@@ -86,12 +88,8 @@ def _of_local(places: Places, found: FoundCluster) -> dict[str, Any]:
         with contextlib.suppress(LabError):
             disk = read_state_directory(folder / f"n{number}")
             node["incarnation"] = disk["incarnation"]
-            if disk.get("protocol") == MULTI.name:
-                node["on_disk"] = replicas.on_disk(disk)
-            elif found.protocol != MULTI.name:
-                node["highest_instance"] = max(
-                    (i["instance"] for i in disk["instances"]), default=0
-                )
+            if disk.get("protocol", SINGLE.name) == found.protocol:
+                node |= node_api(found.protocol).on_disk(disk)
         nodes.append(node)
     return {"world": "local", **_at_rest(nodes, _local_roster(places, found))}
 
@@ -108,20 +106,7 @@ def _at_rest(nodes: list[dict[str, Any]], roster: Membership) -> dict[str, Any]:
 
 def _of_roster(roster: Membership, nodes: list[dict[str, Any]]) -> dict[str, Any]:
     found = {**roster.as_json(), "remarks": [typed(text) for text in roster.sentences()]}
-    if roster.protocol == MULTI.name:
-        found |= {"protocol": MULTI.name, "leader": replicas.leader_of(_memories(nodes))}
-        found["epoch"] = max((one["epoch"] for one in _reports(nodes).values()), default=None)
-    return found
-
-
-def _memories(nodes: list[dict[str, Any]]) -> dict[str, replicas.Data]:
-    return {node["node"]: node["in_memory"] for node in nodes if "in_memory" in node}
-
-
-def _reports(nodes: list[dict[str, Any]]) -> dict[str, replicas.Data]:
-    """Return what each Multi-Paxos node has in memory, or else on disk, if that is known."""
-    found = {node["node"]: node.get("in_memory") or node.get("on_disk") for node in nodes}
-    return {node: report for node, report in found.items() if report}
+    return found | node_api(roster.protocol).cluster_fields(nodes)
 
 
 def _of_docker(places: Places, found: FoundCluster) -> dict[str, Any]:
@@ -187,6 +172,7 @@ def _outside(cluster: ClusterInspector, node: str) -> dict[str, Any]:
 
 def _ask(cluster: Cluster, nodes: list[dict[str, Any]]) -> dict[str, control_pb2.InfoReply]:
     infos: dict[str, control_pb2.InfoReply] = {}
+    api = node_api(cluster.roster.protocol)
     with contextlib.closing(Clients(cluster)) as clients:
 
         def ask(node: dict[str, Any]) -> None:
@@ -202,16 +188,11 @@ def _ask(cluster: Cluster, nodes: list[dict[str, Any]]) -> dict[str, control_pb2
                 return
             try:
                 info = clients.info(name, CALL_TIMEOUT_S)
-                if cluster.roster.protocol == MULTI.name:
-                    reply = clients._replica_state(name, 0, CALL_TIMEOUT_S)
-                    node["in_memory"] = replicas.in_memory(reply)
+                node |= api.in_memory(clients, name, info, CALL_TIMEOUT_S)
             except NodeSilent as silent:
                 node["remark"] = str(silent)
                 return
             infos[name] = info
-            node["incarnation"] = info.incarnation
-            if cluster.roster.protocol != MULTI.name:
-                node["highest_instance"] = info.highest_instance
             node["links_up"] = [f"n{peer}" for peer in sorted(info.links_up)]
             node["failpoints"] = list(info.failpoints)
 
@@ -273,7 +254,7 @@ def show_status(console: Console, status: dict[str, Any]) -> None:
         is_out = node["node"] in out and not is_up
         table.add_row(*_row({"node": node["node"], "condition": _OUT} if is_out else node))
     show_table(console, table)
-    if memories := _memories(status["nodes"]):
+    if memories := memories_of(status["nodes"]):
         newest = max(memories.values(), key=lambda memory: memory["applied_slot"])
         paragraph(console, replicas.leader_sentence(memories))
         paragraph(
@@ -282,7 +263,7 @@ def show_status(console: Console, status: dict[str, Any]) -> None:
             f"key{'s' * (newest['key_count'] != 1)}, "
             f"after slot {slot_name(newest['applied_slot'])}.",
         )
-    if disks := {node: one["disk"] for node, one in _reports(status["nodes"]).items()}:
+    if disks := {node: one["disk"] for node, one in latest_reports(status["nodes"]).items()}:
         paragraph(console, replicas.disks_sentence(status["epoch"], disks, status["non_voting"]))
     for remark in status["remarks"]:
         paragraph(console, remark, "yellow")

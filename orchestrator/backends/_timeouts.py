@@ -12,6 +12,9 @@ An idle machine needs milliseconds. A wait ends as soon as its condition holds, 
 limit costs time only if a node hangs.
 """
 
+MANUAL_LIMIT_S: Final = 24 * 3600.0
+"""How long a client waits for a reply while the user delivers the messages manually."""
+
 
 class LabTimeout(LabError, TimedOut):
     """A node or the Docker engine did not do something in time."""

@@ -14,12 +14,10 @@ from grpc_health.v1 import health_pb2, health_pb2_grpc
 
 from node.codec import NUMBER_LIMIT
 from node.wire import control_pb2, control_pb2_grpc, paxos_pb2, paxos_pb2_grpc
-from orchestrator.backends._multi import kv_client
-from orchestrator.backends._timeouts import WAIT_LIMIT_S
+from orchestrator.backends._node_api import node_api
+from orchestrator.backends._timeouts import MANUAL_LIMIT_S, WAIT_LIMIT_S
 from orchestrator.backends.base import Cluster, Condition
-from paxos._protocols import MULTI
 from paxos.events import node_key
-from paxos.lab._multi.kv_interface import KvReply, KvRequest
 from paxos.lab._timeouts import TimedOut
 from paxos.lab.world import ClientAnswer
 
@@ -28,7 +26,6 @@ _Got = TypeVar("_Got")
 
 CALL_TIMEOUT_S: Final = 5.0
 _WIRE_GRACE_S: Final = 3.0
-_MANUAL_LIMIT_S: Final = 24 * 3600.0
 
 _REPEATABLE: Final = frozenset({"Info", "Held", "Probe", "DisarmFailpoints", "ReplicaState"})
 """The Control methods that are safe to retry. The others get one attempt of ``WAIT_LIMIT_S``."""
@@ -80,6 +77,10 @@ class Clients:
             channel.close()
         self._channels.clear()
 
+    def channel(self, node: str) -> grpc.Channel:
+        """Return the channel to a node's client port, for a stub of your own."""
+        return self._channel(self._cluster.endpoints(node).paxos)
+
     def info(
         self, node: str, timeout_s: float | None = None, *, below: int = 0
     ) -> control_pb2.InfoReply:
@@ -94,7 +95,7 @@ class Clients:
         Raises:
             NodeSilent: the node did not answer in time.
         """
-        reply: control_pb2.InfoReply = self._control(
+        reply: control_pb2.InfoReply = self.call_control(
             node, "Info", control_pb2.InfoRequest(below_instance=below), timeout_s, wait=True
         )
         return reply
@@ -107,7 +108,7 @@ class Clients:
         """
         # Use the health service, not gRPC's channel watcher, whose thread may query a channel
         # after it has been closed.
-        stub: Any = health_pb2_grpc.HealthStub(self._channel(self._cluster.endpoints(node).paxos))
+        stub: Any = health_pb2_grpc.HealthStub(self.channel(node))
         try:
             stub.Check(health_pb2.HealthCheckRequest(), timeout=timeout_s, wait_for_ready=True)
         except grpc.RpcError as error:
@@ -122,17 +123,17 @@ class Clients:
             identity: if a run starts with that event, the run's ID, which the event records.
         """
         request = control_pb2.SetGateRequest(rules=rules, identity=identity)
-        reply: control_pb2.SetGateReply = self._control(node, "SetGate", request)
+        reply: control_pb2.SetGateReply = self.call_control(node, "SetGate", request)
         return reply.seq
 
     def held(self, node: str) -> list[control_pb2.HeldMessage]:
         """Return the messages that a node's message filter holds, oldest first."""
-        return list(self._control(node, "Held", control_pb2.HeldRequest()).messages)
+        return list(self.call_control(node, "Held", control_pb2.HeldRequest()).messages)
 
     def release(self, node: str, numbers: Sequence[int]) -> int:
         """Release held messages in this order, and return how many were released."""
         request = control_pb2.ReleaseRequest(numbers=numbers)
-        return int(self._control(node, "Release", request).released)
+        return int(self.call_control(node, "Release", request).released)
 
     def arm_failpoint(
         self, node: str, point: str, instance: int, kind: str, *, power: bool = False
@@ -142,16 +143,16 @@ class Clients:
         request = control_pb2.ArmFailpointRequest(
             failpoint=failpoint, instance=instance, kind=kind, power=power
         )
-        self._control(node, "ArmFailpoint", request)
+        self.call_control(node, "ArmFailpoint", request)
 
     def disarm_failpoints(self, node: str) -> None:
         """Disarm every failpoint."""
-        self._control(node, "DisarmFailpoints", control_pb2.DisarmFailpointsRequest())
+        self.call_control(node, "DisarmFailpoints", control_pb2.DisarmFailpointsRequest())
 
     def lose_power(self, node: str) -> None:
         """Simulate a power loss. The node cannot reply, so the caller must wait for its exit."""
         with contextlib.suppress(NodeSilent):
-            self._control(node, "LosePower", control_pb2.LosePowerRequest())
+            self.call_control(node, "LosePower", control_pb2.LosePowerRequest())
 
     def fail_disk(self, node: str, fault: str) -> None:
         """Make the disk of an unsafe node fail once.
@@ -160,7 +161,7 @@ class Clients:
             fault: ``fail_sync`` or ``tear``.
         """
         number = control_pb2.FailDiskRequest.Fault.Value(fault.upper())
-        self._control(node, "FailDisk", control_pb2.FailDiskRequest(fault=number))
+        self.call_control(node, "FailDisk", control_pb2.FailDiskRequest(fault=number))
 
     def settle(self, node: str, taken: int, timeout_s: float) -> control_pb2.SettleReply:
         """In manual mode, return what a node has sent since message number ``taken``.
@@ -169,81 +170,29 @@ class Clients:
             NodeSilent: the node has exited, or it neither sent anything nor became idle.
         """
         request = control_pb2.SettleRequest(taken=taken)
-        reply: control_pb2.SettleReply = self._control(node, "Settle", request, timeout_s)
+        reply: control_pb2.SettleReply = self.call_control(node, "Settle", request, timeout_s)
         return reply
 
     def deliver(self, node: str, message: control_pb2.HandedMessage) -> None:
         """In manual mode, deliver a message to a node."""
-        self._control(node, "Deliver", control_pb2.DeliverRequest(message=message))
+        self.call_control(node, "Deliver", control_pb2.DeliverRequest(message=message))
 
     def fire(self, node: str, timer: control_pb2.HandedTimer) -> None:
         """In manual mode, fire one of a node's timers."""
-        self._control(node, "Fire", control_pb2.FireRequest(timer=timer))
+        self.call_control(node, "Fire", control_pb2.FireRequest(timer=timer))
 
     def configure(self, node: str, first: int, last: int, settings: dict[str, Any]) -> None:
         """Change the settings for a range of instances, or those of a Multi-Paxos replica."""
-        if self._is_multi:
-            self._control(
-                node, "ConfigureReplica", control_pb2.ConfigureReplicaRequest(settings=settings)
-            )
-            return
-        request = control_pb2.ConfigureRequest(
-            first_instance=first,
-            last_instance=last,
-            settings=control_pb2.Settings(**settings),
-        )
-        self._control(node, "Configure", request)
+        node_api(self._cluster.roster.protocol).configure(self, node, first, last, settings)
 
     def restore_settings(self, node: str, first: int = 1, last: int = NUMBER_LIMIT) -> None:
         """Restore the node's own settings for a range of instances, by default for all."""
-        if self._is_multi:
-            self._control(
-                node, "ConfigureReplica", control_pb2.ConfigureReplicaRequest(restore=True)
-            )
-            return
-        request = control_pb2.ConfigureRequest(
-            first_instance=first, last_instance=last, restore=True
-        )
-        self._control(node, "Configure", request)
-
-    @property
-    def _is_multi(self) -> bool:
-        return self._cluster.roster.protocol == MULTI.name
-
-    def _call_store(
-        self, request: KvRequest, cause: str | None, answer: Callable[[KvReply], None]
-    ) -> None:
-        """Call a Multi-Paxos node's etcd API without waiting for the reply."""
-        channel = self._channel(self._cluster.endpoints(request.node).paxos)
-        kv_client.call(channel, request, cause, answer)
-
-    def _replica_state(
-        self, node: str, key_limit: int = 0, timeout_s: float | None = None
-    ) -> control_pb2.ReplicaStateReply:
-        """Return a Multi-Paxos node's role, slots, settings and first keys.
-
-        Raises:
-            NodeSilent: the node did not answer in time.
-        """
-        request = control_pb2.ReplicaStateRequest(key_limit=key_limit)
-        reply: control_pb2.ReplicaStateReply = self._control(
-            node, "ReplicaState", request, timeout_s
-        )
-        return reply
-
-    def _admit(self, via: str, node: str, disk: str, epoch: int, timeout_s: float) -> bool:
-        """Ask the node ``via`` to admit a node's new disk, and return whether that disk now votes.
-
-        Raises:
-            NodeSilent: there was no result in time. The command may still take effect.
-        """
-        request = control_pb2.AdmitRequest(node_id=node_key(node), disk=disk, epoch=epoch)
-        return bool(self._control(via, "Admit", request, timeout_s).admitted)
+        node_api(self._cluster.roster.protocol).restore(self, node, first, last)
 
     def probe(self, node: str, to: str, timeout_ms: int) -> control_pb2.ProbeReply:
         """Make one call from ``node`` to a peer, and return its outcome."""
         request = control_pb2.ProbeRequest(to=node_key(to), timeout_ms=timeout_ms)
-        reply: control_pb2.ProbeReply = self._control(node, "Probe", request)
+        reply: control_pb2.ProbeReply = self.call_control(node, "Probe", request)
         return reply
 
     def propose(
@@ -254,13 +203,13 @@ class Clients:
         timeout_ms: int,
         line: tuple[int, int] | None,
         *,
-        _is_manual: bool = False,
+        is_manual: bool = False,
     ) -> ClientAnswer:
         """Propose a value at a node, and wait for the reply.
 
         Args:
             line: the incarnation and ``seq`` of the event that logged this request, if any.
-            _is_manual: the node's timers are fired by the user, who may take much longer than
+            is_manual: the node's timers are fired by the user, who may take much longer than
                 ``timeout_ms`` to deliver the messages.
         """
         request = paxos_pb2.ProposeRequest(
@@ -270,7 +219,7 @@ class Clients:
             line=None if line is None else paxos_pb2.LogLine(incarnation=line[0], seq=line[1]),
         )
         call = self._paxos_stub(node).Propose
-        limit_s = _MANUAL_LIMIT_S if _is_manual else timeout_ms / 1000 + _WIRE_GRACE_S
+        limit_s = MANUAL_LIMIT_S if is_manual else timeout_ms / 1000 + _WIRE_GRACE_S
         try:
             reply: paxos_pb2.ProposeReply = call(request, timeout=limit_s)
         except grpc.RpcError as error:
@@ -312,7 +261,7 @@ class Clients:
             raise NodeSilent(f"{node} did not answer Status: {_code(error)}") from error
         return reply
 
-    def _control(
+    def call_control(
         self,
         node: str,
         method: str,
@@ -321,10 +270,16 @@ class Clients:
         *,
         wait: bool = False,
     ) -> Any:
-        """Call a Control method.
+        """Call a method of a node's Control service by its name, and return the reply.
 
         With ``timeout_s``, make one attempt. Without it, wait up to a minute for a slow node, and
         retry if the method is safe to repeat.
+
+        Args:
+            wait: let the first attempt wait for a connection, instead of failing without one.
+
+        Raises:
+            NodeSilent: the node did not answer in time, or answered with an error.
         """
         if timeout_s is not None:
             attempts_s: Sequence[float] = [timeout_s]
@@ -351,7 +306,7 @@ class Clients:
 
     def _paxos_stub(self, node: str) -> Any:
         # The generated stubs work with synchronous channels, but are typed for asyncio ones.
-        return paxos_pb2_grpc.PaxosStub(self._channel(self._cluster.endpoints(node).paxos))
+        return paxos_pb2_grpc.PaxosStub(self.channel(node))
 
     def _channel(self, address: str) -> grpc.Channel:
         if address not in self._channels:

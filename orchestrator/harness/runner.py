@@ -8,6 +8,7 @@ from functools import partial
 from typing import Final
 
 from node.wire.control_pb2 import InfoReply
+from orchestrator.backends._node_api import node_api
 from orchestrator.backends._timeouts import WAIT_LIMIT_S
 from orchestrator.backends.base import Cluster, Condition, Sink
 from orchestrator.backends.readiness import running
@@ -19,7 +20,7 @@ from orchestrator.harness.world import RealWorld, write_disk_read
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import Brake, braked
-from paxos._protocols import MULTI
+from paxos._protocols import MULTI, protocol_info
 from paxos.events import Line, closing_fields, ends_together
 from paxos.lab._timeouts import is_timeout
 from paxos.lab.run import Player, RunRecord, Starts
@@ -165,18 +166,14 @@ class Runner:
         # run's part of the node's log, and identifies the run.
         identity = secrets.token_hex(8)
         seqs = at_once(lambda node: self._clients.set_gate(node, [], identity), self._present)
-        is_multi = self._cluster.roster.protocol == MULTI.name
-        if is_multi:
-            infos = at_once(self._clients.info, self._present)
-            # Read the settings before the run changes them.
-            settings = [
-                dict(one.settings) for one in at_once(self._clients._replica_state, self._present)
-            ]
-        else:
+        protocol = protocol_info(self._cluster.roster.protocol)
+        if protocol.has_instances:
             infos = self._number_instances(played)
-            settings = [
-                {field.name: value for field, value in info.settings.ListFields()} for info in infos
-            ]
+        else:
+            infos = at_once(self._clients.info, self._present)
+        # Read the settings before the run changes them.
+        api, info_of = node_api(protocol.name), dict(zip(self._present, infos, strict=True))
+        settings = at_once(lambda node: api.settings(self._clients, node, info_of[node]), info_of)
         on_begin([played.instances[name] for name in played.scenario.instances])
         # Change the settings after the run's first event, so that a replay sees the change.
         if played.scenario.settings:
@@ -185,7 +182,7 @@ class Runner:
             node: (info.incarnation, seq)
             for node, info, seq in zip(self._present, infos, seqs, strict=True)
         }
-        if is_multi and _is_first_run(played.watch, starts):
+        if protocol is MULTI and _is_first_run(played.watch, starts):
             starts = {node: (incarnation, 1) for node, (incarnation, _) in starts.items()}
         # A replay needs the settings, and the run may not include the event that lists them.
         played.settings = dict(zip(self._present, settings, strict=True))

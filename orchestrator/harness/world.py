@@ -218,7 +218,7 @@ class RealWorld(WatchedWorld):
 
         def call() -> None:
             told = self._clients.propose(
-                wish.at, instance, wish.value, wish.timeout_ms, line, _is_manual=self.manual
+                wish.at, instance, wish.value, wish.timeout_ms, line, is_manual=self.manual
             )
             self._tell_client(answer, told)
 

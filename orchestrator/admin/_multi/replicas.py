@@ -1,51 +1,19 @@
-"""What ``state`` and ``status`` report about Multi-Paxos nodes, as JSON data."""
+"""The slots and the store of Multi-Paxos nodes as JSON data, and sentences about the nodes."""
 
 import json
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
-from typing import Any
+from typing import Any, Final
 
-from node.wire import control_pb2, paxos_pb2
+from node.wire import control_pb2
+from orchestrator.backends._multi.reports import Data, leader_of
 from paxos._multi.commands import InvalidCommand, decode_batch
-from paxos._multi.messages import epoch_of
 from paxos._multi.records import ORIGINAL_DISK
 from paxos._multi.store import Store
-from paxos.protocol import majority, node_name
+from paxos.protocol import majority
 
-Data = dict[str, Any]
-
-
-def in_memory(reply: control_pb2.ReplicaStateReply) -> Data:
-    """Convert a running node's report, without the entries of its store."""
-    return {
-        "role": reply.role,
-        "highest": _ballot(reply.highest),
-        "promised": _ballot(reply.promised),
-        "applied_slot": reply.applied_slot,
-        "checkpoint_slot": reply.checkpoint_slot,
-        "accepted_slots": list(reply.accepted_slots),
-        "epoch": reply.epoch,
-        "disk": reply.disk,
-        "votes": reply.votes,
-        "voting_disks": dict(sorted(reply.voting_disks.items())),
-        "revision": reply.revision,
-        "key_count": reply.key_count,
-        "store_bytes": reply.store_bytes,
-        "session_count": reply.session_count,
-    }
-
-
-def on_disk(found: Mapping[str, Any]) -> Data:
-    """Summarise the contents of a state directory, as ``python -m node read`` prints them."""
-    state = found["recovered"]
-    return {
-        "promised": state["promised"],
-        "round": state["round"],
-        "checkpoint_slot": state["slot"],
-        "accepted_slots": [one["slot"] for one in state["accepted"]],
-        "epoch": epoch_of(state["slot"]),
-        "disk": found["disk"],
-    }
+KEY_LIMIT: Final = 1000
+"""The most keys of a store that are read."""
 
 
 def voting_disks(disks: Mapping[str, Mapping[str, Any]], members: Sequence[str]) -> dict[str, str]:
@@ -68,15 +36,6 @@ def disks_sentence(epoch: int, disks: Mapping[str, str], non_voting: Collection[
         f"{node} {disk}{' (does not vote)' * (node in non_voting)}" for node, disk in disks.items()
     )
     return f"Epoch {epoch}. Disks: {', '.join(names)}."
-
-
-def leader_of(memories: Mapping[str, Data]) -> str | None:
-    """Return the node that acts as leader with the highest ballot.
-
-    Several nodes may act as leader, because an old leader may not know yet that it was replaced.
-    """
-    leaders = [node for node, memory in memories.items() if memory["role"] == "leader"]
-    return max(leaders, key=lambda node: _rank(memories[node]["highest"]), default=None)
 
 
 def leader_sentence(memories: Mapping[str, Data]) -> str:
@@ -149,12 +108,3 @@ def store_on_disks(
         "key_count": len(store.entries),
         "entries": [{"key": key, **entry._asdict()} for key, entry in first],
     }
-
-
-def _ballot(ballot: paxos_pb2.Ballot) -> str:
-    return f"{ballot.round}.{node_name(ballot.node_id)}"
-
-
-def _rank(ballot: str) -> tuple[int, int]:
-    round_, _, node = ballot.partition(".n")
-    return int(round_), int(node)

@@ -8,8 +8,10 @@ from rich.text import Text
 
 from node.state._replacement import with_replace_advice
 from orchestrator.admin._multi import replicas
-from orchestrator.admin._multi.replicas import Data
-from orchestrator.admin.state import _KEY_LIMIT, ClusterState, _promised, show_state
+from orchestrator.admin.state import ClusterState, show_state
+from orchestrator.backends._ballots import promise_text
+from orchestrator.backends._multi import reports
+from orchestrator.backends._multi.reports import Data
 from orchestrator.console.report import new_table, paragraph, show_table
 from orchestrator.utils.command_hints import typed
 from paxos._multi.commands import InvalidCommand, decode_batch
@@ -27,20 +29,20 @@ def describe(state: ClusterState, last: int, slot: int | None) -> Data:
         last: how many of the latest slots to list; 0 lists all that the disks hold.
         slot: list only this slot.
     """
-    disks = {node.node: node._contents for node in state.nodes if node._contents}
-    replies = {node.node: node._replica for node in state.nodes if node._replica is not None}
-    memories = {node: replicas.in_memory(reply) for node, reply in replies.items()}
+    disks = {node.node: node.disk_contents for node in state.nodes if node.disk_contents}
+    replies = {node.node: node.replica for node in state.nodes if node.replica is not None}
+    memories = {node: reports.in_memory(reply) for node, reply in replies.items()}
     slots = replicas.slots_on_disks(disks, len(state.nodes))
-    on_disks = replicas.store_on_disks(disks, slots, _KEY_LIMIT)
+    on_disks = replicas.store_on_disks(disks, slots, replicas.KEY_LIMIT)
     stores = [replicas.store_in_memory(node, reply) for node, reply in replies.items()]
     for one in state.nodes:
-        if one.remark and not one._contents:
+        if one.remark and not one.disk_contents:
             one.remark = typed(with_replace_advice(one.remark, one.node)).rstrip(".")
     data = state.as_json([])
     del data["instances"]
     for node in data["nodes"]:
         disk = disks.get(node["node"])
-        node["on_disk"] = disk and replicas.on_disk(disk)
+        node["on_disk"] = disk and reports.on_disk(disk)
         node["in_memory"] = memories.get(node["node"])
     voting = replicas.voting_disks(disks, [node.node for node in state.nodes])
     # A disk votes if its own checkpoint names it too. Until then its admission is not durable.
@@ -51,7 +53,7 @@ def describe(state: ClusterState, last: int, slot: int | None) -> Data:
     ]
     return data | {
         "protocol": MULTI.name,
-        "leader": replicas.leader_of(memories),
+        "leader": reports.leader_of(memories),
         "epoch": max(
             (one["on_disk"]["epoch"] for one in data["nodes"] if one["on_disk"]), default=0
         ),
@@ -68,7 +70,7 @@ def describe(state: ClusterState, last: int, slot: int | None) -> Data:
 def show(console: Console, state: ClusterState, data: Data) -> None:
     """Print the result of :func:`describe`."""
     show_state(console, state, [])
-    memories = {one["node"]: one["in_memory"] for one in data["nodes"] if one["in_memory"]}
+    memories = reports.memories_of(data["nodes"])
     if memories:
         paragraph(console, replicas.leader_sentence(memories))
     disks = {one["node"]: one["on_disk"]["disk"] for one in data["nodes"] if one["on_disk"]}
@@ -79,7 +81,7 @@ def show(console: Console, state: ClusterState, data: Data) -> None:
         disk, memory = node["on_disk"], node["in_memory"]
         table.add_row(
             node["node"],
-            _promised(disk["promised"]) if disk else "-",
+            promise_text(disk["promised"]) if disk else "-",
             slot_name(disk["checkpoint_slot"]) if disk and disk["checkpoint_slot"] else "-",
             _ranges(disk["accepted_slots"]) if disk else "-",
             memory["role"] if memory else "-",

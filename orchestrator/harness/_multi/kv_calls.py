@@ -5,8 +5,9 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Final
 
-from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
-from orchestrator.backends.rpc import _MANUAL_LIMIT_S, Clients
+from orchestrator.backends._multi.client import call_store
+from orchestrator.backends._timeouts import MANUAL_LIMIT_S, WAIT_LIMIT_S, LabTimeout
+from orchestrator.backends.rpc import Clients
 from orchestrator.harness.log_watcher import Watch
 from paxos.lab._multi.kv_interface import KvReply, KvRequest
 from paxos.scenario import Lines
@@ -46,7 +47,7 @@ class KvCalls:
                 self._answered.notify_all()
 
         if not self._manual:
-            self._clients._call_store(request, cause, on_reply)
+            call_store(self._clients, request, cause, on_reply)
             return
 
         def has_arrived(lines: Lines) -> bool | None:
@@ -54,6 +55,6 @@ class KvCalls:
             return has_ended.is_set() or cause in causes or None
 
         # The user may take much longer than the client's timeout to deliver the messages.
-        self._clients._call_store(replace(request, timeout_s=_MANUAL_LIMIT_S), cause, on_reply)
+        call_store(self._clients, replace(request, timeout_s=MANUAL_LIMIT_S), cause, on_reply)
         if not self._watch.wait_for(has_arrived, WAIT_LIMIT_S):
             raise LabTimeout(f"{request.node} did not receive the {request.op} request")

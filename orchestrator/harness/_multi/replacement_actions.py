@@ -9,6 +9,7 @@ from dataclasses import replace
 from queue import SimpleQueue
 from typing import Final, TypeVar
 
+from orchestrator.backends._multi.client import admit_disk, call_store, replica_state
 from orchestrator.backends._multi.disk_swap import DiskSwapper
 from orchestrator.backends.base import Cluster
 from orchestrator.backends.readiness import running
@@ -101,7 +102,7 @@ class RealReplacing:
         found = self.inspect_disk(node)
         if found is None:
             return ""
-        states = self._ask_peers(lambda peer: self._clients._replica_state(peer, 0, CALL_TIMEOUT_S))
+        states = self._ask_peers(lambda peer: replica_state(self._clients, peer, CALL_TIMEOUT_S))
         newest = max(states, key=lambda state: state.epoch, default=None)
         is_current = newest is None or newest.voting_disks[node] == found.name
         self._note_vote(node, votes=found.has_vote and is_current)
@@ -161,10 +162,10 @@ class RealReplacing:
 
     def _read(self, node: str, timeout_s: float) -> NodeState | None:
         replies: SimpleQueue[KvReply] = SimpleQueue()
-        self._clients._call_store(KvRequest(node, "get", READ_KEY, timeout_s), None, replies.put)
+        call_store(self._clients, KvRequest(node, "get", READ_KEY, timeout_s), None, replies.put)
         if replies.get().outcome != "ok":
             return None
-        state = self._clients._replica_state(node, 0, CALL_TIMEOUT_S)
+        state = replica_state(self._clients, node, CALL_TIMEOUT_S)
         if state.voting_disks[node] == state.disk:
             if state.durable_voting_disk != state.disk:
                 # The node was admitted just after the read, and is still syncing the checkpoint.
@@ -184,7 +185,9 @@ class RealReplacing:
         """Send ``admit`` to the node ``via``, and answer whether the disk now votes."""
         is_admitted = False
         self._in_thread(
-            lambda: self._clients._admit(via, node, disk, epoch, timeout_s), answer, is_admitted
+            lambda: admit_disk(self._clients, via, node, disk, epoch, timeout_s),
+            answer,
+            is_admitted,
         )
 
     def call_later(self, delay_s: float, callback: Callable[[], None]) -> None:

@@ -7,6 +7,7 @@ from dataclasses import replace
 from queue import SimpleQueue
 from typing import Final
 
+from orchestrator.backends._multi.client import call_store, replica_state
 from orchestrator.backends.rpc import Clients, at_once
 from orchestrator.results.journal import Journal
 from paxos.chance import Chance
@@ -69,7 +70,7 @@ class KvRequests:
             # The caller treats a falling count as progress. The factor 2**64 exceeds any number of
             # missing slots, so the count also falls when it switches to counting slots below.
             return len(self._unanswered) * 2**64, f"a reply from {', '.join(self._unanswered)}"
-        applied = {node: self._rpc._replica_state(node).applied_slot for node in self._members}
+        applied = {node: replica_state(self._rpc, node).applied_slot for node in self._members}
         last = max(applied.values())
         return sum(last - slot for slot in applied.values()), "; ".join(
             f"slot {last:,} at {node}, which has applied slot {slot:,}"
@@ -110,7 +111,7 @@ class KvRequests:
             "command_invoked", operation=operation, client=client, **request_fields(request)
         )
         replies: SimpleQueue[KvReply] = SimpleQueue()
-        self._rpc._call_store(request, line_id(invoked), replies.put)
+        call_store(self._rpc, request, line_id(invoked), replies.put)
         reply = replies.get()
         self._journal.write(
             "command_completed", operation=operation, outcome=reply.outcome, **reply_fields(reply)

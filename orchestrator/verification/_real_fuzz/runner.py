@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Final
 
+from orchestrator.backends._node_api import node_api
 from orchestrator.backends.base import Cluster, Condition, Follower
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
 from orchestrator.harness.log_watcher import Watch
@@ -156,12 +157,8 @@ class Runner:
         seqs = at_once(lambda node: self._rpc.set_gate(node, [], identity), members)
         starts, settings = {}, {}
         for node, seq, info in zip(members, seqs, at_once(self._rpc.info, members), strict=True):
-            if options.is_multi:
-                starts[node] = info.incarnation, 1
-                settings[node] = dict(self._rpc._replica_state(node).settings)
-            else:
-                starts[node] = info.incarnation, seq
-                settings[node] = {key.name: value for key, value in info.settings.ListFields()}
+            starts[node] = info.incarnation, 1 if options.is_multi else seq
+            settings[node] = node_api(options.protocol).settings(self._rpc, node, info)
         heading = options.name, f"Random faults on real nodes, seed {options.seed}", ""
         Player(self._world).begin(
             name, heading, starts, settings, identity=identity, variant=options.variant

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import asdict
 from typing import Any, Final
 
+from orchestrator.backends._multi.client import replica_state
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
 from orchestrator.web.security import sentence
 from paxos.events._slots import slot_name
@@ -104,7 +105,7 @@ def await_applied(clients: Clients, up: Sequence[str], wanted: Applied, limit_s:
 
     def slot_of(node: str) -> int:
         with contextlib.suppress(NodeSilent):
-            return clients._replica_state(node, 0, CALL_TIMEOUT_S).applied_slot
+            return replica_state(clients, node, CALL_TIMEOUT_S).applied_slot
         return 0
 
     deadline = time.monotonic() + limit_s

@@ -48,7 +48,7 @@ def play(cluster: LocalCluster, clients: Clients, home: Path, name: str) -> tupl
 def interrupt(monkeypatch: pytest.MonkeyPatch, at: int, question: int) -> None:
     """Press Ctrl-C in a step, before the lab asks a node for the nth time there; 0: at once."""
     left: list[int] = []
-    perform, ask = Stage.perform, Clients._control
+    perform, ask = Stage.perform, Clients.call_control
 
     def press() -> None:
         left.clear()
@@ -69,7 +69,7 @@ def interrupt(monkeypatch: pytest.MonkeyPatch, at: int, question: int) -> None:
         return ask(self, *given, **settings)
 
     monkeypatch.setattr(Stage, "perform", performed)
-    monkeypatch.setattr(Clients, "_control", asked)
+    monkeypatch.setattr(Clients, "call_control", asked)
 
 
 @pytest.mark.parametrize(

@@ -77,9 +77,9 @@ def freeze_before(monkeypatch, owner, method):
         is_frozen = node == "n2" and self._cluster in frozen
         return call(self, node, name, request, 0.1 if is_frozen else timeout_s, **more)
 
-    call = Clients._control
+    call = Clients.call_control
     monkeypatch.setattr(owner, method, frozen_first)
-    monkeypatch.setattr(Clients, "_control", control)
+    monkeypatch.setattr(Clients, "call_control", control)
 
 
 def test_step_timeout_is_reported_as_one_and_the_series_continues(series):

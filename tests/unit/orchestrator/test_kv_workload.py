@@ -5,6 +5,7 @@ from types import SimpleNamespace
 import pytest
 
 from orchestrator.results.journal import Journal
+from orchestrator.verification._real_fuzz import kv_workload
 from orchestrator.verification._real_fuzz.kv_workload import KvRequests
 from paxos.chance import Chance
 from paxos.lab._multi.kv_interface import KvReply
@@ -25,12 +26,18 @@ class Nodes:
         self.requests = []
         self.workload = KvRequests(NODES, self, Journal(lambda _: None))
 
-    def _call_store(self, request, _cause, answer):
+    def call_store(self, request, _cause, answer):
         self.requests.append(request)
         answer(self.replies[request.node])
 
-    def _replica_state(self, node):
+    def replica_state(self, node):
         return SimpleNamespace(applied_slot=self.applied[node])
+
+
+@pytest.fixture(autouse=True)
+def fake_calls(monkeypatch):
+    monkeypatch.setattr(kv_workload, "call_store", Nodes.call_store)
+    monkeypatch.setattr(kv_workload, "replica_state", Nodes.replica_state)
 
 
 def test_retry_at_the_next_node_repeats_the_session_and_number():

@@ -1,0 +1,46 @@
+"""The calls that only Multi-Paxos nodes serve."""
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING
+
+from node.wire import control_pb2
+from orchestrator.backends._multi import kv_client
+from paxos.events import node_key
+from paxos.lab._multi.kv_interface import KvReply, KvRequest
+
+if TYPE_CHECKING:
+    from orchestrator.backends.rpc import Clients
+
+
+def call_store(
+    clients: "Clients", request: KvRequest, cause: str | None, answer: Callable[[KvReply], None]
+) -> None:
+    """Call a node's etcd API without waiting for the reply; see :func:`kv_client.call`."""
+    kv_client.call(clients.channel(request.node), request, cause, answer)
+
+
+def replica_state(
+    clients: "Clients", node: str, timeout_s: float | None = None, *, key_limit: int = 0
+) -> control_pb2.ReplicaStateReply:
+    """Return a node's role, slots, settings and first ``key_limit`` keys.
+
+    Raises:
+        NodeSilent: the node did not answer in time.
+    """
+    request = control_pb2.ReplicaStateRequest(key_limit=key_limit)
+    reply: control_pb2.ReplicaStateReply = clients.call_control(
+        node, "ReplicaState", request, timeout_s
+    )
+    return reply
+
+
+def admit_disk(
+    clients: "Clients", via: str, node: str, disk: str, epoch: int, timeout_s: float
+) -> bool:
+    """Ask the node ``via`` to admit a node's new disk, and return whether that disk now votes.
+
+    Raises:
+        NodeSilent: there was no result in time. The command may still take effect.
+    """
+    request = control_pb2.AdmitRequest(node_id=node_key(node), disk=disk, epoch=epoch)
+    return bool(clients.call_control(via, "Admit", request, timeout_s).admitted)
