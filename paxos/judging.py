@@ -9,15 +9,15 @@ from pathlib import Path
 from tempfile import TemporaryFile
 from typing import Any, Final
 
+from paxos import _judging
+from paxos._judging import by_the_rules as by_the_rules  # noqa: PLC0414
+from paxos._judging import needs_shards, not_applicable
 from paxos.checker import Run, Verdict, check_lines, load_run, log_files, run_told, whole_lines
-from paxos.checker._multi.kinds import is_multi
 from paxos.checker._shards.history import load_spooled
-from paxos.checker._shards.results import judge_and_explain_in_shards, judge_in_shards
-from paxos.checker.log import Log
+from paxos.checker._shards.results import judge_in_shards
 from paxos.checker.reader import load
-from paxos.checker.sources import GZ
 from paxos.checker.verdict import judge
-from paxos.checker.why import ALSO, LIMIT, _check_and_explain_slots, explain, explain_log
+from paxos.checker.why import explain
 from paxos.conformance import (
     SKIPPED,
     Conformance,
@@ -30,16 +30,6 @@ from paxos.conformance._shards import conform_in_shards
 from paxos.events import Line
 
 _MIXED: Final = "the log mixes several runs that use the same event IDs"
-_SINGLE_ONLY: Final = "the replay applies only to single-decree Paxos, and this is Multi-Paxos"
-
-_LONG_BYTES: Final = 50_000_000
-"""A larger log is checked in shards. At about this size, sharding starts to save memory."""
-_GZIP_RATIO: Final = 15
-"""About how much gzip shrinks a log."""
-_SHARD_EVENTS: Final = 50_000
-"""How many events of a long log the rules hold in memory at a time."""
-_SHARD_INSTANCES: Final = 1_000
-"""How many instances of a long log are replayed at a time."""
 
 
 def judge_lines(
@@ -56,8 +46,8 @@ def judge_lines(
         LogFormatError: an event or ``table`` is malformed.
     """
     verdict = check_lines(lines, table, trusted=trusted)
-    if verdict._multi is not None:
-        return verdict.with_conformance(_not_applicable())
+    if verdict.protocol == "multi":
+        return verdict.with_conformance(not_applicable())
     run = run_told(lines) if table is None else Run.parse(table)
     return verdict.with_conformance(conform(lines, replay_table(run)).as_json())
 
@@ -78,15 +68,15 @@ def judge_path(*paths: str | Path) -> Verdict:
     Raises:
         LogFormatError: the input is not a log. The message names the file and line.
     """
-    if _is_long(log_files(*paths)):
+    if needs_shards(log_files(*paths)):
         with TemporaryFile() as file:
             log = load_spooled(paths, file)
-            verdict = judge_in_shards(log, file, _SHARD_EVENTS)
+            verdict = judge_in_shards(log, file, _judging.SHARD_EVENTS)
     else:
         log = load(*paths)
         verdict = judge(log)
-    if verdict._multi is not None:
-        return verdict.with_conformance(_not_applicable())
+    if verdict.protocol == "multi":
+        return verdict.with_conformance(not_applicable())
     run, strangers = log.run, frozenset(log.strangers)
     if log.is_mixed:
         mixed = Conformance(SKIPPED, (_MIXED,), 0, 0, 0, ())
@@ -94,40 +84,6 @@ def judge_path(*paths: str | Path) -> Verdict:
     # The replay reads the events again, so free the memory first.
     del log
     return verdict.with_conformance(_replayed(log_files(*paths), run, strangers))
-
-
-def _not_applicable() -> dict[str, Any]:
-    """Return the ``conformance`` of a Multi-Paxos log."""
-    return Conformance(SKIPPED, (_SINGLE_ONLY,), 0, 0, 0, ()).as_json()
-
-
-def by_the_rules(log: Log) -> tuple[Verdict, dict[str, Any]]:
-    """Return the verdict and explanations of a log loaded with ``also=ALSO``; do not replay."""
-    return judge(log.without(ALSO)), explain_log(log)
-
-
-def _rules_of_path(*paths: str | Path) -> tuple[Verdict, dict[str, Any]]:
-    """Return the result of :func:`by_the_rules` for a run directory, or for log files."""
-    if not _is_long(log_files(*paths)):
-        return by_the_rules(load(*paths, also=ALSO))
-    with TemporaryFile() as file:
-        return judge_and_explain_in_shards(load_spooled(paths, file, ALSO), file, _SHARD_EVENTS)
-
-
-def _why_of_slot(slot: int, *paths: str | Path) -> dict[str, Any] | None:
-    """Return all explanations of one slot, or ``None`` if the log is not of Multi-Paxos."""
-    with TemporaryFile() as file:
-        is_long = _is_long(log_files(*paths))
-        log = load_spooled(paths, file) if is_long else load(*paths)
-        if not is_multi(log) or log.is_mixed:
-            return None
-        return _check_and_explain_slots(log, file if is_long else None, LIMIT, slot)[1]
-
-
-def _is_long(files: list[Path]) -> bool:
-    """Return whether a log should be checked in shards. The result is the same either way."""
-    size = sum(file.stat().st_size * (_GZIP_RATIO if file.suffix == GZ else 1) for file in files)
-    return size > _LONG_BYTES
 
 
 def conformance_of(*paths: str | Path) -> dict[str, Any]:
@@ -150,9 +106,9 @@ def _replayed(
         return (line for line in whole_lines(files) if line["node"] not in strangers)
 
     try:
-        if _is_long(files):
+        if needs_shards(files):
             with TemporaryFile() as file:
-                found = conform_in_shards(lines(), table, file, _SHARD_INSTANCES)
+                found = conform_in_shards(lines(), table, file, _judging.SHARD_INSTANCES)
         else:
             found = conform(lines(), table)
     except OutOfOrder:

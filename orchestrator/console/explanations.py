@@ -7,13 +7,13 @@ from typing import Any, Final
 
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.wrapping import WIDTH, wrapped
+from paxos._judging import why_of_slot
 from paxos.checker import LogFormatError
 from paxos.checker._multi.kinds import is_multi
 from paxos.checker.reader import load
 from paxos.checker.why import ALSO, explain_log
 from paxos.events._slots import EPOCH_SLOT_COUNT, slot_name
 from paxos.events.rules import rule_label
-from paxos.judging import _why_of_slot
 
 ALL: Final = "all"
 _SLOT: Final = re.compile(r"slot:(?:([0-9]{1,9})\.([0-9]{1,9})|([0-9]{1,18}))")
@@ -62,7 +62,7 @@ def why_text(paths: Sequence[str | Path], wanted: str, width: int = WIDTH) -> st
 
 def _slot_text(paths: Sequence[str | Path], slot: int, width: int) -> str:
     try:
-        found = _why_of_slot(slot, *paths)
+        found = why_of_slot(slot, *paths)
     except LogFormatError as error:
         raise LabError(str(error)) from error
     if found is None:

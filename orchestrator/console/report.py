@@ -20,7 +20,8 @@ from orchestrator.utils.paths import Places
 from orchestrator.utils.wrapping import wrapped
 from paxos.checker import OK, RULES, UNKNOWN, VIOLATED
 from paxos.events import line_id
-from paxos.events.rules import _LOG_RULES, rule_label
+from paxos.events._log_rules import LOG_RULES
+from paxos.events.rules import rule_label
 from paxos.scenario import Scenario
 
 _STYLES: Final = {OK: "green", VIOLATED: "bold red", UNKNOWN: "yellow"}
@@ -196,7 +197,7 @@ def _met(result: Result) -> str:
 
 def _caught(result: Result) -> str:
     first = rule_label(result.first_broken or "no rule")
-    if result.breaks not in (*RULES, *_LOG_RULES) and result.first_broken:
+    if result.breaks not in (*RULES, *LOG_RULES) and result.first_broken:
         return f"Caught: {first} was violated first."
     if result.caught:
         return f"Caught: {first} was violated first, as expected."

@@ -18,8 +18,9 @@ from typing import Any, Final
 
 from orchestrator.results import worker
 from orchestrator.utils import interpreter
+from paxos._judging import not_applicable, rules_of_path
 from paxos.checker import Verdict
-from paxos.judging import _not_applicable, _rules_of_path, conformance_of
+from paxos.judging import conformance_of
 
 _LEAST_PAUSE_S: Final = 0.4
 
@@ -37,9 +38,9 @@ def judge_and_explain(folder: Path, *, is_long: bool) -> tuple[Verdict, dict[str
         LogFormatError: the directory holds no valid log. The message names the file and line.
     """
     with begun(worker.CONFORMANCE, folder) if is_long else contextlib.nullcontext() as replay:
-        verdict, whys = _rules_of_path(folder)
-        if verdict._multi is not None:
-            return verdict.with_conformance(_not_applicable()), whys
+        verdict, whys = rules_of_path(folder)
+        if verdict.protocol == "multi":
+            return verdict.with_conformance(not_applicable()), whys
         found = None if replay is None else replay.result()
     return verdict.with_conformance(found or conformance_of(folder)), whys
 

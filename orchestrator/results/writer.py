@@ -22,7 +22,7 @@ from orchestrator.utils.json_io import compact, indented
 from orchestrator.utils.paths import Places
 from paxos.checker import OK, RULES, VIOLATED, Verdict, merge
 from paxos.events import Line, encode
-from paxos.events.rules import _LOG_RULES
+from paxos.events._log_rules import LOG_RULES
 from paxos.lab.run import RunRecord
 from paxos.scenario import Finding, Lines, Run, judge
 
@@ -87,7 +87,7 @@ class Result:
         A broken variant that violated no rule also gives 1, because its scenario expects a
         violation.
         """
-        missed = self.breaks in (*RULES, *_LOG_RULES) and self.verdict.verdict == OK
+        missed = self.breaks in (*RULES, *LOG_RULES) and self.verdict.verdict == OK
         if missed or self.verdict.verdict == VIOLATED or self.unmet or self.verdict.departed:
             return 1
         return 0 if self.verdict.verdict == OK else 3

@@ -24,7 +24,8 @@ from orchestrator.verification import parallel
 from orchestrator.verification.variant_docs import _diff, bare_source
 from paxos._multi.replica import Replica
 from paxos.checker import Verdict, check_lines
-from paxos.events.rules import _LOG_RULES, RULEBOOK, rule_label
+from paxos.events._log_rules import LOG_RULES
+from paxos.events.rules import RULEBOOK, rule_label
 from paxos.simulator._multi.fuzz import run_seed
 from paxos.simulator.player import play
 from paxos.variants._multi import VARIANTS
@@ -35,7 +36,7 @@ SCENARIO_SEED: Final = 1
 
 _RULES_WIDTH: Final = 17
 """Two columns of rules of this width fit a terminal of 80 columns."""
-_RULE_NAMES: Final = (*RULEBOOK, *_LOG_RULES)
+_RULE_NAMES: Final = (*RULEBOOK, *LOG_RULES)
 _DIFF_STYLES: Final = {"-": "red", "+": "green"}
 _INTRODUCTION: Final = """\
 Multi-Paxos has {count} broken variants of its own, defined in `paxos/variants/_multi/`.

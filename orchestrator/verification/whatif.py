@@ -18,8 +18,9 @@ from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
 from paxos._protocols import MULTI
 from paxos.checker import LogFormatError, check_lines, log_files, torn_ends, whole_lines
-from paxos.checker.sources import _check_limits
-from paxos.checker.table import Run, _check_instance_count, _read_table, run_told
+from paxos.checker._input.files import check_limits
+from paxos.checker._input.loading import check_instance_count, read_table
+from paxos.checker.table import Run, run_told
 from paxos.events import Line, line_id, narrate
 from paxos.events.rules import rule_label
 from paxos.parts import accused_of
@@ -98,13 +99,13 @@ def _read(given: str) -> tuple[list[Line], Mapping[str, Any] | None, dict[str, s
         raise LabError(f"there is no run {given!r}; give a run name, run directory or .jsonl file")
     try:
         files = log_files(path)
-        line_count = _check_limits(files)
+        line_count = check_limits(files)
         table = _table_beside(files, line_count)
         run = None if table is None else Run.parse(table)
-        _check_instance_count(run, line_count)
+        check_instance_count(run, line_count)
         lines = list(whole_lines(files))
         if run is None:
-            _check_instance_count(run_told(lines), len(lines))
+            check_instance_count(run_told(lines), len(lines))
         return lines, table, torn_ends(files)
     except LogFormatError as error:
         raise LabError(str(error)) from error
@@ -115,7 +116,7 @@ def _table_beside(files: list[Path], line_count: int | None) -> Mapping[str, Any
     for table in tables:
         if table.is_file():
             try:
-                content = _read_table(table, line_count)
+                content = read_table(table, line_count)
             except LogFormatError:
                 raise
             except ValueError as error:

@@ -26,6 +26,7 @@ The modules, in the order in which data flows through them:
 ``verdict``    ``ok``, ``violated`` or ``unknown``, as text and as JSON;
 ``why``        turns the evidence into explanations;
 ``stuck``      explains what an unanswered proposal is waiting for;
+``_input``, ``_order``, ``_results``  hold the internals of the modules above;
 ``_multi``     checks a Multi-Paxos log: each slot by these rules, and the store by a model;
 ``_shards``    does all this for a few instances at a time, if the log is too long for memory.
 

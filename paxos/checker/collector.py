@@ -11,7 +11,8 @@ from pathlib import Path
 from sys import intern
 from typing import Any, Final
 
-from paxos.checker.log import ORCHESTRATOR, Log, Span, _Store
+from paxos.checker._order.writers import Store
+from paxos.checker.log import ORCHESTRATOR, Log, Span
 from paxos.checker.order import key_at, key_of, name_at, named
 from paxos.checker.parsing import parse_line
 from paxos.checker.sources import NODE_FILE, raw_lines
@@ -46,7 +47,7 @@ class Collector:
         used: frozenset[str],
         strangers: Mapping[str, str] = _NOBODY,
         *,
-        _store: _Store = list,
+        _store: Store = list,
     ) -> None:
         self._store = _store
         self._log = Log(run=run, strangers=dict(strangers), strays=dict(strangers))

@@ -9,6 +9,7 @@ both.
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
+from paxos.checker._facts import Remembered
 from paxos.checker.history import Chosen, Durable, Pair
 from paxos.events import Line
 
@@ -67,21 +68,6 @@ class Justified:
     promises: Mapping[str, Sequence[Line]]
     allowed: Mapping[Pair, tuple[str, ...]]
     free: tuple[str, ...]
-
-
-@dataclass(frozen=True, slots=True)
-class _Remembered:
-    """R4, at another implementation's Accept whose value only an earlier proposal justifies.
-
-    Attributes:
-        ballot: the ballot of that proposal.
-        proposed: the Accept that carried it, or the Promise that reported it.
-        promises: the Promises of the Accept's ballot that report nothing above ``ballot``.
-    """
-
-    ballot: str
-    proposed: Line
-    promises: Sequence[Line]
 
 
 @dataclass(frozen=True, slots=True)
@@ -146,7 +132,7 @@ Found = (
     | Begun
     | Outbid
     | Justified
-    | _Remembered
+    | Remembered
     | Learnt
     | OnDisk
     | Recovered

@@ -3,21 +3,20 @@
 *Chosen* is computed here from the acceptors' replies and disks, never from a learner's claim.
 """
 
-from bisect import bisect_left
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from functools import cached_property, lru_cache
 from typing import Final, final
 
+from paxos.checker._order.writers import find_event, find_internal_senders
 from paxos.checker.gaps import ALL_RULES as ALL_RULES  # noqa: PLC0414 - it was released here
 from paxos.checker.gaps import Doubt, Gaps, NodeLog
 from paxos.checker.log import ORCHESTRATOR, Log
-from paxos.checker.order import START, Order, key_of, named
+from paxos.checker.order import START, Order, key_of
 from paxos.checker.table import Bookends
 from paxos.events import Line, ballot_key, logged_value, show
 from paxos.events.lines import LONG_VALUE_BYTES
 from paxos.events.rules import OWN_CLASSES
-from paxos.events.witnessed import PLAYED
 
 BallotKey = tuple[int, int]
 ValueKey = str | tuple[int, str]
@@ -168,24 +167,6 @@ class InstanceHistory:
         return {node for node, _ in self.accept_requests}
 
 
-def _asks_inside(log: Log, witnessed: Mapping[str, str]) -> set[tuple[str, str]]:
-    ways = {
-        (line["node"], line["event"], line["to"])
-        for node, role in witnessed.items()
-        if role != PLAYED
-        for line in log.lines[node]
-        if line["event"] in {"prepare_sent", "accept_sent"}
-    }
-    return {(node, event) for node, event, _ in ways if (node, event, node) not in ways}
-
-
-def _find(log: Log, name: str) -> Line | None:
-    node, key = named(name)
-    lines = log.lines.get(node, [])
-    at = bisect_left(lines, key, key=key_of)
-    return lines[at] if at < len(lines) and key_of(lines[at]) == key else None
-
-
 class History:
     """The view of a run that the rules work on.
 
@@ -277,7 +258,7 @@ class History:
         Each entry is a node and an event type, ``prepare_sent`` or ``accept_sent``. The traffic
         shows that the node sent such requests to other nodes, but never to itself.
         """
-        return _asks_inside(self.log, self.witnessed)
+        return find_internal_senders(self.log.lines, self.witnessed)
 
     def had_nothing_before(self, node: str, line: Line) -> bool:
         """Return whether this log accounts for everything on a node's disk at an event.
@@ -321,7 +302,7 @@ class History:
 
     def find(self, name: str) -> Line | None:
         """Return the used event with this ID, or ``None``."""
-        return _find(self.log, name)
+        return find_event(self.log.lines, name)
 
     def causes_of(self, received: Iterable[Line]) -> Iterator[Line]:
         """Yield the send event of each received message, where the log has it."""

@@ -1,14 +1,12 @@
 """Application of all rules to a log, shared by verdicts and explanations."""
 
-from collections.abc import Callable
 from dataclasses import dataclass
 
+from paxos.checker._results.applying import apply_once
 from paxos.checker.facts import Fact
 from paxos.checker.history import History
 from paxos.checker.log import Log
-from paxos.checker.rules import RULES
 from paxos.checker.rules.findings import Findings, Violation
-from paxos.checker.sight import why_not_applied
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,17 +39,9 @@ def apply_rules(log: Log, *, tells: bool = False) -> Judged:
     Args:
         tells: whether to collect evidence for explanations.
     """
-    judged = _apply(History(log), tells=tells)
-    if judged.history.silent and judged.violations:
-        judged = _apply(History(log, silence_hides=True), tells=tells)
+    history = History(log)
+    judged = Judged(history, *apply_once(history, tells=tells))
+    if history.silent and judged.violations:
+        history = History(log, silence_hides=True)
+        judged = Judged(history, *apply_once(history, tells=tells))
     return judged
-
-
-def _apply(history: History, *, tells: bool) -> Judged:
-    facts: list[Fact] = []
-    tell: Callable[[Fact], None] | None = facts.append if tells else None
-    findings = [
-        Findings(name, history) if why_not_applied(history, name) else rule(history, tell)
-        for name, (_, rule) in RULES.items()
-    ]
-    return Judged(history, findings, facts)

@@ -8,21 +8,19 @@ and ``after``), because the rules check actions. :meth:`Log.full` reloads full e
 import json
 from array import array
 from bisect import bisect_left
-from collections.abc import Callable, Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Final
 
+from paxos.checker._order.writers import drop_events
 from paxos.checker.manifest import Manifest
-from paxos.checker.order import Key, key_of
+from paxos.checker.order import Key
 from paxos.checker.sources import raw_lines
 from paxos.checker.table import Run
 from paxos.events import Line, line_id
 
 ORCHESTRATOR: Final = "orchestrator"
-
-_Store = Callable[[Iterable[Line]], list[Line]]
-"""Creates the container of one writer's events: a list, or a file-backed list for a long log."""
 
 
 @dataclass(slots=True)
@@ -115,19 +113,7 @@ class Log:
 
     def without(self, events: Collection[str]) -> "Log":
         """Return the log without the types of event that ``load(also=...)`` kept in addition."""
-        return self._without(events, list)
-
-    def _without(self, events: Collection[str], store: _Store) -> "Log":
-        kept = {
-            node: store(line for line in lines if line["event"] not in events)
-            for node, lines in self.lines.items()
-        }
-        clashes = [
-            (node, key, reason)
-            for node, key, reason in self.clashes
-            if any(key_of(line) == key for line in kept.get(node, ()))
-        ]
-        lines = {node: own for node, own in kept.items() if own}
+        lines, clashes = drop_events(self.lines, self.clashes, events, list)
         return replace(self, lines=lines, clashes=clashes)
 
     def full(self, names: Iterable[str]) -> dict[str, Line]:

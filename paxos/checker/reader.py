@@ -1,27 +1,19 @@
 """Reading of run directories and log files, from any implementation."""
 
 import codecs
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
 from paxos._limits import how_to_raise, scaled
+from paxos.checker._input.loading import BOOKENDS, load_files, run_beside, run_logged_in
 from paxos.checker._multi import kinds as _multi_kinds
 from paxos.checker.collector import Collector
 from paxos.checker.log import ORCHESTRATOR, Log
 from paxos.checker.log import Span as Span  # noqa: PLC0414 - it was released here
 from paxos.checker.parsing import checked_line
-from paxos.checker.sources import GZ, MERGED, NODE_FILE, _check_limits, plain_name, raw_lines
-from paxos.checker.strangers import find_strangers
-from paxos.checker.table import (
-    CLOSED,
-    STARTED,
-    TABLE,
-    Run,
-    _check_instance_count,
-    _read_table,
-    run_told,
-)
+from paxos.checker.sources import GZ, MERGED, NODE_FILE, plain_name, raw_lines
+from paxos.checker.table import Run, run_told
 from paxos.events import Line, LogFormatError, decode
 
 # The file of client operations. It is not read, because the orchestrator's log also has
@@ -29,7 +21,6 @@ from paxos.events import Line, LogFormatError, decode
 HISTORY: Final = "history.jsonl"
 
 _MOST_FILES: Final = 1_000
-_BOOKENDS: Final = frozenset({STARTED, CLOSED})
 
 USED: Final = frozenset(
     {
@@ -83,39 +74,7 @@ def load(*paths: str | Path, also: Collection[str] = ()) -> Log:
         LogFormatError: a path does not exist or is not a log. The message names the file,
             the line and the problem.
     """
-    return _load(paths, also, Collector)
-
-
-def _load(paths: Iterable[str | Path], also: Collection[str], new: Callable[..., Collector]) -> Log:
-    files = log_files(*paths)
-    line_count = _check_limits(files)
-    run = _run_beside(files, line_count) or _run_told_in(files)
-    _check_instance_count(run, line_count)
-    strangers: dict[str, str] = {}
-    while True:
-        log, found = _read(files, new(run, USED.union(also), strangers))
-        # The loop ends, because each round leaves fewer writers.
-        if found.keys() <= strangers.keys():
-            return log
-        if ORCHESTRATOR in found and run is not None:
-            if run.is_told:
-                # The description in the log belongs to the other run.
-                run = None
-            elif (told := _run_told_in(files)) is not None:
-                # If the nodes' logs match the orchestrator's, then run.json is the foreign file.
-                alone, odd = _read(files, new(told, USED.union(also), strangers))
-                if not odd:
-                    alone.other_table = found[ORCHESTRATOR]
-                    return alone
-        strangers |= found
-
-
-def _read(files: Sequence[Path], collector: Collector) -> tuple[Log, dict[str, str]]:
-    """Read files, and return the log and the writers that are from another run."""
-    for file in files:
-        collector.take_file(file)
-    log = collector.finish(tuple(files))
-    return log, find_strangers(log, collector.clues)
+    return load_files(log_files(*paths), USED.union(also), Collector)
 
 
 def collect(
@@ -137,8 +96,8 @@ def collect(
         LogFormatError: an event is malformed.
     """
     known = list(lines)
-    telling = [line for line in known if line["event"] in _BOOKENDS] if trusted else known
-    collector = Collector(run or run_told(telling), USED.union(also))
+    bookends = [line for line in known if line["event"] in BOOKENDS] if trusted else known
+    collector = Collector(run or run_told(bookends), USED.union(also))
     collector.take(known if trusted else _checked(known))
     return collector.finish(())
 
@@ -254,45 +213,4 @@ def load_run(files: Sequence[Path]) -> Run | None:
     Raises:
         LogFormatError: ``run.json`` is malformed, or there are several.
     """
-    return _run_beside(files) or _run_told_in(files)
-
-
-def _run_beside(files: Sequence[Path], line_count: int | None = None) -> Run | None:
-    tables = {file.parent / TABLE for file in files}
-    found = sorted(table for table in tables if table.is_file())
-    if len(found) > 1:
-        raise LogFormatError(
-            f"these logs are from several runs ({found[0]} and {found[1]}): "
-            "check each run separately"
-        )
-    for table in found:
-        try:
-            return Run.parse(_read_table(table, line_count), str(table))
-        except (ValueError, RecursionError) as error:
-            if isinstance(error, LogFormatError):
-                raise
-            reason = _why_no_json(error)
-            raise LogFormatError(f"{table} is not a valid run description: {reason}") from error
-    return None
-
-
-def _run_told_in(files: Iterable[Path]) -> Run | None:
-    return run_told(_lines_with(files, [event.encode() for event in _BOOKENDS]))
-
-
-def _why_no_json(error: Exception) -> str:
-    return "it is nested too deeply" if isinstance(error, RecursionError) else str(error)
-
-
-def _lines_with(files: Iterable[Path], words: Collection[bytes]) -> Iterator[Line]:
-    """Yield the events that may contain one of the words. Malformed lines are reported later."""
-    # A word could be spelled with a JSON escape (\u00..), so lines with one are parsed too. Most
-    # lines contain neither a word nor an escape.
-    parts = (*words, b"\\u00")
-    for file in files:
-        for _, raw in raw_lines(file):
-            if any(part in raw for part in parts):
-                try:
-                    yield decode(raw)
-                except LogFormatError:
-                    continue
+    return run_beside(files) or run_logged_in(files)

@@ -8,14 +8,10 @@ only as trustworthy as whoever supplied the log.
 This module parses both forms; :mod:`paxos.checker.manifest` interprets them.
 """
 
-import json
-import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
-from pathlib import Path
 from typing import Any, Final
 
-from paxos._limits import JSON_BYTES, check_json, how_to_raise, read_bytes, scaled
 from paxos.checker.order import Key, key_at, name_at
 from paxos.events import Line, LogFormatError, line_id, node_key, problems
 
@@ -26,7 +22,6 @@ CLOSED: Final = "log_closed"
 VIRTUAL: Final = "sim"
 
 _MOST_MEMBERS: Final = 1_000
-_FREE_INSTANCES: Final = 50_000
 TOO_LARGE: Final = 1 << 40
 """The smallest incarnation or sequence number that is rejected as too large."""
 
@@ -78,6 +73,7 @@ class Run:
         told: set if the description comes from the log's events instead of a file. Then
             each node has one piece, which gives the beginning of its log and has no end.
         previous_part: the run that this one continues, if a long live run was split.
+        protocol: ``single`` for single-decree Paxos, or ``multi`` for Multi-Paxos.
     """
 
     run: str
@@ -91,7 +87,7 @@ class Run:
     variant: str | None = None
     told: Bookends | None = None
     previous_part: str = ""
-    _protocol: str = field(default="single", repr=False)
+    protocol: str = field(default="single", repr=False)
 
     @property
     def is_told(self) -> bool:
@@ -165,7 +161,7 @@ class Run:
             settings={node: dict(known) for node, known in table.get("settings", {}).items()},
             variant=None if variant is None else str(variant),
             previous_part=str(table.get("previous_part") or ""),
-            _protocol=str(table.get("protocol", "single")),
+            protocol=str(table.get("protocol", "single")),
         )
 
 
@@ -249,41 +245,6 @@ def _complaints(
                 f"{name_at(node, begin.begin)}, but {closed} says that it begins with "
                 f"{name_at(node, first.begin)}"
             )
-
-
-def _check_instance_count(run: Run | None, line_count: int | None) -> None:
-    """Raise ``LogFormatError`` if a run lists far more instances than its log can mention.
-
-    The checker does work for each instance, even for one without events.
-    """
-    if run is None or line_count is None:
-        return
-    if len(run.instances) > scaled(_FREE_INSTANCES) + line_count:
-        raise _too_many_instances(run.told.started if run.told else TABLE, line_count)
-
-
-def _read_table(path: Path, line_count: int | None) -> Any:
-    """Parse a ``run.json``. Its instances are counted first, because parsing millions is slow.
-
-    Raises:
-        ValueError: it exceeds a limit or is not JSON.
-    """
-    data = read_bytes(path, JSON_BYTES)
-    check_json(data)
-    if line_count is not None and data.count(b",") >= (
-        most := scaled(_FREE_INSTANCES) + line_count
-    ):
-        entry = rb'\s*+"[^"]*+"\s*+:[\s0-9]++,'
-        if re.search(rb'"instances"\s*+:\s*+\{(?>%b){%d}' % (entry, most), data):
-            raise _too_many_instances(TABLE, line_count)
-    return json.loads(data)
-
-
-def _too_many_instances(where: str, line_count: int) -> LogFormatError:
-    return LogFormatError(
-        f"{where} lists too many instances. The limit is {scaled(_FREE_INSTANCES):,} plus one for "
-        f"each line of the log ({line_count:,}): check the complete log, or, {how_to_raise()}"
-    )
 
 
 def _instances(listed: Any) -> dict[str, int]:

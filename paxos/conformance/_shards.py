@@ -11,15 +11,7 @@ from operator import itemgetter
 from typing import IO
 
 from paxos.conformance.replay import NodeReplay, OutOfOrder, Place
-from paxos.conformance.verdict import (
-    _FROM_THE_WIRE,
-    _ORCHESTRATOR,
-    SKIPPED,
-    Conformance,
-    RunSetup,
-    _result,
-    replay_of,
-)
+from paxos.conformance.verdict import Conformance, RunSetup, conform
 from paxos.events import Line, line_id, node_key
 from paxos.events._spool import Spool
 
@@ -38,20 +30,55 @@ def conform_in_shards(
     nodes: dict[str, _NodeShards] = {}
     for line in lines:
         node = line["node"]
-        if node == _ORCHESTRATOR:
+        if node == "orchestrator":
             continue
         if "witnessed" in line:
-            return Conformance(SKIPPED, (_FROM_THE_WIRE,), 0, 0, 0, ())
+            return conform([line])  # It says why recorded traffic is not replayed.
         if node not in nodes:
             nodes[node] = _NodeShards(node, table, file, shard_instances)
         nodes[node].add(line)
-    return _result([nodes[node].replay() for node in sorted(nodes, key=node_key)], table)
+    return Conformance.of([nodes[node].replay() for node in sorted(nodes, key=node_key)], table)
 
 
 @dataclass(slots=True)
 class _Shard:
     entries: Spool[_Entry]
     instances: set[int] = field(default_factory=set)
+
+
+class _ShardReplay(NodeReplay):
+    """The finished replay of some of a node's instances."""
+
+    def __init__(
+        self, node: str, table: RunSetup | None, judged: frozenset[int], entries: Iterable[_Entry]
+    ) -> None:
+        if table is None:
+            super().__init__(node, judged=judged)
+        else:
+            members = tuple(sorted(map(node_key, table.members)))
+            super().__init__(
+                node, members, judged, table.begins.get(node), table.settings.get(node)
+            )
+        for previous, line in entries:
+            # Act as if the events of other shards had been seen, so that no gap is reported.
+            self._last = previous
+            self.take(line)
+        self.finish()
+        # Free the memory that tracks the disk. Only a further incarnation would need it.
+        self._left = self._judged = None
+
+    def is_coupled_to(self, other: "_ShardReplay") -> bool:
+        """Return whether the results of two replays depend on the same event."""
+        return not self._couplings.isdisjoint(other._couplings)
+
+    def add(self, others: Iterable["_ShardReplay"]) -> None:
+        """Add the results of the node's other shards."""
+        for other in others:
+            self.step_count += other.step_count
+            self.effect_count += other.effect_count
+            self.shows_states |= other.shows_states
+            self._departures += other.finish()
+        self._departures.sort(key=lambda found: (found.place, found.instance))
 
 
 class _NodeShards:
@@ -99,37 +126,24 @@ class _NodeShards:
         In rare cases the instances of a node are not independent; see ``NodeReplay._couplings``.
         Shards that depend on the same event are then replayed again, together.
         """
-        done: list[tuple[list[_Shard], NodeReplay]] = []
+        done: list[tuple[list[_Shard], _ShardReplay]] = []
         to_do = [[shard] for shard in self._shards]
         while to_do:
             group = to_do.pop()
             replay = self._replay(group)
-            coupled = [one for one in done if one[1]._couplings & replay._couplings]
+            coupled = [one for one in done if replay.is_coupled_to(one[1])]
             if coupled:
                 done = [one for one in done if one not in coupled]
                 to_do.append(group + [shard for other, _ in coupled for shard in other])
             else:
                 done.append((group, replay))
         total, *others = (replay for _, replay in done)
-        for other in others:
-            total.step_count += other.step_count
-            total.effect_count += other.effect_count
-            total.shows_states |= other.shows_states
-            total._departures += other._departures
-        total._departures.sort(key=lambda found: (found.place, found.instance))
+        total.add(others)
         return total
 
-    def _replay(self, shards: list[_Shard]) -> NodeReplay:
-        replay = replay_of(self._node, self._table)
-        replay._judged = frozenset(number for shard in shards for number in shard.instances)
-        for previous, line in self._entries(shards):
-            # Act as if the events of other shards had been seen, so that no gap is reported.
-            replay._last = previous
-            replay.take(line)
-        replay.finish()
-        # Free the memory that tracks the disk. Only a further incarnation would need it.
-        replay._left = replay._judged = None
-        return replay
+    def _replay(self, shards: list[_Shard]) -> _ShardReplay:
+        instances = frozenset(number for shard in shards for number in shard.instances)
+        return _ShardReplay(self._node, self._table, instances, self._entries(shards))
 
     def _entries(self, shards: list[_Shard]) -> Iterator[_Entry]:
         spools = [self._shared, *(shard.entries for shard in shards)]

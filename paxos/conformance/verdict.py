@@ -1,6 +1,6 @@
 """The conformance result of a whole log: whether and where it differs from the core."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Final
 
@@ -60,6 +60,20 @@ class Conformance:
     effect_count: int
     departures: tuple[Departure, ...]
 
+    @classmethod
+    def of(cls, replays: Sequence[NodeReplay], table: RunSetup | None = None) -> "Conformance":
+        """Finish the replays of all nodes, and combine their results in the order given."""
+        departures = tuple(departure for replay in replays for departure in replay.finish())
+        verdict, reasons = _combine(replays, departures, table)
+        return cls(
+            verdict,
+            tuple(reasons),
+            node_count=len(replays),
+            step_count=sum(replay.step_count for replay in replays),
+            effect_count=sum(replay.effect_count for replay in replays),
+            departures=departures,
+        )
+
     def sentence(self) -> str:
         """Return the result as one sentence, without a full stop."""
         compared = (
@@ -117,21 +131,7 @@ def conform(lines: Iterable[Line], table: RunSetup | None = None) -> Conformance
         if replay is None:
             replay = replays[node] = replay_of(node, table)
         replay.take(line)
-    return _result([replays[node] for node in sorted(replays, key=node_key)], table)
-
-
-def _result(ordered: list[NodeReplay], table: RunSetup | None) -> Conformance:
-    """Finish the replays of all nodes, and combine their results."""
-    departures = tuple(departure for replay in ordered for departure in replay.finish())
-    verdict, reasons = _combine(ordered, departures, table)
-    return Conformance(
-        verdict,
-        tuple(reasons),
-        node_count=len(ordered),
-        step_count=sum(replay.step_count for replay in ordered),
-        effect_count=sum(replay.effect_count for replay in ordered),
-        departures=departures,
-    )
+    return Conformance.of([replays[node] for node in sorted(replays, key=node_key)], table)
 
 
 def conform_in_any_order(lines: Iterable[Line], table: RunSetup | None = None) -> Conformance:
@@ -151,7 +151,7 @@ def replay_of(
 
 
 def _combine(
-    replays: list[NodeReplay], departures: tuple[Departure, ...], table: RunSetup | None
+    replays: Sequence[NodeReplay], departures: tuple[Departure, ...], table: RunSetup | None
 ) -> tuple[str, list[str]]:
     variants = {variant for replay in replays for variant in replay.variants}
     if table is not None and table.variant is not None:

@@ -8,6 +8,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Final
 
+from paxos.events._log_rules import LOG_RULES
+
 
 @dataclass(frozen=True, slots=True)
 class RuleEntry:
@@ -41,23 +43,14 @@ RULEBOOK: Final[Mapping[str, RuleEntry]] = {
 }
 """The rules by their short names, in the order in which they are reported."""
 
-_LOG_RULES: Final[Mapping[str, str]] = {
-    "L1": "same order",
-    "L2": "same state",
-    "L3": "honest result",
-    "L4": "no invented command",
-    "linearizable": "one order fits all clients",
-}
-"""The titles of the rules that only Multi-Paxos has. In Multi-Paxos, L3 replaces R7."""
-
 
 def rule_label(name: str) -> str:
     """Return a rule as it is shown to people, for example ``R1 (promise kept)``.
 
     ``agreement``, ``validity`` and names that are not in the rulebook are returned unchanged.
     """
-    if name in _LOG_RULES and name[1:].isdigit():
-        return f"{name} ({_LOG_RULES[name]})"
+    if name in LOG_RULES and name[1:].isdigit():
+        return f"{name} ({LOG_RULES[name]})"
     is_numbered = name in RULEBOOK and name[1:].isdigit()
     return f"{name} ({RULEBOOK[name].title})" if is_numbered else name
 

@@ -76,7 +76,7 @@ def find_moment(
         raise WhatIfError(f"the log is invalid: {error}") from error
     if not merged:
         raise WhatIfError("the log is empty")
-    if known._multi is not None:
+    if known.protocol == "multi":
         raise WhatIfError("whatif does not support Multi-Paxos, which this run used")
     if known.not_judged:
         raise WhatIfError(

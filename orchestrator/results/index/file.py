@@ -20,7 +20,7 @@ from orchestrator.results.index.indexer import Indexer
 from orchestrator.results.index.tables import EVENTS, TABLES, TooLarge
 from orchestrator.utils.json_io import object_in
 from paxos import _limits
-from paxos.checker import _blocks
+from paxos.checker._input.blocks import BLOCK_BYTES, split_lines
 from paxos.events import Line, problems
 from paxos.events.lines import CATALOGUE, INT_LIMIT, KINDS, SCHEMA_VERSION
 
@@ -117,11 +117,11 @@ def encode_columns(data: bytes, members: list[str], name: str) -> bytes:
 
 def _check_limits(data: bytes, name: str) -> None:
     """Apply the limits to the whole log, which takes a small fraction of the time to index it."""
-    blocks = iter(partial(io.BytesIO(data).read, _blocks.BLOCK_BYTES), b"")
+    blocks = iter(partial(io.BytesIO(data).read, BLOCK_BYTES), b"")
     skipped = _limits.SkippedLines()
     first = number = 1
     try:
-        for rows in _blocks.split_lines(blocks, _limits.scaled(_limits.JSON_BYTES)):
+        for rows in split_lines(blocks, _limits.scaled(_limits.JSON_BYTES)):
             for index in _limits.lines_to_measure(rows, _limits.JSON_BYTES):
                 number = first + index
                 _limits.check_length(rows[index])

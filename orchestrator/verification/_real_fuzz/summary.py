@@ -82,16 +82,16 @@ class Summary:
         }
 
     def _multi_json(self) -> dict[str, Any]:
-        checked, events = self.verdict._multi, self.outcome.events
+        verdict, events = self.verdict, self.outcome.events
         replacements = {one: self.outcome.replacements[one] for one in (*_OLD_DISKS, *_ATTEMPTS)}
         return {
             "protocol": self.options.protocol,
-            "slots": checked.slot_count if checked else 0,
+            "slots": verdict.slot_count,
             "leaders": events["leader_elected"],
             "checkpoints": events["checkpoint_persisted"],
             "snapshots": events["snapshot_installed"],
-            "operations_checked": checked.operation_count if checked else 0,
-            "not_checked": checked.as_json()["not_checked"] if checked else [],
+            "operations_checked": verdict.operation_count,
+            "not_checked": verdict.not_checked,
             **({"replacements": replacements} if self.options.replaces else {}),
         }
 
@@ -159,8 +159,7 @@ class Summary:
             verdict.conformance_text(width) if verdict.departed else "",
         ]
         sentences = [f"Not checked: {doubt.reason}" for doubt in verdict.unknown[:3]]
-        if verdict._multi is not None:
-            sentences += [f"Not checked: {one.reason}." for one in verdict._multi.omissions]
+        sentences += [f"Not checked: {one['reason']}." for one in verdict.not_checked]
         if self.outcome.is_interrupted:
             sentences.append("Interrupted: the run so far was saved and checked.")
         elif self.outcome.timed_out:

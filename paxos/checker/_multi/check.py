@@ -8,6 +8,7 @@ from typing import IO, Final
 from paxos.checker._multi import client_rules, store_rules
 from paxos.checker._multi.client_rules import ClientRules
 from paxos.checker._multi.kinds import SINGLE_DECREE, USED
+from paxos.checker._multi.log_facts import LogFacts
 from paxos.checker._multi.node_rules import NodeRules
 from paxos.checker._multi.operations import Conflict, check_history
 from paxos.checker._multi.projection import Placed, Slot, project, slots_named
@@ -21,20 +22,20 @@ from paxos.checker._multi.slot_history import (
 )
 from paxos.checker._multi.store_rules import StoreRules
 from paxos.checker._multi.summary import Omission, Summary, counted
-from paxos.checker._multi.survey import Survey
 from paxos.checker._multi.tally import Tally
+from paxos.checker._order.writers import find_event
 from paxos.checker._shards.choices import PackedChoices
 from paxos.checker.facts import Fact
 from paxos.checker.gaps import ALL_RULES, Doubt, Gaps, doubts_of_other_runs
-from paxos.checker.history import Chosen, History, _find, quoted, value_key
+from paxos.checker.history import Chosen, History, quoted, value_key
 from paxos.checker.judged import Judged
 from paxos.checker.log import ORCHESTRATOR, Log
 from paxos.checker.order import Order, name_at
 from paxos.checker.rules.findings import Violation
 from paxos.events import Line, line_id, show
-from paxos.events.rules import _LOG_RULES
+from paxos.events._log_rules import LOG_RULES
 
-RULE_NAMES: Final = (*SLOT_RULES, *_LOG_RULES)
+RULE_NAMES: Final = (*SLOT_RULES, *LOG_RULES)
 
 _LABEL_COUNT: Final = 5
 """How many slots the text of a verdict lists."""
@@ -108,9 +109,9 @@ def check(
     return checked
 
 
-def _survey_of(log: Log) -> Survey:
-    """Return an empty survey that knows where the nodes' logs begin."""
-    return Survey(
+def _log_facts_of(log: Log) -> LogFacts:
+    """Return empty facts that know where the nodes' logs begin."""
+    return LogFacts(
         {
             node: (min(spans), spans[min(spans)].numbers[0])
             for node, spans in log.spans.items()
@@ -123,10 +124,10 @@ def _survey_of(log: Log) -> Survey:
 class _Check:
     def __init__(self, log: Log, order: Order, gaps: Gaps, on_shard: OnShard | None) -> None:
         self._log, self._order, self._gaps, self._on_shard = log, order, gaps, on_shard
-        self._survey = _survey_of(log)
+        self._log_facts = _log_facts_of(log)
         self._tally = Tally(order, gaps)
-        self._setting = Setting(log, order, gaps, self._survey)
-        self._store = StoreRules(self._tally, self._survey)
+        self._setting = Setting(log, order, gaps, self._log_facts)
+        self._store = StoreRules(self._tally, self._log_facts)
         self._doubts: list[Doubt] = []
         self._labels: dict[int, str] = {}
         self._chosen = PackedChoices()
@@ -161,15 +162,15 @@ class _Check:
 
     def _read(self, file: IO[bytes] | None) -> Shards:
         """Split the merged log into shards, and apply the rules that span slots on the way."""
-        shards, survey = Shards(file), self._survey
-        nodes, clients = NodeRules(self._tally), ClientRules(self._tally, survey)
+        shards, log_facts = Shards(file), self._log_facts
+        nodes, clients = NodeRules(self._tally), ClientRules(self._tally, log_facts)
         stray: Line | None = None
         for placed in enumerate(self._merged()):
             line = placed[1]
             if _is_misplaced(line):
                 stray = stray or line
                 continue
-            survey.add(line)
+            log_facts.add(line)
             shards.add(placed)
             nodes.add(placed)
             clients.add(placed)
@@ -189,7 +190,7 @@ class _Check:
             named.update(slots_named(line))
             if line["event"] in store_rules.EVENTS and line["slot"] in numbers:
                 by_slot[line["slot"]].append(placed)
-        slots = project(events, filter(numbers.__contains__, named), self._survey)
+        slots = project(events, filter(numbers.__contains__, named), self._log_facts)
         for slot in slots:
             self._check_slot(slot)
         for number in sorted(by_slot):
@@ -206,7 +207,7 @@ class _Check:
             self._doubts += found.doubts
         if slot.began_earlier:
             tally.skipped.update((rule, _SLOTS) for rule in SLOT_RULES)
-        elif has_earlier_ballot(slot, self._survey):
+        elif has_earlier_ballot(slot, self._log_facts):
             tally.skipped["R4", _BALLOTS] += 1
         chosen = _first_choice(history, slot)
         # A slot that began before the log may have a chosen value that the log does not show,
@@ -225,7 +226,7 @@ class _Check:
         return Judged(*apply_slot_rules(self._setting, slot, facts.append), facts)
 
     def _real(self, name: str) -> Line:
-        line = _find(self._log, name)
+        line = find_event(self._log.lines, name)
         assert line is not None, f"the evidence cites {name}, which is not in the log"
         return line
 
@@ -239,7 +240,7 @@ class _Check:
         tally = self._tally
         # A log may begin after the nodes' start and still show every command.
         shows_all = not (tally.skipped or self._store.has_lost_track)
-        starts_empty = not self._survey.has_past or shows_all
+        starts_empty = not self._log_facts.has_past or shows_all
         found = check_history(self._merged(), starts_empty=starts_empty)
         tally.checked["linearizable"] = found.operation_count
         self._doubts += [Doubt(("linearizable",), reason) for reason in found.undecided]

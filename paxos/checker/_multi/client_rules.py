@@ -3,9 +3,9 @@
 from typing import Final
 
 from paxos.checker._multi.labels import command_text, result_text
+from paxos.checker._multi.log_facts import LogFacts, Process, process_of
 from paxos.checker._multi.model import COMMAND_FIELDS, batch_text, can_run
 from paxos.checker._multi.projection import Placed
-from paxos.checker._multi.survey import Process, Survey, process_of
 from paxos.checker._multi.tally import Tally
 from paxos.checker.history import value_key
 from paxos.events import Line, line_id
@@ -28,8 +28,8 @@ class ClientRules:
     receives it. Whichever of the two events comes first is therefore kept until the other is read.
     """
 
-    def __init__(self, tally: Tally, survey: Survey) -> None:
-        self._tally, self._survey = tally, survey
+    def __init__(self, tally: Tally, log_facts: LogFacts) -> None:
+        self._tally, self._log_facts = tally, log_facts
         self._received: set[int] = set()
         self._not_received: dict[int, tuple[Placed, Line]] = {}
         self._invoked: dict[int, Line] = {}
@@ -73,7 +73,7 @@ class ClientRules:
         tally = self._tally
         for placed, command in self._not_received.values():
             line = placed[1]
-            if self._survey.joined_late or not tally.shows_all_before(line):
+            if self._log_facts.joined_late or not tally.shows_all_before(line):
                 tally.checked["L4"] -= 1
                 tally.skipped["L4", COMMANDS] += 1
                 continue

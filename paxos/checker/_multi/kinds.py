@@ -66,4 +66,4 @@ def is_multi(log: Log) -> bool:
                 return True
             if line["event"] in SINGLE_DECREE:
                 break
-    return log.run is not None and log.run._protocol == "multi"
+    return log.run is not None and log.run.protocol == "multi"

@@ -1,7 +1,7 @@
 """The checks of one node across slots: it applies them in order (L1) and recovers state (R6)."""
 
+from paxos.checker._multi.log_facts import Process, process_of
 from paxos.checker._multi.projection import Placed
-from paxos.checker._multi.survey import Process, process_of
 from paxos.checker._multi.tally import Tally
 from paxos.checker.history import order_of
 from paxos.events import Line, line_id

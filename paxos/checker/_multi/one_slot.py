@@ -5,8 +5,8 @@ from collections.abc import Iterable
 from operator import itemgetter
 
 from paxos.checker._multi.kinds import epoch_of
+from paxos.checker._multi.log_facts import LogFacts, Process, process_of
 from paxos.checker._multi.projection import Placed, project
-from paxos.checker._multi.survey import Process, Survey, process_of
 from paxos.checker.order import merge
 from paxos.events import SCHEMA_VERSION, Line, line_id
 from paxos.events._slots import EPOCH_SLOT_COUNT
@@ -27,12 +27,12 @@ def project_slot(lines: Iterable[Line], slot: int) -> tuple[list[Line], dict[str
     """
     merged = merge(lines)
     begins = {one["node"]: (one["incarnation"], one["seq"]) for one in reversed(merged)}
-    survey = Survey({node: at for node, at in begins.items() if node != "orchestrator"})
+    log_facts = LogFacts({node: at for node, at in begins.items() if node != "orchestrator"})
     for line in merged:
-        survey.add(line)
-    (projected,) = project(list(enumerate(merged)), [slot], survey)
+        log_facts.add(line)
+    (projected,) = project(list(enumerate(merged)), [slot], log_facts)
     by_id = {line_id(line): (place, line) for place, line in enumerate(merged)}
-    placed = _with_learns(projected.events, by_id) + _lifecycle(merged, survey, slot)
+    placed = _with_learns(projected.events, by_id) + _lifecycle(merged, log_facts, slot)
     placed.sort(key=itemgetter(0))
     return _renumbered([line for _, line in placed], slot % EPOCH_SLOT_COUNT)
 
@@ -54,7 +54,7 @@ def _with_learns(events: list[Line], by_id: dict[str, Placed]) -> list[Placed]:
     return found
 
 
-def _lifecycle(merged: list[Line], survey: Survey, slot: int) -> list[Placed]:
+def _lifecycle(merged: list[Line], log_facts: LogFacts, slot: int) -> list[Placed]:
     """Return the starts and stops of the nodes, in the terms of a single-decree log.
 
     In a single-decree log, a node never regains its vote. A node is therefore marked as
@@ -65,8 +65,8 @@ def _lifecycle(merged: list[Line], survey: Survey, slot: int) -> list[Placed]:
     that covers the slot.
     """
     found: list[Placed] = []
-    voters = {one for one in survey.starts if survey.may_vote(one, epoch_of(slot))}
-    without_slot = survey.starts.keys() - voters
+    voters = {one for one in log_facts.starts if log_facts.may_vote(one, epoch_of(slot))}
+    without_slot = log_facts.starts.keys() - voters
     for place, line in enumerate(merged):
         process, event = process_of(line), line["event"]
         if event == "node_started":

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from paxos.checker._multi.kinds import NO_PROMISE, PHASE_1, PHASE_2, WHOLE_DISK, epoch_of
-from paxos.checker._multi.survey import Process, Survey, process_of
+from paxos.checker._multi.log_facts import LogFacts, Process, process_of
 from paxos.checker.history import order_of
 from paxos.events import Line
 from paxos.events._slots import EPOCH_SLOT_COUNT
@@ -68,14 +68,14 @@ def slots_named(line: Line) -> list[int]:
     return [line["slot"]] if is_named else []
 
 
-def project(events: Sequence[Placed], numbers: Iterable[int], survey: Survey) -> list[Slot]:
+def project(events: Sequence[Placed], numbers: Iterable[int], log_facts: LogFacts) -> list[Slot]:
     """Return the projections of some slots, in ascending order.
 
     Args:
         events: events in merged order. They must include the events of these slots, all events
             of phase 1, all that list a disk's whole content, and all that change a promise.
     """
-    return _Projection(sorted(numbers), survey).run(events)
+    return _Projection(sorted(numbers), log_facts).run(events)
 
 
 def _pair(listed: Line | None) -> Line | None:
@@ -83,10 +83,10 @@ def _pair(listed: Line | None) -> Line | None:
 
 
 class _Projection:
-    def __init__(self, numbers: list[int], survey: Survey) -> None:
+    def __init__(self, numbers: list[int], log_facts: LogFacts) -> None:
         self._numbers = numbers
         self._slots = {number: Slot(number) for number in numbers}
-        self._survey = survey
+        self._log_facts = log_facts
         self._disks: defaultdict[tuple[str, str | None], _Disk] = defaultdict(_Disk)
         self._voted: defaultdict[str, set[int]] = defaultdict(set)
         # By node, slot and ballot: the value of the last Accept that the node received.
@@ -112,7 +112,7 @@ class _Projection:
                 handler(place, line)
         for slot in self._slots.values():
             slot.began_earlier |= not slot.proposed.keys() <= {one["ballot"] for one in slot.opened}
-            slot.began_earlier &= self._survey.has_past
+            slot.began_earlier &= self._log_facts.has_past
         return list(self._slots.values())
 
     def _emit(self, place: int, line: Line, number: int, event: str, fields: Line) -> None:
@@ -130,11 +130,13 @@ class _Projection:
         slot.events.append(fields)
         if pair := fields.get("accepted"):
             slot.proposed.setdefault(pair["ballot"], pair["value"])
-        if self._survey.has_past and (cause := fields.get("cause") or fields.get("learned_from")):
-            slot.began_earlier |= self._survey.is_before_log(cause)
+        if self._log_facts.has_past and (
+            cause := fields.get("cause") or fields.get("learned_from")
+        ):
+            slot.began_earlier |= self._log_facts.is_before_log(cause)
 
     def _disk(self, line: Line) -> _Disk:
-        return self._disks[line["node"], self._survey.disk_of(process_of(line))]
+        return self._disks[line["node"], self._log_facts.disk_of(process_of(line))]
 
     # --- messages -----------------------------------------------------------------------
 
@@ -161,10 +163,10 @@ class _Projection:
         """
         first, epoch = line["slot"], epoch_of(line["slot"])
         ballot = epoch, line["ballot"]
-        last = max(first, self._survey.last_slots[ballot], *reported)
+        last = max(first, self._log_facts.last_slots[ballot], *reported)
         last = min(last, line.get("last", last), (epoch + 1) * EPOCH_SLOT_COUNT - 1)
         found = self._numbers[bisect_left(self._numbers, first) : bisect_right(self._numbers, last)]
-        if ballot in self._survey.proposing:
+        if ballot in self._log_facts.proposing:
             return found
         is_acceptor = line["event"] in {"multi_prepare_received", "multi_promise_sent"}
         voted = self._voted[line["node"]] if is_acceptor else ()
@@ -243,7 +245,7 @@ class _Projection:
         if order_of(promised) >= order_of(ballot):
             return
         if disk.record is None:
-            if process_of(promise) not in self._survey.joined_late:
+            if process_of(promise) not in self._log_facts.joined_late:
                 return
             # The record is from before the log began.
             self._slots[number].began_earlier = True

@@ -6,8 +6,8 @@ from operator import itemgetter
 from typing import IO, Final
 
 from paxos.checker._multi.kinds import OF_ONE_SLOT, PHASE_1, USED, WHOLE_DISK
+from paxos.checker._multi.log_facts import Process, process_of
 from paxos.checker._multi.projection import Placed, slots_named
-from paxos.checker._multi.survey import Process, process_of
 from paxos.checker._shards.order import ShardedOrder
 from paxos.events import Line
 from paxos.events._spool import Spool

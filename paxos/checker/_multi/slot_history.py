@@ -8,8 +8,8 @@ from typing import Final
 
 from paxos.checker._multi.kinds import epoch_of
 from paxos.checker._multi.labels import with_batch_labels
+from paxos.checker._multi.log_facts import LogFacts
 from paxos.checker._multi.projection import Slot
-from paxos.checker._multi.survey import Survey
 from paxos.checker.facts import Tell
 from paxos.checker.gaps import Gaps
 from paxos.checker.history import Durable, History, InstanceHistory
@@ -41,8 +41,8 @@ class _SlotOrder(Order):
 class Setting:
     """What the histories of all slots share."""
 
-    def __init__(self, log: Log, order: Order, gaps: Gaps, survey: Survey) -> None:
-        self.log, self.order, self.survey = log, order, survey
+    def __init__(self, log: Log, order: Order, gaps: Gaps, log_facts: LogFacts) -> None:
+        self.log, self.order, self.log_facts = log, order, log_facts
         self.gaps = gaps
         # This copy adds a gap at the start of every node's log. With it, a rule concludes nothing
         # from the absence of an event.
@@ -57,8 +57,8 @@ class Setting:
         """Return each node's first start on a disk that has no vote in an epoch."""
         if epoch not in self._voteless:
             found = self._voteless[epoch] = {}
-            for process, line in self.survey.starts.items():
-                if not self.survey.may_vote(process, epoch):
+            for process, line in self.log_facts.starts.items():
+                if not self.log_facts.may_vote(process, epoch):
                     found.setdefault(process[0], line)
         return self._voteless[epoch]
 
@@ -101,12 +101,12 @@ class SlotHistory(History):
         if node not in self.voteless:
             return True
         line = step.line if type(step) is Durable else step
-        return self._setting.survey.may_vote((node, line["incarnation"]), self._epoch)
+        return self._setting.log_facts.may_vote((node, line["incarnation"]), self._epoch)
 
     def had_nothing_before(self, node: str, line: Line) -> bool:
         """Return whether the log accounts for everything that a disk holds in this slot."""
-        survey = self._setting.survey
-        return not self._is_partial and (node, line["incarnation"]) not in survey.joined_late
+        log_facts = self._setting.log_facts
+        return not self._is_partial and (node, line["incarnation"]) not in log_facts.joined_late
 
     def reworded(self, sentence: str) -> str:
         """Return a rule's sentence with this slot's batches in their short form."""
@@ -128,10 +128,10 @@ def _has_no_source(learned: Line) -> bool:
     return not learned["acceptors"] and "learned_from" not in learned
 
 
-def has_earlier_ballot(slot: Slot, survey: Survey) -> bool:
+def has_earlier_ballot(slot: Slot, log_facts: LogFacts) -> bool:
     """Return whether a value was proposed at a ballot whose phase 1 began before the log."""
     epoch = epoch_of(slot.number)
-    return survey.has_past and any((epoch, one) not in survey.begun for one in slot.proposed)
+    return log_facts.has_past and any((epoch, one) not in log_facts.begun for one in slot.proposed)
 
 
 def apply_slot_rules(
@@ -142,7 +142,7 @@ def apply_slot_rules(
     _supply_quorums(history.instances[slot.number])
     findings = []
     for name in SLOT_RULES:
-        if name == "R4" and not slot.began_earlier and has_earlier_ballot(slot, setting.survey):
+        if name == "R4" and not slot.began_earlier and has_earlier_ballot(slot, setting.log_facts):
             found = RULES[name][1](SlotHistory(setting, slot, is_partial=True), tell)
             found.judged = 0
         else:

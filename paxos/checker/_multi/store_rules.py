@@ -4,9 +4,9 @@ from collections import defaultdict
 from typing import Final
 
 from paxos.checker._multi.labels import command_text, name_text, result_text, with_batch_labels
+from paxos.checker._multi.log_facts import LogFacts, process_of
 from paxos.checker._multi.model import Model, can_run, sha256
 from paxos.checker._multi.projection import Placed
-from paxos.checker._multi.survey import Survey, process_of
 from paxos.checker._multi.tally import Tally
 from paxos.checker.history import quoted, value_key
 from paxos.events import Line, line_id
@@ -35,8 +35,8 @@ class StoreRules:
         has_lost_track: whether a slot was applied that the model could not run.
     """
 
-    def __init__(self, tally: Tally, survey: Survey) -> None:
-        self._tally, self._survey = tally, survey
+    def __init__(self, tally: Tally, log_facts: LogFacts) -> None:
+        self._tally, self._log_facts = tally, log_facts
         self._model = Model()
         self._at = 0
         self._epoch_end: Line | None = None
@@ -72,7 +72,7 @@ class StoreRules:
                 self._tally.broken("L1", "other value", placed, sentence, first)
             elif (
                 known.get((process, value), place) >= place
-                and process not in self._survey.joined_late
+                and process not in self._log_facts.joined_late
                 and self._tally.is_whole_until(line)
             ):
                 sentence = f"{self._applied_text(line)}, but had not learned that it is chosen"
@@ -106,7 +106,7 @@ class StoreRules:
 
     def _is_unreached(self, line: Line) -> bool:
         """Return whether the log proves that no node has reached the slot of this event."""
-        is_complete = not self.has_lost_track and not self._survey.has_past
+        is_complete = not self.has_lost_track and not self._log_facts.has_past
         return is_complete and self._tally.shows_all_before(line)
 
     def _check_stores(self, slot: int, claims: list[Placed]) -> None:

@@ -42,15 +42,17 @@ class Summary:
         """Return a phrase such as ``12 slots, 30 operations``."""
         return f"{counted(self.slot_count, 'slot')}, {counted(self.operation_count, 'operation')}"
 
+    def not_checked(self) -> list[dict[str, Any]]:
+        """Return the omissions as JSON."""
+        return [{"rules": list(one.rules), "reason": one.reason} for one in self.omissions]
+
     def as_json(self) -> dict[str, Any]:
         """Return the fields that only the ``verdict.json`` of a Multi-Paxos run has."""
         return {
             "protocol": "multi",
             "slot_count": self.slot_count,
             "operation_count": self.operation_count,
-            "not_checked": [
-                {"rules": list(one.rules), "reason": one.reason} for one in self.omissions
-            ],
+            "not_checked": self.not_checked(),
             "conflicts": [
                 {
                     "key": one.key,

@@ -8,14 +8,17 @@ from functools import partial
 from pathlib import Path
 from typing import IO, cast
 
+from paxos.checker._input.loading import load_files
+from paxos.checker._order.writers import drop_events, find_event, find_internal_senders
+from paxos.checker._results.applying import apply_once
 from paxos.checker._shards.order import ShardedOrder, plan_shards
 from paxos.checker.collector import Collector
 from paxos.checker.gaps import Gaps
-from paxos.checker.history import History, _asks_inside, _find
-from paxos.checker.judged import Judged, _apply
+from paxos.checker.history import History
+from paxos.checker.judged import Judged
 from paxos.checker.log import Log
 from paxos.checker.order import Order
-from paxos.checker.reader import _load
+from paxos.checker.reader import USED, log_files
 from paxos.events import Line
 from paxos.events._spool import Spool
 
@@ -27,7 +30,14 @@ def spooled(file: IO[bytes], lines: Iterable[Line]) -> list[Line]:
 
 def load_spooled(paths: Iterable[str | Path], file: IO[bytes], also: Collection[str] = ()) -> Log:
     """Read a log as ``load`` does, but keep its events in a temporary file."""
-    return _load(paths, also, partial(Collector, _store=partial(spooled, file)))
+    new = partial(Collector, _store=partial(spooled, file))
+    return load_files(log_files(*paths), USED.union(also), new)
+
+
+def spooled_without(log: Log, file: IO[bytes], events: Collection[str]) -> Log:
+    """Return what ``log.without`` returns, with the remaining events in a temporary file."""
+    lines, clashes = drop_events(log.lines, log.clashes, events, partial(spooled, file))
+    return replace(log, lines=lines, clashes=clashes)
 
 
 class ShardedLog:
@@ -44,10 +54,11 @@ class ShardedLog:
     def apply_rules(self, *, tells: bool, silence_hides: bool) -> Iterator[Judged]:
         """Apply every rule to each shard. A result is valid until the next one is requested."""
         gaps = Gaps(self.log, self.order, silence_hides=silence_hides)
-        asks_inside = _asks_inside(self.log, gaps.witnessed)
+        asks_inside = find_internal_senders(self.log.lines, gaps.witnessed)
         for at, numbers in enumerate(self.shards):
             self.order.load(at)
-            yield _apply(_ShardHistory(self, numbers, gaps, asks_inside), tells=tells)
+            history = _ShardHistory(self, numbers, gaps, asks_inside)
+            yield Judged(history, *apply_once(history, tells=tells))
 
 
 class _ShardHistory(History):
@@ -84,5 +95,5 @@ class _ShardHistory(History):
         if (line := super().find(name)) is not None:
             return line
         if name not in self._found:
-            self._found[name] = _find(self._whole, name)
+            self._found[name] = find_event(self._whole.lines, name)
         return self._found[name]

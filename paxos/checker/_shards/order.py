@@ -7,7 +7,8 @@ from collections.abc import Callable, Iterable, Mapping
 from operator import itemgetter
 from typing import IO, Any, Final
 
-from paxos.checker.order import START, Order, _Merge, key_of, named
+from paxos.checker._order.merging import Merge
+from paxos.checker.order import START, Order, key_of, named
 from paxos.events import Line, cluster
 from paxos.events._spool import SortedSpool, Spool
 
@@ -71,7 +72,7 @@ class ShardedOrder(Order):
         self._hold(self._shared)
 
     def _split(self, shard_of: Mapping[int, Spool[Placed]]) -> None:
-        for place, line in enumerate(_Merge(self._writers).lines()):
+        for place, line in enumerate(Merge(self._writers).lines()):
             self._places[line["node"]].append(place)
             self.events.add(line["event"])
             if "cause" in line:

@@ -9,14 +9,23 @@ from typing import IO, Any, Final, Protocol, TypeVar
 from paxos.checker import why
 from paxos.checker._multi.check import check
 from paxos.checker._multi.kinds import is_multi
+from paxos.checker._results.coverage import PER_RUN
+from paxos.checker._results.explanations import (
+    Explanation,
+    broadcasts_of,
+    check_and_explain_slots,
+    explanation_json,
+    explanations_of,
+)
+from paxos.checker._results.verdicts import Totals, multi_verdict, single_verdict, totals_of
 from paxos.checker._shards.choices import PackedChoices
-from paxos.checker._shards.history import ShardedLog, spooled
+from paxos.checker._shards.history import ShardedLog, spooled_without
 from paxos.checker.history import History
 from paxos.checker.judged import Judged
 from paxos.checker.log import Log
 from paxos.checker.rules import RULES
 from paxos.checker.rules.findings import Findings
-from paxos.checker.verdict import _PER_RUN, Verdict, _multi_verdict, _Totals, _totals_of, _verdict
+from paxos.checker.verdict import Verdict
 
 _RULE_ORDER: Final = {name: at for at, name in enumerate(RULES)}
 
@@ -24,7 +33,7 @@ _RULE_ORDER: Final = {name: at for at, name in enumerate(RULES)}
 def judge_in_shards(log: Log, file: IO[bytes], shard_events: int) -> Verdict:
     """Return what ``judge`` returns, for a spooled log."""
     if is_multi(log):
-        return _multi_verdict(log, check(log, file))
+        return multi_verdict(log, check(log, file))
     return _combined(ShardedLog(log, file, shard_events), _Verdicts, tells=False).verdict(log)
 
 
@@ -33,9 +42,9 @@ def judge_and_explain_in_shards(
 ) -> tuple[Verdict, dict[str, Any]]:
     """Return the verdict and the explanations of a spooled log that was read with ``ALSO``."""
     if is_multi(log) and not log.is_mixed:
-        checked, whys = why._check_and_explain_slots(log, file, limit)
-        return _multi_verdict(log, checked), whys
-    verdict = judge_in_shards(log._without(why.ALSO, partial(spooled, file)), file, shard_events)
+        checked, whys = check_and_explain_slots(log, file, limit)
+        return multi_verdict(log, checked), whys
+    verdict = judge_in_shards(spooled_without(log, file, why.ALSO), file, shard_events)
     if log.is_mixed:
         return verdict, why.explain_log(log)
     sharded = ShardedLog(log, file, shard_events)
@@ -84,16 +93,16 @@ class _Verdicts:
             found.violations[:0] = earlier.violations
             found.doubts[:0] = earlier.doubts
         self._findings = judged.findings
-        totals = _totals_of(judged.history)
+        totals = totals_of(judged.history)
         self._chosen.add(totals.chosen)
         self._event_count += totals.event_count
         for fact, count in totals.coverage.items():
-            self._coverage[fact] = count + (0 if fact in _PER_RUN else self._coverage.get(fact, 0))
+            self._coverage[fact] = count + (0 if fact in PER_RUN else self._coverage.get(fact, 0))
 
     def verdict(self, log: Log) -> Verdict:
         assert self._history is not None, "at least one shard must be added, even for an empty log"
-        totals = _Totals(self._chosen, self._event_count, self._coverage)
-        return _verdict(log, Judged(self._history, self._findings, []), totals)
+        totals = Totals(self._chosen, self._event_count, self._coverage)
+        return single_verdict(log, Judged(self._history, self._findings, []), totals)
 
 
 class _Explanations:
@@ -106,14 +115,14 @@ class _Explanations:
         self._kept: list[tuple[tuple[int, ...], int, Any]] = []
 
     def add(self, judged: Judged) -> None:
-        answers = why._answers(judged)
+        answers = explanations_of(judged)
         self._counts.update(answer.kind for answer in answers)
         # The sort is stable, so equal ranks stay in the order of their instances.
         ranked = self._kept + [(_rank(answer), answer.place, answer) for answer in answers]
         ranked.sort(key=itemgetter(0))
-        broadcasts = why._broadcasts(judged.history)
+        broadcasts = broadcasts_of(judged.history)
         self._kept = [
-            (rank, place, one if isinstance(one, dict) else why._as_json(one, broadcasts))
+            (rank, place, one if isinstance(one, dict) else explanation_json(one, broadcasts))
             for rank, place, one in ranked[: self._limit]
         ]
 
@@ -127,7 +136,7 @@ class _Explanations:
         }
 
 
-def _rank(answer: why._Explanation) -> tuple[int, ...]:
+def _rank(answer: Explanation) -> tuple[int, ...]:
     """Return a sort key that puts explanations in the order in which ``explain_log`` keeps them."""
     first = (answer.is_ok, why.KINDS.index(answer.kind))
     if answer.rule is not None:

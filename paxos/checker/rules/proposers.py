@@ -4,21 +4,26 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from operator import itemgetter
 from typing import Final
 
-from paxos.checker.facts import Begun, Justified, Outbid, Tell, _Remembered
+from paxos.checker._facts import Remembered
+from paxos.checker.facts import Begun, Outbid, Tell
 from paxos.checker.history import (
     BallotKey,
     History,
     InstanceHistory,
-    Pair,
     ValueKey,
     ballot_name,
     order_of,
-    pair_of,
     quoted,
     shown_value,
     value_key,
 )
 from paxos.checker.order import named
+from paxos.checker.rules._justification import (
+    accept_events,
+    justification,
+    reported_pairs,
+    who_reported_at_most,
+)
 from paxos.checker.rules._relaxations import earlier_proposal
 from paxos.checker.rules.findings import NO_BALLOT, Findings, judges, lines_of
 from paxos.events import Line, line_id, node_key, show
@@ -39,7 +44,7 @@ def one_value_per_ballot(history: History, tell: Tell | None = None) -> Findings
     found = Findings("R3", history, tell)
     for instance in history.instances.values():
         values: dict[BallotKey, dict[ValueKey, Line]] = {}
-        for line in _requests_by_value(instance):
+        for line in accept_events(instance):
             values.setdefault(order_of(line["ballot"]), {}).setdefault(
                 value_key(line["value"]), line
             )
@@ -64,13 +69,6 @@ def one_value_per_ballot(history: History, tell: Tell | None = None) -> Findings
                     [first],
                 )
     return found
-
-
-def _requests_by_value(instance: InstanceHistory) -> Iterator[Line]:
-    for lines in instance.proposers.values():
-        yield from lines_of(lines, "accept_sent")
-    for _, line in instance.accept_requests:
-        yield line
 
 
 def _explain_nacks(
@@ -232,7 +230,7 @@ def _check_accept(
         if found.tell is not None:
             ballot = earlier[0]["ballot"]
             below = [one for one in genuine if _ballot_of(one["accepted"]) <= order_of(ballot)]
-            found.told(instance, accept, _Remembered(ballot, earlier[1], below))
+            found.told(instance, accept, Remembered(ballot, earlier[1], below))
         return
     if wrong is not None and (node, "prepare_sent") in history.asks_inside:
         assumed = [{**reports, node: [one]} for one in _unseen_reports(instance, node, accept)]
@@ -243,7 +241,7 @@ def _check_accept(
     # If the proposer's log has a gap, a Promise may be among the missing events.
     if wrong is None or not history.is_whole_until(accept):
         if wrong is None and found.tell is not None:
-            found.told(instance, accept, _justified(history, node, "source", genuine))
+            found.told(instance, accept, justification(history, node, "source", genuine))
         return
     forged = [line for line in received if line not in genuine]
     if forged:
@@ -282,7 +280,7 @@ def _earlier(
         for line in lines_of(instance.proposers[node], "promise_received")
         if line["accepted"] is not None and _is_genuine(history, instance, line)
     ]
-    proposals += [(line, line) for line in _requests_by_value(instance)]
+    proposals += [(line, line) for line in accept_events(instance)]
     return earlier_proposal(history, accept, lowest[history.quorum - 1], proposals)
 
 
@@ -303,7 +301,7 @@ def _unseen_reports(instance: InstanceHistory, node: str, accept: Line) -> list[
         {"ballot": line["ballot"], "value": accept["value"]}
         for line in lines_of(instance.proposers[node], "promise_received")
     ]
-    proposed = [*_requests_by_value(instance), *unseen]
+    proposed = [*accept_events(instance), *unseen]
     return [known, *(pair for pair in proposed if least < order_of(pair["ballot"]) < ballot)]
 
 
@@ -386,7 +384,7 @@ def _check_from_acceptors(
         reports.setdefault(line["node"], []).append(line["accepted"])
     wrong = _unjustified(history, instance, request["value"], reports)
     if wrong is None and found.tell is not None:
-        found.told(instance, request, _justified(history, owner, "node", promises))
+        found.told(instance, request, justification(history, owner, "node", promises))
     # The log of the proposer, or of an acceptor, may end earlier than the receiver's.
     unseen = history.members if "cause" not in request else ()
     if wrong is not None and not found.lacks_what_led_to(instance, request, unseen):
@@ -411,11 +409,11 @@ def _unjustified(
         who = show("have", sorted(reports, key=node_key))
         return f"it had Promises of that ballot from {who}, and a quorum is {quorum}"
     wanted = value_key(value)
-    pairs = _reported_pairs(reports)
+    pairs = reported_pairs(reports)
     for ballot in sorted(ballot for ballot, key in pairs if key == wanted):
-        if len(_who_reported_at_most(reports, ballot)) >= quorum:
+        if len(who_reported_at_most(reports, ballot)) >= quorum:
             return None
-    silent = len(_who_reported_at_most(reports, NO_BALLOT))
+    silent = len(who_reported_at_most(reports, NO_BALLOT))
     if silent >= quorum:
         if wanted in instance.client_values or not history.all_whole:
             return None
@@ -425,37 +423,3 @@ def _unjustified(
         f"the highest-ballot value in the Promises of {show('have', sorted(reports, key=node_key))} "
         f"is {quoted(shown_value(key))} at {ballot_name(ballot)}"
     )
-
-
-def _reported_pairs(reports: Mapping[str, Sequence[Line | None]]) -> set[Pair]:
-    return {
-        pair_of(report) for answers in reports.values() for report in answers if report is not None
-    }
-
-
-def _who_reported_at_most(
-    reports: Mapping[str, Sequence[Line | None]], ballot: BallotKey
-) -> list[str]:
-    """Return the acceptors with a Promise that reports nothing above a ballot."""
-    return [
-        node
-        for node, answers in reports.items()
-        if any(report is None or order_of(report["ballot"]) <= ballot for report in answers)
-    ]
-
-
-def _justified(history: History, node: str, sender: str, promises: Iterable[Line]) -> Justified:
-    """Compute the values that some quorum of these Promises allows the proposer to propose."""
-    by_sender: dict[str, list[Line]] = {}
-    for line in promises:
-        if line[sender] in history.members:
-            by_sender.setdefault(line[sender], []).append(line)
-    reports = {name: [line["accepted"] for line in lines] for name, lines in by_sender.items()}
-    allowed: dict[Pair, tuple[str, ...]] = {}
-    for pair in sorted(_reported_pairs(reports), key=lambda pair: pair[0], reverse=True):
-        supporters = _who_reported_at_most(reports, pair[0])
-        if len(supporters) >= history.quorum:
-            allowed[pair] = tuple(sorted(supporters, key=node_key))
-    silent = sorted(_who_reported_at_most(reports, NO_BALLOT), key=node_key)
-    free = tuple(silent) if len(silent) >= history.quorum else ()
-    return Justified(node, by_sender, allowed, free)

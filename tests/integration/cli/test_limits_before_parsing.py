@@ -18,7 +18,8 @@ from orchestrator.scenarios.files import read_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.verification import whatif
 from orchestrator.web.live.scenario_export import as_yaml
-from paxos.checker import LogFormatError, _blocks, check_path, collector, reader, table
+from paxos.checker import LogFormatError, check_path, collector, reader, table
+from paxos.checker._input import blocks, loading
 from paxos.checker.sources import raw_lines
 from paxos.sandbox.border import answer
 from paxos.scenario import _size
@@ -161,11 +162,12 @@ def assert_refused_unparsed(monkeypatch, path, expected):
     """Check that both commands refuse a log, and parse none of its events."""
     parsed = calls_of(monkeypatch, collector, "parse_line")
     decoded = calls_of(monkeypatch, reader, "decode")
+    searched = calls_of(monkeypatch, loading, "decode")
     with pytest.raises(LogFormatError, match=expected):
         check_path(path)
     with pytest.raises(LabError, match=expected):
         whatif._read(str(path))
-    assert (len(parsed), len(decoded)) == (0, 0)
+    assert (len(parsed), len(decoded), len(searched)) == (0, 0, 0)
 
 
 FORMS = {
@@ -187,7 +189,7 @@ LOG_EXCESS = pytest.mark.parametrize(
 
 @LOG_EXCESS
 def test_web_server_finds_an_excess_before_indexing(monkeypatch, excess, expected):
-    monkeypatch.setattr(_blocks, "BLOCK_BYTES", 4096)
+    monkeypatch.setattr(blocks, "BLOCK_BYTES", 4096)
     parsed = calls_of(monkeypatch, index_file, "_parsed")
     event_count = LOG.count(b"\n")
     line = event_count + 1 + (100_000 + event_count if excess.isspace() else 0)
@@ -219,13 +221,13 @@ def test_excess_in_the_last_file_is_found_before_parsing(
 def test_lines_do_not_depend_on_where_blocks_end(tmp_path, monkeypatch, form):
     data = LOG.replace(b"apple", "\N{RED APPLE}".encode()).rstrip()
     (tmp_path / "log").write_bytes(FORMS[form](data))
-    monkeypatch.setattr(_blocks, "BLOCK_BYTES", 37)
+    monkeypatch.setattr(blocks, "BLOCK_BYTES", 37)
     assert list(raw_lines(tmp_path / "log")) == list(enumerate(data.splitlines(keepends=True), 1))
 
 
 def test_empty_gzip_members_are_refused_at_the_limit(tmp_path, monkeypatch):
     (tmp_path / "log").write_bytes(gzip.compress(b"") * 500_000)
-    members = calls_of(monkeypatch, _blocks.zlib, "decompressobj")
+    members = calls_of(monkeypatch, blocks.zlib, "decompressobj")
     with pytest.raises(LogFormatError, match=r"10,000 gzip members.*PAXOS_LAB_LIMIT_FACTOR=10"):
         check_path(tmp_path / "log")
     assert len(members) == 10_000
@@ -233,7 +235,7 @@ def test_empty_gzip_members_are_refused_at_the_limit(tmp_path, monkeypatch):
 
 def test_gzip_with_one_member_for_each_event_opens(tmp_path, monkeypatch):
     """Members with content allow more members, and zeros may follow each."""
-    monkeypatch.setattr(_blocks, "_FREE_MEMBERS", 1)
+    monkeypatch.setattr(blocks, "_FREE_MEMBERS", 1)
     rows = LOG.splitlines(keepends=True)
     (tmp_path / "log").write_bytes(b"\0\0".join(map(gzip.compress, rows)) + b"\0" * 20_000)
     assert check_path(tmp_path / "log").verdict == "ok"
@@ -241,7 +243,7 @@ def test_gzip_with_one_member_for_each_event_opens(tmp_path, monkeypatch):
 
 def test_instances_are_limited_by_the_length_of_the_log(tmp_path, monkeypatch):
     """Each line allows one more instance, so the description of a long run opens."""
-    monkeypatch.setattr(table, "_FREE_INSTANCES", 10)
+    monkeypatch.setattr(loading, "_FREE_INSTANCES", 10)
     instances = {f"i{n}": n for n in range(1, LOG.count(b"\n") + 12)}
     run = {"members": ["n1", "n2", "n3"], "instances": instances, "pieces": {}}
     (tmp_path / "events.jsonl").write_bytes(LOG)

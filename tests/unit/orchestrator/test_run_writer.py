@@ -61,7 +61,7 @@ class TestLongRun:
         short = collected(tmp_path / "short").folder
         monkeypatch.setattr(collecting, "LONG_COUNT", 1)
         monkeypatch.setattr(collecting, "_HUGE_COUNT", 1)
-        monkeypatch.setattr("paxos.judging._LONG_BYTES", 1)
+        monkeypatch.setattr("paxos._judging._LONG_BYTES", 1)
         huge = collected(tmp_path / "huge").folder
         assert {path.name: path.read_bytes() for path in huge.iterdir()} == {
             path.name: path.read_bytes() for path in short.iterdir()

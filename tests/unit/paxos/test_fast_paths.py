@@ -11,6 +11,7 @@ from hypothesis import strategies as st
 
 from paxos import protocol
 from paxos.checker import order
+from paxos.checker._order import merging
 from paxos.checker.log import Span
 from paxos.protocol.copying import replace
 from paxos.simulator import World
@@ -59,7 +60,7 @@ def test_sorting_by_time_never_changes_the_merged_order(drawn):
         elif quoted:
             line["cause" if quoted % 2 else "message"] = f"{other}/1/{quoted}"
         lines.append(line)
-    assert order.merge(lines) == order._Merge(order.by_writer(lines)).run()
+    assert order.merge(lines) == merging.Merge(order.by_writer(lines)).run()
 
 
 def test_a_simulated_log_needs_no_merging():
@@ -68,7 +69,7 @@ def test_a_simulated_log_needs_no_merging():
     world.propose(1, 1, "apple")
     world.run()
     writers = order.by_writer(world.lines)
-    assert order._by_time(writers) == order._Merge(writers).run()
+    assert merging._by_time(writers) == merging.Merge(writers).run()
 
 
 def test_unused_simulations_are_collected_soon():

@@ -13,7 +13,7 @@ from orchestrator.results.writer import collect
 from orchestrator.scenarios.catalog import broken_names, scenario_names
 from orchestrator.scenarios.files import find_scenario, read_scenario
 from orchestrator.utils.paths import Places
-from paxos import judging
+from paxos import _judging, judging
 from paxos.checker import explain_path
 from paxos.checker._shards.history import ShardedLog, load_spooled
 from paxos.checker._shards.results import judge_and_explain_in_shards
@@ -45,16 +45,16 @@ STORED = sorted(
 def results(path):
     """Return the verdict in its three forms, and the verdict with explanations."""
     verdict = judging.judge_path(path)
-    return verdict, verdict.as_json(), verdict.as_text(), judging._rules_of_path(path)
+    return verdict, verdict.as_json(), verdict.as_text(), _judging.rules_of_path(path)
 
 
 def checked_both_ways(path, shard_events=1, shard_instances=1):
     """Assert that both ways give equal results, and return the verdict."""
     in_memory = results(path)
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(judging, "_LONG_BYTES", -1)
-        patch.setattr(judging, "_SHARD_EVENTS", shard_events)
-        patch.setattr(judging, "_SHARD_INSTANCES", shard_instances)
+        patch.setattr(_judging, "_LONG_BYTES", -1)
+        patch.setattr(_judging, "SHARD_EVENTS", shard_events)
+        patch.setattr(_judging, "SHARD_INSTANCES", shard_instances)
         # A long log must not be read into memory.
         patch.delattr(judging, "load")
         assert results(path) == in_memory

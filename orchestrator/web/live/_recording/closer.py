@@ -40,9 +40,9 @@ Outcome = dict[str, Any]
 def outcome_of(run: str, verdict: Verdict, exit_code: int) -> Outcome:
     """Return the result of a part, with the number of operations if it is a Multi-Paxos run."""
     found = {"run": run, "verdict": verdict.verdict, "exit_code": exit_code}
-    if (multi := verdict._multi) is None:
+    if verdict.protocol != "multi":
         return found
-    return found | {"operations": multi.operation_count, "is_partial": bool(multi.omissions)}
+    return found | {"operations": verdict.operation_count, "is_partial": bool(verdict.not_checked)}
 
 
 class Closer:

@@ -6,13 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from paxos.checker import LogFormatError, check_path, sources
-from tests.support.core.log_formats import (
-    FORMS,
-    OTHERS,
-    PLAIN,
-    ROWS,
-)
+from paxos.checker import LogFormatError, check_path
+from paxos.checker._input import files
+from tests.support.core.log_formats import FORMS, OTHERS, PLAIN, ROWS
 
 
 @pytest.mark.parametrize("form", FORMS)
@@ -52,8 +48,8 @@ def test_line_length_and_unpacked_size_are_limited(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A small gzip file cannot expand without limit."""
-    monkeypatch.setattr(sources, "LINE_LIMIT_BYTES", 2000)
-    monkeypatch.setattr(sources, "UNPACKED_LIMIT_BYTES", 100_000)
+    monkeypatch.setattr(files, "LINE_LIMIT_BYTES", 2000)
+    monkeypatch.setattr(files, "UNPACKED_LIMIT_BYTES", 100_000)
     path = tmp_path / "large"
     for data, said in (
         (

@@ -12,7 +12,7 @@ from orchestrator.results.checking import judge_and_explain
 from orchestrator.results.index.file import write_columns
 from orchestrator.utils.errors import LabError
 from orchestrator.web import derived
-from paxos import judging
+from paxos import _judging, judging
 from paxos.checker import LogFormatError, check_lines, explain, merge
 from paxos.checker._multi import shards
 from paxos.checker._multi.kinds import USED
@@ -159,10 +159,10 @@ def test_a_long_log_gets_the_same_verdict_in_shards(tmp_path, monkeypatch, varia
         lines = next(one for one in runs if check_lines(one, trusted=True).violations)
     verdict, whys = judge_and_explain(written(tmp_path, lines), is_long=False)
     assert verdict.ok == (variant is None)
-    monkeypatch.setattr(judging, "_LONG_BYTES", 0)
+    monkeypatch.setattr(_judging, "_LONG_BYTES", 0)
     monkeypatch.setattr(shards, "SHARD_SLOT_COUNT", 3)
     assert judging.judge_path(tmp_path).as_json() == verdict.as_json()
-    sharded = judging._rules_of_path(tmp_path)[1]
+    sharded = _judging.rules_of_path(tmp_path)[1]
     assert sorted(map(json.dumps, sharded["whys"])) == sorted(map(json.dumps, whys["whys"]))
 
 

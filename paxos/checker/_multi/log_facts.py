@@ -16,7 +16,7 @@ def process_of(line: Line) -> Process:
     return line["node"], line["incarnation"]
 
 
-class Survey:
+class LogFacts:
     """Ballots, disks and the beginning of a log. Add all events before the first query.
 
     Args:

@@ -1,0 +1,11 @@
+"""The building of verdicts and explanations, for logs in memory and for logs in shards.
+
+:mod:`paxos.checker.verdict` and :mod:`paxos.checker.why` are the public interface.
+
+``applying``      applies each rule to a history;
+``verdicts``      the ``Verdict`` class, its text and JSON, and the functions that build one;
+``coverage``      counts the situations that occur in a log;
+``explanations``  finds the events that have an explanation, and selects among them;
+``sentences``     words an explanation;
+``evidence``      finds out how much of an explanation the log really shows.
+"""

@@ -1,0 +1,285 @@
+"""The explanations of a checked log, and the selection of the most informative ones."""
+
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import dataclass
+from operator import itemgetter
+from typing import IO, Any, Final
+
+from paxos.checker import facts
+from paxos.checker._facts import Remembered
+from paxos.checker._multi.check import Checked, OnShard, check
+from paxos.checker._multi.projection import Slot
+from paxos.checker._multi.slot_history import SlotHistory
+from paxos.checker._results.evidence import Evidence
+from paxos.checker._results.sentences import MESSAGE_NAMES, explain_fact, explain_ignored
+from paxos.checker.history import History
+from paxos.checker.judged import Judged
+from paxos.checker.log import Log
+from paxos.checker.rules import Violation
+from paxos.checker.stuck import find_stuck
+from paxos.events import Line, line_id
+from paxos.events._log_rules import LOG_RULES
+from paxos.events.rules import RULEBOOK
+
+SCHEMA_VERSION: Final = 1
+_EVENT_LIMIT: Final = 24
+"""The maximum number of events that one explanation cites."""
+
+KINDS: Final = (
+    "stuck",
+    "accept",
+    "refusal",
+    "chosen",
+    "learned",
+    "answer",
+    "nack",
+    "ballot",
+    "promise",
+    "accepted",
+    "recovered",
+    "ignored",
+    "durable",
+)
+"""All kinds of explanation, most informative first. Later kinds are dropped first."""
+
+_KIND_OF_FACT: Final = {
+    facts.Refused: "refusal",
+    facts.Reported: "promise",
+    facts.Begun: "ballot",
+    facts.Outbid: "nack",
+    facts.Justified: "accept",
+    Remembered: "accept",
+    facts.Learnt: "learned",
+    facts.OnDisk: "durable",
+    facts.Recovered: "recovered",
+    facts.OneChosen: "chosen",
+    facts.Wished: "chosen",
+    facts.Answered: "answer",
+}
+_KIND_OF_EVENT: Final = {
+    "promise_sent": "promise",
+    "accepted_sent": "accepted",
+    "prepare_sent": "ballot",
+    "prepare_received": "ballot",
+    "accept_sent": "accept",
+    "accept_received": "accept",
+    "state_persisted": "accepted",
+    "state_recovered": "recovered",
+    "disk_read": "recovered",
+}
+_KIND_OF_LOG_RULE: Final = {"L1": "learned", "L2": "recovered", "L4": "accept"}
+
+
+@dataclass(frozen=True, slots=True)
+class Explanation:
+    """An explanation whose text is built only if it is kept.
+
+    Attributes:
+        place: the index of its event in the merged log.
+        kind, rule, instance, line: as in the result of :func:`explain`. ``rule`` is ``None``
+            if no rule applies.
+        is_ok: false if the explanation reports a violation.
+        tell: builds the sentence and its evidence.
+    """
+
+    place: int
+    kind: str
+    rule: str | None
+    instance: int
+    line: Line
+    is_ok: bool
+    tell: Callable[[], tuple[str, Iterable[Line]]]
+
+
+def check_and_explain_slots(
+    log: Log, file: IO[bytes] | None, limit: int, only: int | None = None
+) -> tuple[Checked, dict[str, Any]]:
+    """Check a Multi-Paxos log, and explain every slot, or just the slot numbered ``only``."""
+    attempts: list[_SlotExplanations] = []
+
+    def start() -> OnShard:
+        attempts[:] = [_SlotExplanations(limit, only)]
+        return attempts[0].add_shard
+
+    checked = check(log, file, start)
+    attempts[0].add_violations(checked.violations)
+    return checked, attempts[0].as_json()
+
+
+class _SlotExplanations:
+    """The most informative explanations of the slots so far. ``instance`` is the slot."""
+
+    def __init__(self, limit: int, only: int | None) -> None:
+        self._limit, self._only = limit, only
+        self._counts: Counter[str] = Counter()
+        # The rank of each explanation, the index of its event in the merged log, and its JSON.
+        self._kept: list[tuple[tuple[bool, int], int, Any]] = []
+
+    def add_shard(self, slots: list[Slot], judge: Callable[[Slot], Judged]) -> None:
+        answers: list[Explanation] = []
+        broadcasts: dict[Broadcast, list[str]] = {}
+        histories: dict[int, History] = {}
+        for judged in (judge(slot) for slot in slots if self._only in {None, slot.number}):
+            answers += explanations_of(judged)
+            histories |= dict.fromkeys(judged.history.instances, judged.history)
+            broadcasts |= broadcasts_of(judged.history)
+
+        def as_json(answer: Explanation) -> dict[str, Any]:
+            found, history = explanation_json(answer, broadcasts), histories[answer.instance]
+            assert isinstance(history, SlotHistory), "a Multi-Paxos log must have slot histories"
+            return found | {"sentence": history.reworded(found["sentence"])}
+
+        self._add(answers, as_json)
+
+    def add_violations(self, violations: Iterable[Violation]) -> None:
+        """Add the violations that were not found in any slot's projection."""
+        known = {(one["line"], one["rule"]) for _, _, one in self._kept if not one["ok"]}
+        new = [one for one in violations if (line_id(one.at), one.rule) not in known]
+        new = [one for one in new if one.rule in LOG_RULES or one.part == "b"]
+        answers = [_of_violation(one) for one in new if self._only in {None, one.instance}]
+        self._add(answers, lambda answer: explanation_json(answer, {}))
+
+    def _add(self, answers: list[Explanation], as_json: Callable[[Explanation], Any]) -> None:
+        self._counts.update(answer.kind for answer in answers)
+        ranked = self._kept + [
+            ((one.is_ok, KINDS.index(one.kind)), one.place, one) for one in answers
+        ]
+        ranked.sort(key=itemgetter(0))
+        self._kept = [
+            (rank, place, one if isinstance(one, dict) else as_json(one))
+            for rank, place, one in ranked[: self._limit]
+        ]
+
+    def as_json(self) -> dict[str, Any]:
+        whys = [one for _, _, one in sorted(self._kept, key=itemgetter(1))]
+        left_out = self._counts - Counter(one["kind"] for one in whys)
+        return {
+            "v": SCHEMA_VERSION,
+            "whys": whys,
+            "left_out": {kind: left_out[kind] for kind in KINDS if kind in left_out},
+        }
+
+
+def explanations_of(judged: Judged) -> list[Explanation]:
+    """Return all explanations of a checked history."""
+    history = judged.history
+    evidence = Evidence(history)
+    return [
+        *(_of_violation(violation) for violation in judged.violations),
+        *(_of_fact(evidence, fact) for fact in judged.facts),
+        *_ignored(history),
+        # In Multi-Paxos a client waits for a command, not for one slot.
+        *(() if isinstance(history, SlotHistory) else _stuck(history)),
+    ]
+
+
+def bounded(answers: list[Explanation], limit: int) -> tuple[list[Explanation], dict[str, int]]:
+    """Return at most ``limit`` explanations in merged order, and the counts of those dropped."""
+    rank = {kind: number for number, kind in enumerate(KINDS)}
+    # The sort is stable: it keeps the first of each kind, and rule order within one event.
+    ranked = sorted(answers, key=lambda answer: (answer.is_ok, rank[answer.kind]))
+    left_out: dict[str, int] = {}
+    for answer in ranked[limit:]:
+        left_out[answer.kind] = left_out.get(answer.kind, 0) + 1
+    return sorted(ranked[:limit], key=lambda answer: answer.place), left_out
+
+
+Broadcast = tuple[int, str, str, int, str]
+
+
+def _broadcast_of(line: Line) -> Broadcast | None:
+    if line["event"] not in {"prepare_sent", "accept_sent"}:
+        return None
+    return line["instance"], line["node"], line["event"], line["incarnation"], line["ballot"]
+
+
+def broadcasts_of(history: History) -> dict[Broadcast, list[str]]:
+    """Return the event IDs of the requests in each broadcast."""
+    found: dict[Broadcast, list[str]] = {}
+    for instance in history.instances.values():
+        for lines in instance.proposers.values():
+            for line in lines:
+                key = _broadcast_of(line)
+                if key is not None:
+                    found.setdefault(key, []).append(line_id(line))
+    return found
+
+
+def explanation_json(
+    answer: Explanation, broadcasts: Mapping[Broadcast, list[str]]
+) -> dict[str, Any]:
+    """Word an explanation, and return its entry in ``why.json``."""
+    sentence, events = answer.tell()
+    name = line_id(answer.line)
+    key = _broadcast_of(answer.line)
+    also = broadcasts.get(key, []) if key is not None else []
+    names = dict.fromkeys(line_id(line) for line in events)
+    return {
+        "line": name,
+        # The explanation also covers later sends of the same request.
+        "also": also[also.index(name) + 1 :] if name in also else [],
+        "kind": answer.kind,
+        "rule": answer.rule,
+        "instance": answer.instance,
+        "sentence": sentence,
+        "events": [other for other in names if other != name][:_EVENT_LIMIT],
+        "ok": answer.is_ok,
+    }
+
+
+def _of_violation(violation: Violation) -> Explanation:
+    if (violation.rule, violation.part) == ("R6", "b"):
+        kind = "recovered"
+    elif violation.rule in LOG_RULES:
+        kind = _KIND_OF_LOG_RULE.get(violation.rule, "answer")
+    else:
+        kind = RULEBOOK[violation.rule].kind or _KIND_OF_EVENT[violation.at["event"]]
+    return Explanation(
+        violation.place,
+        kind,
+        violation.rule,
+        violation.instance,
+        violation.at,
+        is_ok=False,
+        tell=lambda: (violation.sentence, violation.lines),
+    )
+
+
+def _of_fact(evidence: Evidence, fact: facts.Fact) -> Explanation:
+    return Explanation(
+        evidence.history.order.place(fact.line),
+        _KIND_OF_FACT[type(fact.found)],
+        fact.rule,
+        fact.instance,
+        fact.line,
+        is_ok=True,
+        tell=lambda: explain_fact(evidence, fact),
+    )
+
+
+def _ignored(history: History) -> Iterator[Explanation]:
+    for line in history.order.lines:
+        if "ignored" in line and line["event"] in MESSAGE_NAMES:
+            yield Explanation(
+                history.order.place(line),
+                "ignored",
+                None,
+                line["instance"],
+                line,
+                is_ok=True,
+                tell=lambda line=line: explain_ignored(history, line),  # type: ignore[misc]
+            )
+
+
+def _stuck(history: History) -> Iterator[Explanation]:
+    for one in find_stuck(history):
+        yield Explanation(
+            history.order.place(one.line),
+            "stuck",
+            None,
+            one.instance,
+            one.line,
+            is_ok=True,
+            tell=lambda one=one: (one.sentence, one.events),  # type: ignore[misc]
+        )

@@ -1,0 +1,586 @@
+"""The ``Verdict`` class, and the functions that build one from the findings of the rules."""
+
+import json
+import textwrap
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from itertools import islice
+from pathlib import Path
+from typing import Any, Final
+
+from paxos.checker._multi.check import RULE_NAMES, Checked
+from paxos.checker._multi.summary import Summary
+from paxos.checker._results.coverage import COVERAGE_TEXT, SOMETIMES
+from paxos.checker.gaps import ALL_RULES, Doubt, doubts_of_other_runs
+from paxos.checker.history import Chosen, History
+from paxos.checker.judged import Judged
+from paxos.checker.log import Log
+from paxos.checker.order import Order
+from paxos.checker.rules import RULES, Violation
+from paxos.checker.sight import why_not_judged
+from paxos.events import line_id, node_key, show
+from paxos.events._log_rules import LOG_RULES
+from paxos.events._slots import slot_name
+from paxos.events.rules import rule_label
+from paxos.events.witnessed import NOT_JUDGED
+
+OK: Final = "ok"
+VIOLATED: Final = "violated"
+UNKNOWN: Final = "unknown"
+DEPARTED: Final = "departed"
+
+SCHEMA_VERSION: Final = 1
+_WIDTH: Final = 80
+# The text shows this many items of a list; the JSON has all of them.
+_SHOWN: Final = 5
+# A longer list of rules is shown without titles, to keep the summary short.
+_MAX_LABELLED_RULES: Final = 3
+
+
+@dataclass(frozen=True, slots=True)
+class RuleVerdict:
+    """The result of one rule.
+
+    Attributes:
+        verdict: ``ok``, ``violated`` or ``unknown``; also ``not judged`` in a log that was
+            recorded from network traffic.
+        title: the rule's title.
+        judged: how many replies, ballots, learned values and so on were checked.
+        reason: why the rule was not checked.
+    """
+
+    verdict: str
+    title: str
+    judged: int
+    reason: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class Verdict:
+    """The result of checking a log.
+
+    Attributes:
+        verdict: ``violated`` if a rule was violated, else ``unknown`` if a rule could not
+            be fully checked, else ``ok``.
+        rules: the result of each rule by short name, in display order.
+        chosen: the first value chosen in each checked instance, or ``None``.
+        violations: all violations, in merged order.
+        unknown: what is missing, and which rules it affects.
+        coverage: how often each situation in :data:`SOMETIMES` occurs in the log.
+        expectations: the results of the scenario's expectations. They do not affect
+            ``verdict``.
+        conformance: the result of the replay through the protocol core, if there was one.
+            It does not affect ``verdict``, because a safe implementation may differ from ours.
+        event_count: the number of events that belong to checked instances.
+        other_line_count: the number of events of other instances, which were not checked.
+        outside_count: the number of events of checked instances from before or after the
+            run, which were not checked.
+
+    For Multi-Paxos, read *slot* for *instance*. Such a verdict has more rules and JSON fields.
+    """
+
+    verdict: str
+    rules: Mapping[str, RuleVerdict]
+    chosen: Mapping[int, Chosen | None]
+    violations: tuple[Violation, ...]
+    unknown: tuple[Doubt, ...]
+    coverage: Mapping[str, int]
+    members: tuple[str, ...]
+    quorum: int
+    line_count: int
+    event_count: int
+    run: str = ""
+    scenario: str = ""
+    title: str = ""
+    world: str = ""
+    names: Mapping[int, str] | None = None
+    expectations: tuple[Mapping[str, Any], ...] = ()
+    conformance: Mapping[str, Any] | None = None
+    other_line_count: int = 0
+    other_instance_count: int = 0
+    outside_count: int = 0
+    _multi: Summary | None = field(default=None, repr=False)
+
+    @property
+    def ok(self) -> bool:
+        """Whether every rule, except those in :attr:`not_judged`, was fully checked and held."""
+        return self.verdict == OK
+
+    @property
+    def protocol(self) -> str:
+        """``single`` for a log of single-decree Paxos, or ``multi`` for one of Multi-Paxos."""
+        return "single" if self._multi is None else "multi"
+
+    @property
+    def slot_count(self) -> int:
+        """The number of Multi-Paxos slots that were checked; 0 for single-decree Paxos."""
+        return 0 if self._multi is None else self._multi.slot_count
+
+    @property
+    def operation_count(self) -> int:
+        """The number of operations checked for linearizability; 0 for single-decree Paxos."""
+        return 0 if self._multi is None else self._multi.operation_count
+
+    @property
+    def not_checked(self) -> list[dict[str, Any]]:
+        """The parts of a Multi-Paxos log that were skipped, each with ``rules`` and a ``reason``."""
+        return [] if self._multi is None else self._multi.not_checked()
+
+    @property
+    def not_judged(self) -> dict[str, list[str]]:
+        """The rules that recorded network traffic cannot confirm, grouped by reason."""
+        found: dict[str, list[str]] = {}
+        for name, rule in self.rules.items():
+            if rule.verdict == NOT_JUDGED:
+                found.setdefault(rule.reason, []).append(name)
+        return found
+
+    @property
+    def departed(self) -> bool:
+        """Whether the log differs from what the protocol core would have written."""
+        return self.conformance is not None and self.conformance["verdict"] == DEPARTED
+
+    def with_conformance(self, found: Mapping[str, Any]) -> "Verdict":
+        """Return a copy with the result of a replay through the protocol core.
+
+        Args:
+            found: a ``verdict``, a ``sentence``, and ``departures`` that each have a
+                ``line`` and a ``sentence``.
+        """
+        return replace(self, conformance=found)
+
+    def with_expectations(self, expectations: Iterable[Mapping[str, Any]]) -> "Verdict":
+        """Return a copy with the results of a scenario's expectations (objects with ``met``)."""
+        return replace(self, expectations=tuple(expectations))
+
+    def as_json(self) -> dict[str, Any]:
+        """Return the content of ``verdict.json``."""
+        names = self.names or {}
+        return {
+            "v": SCHEMA_VERSION,
+            "verdict": self.verdict,
+            "run": self.run,
+            "scenario": self.scenario,
+            "title": self.title,
+            "world": self.world,
+            "members": list(self.members),
+            "quorum": self.quorum,
+            "lines": self.line_count,
+            "events": self.event_count,
+            "not_judged": {
+                "lines": self.other_line_count,
+                "instances": self.other_instance_count,
+                "outside": self.outside_count,
+            },
+            "rules": {
+                name: {"verdict": rule.verdict, "title": rule.title, "judged": rule.judged}
+                | ({"reason": rule.reason} if rule.reason else {})
+                for name, rule in self.rules.items()
+            },
+            "chosen": {
+                str(number): _chosen_json(chosen, names.get(number))
+                for number, chosen in self.chosen.items()
+            },
+            "violations": [_violation_json(violation) for violation in self.violations],
+            "unknown": [_doubt_json(doubt) for doubt in self.unknown],
+            "coverage": dict(self.coverage),
+            "conformance": None if self.conformance is None else dict(self.conformance),
+            "expectations": [dict(expectation) for expectation in self.expectations],
+            **({} if self._multi is None else self._multi.as_json()),
+        }
+
+    def write(self, path: Path) -> None:
+        """Write ``verdict.json``."""
+        with path.open("w", encoding="utf-8") as file:
+            json.dump(self.as_json(), file, ensure_ascii=False, indent=1)
+            file.write("\n")
+
+    def as_text(self, rest: str = "in verdict.json", width: int = _WIDTH) -> str:
+        """Format the verdict for a terminal, without colour. The summary comes last.
+
+        Args:
+            rest: where the reader can find the items that the text leaves out.
+        """
+        parts = [
+            self._table(width),
+            self._unseen_text(width),
+            self.breaches_text(rest=rest, width=width),
+            self.conformance_text(width),
+            self._chosen_text(width),
+            self._coverage_text(width),
+            self._doubts_text(rest, width),
+            _wrapped(self.sentence(), width),
+        ]
+        return "\n\n".join(part for part in parts if part)
+
+    def breaches_text(
+        self, most: int = _SHOWN, rest: str = "in verdict.json", width: int = _WIDTH
+    ) -> str:
+        """Format the first violations with their evidence; return "" if there are none."""
+        parts = [
+            _violation_text(violation, width, self._multi) for violation in self.violations[:most]
+        ]
+        hidden = len(self.violations) - most
+        if hidden > 0:
+            parts.append(f"{hidden} more {rest}.")
+        return "\n\n".join(parts)
+
+    def sentence(self) -> str:
+        """Return the summary with a capital letter and a full stop."""
+        text = self.summary()
+        return f"{text[0].upper()}{text[1:]}."
+
+    def summary(self) -> str:
+        """Return one clause that says whether safety held, and over how many events."""
+        events, skipped = _counted(self.event_count, "event"), self._not_judged_text()
+        unseen = [name for name, rule in self.rules.items() if rule.verdict == NOT_JUDGED]
+        if self._multi is not None:
+            events = f"{self._multi.scope()} and {events}"
+        if self.verdict == OK and self._multi is not None and self._multi.omissions:
+            held = _counted(len(self.rules) - len(unseen), "rule")
+            omitted = {rule for one in self._multi.omissions for rule in one.rules}
+            partly = [name for name in self.rules if name in omitted and name not in unseen]
+            skipped += f"; checked in part: {_rule_list(partly)}" if partly else ""
+            skipped += f"; not checked: {_rule_list(unseen)}" if unseen else ""
+            return f"safety held as far as the log shows: {held} checked over {events}{skipped}"
+        if self.verdict == OK and unseen:
+            held = _counted(len(self.rules) - len(unseen), "rule")
+            return (
+                f"in the recorded traffic, {held} held over {events}{skipped}; "
+                f"not checked: {_rule_list(unseen)}"
+            )
+        if self.verdict == OK:
+            return f"safety held: {len(self.rules)} rules checked over {events}{skipped}"
+        if self.verdict == VIOLATED:
+            first = self.violations[0]
+            others = [
+                name
+                for name, rule in self.rules.items()
+                if rule.verdict == VIOLATED and name != first.rule
+            ]
+            later = f", then {show('rules', others)}" if others else ""
+            return (
+                f"safety was violated: {rule_label(first.rule)} at {line_id(first.at)}{later}; "
+                f"checked over {events}{skipped}"
+            )
+        doubted = [name for name, rule in self.rules.items() if rule.verdict == UNKNOWN]
+        which = (
+            "no rule could"
+            if len(doubted) == len(self.rules)
+            else f"{_rule_list(doubted)} could not"
+        )
+        return f"safety is unknown: {which} be fully checked over {events}{skipped}"
+
+    def _not_judged_text(self) -> str:
+        """Return a clause that counts the unchecked events, or "" if there are none."""
+        parts = []
+        if self.other_line_count:
+            instances = _counted(self.other_instance_count, "other instance")
+            parts.append(f"{_counted(self.other_line_count, 'event')} of {instances}")
+        if self.outside_count:
+            parts.append(f"{_counted(self.outside_count, 'event')} from before or after the run")
+        if not parts:
+            return ""
+        is_one = self.other_line_count + self.outside_count == 1
+        return f"; {' and '.join(parts)} {'was' if is_one else 'were'} not checked"
+
+    def _table(self, width: int) -> str:
+        rows = []
+        for short, rule in self.rules.items():
+            name = short.ljust(max(map(len, self.rules)))
+            judged = f"{rule.judged:,} checked" if rule.judged else "nothing to check"
+            row = f"{name:<10} {rule.title:<28} {rule.verdict:<9} {judged:>16}"
+            if rule.verdict == NOT_JUDGED:
+                row = _wrapped(f"{name:<10} {rule.title:<28} not checked", width, "  ")
+            elif len(row) > width:
+                row = _wrapped(f"{name:<10} {rule.title:<28} {rule.verdict}, {judged}", width, "  ")
+            rows.append(row)
+        return "\n".join(rows)
+
+    def _unseen_text(self, width: int) -> str:
+        if self._multi is not None:
+            return "\n".join(
+                _wrapped(f"Not checked ({', '.join(one.rules)}): {one.reason}.", width, "  ")
+                for one in self._multi.omissions
+            )
+        return "\n".join(
+            _wrapped(f"Not checked ({', '.join(rules)}): {reason}.", width, "  ")
+            for reason, rules in self.not_judged.items()
+        )
+
+    def _doubts_text(self, rest: str, width: int) -> str:
+        rows = [
+            _wrapped(f"- {doubt.reason} ({', '.join(doubt.rules)})", width, "  ")
+            for doubt in self.unknown[:_SHOWN]
+        ]
+        if len(self.unknown) > _SHOWN:
+            rows.append(f"- and {len(self.unknown) - _SHOWN} more {rest}")
+        return "\n".join(rows)
+
+    def conformance_text(self, width: int = _WIDTH) -> str:
+        """Format the result of the conformance replay; return "" if there was none."""
+        found = self.conformance
+        if found is None:
+            return ""
+        rows = [_wrapped(f"Conformance: {found['sentence']}.", width, "  ")]
+        rows += [
+            _wrapped(f"  {departure['line']:<10} {departure['sentence']}", width, " " * 13)
+            for departure in found["departures"][:_SHOWN]
+        ]
+        return "\n".join(rows)
+
+    def _chosen_text(self, width: int) -> str:
+        names = self.names or {}
+        rows, unit = [], "instance" if self._multi is None else "slot"
+        for number, chosen in islice(self.chosen.items(), _SHOWN):
+            label = f"{unit} {number}" + (f" ({names[number]})" if number in names else "")
+            if chosen is None:
+                rows.append(f"{label}: no value is chosen")
+                continue
+            acceptors = show("acceptors", sorted(chosen.acceptances, key=node_key))
+            value = (self._multi and self._multi.labels.get(number)) or show("value", chosen.value)
+            rows.append(
+                _wrapped(
+                    f"{label}: {value} is chosen at {chosen.ballot}, "
+                    f"accepted by {acceptors} ({line_id(chosen.moment)})",
+                    width,
+                    "  ",
+                )
+            )
+        if len(self.chosen) > _SHOWN:
+            count = sum(chosen is not None for chosen in self.chosen.values())
+            rows.append(f"in total: a value is chosen in {count} of {len(self.chosen)} {unit}s")
+        return "\n".join(rows)
+
+    def _coverage_text(self, width: int) -> str:
+        coverage = {COVERAGE_TEXT.get(fact, fact): count for fact, count in self.coverage.items()}
+        seen = [f"{fact} ({count:,})" for fact, count in coverage.items() if count]
+        unseen = [fact for fact, count in coverage.items() if not count]
+        parts = []
+        if seen:
+            parts.append(_wrapped(f"Seen: {'; '.join(seen)}.", width, "  "))
+        if unseen:
+            parts.append(_wrapped(f"Not seen: {'; '.join(unseen)}.", width, "  "))
+        return "\n".join(parts)
+
+
+@dataclass(frozen=True, slots=True)
+class Totals:
+    """The parts of a verdict that summarize the instances. See :class:`Verdict`."""
+
+    chosen: Mapping[int, Chosen | None]
+    event_count: int
+    coverage: Mapping[str, int]
+
+
+def totals_of(history: History) -> Totals:
+    """Summarize the instances of a history."""
+    instances = history.instances
+    return Totals(
+        {number: one.chosen[0] if one.chosen else None for number, one in instances.items()},
+        sum(one.line_count for one in instances.values()),
+        {fact: count(history) for fact, count in SOMETIMES.items()},
+    )
+
+
+def single_verdict(log: Log, judged: Judged, totals: Totals) -> Verdict:
+    """Build the verdict on a single-decree log."""
+    history, findings, violations = judged.history, judged.findings, judged.violations
+    if log.is_mixed:
+        # Event IDs are ambiguous, so neither the writer nor the order of an event is known.
+        violations = []
+    # The sort is stable, so violations at the same event stay in rule order.
+    violations.sort(key=lambda violation: violation.place)
+    doubts = history.doubts + [doubt for found in findings for doubt in found.doubts]
+    # A later part of a live run may start no instance of its own.
+    if not totals.event_count and not (log.line_count and log.run and log.run.previous_part):
+        doubts.insert(0, Doubt(ALL_RULES, _NOTHING if log.line_count else _EMPTY))
+    doubts[:0] = doubts_of_other_runs(log, doubts)
+    broken = {violation.rule for violation in violations}
+    doubted = {rule for doubt in doubts for rule in doubt.rules}
+    rules = {
+        name: RuleVerdict(
+            VIOLATED if name in broken else UNKNOWN if name in doubted else OK,
+            RULES[name][0],
+            found.judged,
+        )
+        for name, found in zip(RULES, findings, strict=True)
+    }
+    for name, rule in rules.items():
+        if rule.verdict == OK and (reason := why_not_judged(history, name, rule.judged)):
+            rules[name] = RuleVerdict(NOT_JUDGED, rule.title, 0, reason)
+    started = _run_started(log, history.order)
+    return Verdict(
+        verdict=VIOLATED if broken else UNKNOWN if doubted else OK,
+        rules=rules,
+        chosen=totals.chosen,
+        violations=tuple(_with_full_events(log, violations)),
+        unknown=tuple(doubts),
+        coverage=totals.coverage,
+        members=history.members,
+        quorum=history.quorum,
+        line_count=log.line_count,
+        event_count=totals.event_count,
+        other_line_count=log.other_line_count,
+        other_instance_count=log.other_instance_count,
+        outside_count=log.outside_count,
+        run=started["run"],
+        scenario=started["scenario"],
+        title=started["title"],
+        world=started["world"],
+        names={number: name for name, number in started["instances"].items()},
+        expectations=_expectations(history.order),
+    )
+
+
+def multi_verdict(log: Log, checked: Checked) -> Verdict:
+    """Build the verdict on a Multi-Paxos log."""
+    broken = {violation.rule for violation in checked.violations}
+    doubted = {rule for doubt in checked.doubts for rule in doubt.rules}
+    omitted = {rule: one.reason for one in checked.summary.omissions for rule in one.rules}
+    rules = {}
+    for name in RULE_NAMES:
+        title, count = LOG_RULES.get(name) or RULES[name][0], checked.counts.get(name, 0)
+        result = VIOLATED if name in broken else UNKNOWN if name in doubted else OK
+        if result == OK and name in omitted and not count:
+            rules[name] = RuleVerdict(NOT_JUDGED, title, 0, omitted[name])
+        else:
+            rules[name] = RuleVerdict(result, title, count)
+    started = _run_started(log, checked.order)
+    return Verdict(
+        verdict=VIOLATED if broken else UNKNOWN if doubted else OK,
+        rules=rules,
+        chosen=checked.chosen,
+        violations=tuple(checked.violations),
+        unknown=tuple(checked.doubts),
+        coverage=checked.coverage,
+        members=checked.members,
+        quorum=len(checked.members) // 2 + 1 if checked.members else 0,
+        line_count=log.line_count,
+        event_count=checked.event_count,
+        outside_count=log.outside_count,
+        run=started["run"],
+        scenario=started["scenario"],
+        title=started["title"],
+        world=started["world"],
+        expectations=_expectations(checked.order),
+        _multi=checked.summary,
+    )
+
+
+def _expectations(order: Order) -> tuple[Mapping[str, Any], ...]:
+    return tuple(
+        {name: line[name] for name in ("expectation", "met", "evidence")}
+        for line in order.of_event("expectation_checked")
+    )
+
+
+_EMPTY: Final = "the log is empty"
+_NOTHING: Final = "the log has no event of any instance to check"
+
+
+def _run_started(log: Log, order: Order) -> Mapping[str, Any]:
+    """Return the run's names, from ``run.json`` or else from the ``run_started`` event."""
+    run = log.run
+    if run is not None:
+        return {
+            "run": run.run,
+            "scenario": run.scenario,
+            "title": run.title,
+            "world": run.world,
+            "instances": run.instances,
+        }
+    for line in order.of_event("run_started"):
+        return line
+    return {"run": "", "scenario": "", "title": "", "world": "", "instances": {}}
+
+
+def _with_full_events(log: Log, violations: Sequence[Violation]) -> list[Violation]:
+    """Replace the violations' evidence with the full events from the files, including states."""
+    whole = log.full(line_id(line) for violation in violations for line in violation.lines)
+    return [
+        replace(
+            violation,
+            lines=tuple(whole.get(line_id(line), line) for line in violation.lines),
+            at=whole.get(line_id(violation.at), violation.at),
+        )
+        for violation in violations
+    ]
+
+
+# --- formatting --------------------------------------------------------------------------
+
+
+def _chosen_json(chosen: Chosen | None, name: str | None) -> dict[str, Any] | None:
+    if chosen is None:
+        return None
+    fields = {
+        "value": chosen.value,
+        "ballot": chosen.ballot,
+        "acceptors": sorted(chosen.acceptances, key=node_key),
+        "line": line_id(chosen.moment),
+        "at_ns": chosen.moment["at_ns"],
+    }
+    return fields if name is None else {"name": name, **fields}
+
+
+def _violation_json(violation: Violation) -> dict[str, Any]:
+    return {
+        "rule": violation.rule,
+        "part": violation.part,
+        "instance": violation.instance,
+        "sentence": violation.sentence,
+        "at": line_id(violation.at),
+        "lines": [line_id(line) for line in violation.lines],
+        "events": list(violation.lines),
+    }
+
+
+def _doubt_json(doubt: Doubt) -> dict[str, Any]:
+    return {
+        "rules": list(doubt.rules),
+        "reason": doubt.reason,
+        "node": doubt.node,
+        "instance": doubt.instance,
+    }
+
+
+def _rule_list(names: Sequence[str]) -> str:
+    """Join rule names for a sentence, with their titles if the list is short."""
+    is_short = len(names) <= _MAX_LABELLED_RULES
+    return show("rules", [rule_label(name) if is_short else name for name in names])
+
+
+def _violation_text(violation: Violation, width: int, multi: Summary | None = None) -> str:
+    rule = rule_label(violation.rule) + (f", part {violation.part}," if violation.part else "")
+    heading = f"{rule} was violated in instance {violation.instance}"
+    if multi is not None:
+        heading = f"{rule} was violated" + f" in slot {slot_name(violation.instance)}" * bool(
+            violation.instance
+        )
+    rows = [_wrapped(f"{heading}: {violation.sentence}.", width, "  ")]
+    if multi and (conflict := multi.conflicts.get((line_id(violation.at), violation.sentence))):
+        rows += [
+            _wrapped(f"  - {text}" + f" ({' to '.join(names)})" * bool(names), width, "    ")
+            for text, names in conflict.operations
+        ]
+        return "\n".join(rows)
+    rows += [
+        _wrapped(f"  {line_id(line):<10} {violation.tell(line)}", width, " " * 13)
+        for line in violation.lines
+    ]
+    return "\n".join(rows)
+
+
+def _wrapped(text: str, width: int, indent: str = "") -> str:
+    return textwrap.fill(
+        text,
+        width,
+        subsequent_indent=indent,
+        break_on_hyphens=False,
+        drop_whitespace=True,
+    )
+
+
+def _counted(count: int, what: str) -> str:
+    return f"{count:,} {what}{'s' * (count != 1)}"

@@ -1,0 +1,13 @@
+"""The rules that only Multi-Paxos has."""
+
+from collections.abc import Mapping
+from typing import Final
+
+LOG_RULES: Final[Mapping[str, str]] = {
+    "L1": "same order",
+    "L2": "same state",
+    "L3": "honest result",
+    "L4": "no invented command",
+    "linearizable": "one order fits all clients",
+}
+"""The titles of the rules that only Multi-Paxos has. In Multi-Paxos, L3 replaces R7."""
