@@ -4,43 +4,27 @@ The benchmark needs only two RPCs and five fields of etcd's ``rpc.proto``. They 
 field number here, instead of generating stubs for the whole file.
 """
 
+# The names that are imported with ``as`` were released in this module.
+# ruff: noqa: PLC0414
+
 import contextlib
 import itertools
-import os
-import shutil
-import subprocess
-import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from pathlib import Path
-from typing import Any, Final, NamedTuple
+from typing import Any
 
 import grpc
-from google.protobuf.empty_pb2 import Empty
-from google.protobuf.unknown_fields import UnknownFieldSet
 
-from orchestrator.backends.local.cluster import free_ports
-from orchestrator.backends.rpc import CHANNEL_OPTIONS
+from orchestrator.benchmarks._etcd_cluster import (
+    LIMIT_S,
+    etcd_cluster,
+)
+from orchestrator.benchmarks._etcd_cluster import MEMBERS as MEMBERS
+from orchestrator.benchmarks._etcd_cluster import NoEtcd as NoEtcd
 from orchestrator.benchmarks.throughput import Contender
 from orchestrator.utils.errors import LabError
-from orchestrator.utils.signals import undisturbed
 
-MEMBERS: Final = ("e1", "e2", "e3")
-_LIMIT_S: Final = 30.0
 _KEY, _VALUE = 1, 2  # PutRequest
-_HEADER, _LEADER = 1, 4  # StatusResponse
-_MEMBER_ID: Final = 2  # ResponseHeader
-
-
-class NoEtcd(Exception):
-    """etcd is not available. The message gives the reason."""
-
-
-class _Members(NamedTuple):
-    """A running cluster: a channel to each member, the leader's channel, and the process IDs."""
-
-    channels: dict[str, grpc.Channel]
-    leader: grpc.Channel
-    pids: list[int]
 
 
 @contextlib.contextmanager
@@ -50,13 +34,13 @@ def etcd(folder: Path, value: str) -> Iterator[Contender]:
     Raises:
         NoEtcd: etcd is not installed or does not start.
     """
-    with _members(folder) as members:
+    with etcd_cluster(folder) as members:
         call: Any = members.leader.unary_unary("/etcdserverpb.KV/Put")
         keys = itertools.count()
 
         def put() -> None:
             try:
-                call(_field(_KEY, str(next(keys))) + _field(_VALUE, value), timeout=_LIMIT_S)
+                call(_field(_KEY, str(next(keys))) + _field(_VALUE, value), timeout=LIMIT_S)
             except grpc.RpcError as error:
                 raise LabError(
                     f"an etcd put failed ({error.details()}); run the benchmark again"
@@ -65,79 +49,7 @@ def etcd(folder: Path, value: str) -> Iterator[Contender]:
         yield Contender(put, members.pids)
 
 
-@contextlib.contextmanager
-def _members(folder: Path) -> Iterator[_Members]:
-    """Start a new cluster with its data in ``folder``, and wait until it has a leader."""
-    program = shutil.which("etcd")
-    if program is None:
-        raise NoEtcd("it is not on the PATH (Debian: apt install etcd-server)")
-    with contextlib.ExitStack() as stack:
-        addresses = (f"127.0.0.1:{port}" for port in free_ports(stack))
-        peers = {name: f"http://{next(addresses)}" for name in MEMBERS}
-        processes, channels = {}, {}
-        for name in MEMBERS:
-            address, log = next(addresses), folder / f"{name}.log"
-            with undisturbed():
-                process = _start([program, *_flags(folder / name, address, peers)], log)
-                stack.callback(process.wait)
-                stack.callback(process.kill)
-            processes[log] = process
-            channels[address] = stack.enter_context(grpc.insecure_channel(address, CHANNEL_OPTIONS))
-        leader = _leader(list(channels.values()), processes)
-        yield _Members(channels, leader, [process.pid for process in processes.values()])
-
-
-def _flags(data: Path, address: str, peers: Mapping[str, str]) -> list[str]:
-    return [
-        f"--name={data.name}",
-        f"--data-dir={data}",
-        f"--listen-client-urls=http://{address}",
-        f"--advertise-client-urls=http://{address}",
-        f"--listen-peer-urls={peers[data.name]}",
-        f"--initial-advertise-peer-urls={peers[data.name]}",
-        "--initial-cluster=" + ",".join(f"{name}={url}" for name, url in peers.items()),
-    ]
-
-
-def _start(words: list[str], log: Path) -> subprocess.Popen[bytes]:
-    # Keep the user's own ETCD_* settings away from this cluster.
-    kept = {name: os.environ[name] for name in {"PATH", "ETCD_UNSUPPORTED_ARCH"} & {*os.environ}}
-    with log.open("wb") as out:
-        try:
-            return subprocess.Popen(words, stdout=out, stderr=out, env=kept)
-        except OSError as error:
-            raise NoEtcd(f"{words[0]} cannot be run ({error.strerror})") from error
-
-
-def _leader(
-    channels: list[grpc.Channel], processes: Mapping[Path, subprocess.Popen[bytes]]
-) -> grpc.Channel:
-    deadline = time.monotonic() + _LIMIT_S
-    while time.monotonic() < deadline:
-        for log, process in processes.items():
-            if process.poll() is not None:
-                said = log.read_text(encoding="utf-8", errors="replace").strip().rpartition("\n")[2]
-                raise NoEtcd(f"it exited with code {process.returncode} ({said[-200:]})")
-        # All members must answer, because one that is still starting would distort the figures.
-        with contextlib.suppress(grpc.RpcError):
-            if leaders := [channel for channel in channels if _leads(channel)]:
-                return leaders[0]
-        time.sleep(0.05)
-    raise NoEtcd(f"it elected no leader within {_LIMIT_S:g} s")
-
-
-def _leads(channel: grpc.Channel) -> bool:
-    call: Any = channel.unary_unary("/etcdserverpb.Maintenance/Status")
-    status = _fields(call(b"", timeout=1))
-    return bool(status.get(_LEADER) == _fields(status[_HEADER])[_MEMBER_ID])
-
-
 def _field(number: int, text: str) -> bytes:
     content = text.encode()
     assert len(content) < 1 << 7, "a field must be under 128 bytes, so its length fits one byte"
     return bytes([number << 3 | 2, len(content)]) + content
-
-
-def _fields(message: bytes) -> dict[int, Any]:
-    fields: Any = UnknownFieldSet(Empty.FromString(message))
-    return {field.field_number: field.data for field in fields}

@@ -7,7 +7,8 @@ from typing import Final
 
 import click
 
-from orchestrator.cli.main import _Commands, _verbs, app
+from orchestrator.cli._root_group import RootGroup, step_commands
+from orchestrator.cli.main import app
 
 _INTRODUCTION: Final = """\
 # Command line
@@ -70,9 +71,9 @@ _STEP_OPTIONS: Final = ("world", "nodes", "as_json")
 
 def markdown() -> str:
     """Return the text of the page."""
-    assert isinstance(app, _Commands), "the root command must be a _Commands group"
+    assert isinstance(app, RootGroup), "the root command must be a RootGroup group"
     root = click.Context(app, info_name="paxos-lab", **app.context_settings)
-    step = _load(root, "propose", _verbs()["propose"])
+    step = _load(root, "propose", step_commands()["propose"])
     own = {option.name for option in step.command.params}.difference(_STEP_OPTIONS)
     blocks = [_INTRODUCTION, _option_table(step, own)]
     for title, commands in app.sections(root).items():
@@ -82,7 +83,7 @@ def markdown() -> str:
             arguments = context.command.collect_usage_pieces(context)[1:]
             blocks.append(f"### `{' '.join([name, *arguments])}`")
             blocks.extend(_paragraphs(context.command.help or ""))
-            blocks.append(_option_table(context, _STEP_OPTIONS if name in _verbs() else ()))
+            blocks.append(_option_table(context, _STEP_OPTIONS if name in step_commands() else ()))
     blocks.append(_EXIT_CODES)
     return "\n\n".join(block.strip() for block in blocks if block) + "\n"
 

@@ -4,7 +4,6 @@ import atexit
 import codecs
 import functools
 import io
-import os
 import signal
 import sys
 from collections.abc import Callable, Sequence
@@ -13,16 +12,18 @@ from typing import Any, Final, NoReturn
 
 import click
 
+from orchestrator.cli._protocol_option import protocol_option
+from orchestrator.cli._root_group import RootGroup
 from orchestrator.cli.commands.explore import explore_command
 from orchestrator.cli.commands.fuzz import fuzz_command
 from orchestrator.cli.commands.site import site_command
 from orchestrator.cli.commands.variants import variant_command, variants_command
 from orchestrator.cli.lazy import LazyCommand
-from orchestrator.cli.options import JSON, NODES, _protocol_option
+from orchestrator.cli.options import JSON, NODES
 from orchestrator.utils._terminal import clean_output
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.startup import Loading
-from orchestrator.utils.wrapping import NO_READER, print_error, text_width, wrapped
+from orchestrator.utils.wrapping import print_error, text_width, wrapped
 from paxos._protocols import PROTOCOL_NAMES
 
 # Import nothing slow here: --help, --version and shell completion must respond at once.
@@ -66,9 +67,10 @@ def _detail(command: Callable[..., None]) -> Callable[..., None]:
 
 
 def _complete_scenario(_context: Any, _parameter: Any, incomplete: str) -> list[str]:
-    from orchestrator.scenarios.catalog import _broken_multi_names, broken_names, scenario_names
+    from orchestrator.scenarios._multi_catalog import broken_multi_names
+    from orchestrator.scenarios.catalog import broken_names, scenario_names
 
-    names = [*scenario_names(), *broken_names(), *_broken_multi_names()]
+    names = [*scenario_names(), *broken_names(), *broken_multi_names()]
     return [name for name in names if name.startswith(incomplete)]
 
 
@@ -87,102 +89,9 @@ Exit codes: 0 safety held and every expectation was met
 All commands and exit codes: docs/reference/cli.md
 """
 
-_GROUPS: Final = {
-    "Get started": "demo web up scenario",
-    "Run and write scenarios": "list scenarios broken new",
-    "Inspect recorded runs": "runs check whatif",
-    "Find bugs": "explore fuzz variants variant try",
-    "Manage a live cluster": "status state logs recover replace down clean",
-    "Live cluster: propose and wait": "propose await learned wait measure configure",
-    "Live cluster: key-value store (start with `up --protocol multi`)": (
-        "put get delete cas retry workload applied"
-    ),
-    "Live cluster: node faults": "kill stop start restart pause resume power-loss failpoint exits",
-    "Live cluster: network faults": (
-        "partition isolate cut cut-one-way heal drop delay duplicate reorder hold release"
-    ),
-    "Live cluster: disk faults (start with `up --disk-faults`)": "disk-fault refuses new-disk restore-disk",
-    "Live cluster: manual delivery (start with `up --manual`)": "deliver fire",
-    "Benchmarks": "bench bench-explorer",
-    "Set up and publish": "completion compose base-image pyodide site",
-}
-"""The command names under each heading of ``--help`` and of the CLI reference."""
-
-
-@functools.cache
-def _verbs() -> dict[str, click.Command]:
-    """Return a lazy command for each scenario step.
-
-    Names and summaries come from the JSON schema, which loads faster than the table of steps.
-    """
-    import json
-
-    from orchestrator.utils.resources import project
-
-    schema = json.loads((project() / "scenarios" / "schema.json").read_bytes())
-    found: dict[str, click.Command] = {}
-    for verb in schema["definitions"]["command"]["oneOf"]:
-        name = verb["const"].replace("_", "-")
-        place = f"orchestrator.cli.commands.steps:{verb['const']}"
-        found[name] = LazyCommand(name, place, verb["description"])
-    return found
-
-
-class _Commands(click.Group):
-    """The root group, which adds the step commands and handles a closed standard output.
-
-    On a broken pipe, click exits with 1, but paxos-lab uses 1 to report a violation. This class
-    exits with 141 instead.
-    """
-
-    def invoke(self, ctx: click.Context) -> Any:
-        """Run the command and flush its output."""
-        try:
-            try:
-                return super().invoke(ctx)
-            finally:
-                sys.stdout.flush()
-        except BrokenPipeError:
-            # Otherwise the interpreter's final flush would fail again.
-            os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
-            sys.exit(NO_READER)
-
-    def list_commands(self, ctx: click.Context) -> list[str]:
-        """Return all command names, with the step commands last."""
-        return [*super().list_commands(ctx), *_verbs()]
-
-    def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
-        """Look up a command. A step may also be spelled with underscores, as in a scenario."""
-        found = super().get_command(ctx, cmd_name) or _verbs().get(cmd_name.replace("_", "-"))
-        if found is None and not ctx.resilient_parsing:
-            from difflib import get_close_matches
-
-            # click's own suggestions would leave out the step commands.
-            for close in get_close_matches(cmd_name, self.list_commands(ctx), 1):
-                ctx.fail(f"No such command {cmd_name!r}. Did you mean {close!r}?")
-        return found
-
-    def sections(self, ctx: click.Context) -> dict[str, dict[str, click.Command]]:
-        """Return the commands by heading. Commands that are in no group come last."""
-        del ctx
-        remaining = {**_verbs(), **self.commands}
-        sections = {
-            title: {name: remaining.pop(name) for name in names.split()}
-            for title, names in _GROUPS.items()
-        }
-        return {**sections, "Other commands": remaining} if remaining else sections
-
-    def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """List the commands by task, each with its full summary, which click would truncate."""
-        for title, commands in self.sections(ctx).items():
-            with formatter.section(title):
-                formatter.write_dl(
-                    [(name, (one.help or "").split("\n\n")[0]) for name, one in commands.items()]
-                )
-
 
 @click.group(
-    cls=_Commands,
+    cls=RootGroup,
     help=_HELP,
     epilog=_EPILOG,
     context_settings={"help_option_names": ["-h", "--help"], "max_content_width": 80},
@@ -262,9 +171,10 @@ def scenarios(
     """Run all built-in scenarios of correct Paxos, one after another."""
     with Loading():
         from orchestrator.cli.commands.scenario import run_scenarios
-        from orchestrator.scenarios.catalog import _multi_paths, scenario_names
+        from orchestrator.scenarios._multi_catalog import multi_paths
+        from orchestrator.scenarios.catalog import scenario_names
 
-    names = list(_multi_paths()) if protocol == "multi" else scenario_names()
+    names = list(multi_paths()) if protocol == "multi" else scenario_names()
     sys.exit(run_scenarios(names, world, _counts(nodes), None, detail, seed, as_json=as_json))
 
 
@@ -281,7 +191,7 @@ def list_scenarios(*, as_json: bool) -> None:
 @app.command()
 @_detail
 @JSON
-@_protocol_option("Run the variants of single-decree Paxos (the default) or of Multi-Paxos.")
+@protocol_option("Run the variants of single-decree Paxos (the default) or of Multi-Paxos.")
 def broken(detail: int, *, as_json: bool, protocol: str = "single") -> None:
     """Run scenarios with buggy nodes; the checker must catch each bug.
 
@@ -290,7 +200,7 @@ def broken(detail: int, *, as_json: bool, protocol: str = "single") -> None:
     with Loading():
         from orchestrator.cli.commands.scenario import run_broken
 
-    sys.exit(run_broken(detail, as_json=as_json, _protocol=protocol))
+    sys.exit(run_broken(detail, as_json=as_json, protocol=protocol))
 
 
 @app.command()

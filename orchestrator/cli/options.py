@@ -6,8 +6,6 @@ from typing import Final
 
 import click
 
-from paxos._protocols import PROTOCOL_NAMES
-
 Decorator = Callable[[Callable[..., None]], Callable[..., None]]
 
 NODES: Final = click.option(
@@ -36,12 +34,6 @@ SCHEDULER: Final = click.option(
     is_eager=True,  # Parsed first, so that the --jobs callback can see it.
     help="Run on the Dask cluster that has this scheduler.",
 )
-
-
-def _protocol_option(text: str) -> Decorator:
-    """Return ``--protocol`` with this help text."""
-    choice = click.Choice(PROTOCOL_NAMES)
-    return click.option("--protocol", type=choice, default="single", help=text)
 
 
 def jobs_option(default: str) -> Decorator:

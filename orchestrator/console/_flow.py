@@ -20,7 +20,7 @@ _REQUESTS: Final = frozenset({"prepare", "accept", "learn"})
 _REPLIES: Final = frozenset({"promise", "accepted", "nack"})
 _FATES: Final = {"message_held": "held", "message_dropped": "lost", "message_released": "released"}
 _LOSSES: Final = frozenset({"lost", "never reached"})
-_CRASHES: Final = {"kill": "killed with SIGKILL", "stop": "stopped", "power_loss": "lost power"}
+CRASHES: Final = {"kill": "killed with SIGKILL", "stop": "stopped", "power_loss": "lost power"}
 _EFFECTS: Final = frozenset(
     {"state_persisted", "value_learned", "propose_answered", "timer_set", "timer_cancelled"}
     | {"message_held", "message_dropped", "message_delayed", "message_duplicated"}
@@ -335,13 +335,13 @@ class Flow:
         # Other rows show these: held messages, a restart, or the failpoint that killed a node.
         is_shown_elsewhere = (
             fault == "hold"
-            or (fault in _CRASHES and not is_applied)
+            or (fault in CRASHES and not is_applied)
             or event.get("mechanism") == "failpoint"
         )
         if is_shown_elsewhere:
             return None
-        if fault in _CRASHES:
-            row = Row(Kind.FAULT, _CRASHES[fault], peers=set(event["targets"]))
+        if fault in CRASHES:
+            row = Row(Kind.FAULT, CRASHES[fault], peers=set(event["targets"]))
             last = self._sections[-1]
             if [one.text for one in last] == [row.text]:
                 last[0].peers |= row.peers

@@ -18,13 +18,13 @@ _INDENT: Final = "  "
 _ENDS_WIDTH: Final = 18
 """Room for ``n1 ← n1 n2 n3 n4`` and a gap."""
 _TEXT_WIDTH: Final = 33
-_STYLES: Final = {Kind.STEP: "bold", Kind.FAULT: "yellow", Kind.CHOSEN: "green"}
+STYLES: Final = {Kind.STEP: "bold", Kind.FAULT: "yellow", Kind.CHOSEN: "green"}
 
 _BallotOfInstance = tuple[int | None, str | None]
 
 
 @dataclass(frozen=True, slots=True)
-class Account:
+class Transcript:
     """A run as it is printed.
 
     Attributes:
@@ -44,7 +44,7 @@ def required_events(scenario: Scenario, events: Sequence[Line]) -> list[tuple[Li
     return [lines.find(sight) for sight in scenario.show]
 
 
-def account_of(
+def transcript_of(
     scenario: Scenario,
     events: Sequence[Line],
     row_limit: int,
@@ -52,7 +52,7 @@ def account_of(
     *,
     evidence: Iterable[Line] = (),
     ascii_only: bool = False,
-) -> Account:
+) -> Transcript:
     """Describe a run: its message flow, and then what the acceptors have on disk.
 
     Args:
@@ -71,9 +71,11 @@ def account_of(
     rows = _shortened(flow, row_limit)
     text = [*_flow_text(flow, rows, width, ascii_only=ascii_only), *_disks_text(flow, width)]
     if others := len(used - instances):
-        text += _sentence(f"{others} more instances were only measured, and are not shown.", width)
+        text += sentence_text(
+            f"{others} more instances were only measured, and are not shown.", width
+        )
     hidden_count = flow.message_count - len({name for row in rows for name in row.messages})
-    return Account(text, {name for row in rows for name in row.events}, hidden_count)
+    return Transcript(text, {name for row in rows for name in row.events}, hidden_count)
 
 
 def _named_instances(events: Sequence[Line]) -> dict[str, int]:
@@ -127,14 +129,14 @@ def _flow_text(flow: Flow, rows: Sequence[Row], width: int, *, ascii_only: bool)
             yield Text(f"Instance {instance}{', continued' * (instance in seen)}", "bold cyan")
             current = instance
             seen.add(instance)
-        style = _STYLES.get(row.kind, "")
+        style = STYLES.get(row.kind, "")
         if row.kind is Kind.STEP:
             yield from (Text(one, style) for one in wrapped(row.text, width, "> ", _INDENT))
         elif row.hub:
-            yield from _message_text(row, flow.members, width, ascii_only=ascii_only)
+            yield from message_text(row, flow.members, width, ascii_only=ascii_only)
         else:
             subject = f"{names(row.peers)} " if row.peers else ""
-            yield from _sentence(subject + row.text, width, style)
+            yield from sentence_text(subject + row.text, width, style)
 
 
 def _instance_at(rows: Sequence[Row], at: int, *, is_first: bool) -> int | None:
@@ -149,7 +151,8 @@ def _instance_at(rows: Sequence[Row], at: int, *, is_first: bool) -> int | None:
     return None
 
 
-def _message_text(row: Row, members: list[str], width: int, *, ascii_only: bool) -> Iterator[Text]:
+def message_text(row: Row, members: list[str], width: int, *, ascii_only: bool) -> Iterator[Text]:
+    """Yield the lines of a row that shows messages."""
     arrow = (("->", "<-") if ascii_only else ("→", "←"))[row.is_reply]
     ends = f"{row.hub} {arrow} {'all' if row.peers == set(members) else names(row.peers)}"
     remarks = "; ".join(_remark(row, remark, peers) for remark, peers in row.remarks.items())
@@ -158,7 +161,7 @@ def _message_text(row: Row, members: list[str], width: int, *, ascii_only: bool)
     later = " " * min(len(_INDENT) + _ENDS_WIDTH, width // 3)
     *first, last = wrapped(row.text, width, start, later)
     yield from map(Text, first)
-    style = _STYLES.get(row.kind, "dim")
+    style = STYLES.get(row.kind, "dim")
     for column in (len(start) + _TEXT_WIDTH, 0):
         padded = f"{last}  ".ljust(column) if remarks else last
         if not remarks or len(padded) + len(remarks) <= width:
@@ -183,5 +186,6 @@ def _disks_text(flow: Flow, width: int) -> Iterator[Text]:
             yield from map(Text, wrapped(state, width, start, _INDENT * 2))
 
 
-def _sentence(text: str, width: int, style: str = "") -> list[Text]:
+def sentence_text(text: str, width: int, style: str = "") -> list[Text]:
+    """Return a sentence as indented, wrapped lines."""
     return [Text(row, style) for row in wrapped(text, width, _INDENT, _INDENT * 2)]

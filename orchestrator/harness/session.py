@@ -14,8 +14,8 @@ from orchestrator.backends.rpc import Clients, NodeSilent
 from orchestrator.backends.selection import _containers_protocol
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.console import report
-from orchestrator.console._flow_text import account_of
-from orchestrator.console._multi.account import multi_account_of
+from orchestrator.console._flow_text import transcript_of
+from orchestrator.console._multi.transcript import multi_transcript_of
 from orchestrator.console.narrator import Narrator, make_console
 from orchestrator.harness.preflight import ONLY_VIRTUAL, NodesUnavailable, cast, is_virtual
 from orchestrator.harness.runner import Runner, _Aborted
@@ -219,8 +219,8 @@ class Session:
 
     def _print_flow(self, played: RunRecord, result: Result) -> str:
         """Print the message flow of a run, and return a sentence on what it leaves out."""
-        describe = multi_account_of if played.scenario.protocol == "multi" else account_of
-        account = describe(
+        describe = multi_transcript_of if played.scenario.protocol == "multi" else transcript_of
+        transcript = describe(
             played.scenario,
             [line for own in played.world.logs().values() for line in own],
             self.rows or SCREEN,
@@ -228,11 +228,11 @@ class Session:
             evidence=[violation.at for violation in result.verdict.violations[:1]],
             ascii_only=self.console.options.ascii_only,
         )
-        if account.text and not self.is_demo:
+        if transcript.text and not self.is_demo:
             self.console.print()
-        for row in account.text:
+        for row in transcript.text:
             self.console.print(row, soft_wrap=True)
-        count = account.hidden_count
+        count = transcript.hidden_count
         return f"Not shown: {count:,} more message{'s' * (count > 1)} (use -v)." if count else ""
 
     @contextlib.contextmanager

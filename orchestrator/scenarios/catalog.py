@@ -8,6 +8,12 @@ import re
 from pathlib import Path
 from typing import Any, Final
 
+from orchestrator.scenarios._multi_catalog import (
+    BROKEN_MULTI,
+    broken_multi_names,
+    multi_paths,
+    name_of,
+)
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import PROJECT
@@ -15,19 +21,6 @@ from orchestrator.utils.text_io import read_text
 
 FOLDER: Final = PROJECT / "scenarios"
 BROKEN: Final = FOLDER / "broken"
-_MULTI: Final = FOLDER / "multi"
-_BROKEN_MULTI: Final = FOLDER / "broken-multi"
-_MULTI_PREFIX: Final = "multi-"
-_MULTI_ORDER: Final = (
-    "log",
-    "steady-leader",
-    "leader-crash",
-    "old-leader",
-    "retried-write",
-    "snapshot",
-    "restart-all",
-    "replace",
-)
 
 _STEPS: Final = re.compile(r"^steps:", re.MULTILINE)
 _DEFAULT_NODE_COUNT: Final = 5
@@ -41,27 +34,9 @@ def scenario_names() -> list[str]:
     return sorted(found, key=lambda name: (order.get(name, len(order)), name))
 
 
-def _multi_paths() -> dict[str, Path]:
-    """Return the files of the Multi-Paxos scenarios by their names, in teaching order."""
-    order = {name: position for position, name in enumerate(_MULTI_ORDER)}
-    paths = sorted(_MULTI.glob("*.yaml"), key=lambda one: (order.get(one.stem, len(order)), one))
-    return {_name_of(path): path for path in paths}
-
-
-def _name_of(path: Path) -> str:
-    """Return a scenario's name: that of its file, with a prefix if it is in ``multi/``."""
-    is_multi = path.parent.name == _MULTI.name and path.parent.resolve() == _MULTI.resolve()
-    return _MULTI_PREFIX * is_multi + path.stem
-
-
 def broken_names() -> list[str]:
     """Return the names of the scenarios for deliberately broken variants."""
     return sorted(path.stem for path in BROKEN.glob("*.yaml"))
-
-
-def _broken_multi_names() -> list[str]:
-    """Return the names of the scenarios for broken Multi-Paxos, which are those of the variants."""
-    return sorted(path.stem for path in _BROKEN_MULTI.glob("*.yaml"))
 
 
 ORDER: Final = (
@@ -97,11 +72,11 @@ ORDER: Final = (
 def print_scenarios(*, as_json: bool) -> None:
     """Print every scenario's name and title, with the broken variants in their own section."""
     entries = [_entry(FOLDER / f"{name}.yaml") for name in scenario_names()]
-    multi = [_entry(path) | {"protocol": "multi"} for path in _multi_paths().values()]
+    multi = [_entry(path) | {"protocol": "multi"} for path in multi_paths().values()]
     entries += [_entry(BROKEN / f"{name}.yaml") for name in broken_names()]
     broken_multi = [
-        _entry(_BROKEN_MULTI / f"{name}.yaml") | {"protocol": "multi"}
-        for name in _broken_multi_names()
+        _entry(BROKEN_MULTI / f"{name}.yaml") | {"protocol": "multi"}
+        for name in broken_multi_names()
     ]
     if as_json:
         print(indented([*entries, *multi, *broken_multi]))
@@ -145,7 +120,7 @@ def _entry(path: Path) -> dict[str, Any]:
             top = load(text)  # These fields may follow the steps.
         nodes = top.get("nodes", _DEFAULT_NODE_COUNT)
         return {
-            "name": _name_of(path),
+            "name": name_of(path),
             "title": str(top["title"]),
             "nodes": nodes if isinstance(nodes, list) else [nodes],
             "variant": top.get("variant"),

@@ -5,16 +5,13 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Any
 
-from orchestrator.scenarios.catalog import (
-    _BROKEN_MULTI,
-    BROKEN,
-    FOLDER,
-    _broken_multi_names,
-    _multi_paths,
-    _name_of,
-    broken_names,
-    scenario_names,
+from orchestrator.scenarios._multi_catalog import (
+    BROKEN_MULTI,
+    broken_multi_names,
+    multi_paths,
+    name_of,
 )
+from orchestrator.scenarios.catalog import BROKEN, FOLDER, broken_names, scenario_names
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.resources import CODE, IS_INSTALLED, SCHEMA
 from paxos._limits import MOST_ERRORS, shortened
@@ -48,7 +45,7 @@ def read_with_data(path: Path) -> tuple[Scenario, dict[str, Any]]:
         while True:
             plain = document.plain(texts)
             try:
-                return parse(_name_of(path), plain), plain
+                return parse(name_of(path), plain), plain
             except ScenarioError as error:
                 errors = [error, *error.others]
                 more = _meant_as_texts(errors, document.spellings) - texts
@@ -122,11 +119,11 @@ def find_scenario(name: str) -> Path:
         if not given.exists() and (advice := _meant(given)):
             raise LabError(f"{name} cannot be read: there is no such file{advice}")
         return given
-    for folder in (FOLDER, BROKEN, _BROKEN_MULTI):
+    for folder in (FOLDER, BROKEN, BROKEN_MULTI):
         path = folder / f"{name}.yaml"
         if path.is_file():
             return path
-    if multi := _multi_paths().get(name):
+    if multi := multi_paths().get(name):
         return multi
     if advice := _meant(given):
         raise LabError(f"there is no scenario {name!r}{advice} `paxos-lab list` shows all")
@@ -138,7 +135,7 @@ def find_scenario(name: str) -> Path:
 
 def _meant(given: Path) -> str:
     """Suggest a bundled scenario or a nearby file whose name is similar to ``given``."""
-    names = (*scenario_names(), *_multi_paths(), *broken_names(), *_broken_multi_names())
+    names = (*scenario_names(), *multi_paths(), *broken_names(), *broken_multi_names())
     known = {name: name for name in names}
     nearby = (path for path in given.parent.glob("*") if has_yaml_suffix(path.name))
     known |= {path.stem: str(path) for path in nearby}

@@ -1,9 +1,10 @@
-"""Values that the contract allows, but that a program may mishandle or never be tested with."""
+"""The values that trials propose."""
 
 from typing import Final
 
 from node.codec import VALUE_LIMIT_BYTES
 
+ORDINARY: Final = ("apple", "pear", "fig")
 UNUSUAL: Final = (
     "",
     " two  words ",
@@ -13,6 +14,7 @@ UNUSUAL: Final = (
     "007",
     "long".ljust(VALUE_LIMIT_BYTES - 3, "-") + "end",
 )
+"""Values that the contract allows, but that a program may mishandle or never be tested with."""
 HINT: Final = "A value is any UTF-8 text of 0 to 64 KiB, and must be passed on unchanged."
 
 _SHOWN_COUNT: Final = 40

@@ -2,15 +2,12 @@
 
 import json
 import shlex
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
 from typing import Any, Final
 
 import click
 from rich.console import Console
-from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn
 
 from orchestrator.console.narrator import make_console
 from orchestrator.console.report import paragraph, whole
@@ -21,6 +18,12 @@ from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
+from orchestrator.verification._fuzz_output import (
+    progress_bar,
+    repeat_command,
+    result_json,
+    shrinking,
+)
 from orchestrator.verification.fuzz_batches import FuzzOrder, FuzzResult, fuzz
 from paxos.events.rules import rule_label
 from paxos.scenario import parse
@@ -59,9 +62,9 @@ def run_fuzz(wish: FuzzOrder, places: Places, *, as_json: bool) -> int:
     console, output = make_console(stderr=as_json), make_console(quiet=as_json)
     last = "" if wish.seconds is not None else f" to {wish.first + wish.count - 1}"
     paragraph(output, f"Seeds {wish.first}{last}.")
-    with _progress_bar(console, wish) as progress:
+    with progress_bar(console, wish) as progress:
         found = fuzz(wish, progress)
-    report = _as_json(found)
+    report = result_json(found)
     saved: dict[str, Any] | None = None
     if found.seed is not None:
         outcome = run_seed(
@@ -109,46 +112,6 @@ def seed_range(seeds: str | None, *, bounded: bool) -> tuple[int, int]:
     return start, count
 
 
-# --- progress ---------------------------------------------------------------------------
-
-
-@contextmanager
-def _progress_bar(console: Console, order: FuzzOrder) -> Iterator[Callable[[FuzzResult], None]]:
-    """Show a progress bar on a terminal."""
-    if not console.is_terminal:
-        yield lambda _found: None
-        return
-    total = None if order.seconds is not None else order.count
-    columns = (
-        TextColumn("seeds"),
-        BarColumn(bar_width=20),
-        MofNCompleteColumn(),
-        TextColumn("{task.fields[rates]}"),
-    )
-    with Progress(*columns, console=console, transient=True) as bar:
-        task = bar.add_task("seeds", total=total, rates="")
-
-        def update(found: FuzzResult) -> None:
-            tally, seconds = found.tally, max(found.seconds, 0.001)
-            rates = (
-                f"{tally.seed_count / seconds:,.0f}/s, {tally.line_count / seconds:,.0f} events/s"
-            )
-            bar.update(task, completed=tally.seed_count, rates=rates)
-
-        yield update
-
-
-@contextmanager
-def _shrinking(console: Console) -> Iterator[Callable[[int, int], None]]:
-    if not console.is_terminal:
-        yield lambda _runs, _commands: None
-        return
-    with console.status("") as status:
-        yield lambda runs, commands: status.update(
-            f"Shrinking: {runs} plans tried, {commands} commands left"
-        )
-
-
 # --- what was found ---------------------------------------------------------------------
 
 
@@ -163,7 +126,7 @@ def _describe_failure(outcome: Outcome) -> str:
 
 def _save(console: Console, places: Places, found: Outcome, parts: Parts) -> dict[str, Any]:
     """Shrink a failing plan, replay and save it, and return its JSON description."""
-    with _shrinking(console) as progress:
+    with shrinking(console) as progress:
         shrunk = shrink(found, parts, progress)
     least = shrunk.outcome
     name = f"fuzz-{parts.name or 'correct'}-seed-{least.plan.seed}"
@@ -243,7 +206,7 @@ def _print_conclusion(
                 "proposed after the faults were healed, every running node learned a value in time."
             )
             paragraph(console, text, "bold green")
-        whole(console, f"Again: {command(_repeat_command(order, tally.seed_count))}")
+        whole(console, f"Again: {command(repeat_command(order, tally.seed_count))}")
         return
     console.print()
     paragraph(
@@ -265,32 +228,5 @@ def _print_conclusion(
     whole(console, f"Again: {again}")
 
 
-def _repeat_command(order: FuzzOrder, seed_count: int) -> str:
-    options = [("seeds", f"{order.first}..{order.first + max(seed_count, 1) - 1}")]
-    options += [] if order.protocol == "single" else [("protocol", order.protocol)]
-    options += [("nodes", str(nodes)) for nodes in order.node_counts]
-    options += [] if order.variant is None else [("variant", order.variant)]
-    if order.recovers or order.replaces:
-        flag = "--recover" if order.recovers else "--replace"
-        return f"paxos-lab fuzz {flag}" + "".join(f" --{name} {word}" for name, word in options)
-    return "make fuzz" + "".join(f" {name.upper()}={word}" for name, word in options)
-
-
 def _is_inconclusive(found: FuzzResult) -> bool:
     return found.tally.unknown_count > 0 or not found.tally.seen[SOMETIMES[0]]
-
-
-def _as_json(found: FuzzResult) -> dict[str, Any]:
-    tally = found.tally
-    return {
-        "first": found.first,
-        "seeds": tally.seed_count,
-        "lines": tally.line_count,
-        "seconds": round(found.seconds, 3),
-        "unknown": tally.unknown_count,
-        "seen": {fact: tally.seen[fact] for fact in tally.facts},
-        "unseen": list(tally.unseen),
-        "slowest_s": round(tally.slowest_s, 3),
-        "liveness_s": LIVENESS_S,
-        "interrupted": found.interrupted,
-    }

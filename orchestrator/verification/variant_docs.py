@@ -1,6 +1,5 @@
 """Descriptions and diffs of the broken variants, and the generator of their reference page."""
 
-import difflib
 import inspect
 import re
 import sys
@@ -9,12 +8,11 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, fields
 from typing import Final
 
+from orchestrator.verification._source_diff import source_diff
 from paxos.events.rules import rule_label
 from paxos.protocol import ROLES, Roles, Settings
 from paxos.variants import GROUPS, LIVENESS, TOLD, VARIANTS, InMessages, Size, Variant
 
-_CONTEXT: Final = 100
-"""Lines of context in a diff, enough to show a complete handler."""
 _DOCSTRING: Final = re.compile(r'^ +""".*?"""\n', re.DOTALL | re.MULTILINE)
 _COMMAND: Final = "paxos-lab variants --docs > docs/reference/variants.md"
 
@@ -50,7 +48,7 @@ def diff(variant: Variant) -> list[str]:
     """Return the change as the lines of a unified diff, without docstrings and comments."""
     rows: list[str] = []
     for change in changes(variant):
-        rows += _diff(*change.rows)
+        rows += source_diff(*change.rows)
     return rows
 
 
@@ -256,11 +254,3 @@ def _source_as(name: str, function: Callable[..., object]) -> list[str]:
     """Return the source of a function, renamed to the hook that it implements."""
     signature, *body = bare_source(function)
     return [signature.replace(function.__name__, name, 1), *body]
-
-
-def _diff(correct: list[str], broken: list[str]) -> list[str]:
-    if any("super()." in row for row in broken):
-        # The broken handler wraps the correct one, so the diff removes nothing.
-        correct = []
-    rows = list(difflib.unified_diff(correct, broken, lineterm="", n=_CONTEXT))[2:]
-    return [row for row in rows if not row.startswith("@@")]

@@ -22,6 +22,7 @@ from starlette.routing import Route
 
 from orchestrator.utils import interpreter, json_io
 from orchestrator.web import _sandbox_worker, security
+from orchestrator.web._request_checks import check_json_type, check_origin
 from orchestrator.web._sandbox_worker import OUT_OF_MEMORY, read_frame, write_frame
 from orchestrator.web.generated import on_thread
 from orchestrator.web.security import Refusal
@@ -108,7 +109,7 @@ class _Child:
                 pipe.close()
 
 
-class _ServerSandbox:
+class ServerSandbox:
     """The route and its pool of child processes. Used only on the server's event loop.
 
     A child is kept for the next request, because starting Python takes far longer than running
@@ -137,8 +138,8 @@ class _ServerSandbox:
 
     async def _handle(self, request: Request) -> Response:
         try:
-            security._check_origin(request.headers, self._host_names)
-            security._check_json_type(request.headers)
+            check_origin(request.headers, self._host_names)
+            check_json_type(request.headers)
             await self._take_slot()
             try:
                 return await self._answer_in_time(request)

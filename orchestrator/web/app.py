@@ -18,7 +18,7 @@ from starlette.routing import Route
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from orchestrator.web import files, security
-from orchestrator.web._sandbox import _ServerSandbox
+from orchestrator.web._sandbox import ServerSandbox
 from orchestrator.web.derived import NAMES, CannotMake, Derived
 from orchestrator.web.generated import Made, on_thread
 from orchestrator.web.live.controller import STREAM_LIMIT_COUNT, LiveController, NoWorld
@@ -58,7 +58,7 @@ def create_app(
     desk = desk or LiveController(NoWorld("This server has no cluster to show."))
     token = token or secrets.token_urlsafe()
     made = Made()
-    sandbox = _ServerSandbox(host_names)
+    sandbox = ServerSandbox(host_names)
     app = Starlette(
         routes=[
             *_live_routes(desk, token, host_names, shared, relay),

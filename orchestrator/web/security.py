@@ -18,11 +18,13 @@ A sandbox request (``_sandbox``) changes nothing, so it needs no token. It has i
 See ``docs/explanation/security.md``.
 """
 
+# The names that are imported with ``as`` were released in this module.
+# ruff: noqa: PLC0414
+
 import hmac
 import json
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
 from typing import Any, Final
 
 from starlette.datastructures import Headers, MutableHeaders
@@ -34,6 +36,8 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 from orchestrator.admin import live_client
 from orchestrator.admin._clients import http_client
 from orchestrator.utils.command_hints import typed
+from orchestrator.web._request_checks import Refusal as Refusal
+from orchestrator.web._request_checks import check_json_type, check_origin
 from orchestrator.web.files import PageError
 from paxos._limits import LimitError, check_json
 
@@ -202,16 +206,6 @@ def _is_cross_site(headers: Headers, method: str) -> bool:
     return site not in {"same-origin", "none"} and not followed
 
 
-# This dataclass is not frozen, because ``contextlib`` assigns to the traceback of an exception that
-# passes through a context manager.
-@dataclass(slots=True, unsafe_hash=True)
-class Refusal(Exception):
-    """A rejected request: the HTTP status and a message for the user."""
-
-    status: int
-    sentence: str
-
-
 def sentence(text: str) -> str:
     """Return the text with exactly one full stop at its end."""
     return f"{text.rstrip('. ')}."
@@ -234,9 +228,9 @@ async def read_command(
     Raises:
         Refusal: the request is cross-origin, lacks the token, or has an invalid body.
     """
-    _check_origin(request.headers, host_names)
+    check_origin(request.headers, host_names)
     _check_token(request.headers, token)
-    _check_json_type(request.headers)
+    check_json_type(request.headers)
     try:
         body = await _body(request)
         check_json(body)
@@ -248,25 +242,6 @@ async def read_command(
     if not isinstance(found, dict):
         raise Refusal(400, "The body must be a JSON object.")
     return found
-
-
-def _check_origin(headers: Headers, host_names: Sequence[str]) -> None:
-    # The Host header has already passed the allow list, which ignores the port.
-    host = headers.get("host", "")
-    own = [f"http://{host}"]
-    if host.partition(":")[0] in host_names:
-        # A name given with --host-name may belong to an HTTPS reverse proxy.
-        own.append(f"https://{host}")
-    if headers.get("origin") not in own:
-        raise Refusal(403, "Only the web UI may send commands: the Origin is missing or wrong.")
-    if headers.get("sec-fetch-site", "same-origin") != "same-origin":
-        raise Refusal(403, "Only the web UI may send commands: this one came from another site.")
-
-
-def _check_json_type(headers: Headers) -> None:
-    kind = headers.get("content-type", "").partition(";")[0].strip().lower()
-    if kind != "application/json":
-        raise Refusal(415, "The Content-Type of a command must be application/json.")
 
 
 def _check_token(headers: Headers, token: str) -> None:

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from orchestrator.backends.docker.engine import layouts_of, volumes_of
-from orchestrator.scenarios.catalog import _multi_paths
+from orchestrator.scenarios._multi_catalog import multi_paths
 from orchestrator.scenarios.files import read_scenario
 from tests.support.docker_lab import lab_of
 from tests.support.multi.etcdctl import etcdctl, needs_etcdctl
@@ -72,9 +72,9 @@ def test_running_node_and_removed_volume_are_replaced(lab):
     assert "Safety held" in one_line(lab.done("down", "--nodes", "3"))
 
 
-@pytest.mark.parametrize("name", _multi_paths())
+@pytest.mark.parametrize("name", multi_paths())
 def test_scenario_passes_on_temporary_containers(tmp_path, name):
-    with lab_of(read_scenario(_multi_paths()[name]).node_counts[0], tmp_path) as lab:
+    with lab_of(read_scenario(multi_paths()[name]).node_counts[0], tmp_path) as lab:
         (result,) = lab.json("scenario", name)
         assert (result["verdict"], result["exit_code"]) == ("ok", 0)
         layouts = layouts_of(lab.layout.node_count)

@@ -15,7 +15,8 @@ from node._multi import kv_names
 from node.wire import _kv_pb2 as wire
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.rpc import CHANNEL_OPTIONS, Clients
-from orchestrator.benchmarks import etcd, latency
+from orchestrator.benchmarks import latency
+from orchestrator.benchmarks._etcd_cluster import etcd_cluster
 from orchestrator.utils import interpreter
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
@@ -134,7 +135,7 @@ def nodes(folder: Path) -> Iterator[Nodes]:
 @contextlib.contextmanager
 def etcd_members(folder: Path) -> Iterator[System]:
     """Start three etcd members with their data in ``folder``, or raise ``NoEtcd``."""
-    with etcd._members(folder) as members:
+    with etcd_cluster(folder) as members:
         yield System([Client("etcd", one) for one in members.channels.values()], members.pids)
 
 

@@ -130,7 +130,7 @@ def fuzz_command(
         replaces=replace,
     )
     if protocol == "multi":
-        from orchestrator.verification._multi_fuzz import run_multi_fuzz  # noqa: PLC0415
+        from orchestrator.verification._multi.fuzz import run_multi_fuzz  # noqa: PLC0415
 
         sys.exit(run_multi_fuzz(order, Places.from_environment(), as_json=as_json))
     sys.exit(run_fuzz(order, Places.from_environment(), as_json=as_json))

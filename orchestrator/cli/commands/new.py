@@ -6,7 +6,7 @@ from typing import Final
 
 import click
 
-from orchestrator.cli.options import _protocol_option
+from orchestrator.cli._protocol_option import protocol_option
 from orchestrator.scenarios.files import has_yaml_suffix, schema_comment
 from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
@@ -20,7 +20,7 @@ _GUIDE: Final = (
 
 @click.command("new")
 @click.argument("name")
-@_protocol_option("Write a scenario of single-decree Paxos (the default) or of Multi-Paxos.")
+@protocol_option("Write a scenario of single-decree Paxos (the default) or of Multi-Paxos.")
 def new_command(name: str, *, protocol: str = "single") -> None:
     """Create a scenario file from a template.
 

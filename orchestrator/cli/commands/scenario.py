@@ -14,7 +14,8 @@ from orchestrator.console.report import show_caught, show_next, show_places
 from orchestrator.harness.session import BRIEF, SCREEN, Session, counts_for, show_end
 from orchestrator.harness.variants import new_seed, parts_of
 from orchestrator.results._stopped import StoppedResult
-from orchestrator.scenarios.catalog import _broken_multi_names, _multi_paths, broken_names
+from orchestrator.scenarios._multi_catalog import broken_multi_names, multi_paths
+from orchestrator.scenarios.catalog import broken_names
 from orchestrator.scenarios.files import find_scenario, read_scenario
 from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
@@ -160,26 +161,16 @@ def _replay(names: Sequence[str], counts: Sequence[int], variant: str | None, se
         file = shlex.quote(os.path.relpath(os.path.realpath(names[0])))
         flags = (f"--{name.lower()} {value}" for name, value in given.items())
         return command(" ".join(["paxos-lab scenario", file, *flags]))
-    if len(names) > 1 and set(names) <= _multi_paths().keys():
+    if len(names) > 1 and set(names) <= multi_paths().keys():
         flags = (f"--{name.lower()} {value}" for name, value in given.items())
         return command(" ".join(["paxos-lab scenarios --protocol multi", *flags]))
     target = "scenarios" if len(names) > 1 else f"scenario-{names[0]}"
     return command(" ".join(["make", target, *(f"{name}={it}" for name, it in given.items())]))
 
 
-def _simulate_broken(name: str, seed: int) -> int:
-    """Simulate the scenario of one broken variant. Return 0 if its violation was caught."""
-    scenario = read_scenario(find_scenario(name))
-    session = Session(Places.from_environment(), 0, rows=SCREEN, alone=True, seed=seed)
-    with interruptible(), contextlib.closing(session):
-        session.play_all([(scenario, "sim", scenario.node_counts[0])])
-        show_end(session, command(f"paxos-lab scenario {name} --world sim --seed {seed}"))
-    return 0 if session.results and session.results[0].caught else 1
-
-
-def run_broken(detail: int, *, as_json: bool, _protocol: str = "single") -> int:
+def run_broken(detail: int, *, as_json: bool, protocol: str = "single") -> int:
     """Run every scenario of a broken variant. Return 0 if each violation was caught."""
-    names = _broken_multi_names() if _protocol == "multi" else broken_names()
+    names = broken_multi_names() if protocol == "multi" else broken_names()
     scenarios = [read_scenario(find_scenario(name)) for name in names]
     session = Session(Places.from_environment(), detail, silent=as_json, rows=0, keeps_disks=False)
     session.name_width = _name_width([(one, one.node_counts[0]) for one in scenarios])

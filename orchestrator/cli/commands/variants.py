@@ -5,7 +5,8 @@ from typing import Any
 
 import click
 
-from orchestrator.cli.options import JSON, SCHEDULER, _protocol_option, jobs_option
+from orchestrator.cli._protocol_option import protocol_option
+from orchestrator.cli.options import JSON, SCHEDULER, jobs_option
 from orchestrator.utils.startup import Loading
 
 
@@ -22,7 +23,7 @@ def _complete(_context: Any, _parameter: Any, incomplete: str) -> list[str]:
 @jobs_option("1")
 @SCHEDULER
 @JSON
-@_protocol_option("Check the variants of single-decree Paxos (the default) or of Multi-Paxos.")
+@protocol_option("Check the variants of single-decree Paxos (the default) or of Multi-Paxos.")
 def variants_command(
     names: tuple[str, ...],
     *,
@@ -39,14 +40,14 @@ def variants_command(
     See docs/reference/variants.md.
     """
     with Loading():
-        from orchestrator.verification import _multi_variants  # noqa: PLC0415
+        from orchestrator.verification._multi import variants as multi_variants  # noqa: PLC0415
         from orchestrator.verification.variant_docs import markdown  # noqa: PLC0415
         from orchestrator.verification.variants import run_variants  # noqa: PLC0415 - fast --help
 
     if docs:
-        click.echo(markdown() + _multi_variants.markdown(), nl=False)
+        click.echo(markdown() + multi_variants.markdown(), nl=False)
         return
-    run = _multi_variants.run_multi_variants if protocol == "multi" else run_variants
+    run = multi_variants.run_multi_variants if protocol == "multi" else run_variants
     sys.exit(run(names, as_json=as_json, jobs=jobs or 1, scheduler=scheduler))
 
 
@@ -62,11 +63,10 @@ def variant_command(name: str) -> None:
 
     if name in MULTI:
         with Loading():
-            from orchestrator.cli.commands.scenario import _simulate_broken  # noqa: PLC0415
-            from orchestrator.verification import _multi_variants  # noqa: PLC0415
+            from orchestrator.verification._multi import variants as multi_variants  # noqa: PLC0415
 
-        _multi_variants.describe(name)
-        sys.exit(_simulate_broken(name, _multi_variants.SCENARIO_SEED))
+        multi_variants.describe(name)
+        sys.exit(multi_variants.simulate(name))
     with Loading():
         from orchestrator.verification.variants import run_variant  # noqa: PLC0415 - fast --help
 

@@ -11,7 +11,7 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from orchestrator.console._flow import _CRASHES, Kind, Row, names
+from orchestrator.console._flow import CRASHES, Kind, Row, names
 from orchestrator.console._multi import labels
 from orchestrator.console._multi.facts import FATES, REPLACEMENT, Facts, kind_of, workload_of
 from orchestrator.console._multi.texts import (
@@ -100,7 +100,7 @@ class MultiFlow:
             row.events.add(line_id(event))
         if event["node"] == "orchestrator" and event["event"] not in _SIDE_EFFECTS:
             self._has_step_just_started = event["event"] == "step_started"
-            self._crash = row if row is not None and row.text in _CRASHES.values() else None
+            self._crash = row if row is not None and row.text in CRASHES.values() else None
             self._failures = []
 
     def _place(self, event: Line) -> int:
@@ -400,11 +400,11 @@ class MultiFlow:
         # the affected messages. The end of a crash is visible in the row of the node's restart.
         is_selective = fault in {"hold", "cut one way"} and "kinds" in event["detail"]
         if (is_selective and not (is_undone and fault == "hold")) or (
-            is_undone and fault in _CRASHES
+            is_undone and fault in CRASHES
         ):
             return None
-        if fault in _CRASHES:
-            return self._crashed(_CRASHES[fault], event["targets"])
+        if fault in CRASHES:
+            return self._crashed(CRASHES[fault], event["targets"])
         is_release = is_undone and fault == "hold"
         row = SlotRow(
             Kind.FAULT, "The held messages are released." if is_release else narrate(event)

@@ -2,7 +2,8 @@
 
 from typing import Final
 
-from orchestrator.trial.acceptor.sequences import _VALUES, Crash, Question, Questions
+from orchestrator.trial._values import ORDINARY
+from orchestrator.trial.acceptor.sequences import Crash, Question, Questions
 from paxos.protocol import Accept, Prepare
 
 _RACE_REPEAT_COUNT: Final = 10
@@ -27,7 +28,7 @@ def repeated_accepts() -> list[Questions]:
     """
     first, second = ((Question(Prepare, rank), Question(Accept, rank)) for rank in (0, 1))
     again, highest = first[1], Question(Prepare, 2)
-    same_value = Question(Accept, 1, value=_VALUES[0])
+    same_value = Question(Accept, 1, value=ORDINARY[0])
     return [
         (*first, highest, again, Question(Prepare, 1)),
         (*first, highest, again, Question(Accept, 1)),

@@ -6,12 +6,12 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final
 
+from orchestrator.trial._values import ORDINARY
 from paxos.protocol import Accept, Ballot, Prepare
 
 TRICKY: Final = (Ballot(9, 101), Ballot(9, 102), Ballot(10, 101))
 """Ballots that expose a comparison by round alone, by node ID first, or as text."""
 PLAIN: Final = (Ballot(1, 101), Ballot(2, 101), Ballot(3, 101))
-_VALUES: Final = ("apple", "pear", "fig")
 
 
 class Crash(enum.StrEnum):
@@ -43,7 +43,7 @@ class Question:
         """Build the request. Each ballot has one value, as it would with correct proposers."""
         if self.call is Prepare:
             return Prepare(instance, ballots[self.rank])
-        value = _VALUES[self.rank] if self.value is None else self.value
+        value = ORDINARY[self.rank] if self.value is None else self.value
         return Accept(instance, ballots[self.rank], value)
 
 

@@ -6,7 +6,7 @@ from typing import Final
 
 from orchestrator.results._latency.chart import FaultSpan
 from orchestrator.verification._real_fuzz.plan import CRASHES, PROCESS_FAULTS, REPLACE, Fault, Step
-from orchestrator.verification._real_fuzz.replacer import Replacer
+from orchestrator.verification._real_fuzz.replace_fault import ReplaceFault
 from paxos._multi.messages import KINDS as MULTI_KINDS
 from paxos.lab._multi.backend import multi_backend_of
 from paxos.lab.faults import Faults
@@ -42,7 +42,9 @@ class Injector:
         self._messages = tuple(MULTI_KINDS.values()) if multi_backend_of(world) else _MESSAGES
         self._faults = Faults(world)
         self._active: dict[Fault, float] = {}
-        self.replacer = Replacer(world, self._faults, clock, self.spans) if replaces else None
+        self.replace_fault = (
+            ReplaceFault(world, self._faults, clock, self.spans) if replaces else None
+        )
 
     @property
     def count(self) -> int:
@@ -56,19 +58,19 @@ class Injector:
             if fault in self._active:
                 self._heal(fault)
                 self._record(fault)
-        elif self.replacer is not None and fault.kind == REPLACE:
-            self.replacer.plan(fault)
+        elif self.replace_fault is not None and fault.kind == REPLACE:
+            self.replace_fault.plan(fault)
         elif nodes := self._targets(fault):
             start_s = self._clock()
             self._inject(replace(fault, nodes=nodes))
             self._active[fault] = start_s
-        if self.replacer is not None:
+        if self.replace_fault is not None:
             # During a cut, the check for a quorum could hold up the plan until it times out.
-            self.replacer.advance(may_begin=all(one.kind not in _CUTS for one in self._active))
+            self.replace_fault.advance(may_begin=all(one.kind not in _CUTS for one in self._active))
 
     def _targets(self, fault: Fault) -> tuple[str, ...]:
         """Return a fault's nodes, without those that are down because they are being replaced."""
-        if self.replacer is None or fault.kind not in PROCESS_FAULTS:
+        if self.replace_fault is None or fault.kind not in PROCESS_FAULTS:
             return fault.nodes
         return tuple(node for node in fault.nodes if self._world.condition(node) == RUNNING)
 
@@ -88,11 +90,11 @@ class Injector:
         try:
             self._faults.undo_all()
             self._start(self._faults.down)
-            if self.replacer is not None:
-                self.replacer.finish()
+            if self.replace_fault is not None:
+                self.replace_fault.finish()
         finally:
-            if self.replacer is not None:
-                self.replacer.abandon()
+            if self.replace_fault is not None:
+                self.replace_fault.abandon()
             for fault in list(self._active):
                 self._record(fault)
 
@@ -122,12 +124,12 @@ class Injector:
             self._start(fault.nodes)
         elif fault.kind != "pause":
             self._faults.heal([_name(fault)])
-        elif self.replacer is None or self._world.condition(fault.nodes[0]) == PAUSED:
+        elif self.replace_fault is None or self._world.condition(fault.nodes[0]) == PAUSED:
             self._faults.resume(fault.nodes)
 
     def _start(self, nodes: Sequence[str]) -> None:
         """Start nodes, except those that a replacement has started or that have no disk."""
-        diskless = self.replacer.diskless if self.replacer else ""
+        diskless = self.replace_fault.diskless if self.replace_fault else ""
         if due := [node for node in nodes if node in self._faults.down and node != diskless]:
             self._faults.start(due)
 

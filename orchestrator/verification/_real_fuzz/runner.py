@@ -42,7 +42,7 @@ class Outcome:
     Attributes:
         seconds: for how long faults were injected.
         events: how often the nodes logged each type of event.
-        replacements: the counts of ``Replacer``.
+        replacements: the counts of ``ReplaceFault``.
         healing_s: how long it took to heal the last faults, until every link was ready.
         first_decision_s: the time from the end of healing until a new value was chosen.
         expectations: the run's requirements, as in ``verdict.json``.
@@ -122,8 +122,8 @@ class Runner:
             write_latency(self._folder, clients.requests(), self._injector.spans, duration_s)
         outcome.requests = clients.outcomes
         outcome.faults = Counter(span.kind for span in self._injector.spans)
-        if self._injector.replacer is not None:
-            outcome.replacements = self._injector.replacer.counts
+        if self._injector.replace_fault is not None:
+            outcome.replacements = self._injector.replace_fault.counts
         outcome.instance_count = self._workload.instance_count
         outcome.events = self._log.counts
         self._progress("Merging the logs")

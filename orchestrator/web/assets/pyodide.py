@@ -15,15 +15,13 @@ from typing import Any, Final
 
 import click
 
-from orchestrator.utils.command_hints import typed
 from orchestrator.utils.paths import PROJECT
 from orchestrator.utils.wrapping import print_error
 from orchestrator.web.assets import pyodide_snapshot
+from orchestrator.web.assets._pyodide_hints import HOW_TO_FETCH, PACKAGE
 
 FOLDER: Final = PROJECT / "web" / "pyodide"
-_PLACE: Final = Path("node_modules") / "pyodide"
 _SUMS: Final = "SHA256SUMS"
-_TO_DO: Final = typed("run `make pyodide` (needs npm) to fetch it")
 _NEEDED_FOR: Final = "only edited code and the sandbox of a static site need it"
 
 
@@ -48,15 +46,15 @@ def pyodide_files(folder: Path = FOLDER) -> dict[str, Path] | str:
     """
     found: dict[str, Path] = {}
     for name, digest in sums(folder).items():
-        path = folder / _PLACE / name
+        path = folder / PACKAGE / name
         try:
             status = path.stat()
         except OSError:
-            return f"Pyodide is not installed: {_TO_DO}."
+            return f"Pyodide is not installed: {HOW_TO_FETCH}."
         if _digest(path, status.st_size, status.st_mtime_ns) != digest:
             return (
                 f"The file {path.relative_to(folder.parent.parent)} "
-                f"does not match its pinned SHA-256: {_TO_DO} again."
+                f"does not match its pinned SHA-256: {HOW_TO_FETCH} again."
             )
         found[name] = path
     return found
@@ -70,14 +68,6 @@ def sandbox_json(folder: Path = FOLDER) -> dict[str, Any]:
     size = sum(path.stat().st_size for path in found.values())
     why = f"The sandbox runs in the browser on Pyodide {version(folder)} ({size / 1e6:.1f} MB)."
     return {"available": True, "why": why, "pyodide": version(folder)}
-
-
-def _why_not_used() -> str:
-    """Say what needs Pyodide and how to get it. Only a damaged copy is reported as a problem."""
-    found = pyodide_files()
-    if isinstance(found, str) and (FOLDER / _PLACE).exists():
-        return f"Running edited code needs Pyodide. {found}"
-    return f"Running edited code needs Pyodide, which is optional: {_TO_DO}."
 
 
 def fetch(folder: Path = FOLDER) -> str | None:

@@ -16,15 +16,8 @@ from typing import Any, Final
 
 from orchestrator.harness.simulation import play_sim
 from orchestrator.results.writer import collect
-from orchestrator.scenarios.catalog import (
-    _BROKEN_MULTI,
-    BROKEN,
-    FOLDER,
-    _broken_multi_names,
-    _multi_paths,
-    broken_names,
-    scenario_names,
-)
+from orchestrator.scenarios._multi_catalog import BROKEN_MULTI, broken_multi_names, multi_paths
+from orchestrator.scenarios.catalog import BROKEN, FOLDER, broken_names, scenario_names
 from orchestrator.scenarios.files import read_with_data
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
@@ -146,13 +139,13 @@ def story_files(name: str) -> dict[str, bytes]:
 
 @cache
 def _all_stories() -> dict[str, _Story]:
-    multi = [_Story(name, "scenario", path) for name, path in _multi_paths().items()]
-    multi += [_broken_multi_story(name) for name in _broken_multi_names()]
+    multi = [_Story(name, "scenario", path) for name, path in multi_paths().items()]
+    multi += [_broken_multi_story(name) for name in broken_multi_names()]
     return _names() | {story.name: story for story in multi}
 
 
 def _broken_multi_story(variant: str) -> _Story:
-    return _Story(f"broken-multi--{variant}", "counterexample", _BROKEN_MULTI / f"{variant}.yaml")
+    return _Story(f"broken-multi--{variant}", "counterexample", BROKEN_MULTI / f"{variant}.yaml")
 
 
 @cache
@@ -273,7 +266,7 @@ def _multi_entries() -> tuple[dict[str, Any], ...]:
 
 def _multi_entry(variant: _MultiVariant) -> dict[str, Any]:
     # This module imports the fuzzer, which the first story of a page load should not wait for.
-    from orchestrator.verification import _multi_variants  # noqa: PLC0415
+    from orchestrator.verification._multi import variants as multi_variants  # noqa: PLC0415
 
     story = _broken_multi_story(variant.name)
     scenario = _scenario(story)
@@ -287,7 +280,7 @@ def _multi_entry(variant: _MultiVariant) -> dict[str, Any]:
         "rule_label": rule_label(scenario.breaks),
         "lesson": _MULTI_LESSONS.get(variant.name),
         "story": f"{scenario.predict} {scenario.notice}",
-        "diff": [_row(row) for row in _multi_variants.diff(variant.name)],
+        "diff": [_row(row) for row in multi_variants.diff(variant.name)],
         "stories": [story.name],
     }
 

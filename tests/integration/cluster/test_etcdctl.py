@@ -10,7 +10,7 @@ import subprocess
 
 import pytest
 
-from orchestrator.benchmarks import etcd
+from orchestrator.benchmarks._etcd_cluster import etcd_cluster
 from orchestrator.benchmarks._multi import servers
 
 pytestmark = pytest.mark.slow
@@ -106,7 +106,7 @@ def _etcdctl(endpoint, command):
 
 def test_output_and_exit_codes_equal_those_of_etcd(folder, endpoints):
     """Each command goes to the next member, so most are forwarded to the leader."""
-    with etcd._members(folder) as members:
+    with etcd_cluster(folder) as members:
         pairs = itertools.cycle(zip(endpoints, members.channels, strict=True))
         codes = []
         for command, (ours, theirs) in zip(COMMANDS, pairs, strict=False):

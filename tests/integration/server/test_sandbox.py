@@ -12,7 +12,7 @@ from dataclasses import replace
 import pytest
 
 from orchestrator.web import _sandbox
-from orchestrator.web.assets import pyodide
+from orchestrator.web.assets import _pyodide_hints, pyodide
 from orchestrator.web.assets.core_archive import scenario_data
 from orchestrator.web.security import BODY_LIMIT_BYTES
 from paxos.sandbox import run
@@ -280,7 +280,7 @@ class TestEngineChoice:
         assert "which is optional: run `make pyodide`" in state["why"]
 
     def test_damaged_pyodide_is_reported(self, site, monkeypatch, tmp_path):
-        monkeypatch.setattr(pyodide, "_PLACE", tmp_path)
+        monkeypatch.setattr(_pyodide_hints, "PACKAGE", tmp_path)
         monkeypatch.setattr(pyodide, "pyodide_files", lambda *_: "A checksum is wrong.")
         state = json.loads(site.get("sandbox.json")[2])
         assert state["engine"] == "server"

@@ -168,7 +168,7 @@ def test_disks_in_every_state_are_replaced(tmp_path, monkeypatch):
 
     def perform_and_finish(injector, step):
         perform(injector, step)
-        injector.replacer.finish()
+        injector.replace_fault.finish()
 
     monkeypatch.setattr(Injector, "perform", perform_and_finish)
     summary = run(tmp_path, protocol="multi", replaces=True, seconds=300, client_count=2)

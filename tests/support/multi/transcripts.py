@@ -1,6 +1,6 @@
 """Simulated runs of Multi-Paxos scenarios, and what the terminal prints for them."""
 
-from orchestrator.console._multi.account import multi_account_of
+from orchestrator.console._multi.transcript import multi_transcript_of
 from orchestrator.harness.session import SCREEN
 from orchestrator.harness.simulation import play_sim
 from paxos.checker import merge
@@ -34,5 +34,5 @@ def unmet(run):
 
 def transcript_of(run, **options):
     """Return the message flow and the closing table at 80 columns."""
-    account = multi_account_of(run.scenario, events_of(run), SCREEN, 80, **options)
-    return "".join(f"{row.plain}\n" for row in account.text)
+    transcript = multi_transcript_of(run.scenario, events_of(run), SCREEN, 80, **options)
+    return "".join(f"{row.plain}\n" for row in transcript.text)

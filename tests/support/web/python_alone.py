@@ -9,7 +9,7 @@ from typing import Any, Final
 import pytest
 
 from orchestrator.web import _sandbox
-from orchestrator.web.assets import pyodide
+from orchestrator.web.assets import _pyodide_hints, pyodide
 from tests.support.core.sandbox_recipes import PEAR, recipe
 
 LONG_SEARCH: Final = {
@@ -26,7 +26,8 @@ LONG_SEARCH: Final = {
 
 def hide_pyodide(patch: pytest.MonkeyPatch) -> None:
     """Make this process find no Pyodide, as on a machine without npm."""
-    patch.setattr(pyodide, "_PLACE", Path("not-fetched"))
+    for module in (pyodide, _pyodide_hints):
+        patch.setattr(module, "PACKAGE", Path("not-fetched"))
 
 
 class Children:

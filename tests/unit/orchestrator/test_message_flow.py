@@ -6,7 +6,7 @@ from functools import cache
 
 import pytest
 
-from orchestrator.console._flow_text import account_of, required_events
+from orchestrator.console._flow_text import required_events, transcript_of
 from orchestrator.harness.simulation import play_sim
 from orchestrator.scenarios.catalog import broken_names, scenario_names
 from orchestrator.scenarios.files import find_scenario, read_scenario
@@ -34,8 +34,8 @@ def events_of(scenario, seed=7):
 
 def rows_of(scenario, events, limit=PLENTY, **options):
     """Return the printed rows, with runs of spaces reduced to one."""
-    account = account_of(scenario, events, limit, 80, **options)
-    return [" ".join(row.plain.split()) for row in account.text]
+    transcript = transcript_of(scenario, events, limit, 80, **options)
+    return [" ".join(row.plain.split()) for row in transcript.text]
 
 
 def assert_in_order(rows, *patterns):
@@ -61,7 +61,7 @@ def test_one_proposal_shows_both_phases_with_equal_messages_grouped():
         "n1 n2 n3 n4 n5 promised 1.n1, accepted (1.n1, 'apple')",
     ]
     # Two Promises and two Accepted replies came after the majority.
-    assert account_of(*run_of("basic"), PLENTY, 80).hidden_count == 4
+    assert transcript_of(*run_of("basic"), PLENTY, 80).hidden_count == 4
 
 
 @pytest.mark.parametrize("name", scenario_names())
@@ -71,10 +71,10 @@ def test_every_scenario_shows_the_events_that_it_names_even_when_shortened(name)
     matches = required_events(scenario, events)
     assert matches, "a shipped scenario must have a `show` field"
     assert None not in matches
-    account = account_of(scenario, events, NO_ROOM, 80)
-    text = " ".join(" ".join(row.plain for row in account.text).split())
+    transcript = transcript_of(scenario, events, NO_ROOM, 80)
+    text = " ".join(" ".join(row.plain for row in transcript.text).split())
     for event in (event for found in matches for event in found):
-        assert line_id(event) in account.shown
+        assert line_id(event) in transcript.shown
         if event["event"].endswith(("_sent", "_received")):
             assert f"{event['event'].partition('_')[0].title()}({event['ballot']}" in text
 
@@ -85,7 +85,7 @@ def test_every_chosen_value_appears_under_its_own_instance(name):
     scenario, events = run_of(name)
     verdict = check_lines(events)
     shown, instance = {}, None
-    for row in account_of(scenario, events, NO_ROOM, 80).text:
+    for row in transcript_of(scenario, events, NO_ROOM, 80).text:
         assert len(row.plain) <= 80
         if heading := re.match(r"Instance (\d+)", row.plain):
             instance = heading[1]
@@ -147,9 +147,9 @@ def test_a_value_is_not_chosen_before_its_held_accepts_are_released():
 def test_a_shortened_run_names_the_ballots_that_it_leaves_out():
     """``show`` decides which ballots stay besides the first ones and the deciding one."""
     scenario, events = run_of("duel")
-    full = account_of(scenario, events, PLENTY, 80)
-    short = account_of(scenario, events, NO_ROOM, 80)
-    bare = account_of(replace(scenario, show=()), events, NO_ROOM, 80)
+    full = transcript_of(scenario, events, PLENTY, 80)
+    short = transcript_of(scenario, events, NO_ROOM, 80)
+    bare = transcript_of(replace(scenario, show=()), events, NO_ROOM, 80)
     assert len(bare.text) < len(short.text) < len(full.text) / 2
     assert full.hidden_count < short.hidden_count < bare.hidden_count
     assert not any("not shown" in row.plain for row in full.text)
@@ -176,9 +176,10 @@ def test_the_event_that_violates_a_rule_is_shown():
     """This Promise is never delivered, so it would not have a row otherwise."""
     scenario, events = run_of("promise-omits-accepted-shortest")
     violation = check_lines(events).violations[0].at
-    assert line_id(violation) not in account_of(scenario, events, PLENTY, 80).shown
+    assert line_id(violation) not in transcript_of(scenario, events, PLENTY, 80).shown
     assert (
-        line_id(violation) in account_of(scenario, events, PLENTY, 80, evidence=[violation]).shown
+        line_id(violation)
+        in transcript_of(scenario, events, PLENTY, 80, evidence=[violation]).shown
     )
 
 

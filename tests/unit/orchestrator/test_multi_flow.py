@@ -8,7 +8,8 @@ from click.testing import CliRunner
 from orchestrator.cli.main import app
 from orchestrator.console._multi import labels
 from orchestrator.console.explanations import why_text
-from orchestrator.scenarios.catalog import _broken_multi_names, _multi_paths, scenario_names
+from orchestrator.scenarios._multi_catalog import broken_multi_names, multi_paths
+from orchestrator.scenarios.catalog import scenario_names
 from orchestrator.scenarios.files import find_scenario, read_scenario
 from paxos.checker import OK, check_lines
 from paxos.events import narrate
@@ -21,7 +22,7 @@ from tests.support.multi.transcripts import (
 )
 from tests.support.transcripts import assert_transcript
 
-NAMES = list(_multi_paths())
+NAMES = list(multi_paths())
 
 
 @pytest.mark.parametrize("name", NAMES)
@@ -47,7 +48,7 @@ def test_list_marks_multi_paxos_scenarios_with_their_protocol():
     entries = json.loads(CliRunner().invoke(app, ["list", "--json"]).output)
     multi = [one for one in entries if one.get("protocol") == "multi"]
     assert [one["name"] for one in multi if one["variant"] is None] == NAMES
-    assert [one["name"] for one in multi if one["variant"]] == _broken_multi_names()
+    assert [one["name"] for one in multi if one["variant"]] == broken_multi_names()
     assert len(NAMES) >= 7
     assert not set(NAMES) & set(scenario_names())
 

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from orchestrator.scenarios.catalog import _BROKEN_MULTI, _broken_multi_names, _multi_paths
+from orchestrator.scenarios._multi_catalog import BROKEN_MULTI, broken_multi_names, multi_paths
 from orchestrator.scenarios.files import BROKEN, FOLDER, broken_names, read_scenario, scenario_names
 from orchestrator.utils.paths import PROJECT
 from orchestrator.verification.variant_docs import diff
@@ -71,7 +71,7 @@ def test_story_of_the_correct_protocol_meets_its_expectations(
 
 def test_multi_paxos_stories_meet_their_expectations(stories: dict[str, dict[str, Any]]) -> None:
     """Every scenario and every broken variant has a story, which is marked with its protocol."""
-    names = [*_multi_paths(), *(f"broken-multi--{name}" for name in sorted(MULTI_VARIANTS))]
+    names = [*multi_paths(), *(f"broken-multi--{name}" for name in sorted(MULTI_VARIANTS))]
     assert [name for name, entry in stories.items() if entry["protocol"] == "multi"] == names
     for name in names:
         expectations = json.loads(story_files(name)["verdict.json"])["expectations"]
@@ -117,8 +117,8 @@ def test_scenarios_as_plain_data_are_those_of_the_files() -> None:
     plain = scenarios_json()["scenarios"]
     paths = {name: FOLDER / f"{name}.yaml" for name in scenario_names()}
     paths |= {f"broken/{name}": BROKEN / f"{name}.yaml" for name in broken_names()}
-    paths |= {f"multi/{path.stem}": path for path in _multi_paths().values()}
-    paths |= {f"broken-multi/{one}": _BROKEN_MULTI / f"{one}.yaml" for one in _broken_multi_names()}
+    paths |= {f"multi/{path.stem}": path for path in multi_paths().values()}
+    paths |= {f"broken-multi/{one}": BROKEN_MULTI / f"{one}.yaml" for one in broken_multi_names()}
     assert list(plain) == list(paths)
     for name, path in paths.items():
         data = json.loads(json.dumps(plain[name]))

@@ -9,10 +9,10 @@ from click.testing import CliRunner
 
 from orchestrator.cli.main import app
 from orchestrator.harness.session import Session
-from orchestrator.scenarios.catalog import _broken_multi_names
+from orchestrator.scenarios._multi_catalog import broken_multi_names
 from orchestrator.scenarios.files import find_scenario, read_scenario
 from orchestrator.utils.paths import HOME_VARIABLE, Places
-from orchestrator.verification import _multi_variants
+from orchestrator.verification._multi import variants as multi_variants
 from paxos.checker import OK
 from paxos.checker._multi.labels import with_batch_labels
 from paxos.checker.history import quoted
@@ -34,7 +34,7 @@ def lab(tmp_path):
 
 def test_every_variant_has_a_scenario_of_its_name():
     """The commands find a variant's scenario by that name."""
-    variants = {name: read_scenario(find_scenario(name)).variant for name in _broken_multi_names()}
+    variants = {name: read_scenario(find_scenario(name)).variant for name in broken_multi_names()}
     assert variants == {name: name for name in VARIANTS}
 
 
@@ -89,7 +89,7 @@ def test_variants_reports_the_rules_of_scenario_and_fuzzer(lab):
 
 def test_variants_fails_if_the_fuzzer_finds_nothing(lab, monkeypatch):
     """The scenario alone is not enough."""
-    monkeypatch.setattr(_multi_variants, "SEED_LIMIT", 0)
+    monkeypatch.setattr(multi_variants, "SEED_LIMIT", 0)
     result = lab("variants --protocol multi no-sessions")
     assert result.exit_code == 1
     assert "0 of 1 caught" in result.output

@@ -3,7 +3,7 @@
 import pytest
 from jsonschema import Draft7Validator
 
-from orchestrator.scenarios.catalog import _name_of
+from orchestrator.scenarios._multi_catalog import name_of
 from orchestrator.scenarios.files import FOLDER, read_with_data
 from paxos.protocol.config import CORE_NAMES
 from paxos.scenario import Names, ScenarioError, parse, read_step, shapes, verbs
@@ -33,7 +33,7 @@ def test_schema_is_valid_and_its_file_is_up_to_date():
     SCHEMA.validate(SMALL)
 
 
-@pytest.mark.parametrize("path", sorted(FOLDER.rglob("*.yaml")), ids=_name_of)
+@pytest.mark.parametrize("path", sorted(FOLDER.rglob("*.yaml")), ids=name_of)
 def test_bundled_scenario_matches_the_schema_and_round_trips(path):
     """Writing a step and parsing it gives the same step."""
     scenario, data = read_with_data(path)

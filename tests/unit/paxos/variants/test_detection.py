@@ -10,8 +10,8 @@ from click.testing import CliRunner
 
 from orchestrator.__main__ import app
 from orchestrator.harness.variants import parts_of
-from orchestrator.verification import _multi_variants
 from orchestrator.verification import variant_checks as trials
+from orchestrator.verification._multi import variants as multi_variants
 from orchestrator.verification.variant_docs import diff, markdown
 from paxos.explorer import Explored
 from paxos.explorer.messages import AGREEMENT, explore_messages
@@ -207,7 +207,7 @@ class TestCommands:
 class TestTold:
     def test_generated_page_is_current(self, root: Path) -> None:
         """Regenerate it with: paxos-lab variants --docs > docs/reference/variants.md."""
-        page = markdown() + _multi_variants.markdown()
+        page = markdown() + multi_variants.markdown()
         assert (root / "docs/reference/variants.md").read_text(encoding="utf-8") == page
 
     @pytest.mark.parametrize(

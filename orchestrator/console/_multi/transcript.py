@@ -6,11 +6,11 @@ from rich.text import Text
 
 from orchestrator.console._flow import Kind, names
 from orchestrator.console._flow_text import (
-    _STYLES,
-    Account,
-    _message_text,
-    _sentence,
+    STYLES,
+    Transcript,
+    message_text,
     required_events,
+    sentence_text,
 )
 from orchestrator.console._multi.facts import Facts
 from orchestrator.console._multi.flow import MultiFlow, SlotRow
@@ -22,7 +22,7 @@ from paxos.events._slots import slot_name
 from paxos.scenario import Scenario
 
 
-def multi_account_of(
+def multi_transcript_of(
     scenario: Scenario,
     events: Sequence[Line],
     row_limit: int,
@@ -30,8 +30,8 @@ def multi_account_of(
     *,
     evidence: Iterable[Line] = (),
     ascii_only: bool = False,
-) -> Account:
-    """Describe a run. The arguments are those of ``account_of`` for single-decree Paxos."""
+) -> Transcript:
+    """Describe a run. The arguments are those of ``transcript_of`` for single-decree Paxos."""
     events = merge(events)
     required = {line_id(one) for found in required_events(scenario, events) for one in found or ()}
     cited = set(map(line_id, evidence))
@@ -43,7 +43,7 @@ def multi_account_of(
         *closing_table(events, facts, width, is_safe=not cited),
     ]
     hidden_count = len(facts.sent.keys() - {name for row in rows for name in row.messages})
-    return Account(text, {name for row in rows for name in row.events}, hidden_count)
+    return Transcript(text, {name for row in rows for name in row.events}, hidden_count)
 
 
 def _shortened(rows: list[SlotRow], row_limit: int, required: Collection[str]) -> list[SlotRow]:
@@ -80,10 +80,10 @@ def _shortened(rows: list[SlotRow], row_limit: int, required: Collection[str]) -
 
 
 def _text(row: SlotRow, members: list[str], width: int, *, ascii_only: bool) -> Iterator[Text]:
-    style = _STYLES.get(row.kind, "")
+    style = STYLES.get(row.kind, "")
     if row.kind is Kind.STEP:
         yield from (Text(line, style) for line in wrapped(row.text, width, "> ", "  "))
     elif row.hub:
-        yield from _message_text(row, members, width, ascii_only=ascii_only)
+        yield from message_text(row, members, width, ascii_only=ascii_only)
     else:
-        yield from _sentence(f"{names(row.peers)} {row.text}".lstrip(), width, style)
+        yield from sentence_text(f"{names(row.peers)} {row.text}".lstrip(), width, style)

@@ -14,7 +14,13 @@ from orchestrator.results.writer import keep_log, new_run_name
 from orchestrator.utils.command_hints import command
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
-from orchestrator.verification import fuzz as single
+from orchestrator.verification._fuzz_output import (
+    progress_bar,
+    repeat_command,
+    result_json,
+    shrinking,
+)
+from orchestrator.verification.fuzz import EXIT_INTERRUPTED
 from orchestrator.verification.fuzz_batches import FuzzOrder, FuzzResult, fuzz
 from paxos.events import Line
 from paxos.events.rules import rule_label
@@ -46,7 +52,7 @@ def run_multi_fuzz(order: FuzzOrder, places: Places, *, as_json: bool) -> int:
     last = "" if order.seconds is not None else f" to {order.first + order.count - 1}"
     faults = " with disk replacements" if order.replaces else ""
     paragraph(output, f"Multi-Paxos{faults}, seeds {order.first}{last}.")
-    with single._progress_bar(console, order) as progress:
+    with progress_bar(console, order) as progress:
         result = fuzz(order, progress)
     tally, saved = result.tally, None
     assert isinstance(tally, MultiTally), "a Multi-Paxos fuzzing run must produce a MultiTally"
@@ -60,7 +66,7 @@ def run_multi_fuzz(order: FuzzOrder, places: Places, *, as_json: bool) -> int:
         totals = {name: tally.totals[name] for name in tally.facts}
         more = {"protocol": order.protocol, "totals": totals, "stalled": tally.stalled_count}
         more |= {"liveness_s": LIVENESS_S, "found": saved}
-        click.echo(indented(single._as_json(result) | more))
+        click.echo(indented(result_json(result) | more))
     else:
         _print_tally(console, result, tally)
         if saved is None:
@@ -70,7 +76,7 @@ def run_multi_fuzz(order: FuzzOrder, places: Places, *, as_json: bool) -> int:
     if saved is not None:
         return 1
     if result.interrupted:
-        return single.EXIT_INTERRUPTED
+        return EXIT_INTERRUPTED
     return 3 if is_inconclusive else 0
 
 
@@ -88,7 +94,7 @@ def _violated_rules(outcome: MultiOutcome) -> list[str]:
 
 def _save(console: Console, places: Places, found: MultiOutcome, parts: Parts) -> dict[str, Any]:
     """Shrink a failing plan, save its run directory, and return its JSON description."""
-    with single._shrinking(console) as progress:
+    with shrinking(console) as progress:
         least, run_count = shrink(found, parts, progress)
     logs: dict[str, list[Line]] = {}
     for line in least.lines:
@@ -177,4 +183,4 @@ def _print_failure(console: Console, order: FuzzOrder, saved: dict[str, Any]) ->
 
 
 def _print_repeat(console: Console, order: FuzzOrder, seed_count: int) -> None:
-    whole(console, f"Again: {command(single._repeat_command(order, seed_count))}")
+    whole(console, f"Again: {command(repeat_command(order, seed_count))}")

@@ -16,12 +16,21 @@ from rich.table import Column
 from rich.text import Text
 
 from orchestrator.console.narrator import make_console
-from orchestrator.console.report import new_table, paragraph, show_table
+from orchestrator.console.report import (
+    new_table,
+    paragraph,
+    show_table,
+)
+from orchestrator.harness.session import SCREEN, Session, show_end
 from orchestrator.harness.variants import parts_of
 from orchestrator.scenarios.files import find_scenario, read_scenario
+from orchestrator.utils.command_hints import command
 from orchestrator.utils.json_io import indented
+from orchestrator.utils.paths import Places
+from orchestrator.utils.signals import interruptible
 from orchestrator.verification import parallel
-from orchestrator.verification.variant_docs import _diff, bare_source
+from orchestrator.verification._source_diff import source_diff
+from orchestrator.verification.variant_docs import bare_source
 from paxos._multi.replica import Replica
 from paxos.checker import Verdict, check_lines
 from paxos.events._log_rules import LOG_RULES
@@ -168,7 +177,7 @@ def _changed_rows(broken: type, correct: type) -> Iterator[str]:
             before = [] if original is None else bare_source(original)
             after = [row.partition("  # noqa")[0] for row in bare_source(member)]
             yield f" # {correct.__name__}"
-            yield from _diff(before, after if len(after) > 1 else [*after, "    pass"])
+            yield from source_diff(before, after if len(after) > 1 else [*after, "    pass"])
 
 
 def markdown() -> str:
@@ -184,3 +193,13 @@ def markdown() -> str:
         rows += [f"Scenario: {scenario.predict}", "", scenario.notice or "", ""]
         rows += ["```diff", *diff(name), "```"]
     return "\n".join(rows) + "\n"
+
+
+def simulate(name: str) -> int:
+    """Simulate the scenario of one broken variant. Return 0 if its violation was caught."""
+    scenario = read_scenario(find_scenario(name))
+    session = Session(Places.from_environment(), 0, rows=SCREEN, alone=True, seed=SCENARIO_SEED)
+    with interruptible(), closing(session):
+        session.play_all([(scenario, "sim", scenario.node_counts[0])])
+        show_end(session, command(f"paxos-lab scenario {name} --world sim --seed {SCENARIO_SEED}"))
+    return 0 if session.results and session.results[0].caught else 1

@@ -29,7 +29,7 @@ _TIMEOUT_MS: Final = 10_000
 _FINAL_ATTEMPT_COUNT: Final = 12
 
 
-class Replacer:
+class ReplaceFault:
     """The replacements of one run, one node at a time.
 
     A second disk is never lost before the first has its vote back, because the cluster could then

@@ -1,0 +1,1 @@
+"""Fuzzing and broken variants of Multi-Paxos."""
