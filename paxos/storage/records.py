@@ -257,6 +257,7 @@ def _encode(entry: Entry) -> bytes:
 
 
 def _format_fields(entry: FormatRecord) -> dict[str, Any]:
+    """Return the fields of a format record, in the oldest version that can hold it."""
     fields: dict[str, Any] = {
         "version": VERSION if entry.identity else 1,
         "cluster": entry.cluster,
@@ -285,6 +286,7 @@ def _decode(body: bytes) -> Entry:
 
 
 def _decode_format(fields: dict[str, Any]) -> FormatRecord:
+    """Build a format record from its fields."""
     # Check the version first, because another version may have other fields.
     if (version := _integer(fields, "version", 1)) > _MULTI_VERSION:
         raise UnknownRecord(
@@ -338,18 +340,21 @@ _DECODERS: Final[dict[str, Callable[[dict[str, Any]], Entry]]] = {
 
 
 def _field(fields: dict[str, Any], name: str) -> Any:
+    """Return a field that must be present."""
     if name not in fields:
         raise BadRecord(f"it lacks {name}")
     return fields[name]
 
 
 def _text(fields: dict[str, Any], name: str) -> str:
+    """Return a field that must be a string."""
     if not isinstance(value := _field(fields, name), str):
         raise BadRecord(f"its {name} is no text")
     return value
 
 
 def _integer(fields: dict[str, Any], name: str, least: int) -> int:
+    """Return a field that must be an integer of at least ``least``."""
     # In Python True is an int, but in JSON it is not.
     if type(value := _field(fields, name)) is not int or value < least:
         raise BadRecord(f"its {name} is no integer from {least} on")
@@ -357,6 +362,7 @@ def _integer(fields: dict[str, Any], name: str, least: int) -> int:
 
 
 def _ballot(fields: dict[str, Any], name: str) -> Ballot:
+    """Return a field that must be a ballot."""
     return _ballot_of(_text(fields, name), name)
 
 
@@ -372,6 +378,7 @@ def _ballot_of(text: str, name: str) -> Ballot:
 
 
 def _nodes(fields: dict[str, Any], name: str) -> tuple[NodeId, ...]:
+    """Return a field that must be a list of node names."""
     names = _field(fields, name)
     if not isinstance(names, list) or not all(isinstance(node, str) for node in names):
         raise BadRecord(f"its {name} are no list of nodes")
@@ -379,6 +386,7 @@ def _nodes(fields: dict[str, Any], name: str) -> tuple[NodeId, ...]:
 
 
 def _node(name: str) -> NodeId:
+    """Return the node with this name."""
     if name not in _NODES:
         raise BadRecord(f"it names a node that there cannot be: {name!r:.40}")
     return _NODES[name]

@@ -6,8 +6,8 @@ from functools import cache
 import pytest
 
 from orchestrator.results.index.file import encode_columns
+from paxos.checker._multi.log_facts import LogFacts
 from paxos.checker._multi.projection import project
-from paxos.checker._multi.survey import Survey
 from paxos.events import line_id, logged_value, narrate, problems
 from tests.support.multi.cluster import random_run
 from tests.support.web.multi_runs import steady, violating, with_gap, with_second_epoch
@@ -54,7 +54,7 @@ def essentials(events):
 @pytest.mark.parametrize("name", LOGS)
 def test_the_port_agrees_with_the_checkers_projection(name):
     """Both have the same events, with the same IDs and fields, in the same order."""
-    lines, survey = log(name), Survey({})
+    lines, survey = log(name), LogFacts({})
     for line in lines:
         survey.add(line)
     ported = ask("projected", lines)
