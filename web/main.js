@@ -30,7 +30,7 @@ import { page } from "./shell/page.js";
 import { CHANGES, STEPS, makePlayer } from "./shell/playing.js";
 import { makePanels } from "./shell/panels.js";
 import { makeStore } from "./shell/store.js";
-import { revealRow, tell } from "./shell/announce.js";
+import { revealRow, announce } from "./shell/announce.js";
 import { touched, welcome, welcomed } from "./shell/welcome.js";
 import { firstTheme, followSystem } from "./shell/theme.js";
 import { makeStage } from "./stage/controller.js";
@@ -149,7 +149,7 @@ function draw(app) {
     if (due) {
       revealRow(app);
       // Announcing the background run would interrupt a screen reader that reads the welcome.
-      if (app.welcome !== "fresh") tell(app, get);
+      if (app.welcome !== "fresh") announce(app, get);
     }
   }
   learnDrawn(app, acts);

@@ -173,7 +173,7 @@ export const words = {
 
   // What is happening
   /** @param {string} ms */
-  happening: (ms) => `What is happening at ${ms}`,
+  eventTitle: (ms) => `What is happening at ${ms}`,
   /**
    * Format a time with enough digits to distinguish it from a nearby one.
    * @param {number} ms @param {number} [apart] the distance to that other time, in milliseconds
@@ -293,8 +293,8 @@ export const words = {
   byAcceptors: (acceptors) => `accepted by ${joined(acceptors)}`,
   /** @param {string[]} nodes */
   byWord: (nodes) => `✗ not on disk: ${joined(nodes)} replied Accepted before syncing`,
-  said: "replied:",
-  saidAhead: "the node replied Accepted, but this proposal is not on its disk",
+  replied: "replied:",
+  notOnDisk: "the node replied Accepted, but this proposal is not on its disk",
   chosenNow: "chosen",
   learnedBy: "learned by",
   notLearned: /** @param {string[]} nodes */ (nodes) => `Not learned yet: ${joined(nodes)}`,
@@ -305,13 +305,13 @@ export const words = {
   canvasLabel: "Space-time view: a lane for each node, an arrow for each message. The list of events below gives the same information as text.",
   wall: "partition",
   /** @param {string[][]} sides */
-  wallOf: (sides) => `partition: ${sides.map((side) => side.join(" ")).join(" | ")}`,
+  partitionOf: (sides) => `partition: ${sides.map((side) => side.join(" ")).join(" | ")}`,
   /** @param {string[]} from @param {string[]} to @param {boolean} both */
   noWay: (from, to, both) => `link cut ${from.join(" ")} ${both ? "↔" : "→"} ${to.join(" ")}`,
   /** @param {number} count */
   cutCables: (count) => `${counted(count, "direction")} cut`,
   /** @param {string} value */
-  wishes: (value) => `request: ${value}`,
+  request: (value) => `request: ${value}`,
   /** @param {string} value @param {boolean} yields */
   pushes: (value, yields) => (yields ? `must propose ${value}` : `proposes ${value}`),
   stuck: "no majority",
@@ -328,7 +328,7 @@ export const words = {
     heard: "the proposer has received its reply",
     refused: "has rejected the ballot",
   },
-  legendAfar: "In the space-time view, zoomed out",
+  legendZoomedOut: "In the space-time view, zoomed out",
 
   // Time
   play: "Play",

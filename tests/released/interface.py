@@ -250,7 +250,9 @@ def _page() -> Found:
         if name.endswith(".js") and not name.startswith(("vendor/", "pyodide/")):
             for key in re.findall(r'\bfields\.(?:get|has)\("(\w+)"\)', _text(path)):
                 yield f"#{key}", ""
-    for name in re.findall(r'^    id: "([\w-]+)"', _text(files["learn/exhibits.js"]), re.MULTILINE):
+    for name in re.findall(
+        r'^    id: "([\w-]+)"', _text(files["learn/single_lessons.js"]), re.MULTILINE
+    ):
         yield f"#exhibit={name}", ""
 
 

@@ -10,7 +10,7 @@ import { requestInputs, requestStep } from "./requests.js";
 import { cutStep, formStep, freeName, keyOf, optionsOf, order, partitionStep, proposeStep, whileOpen } from "./steps.js";
 import { nextValue } from "./values.js";
 import { offers } from "./verbs.js";
-import { command as said } from "./words.js";
+import { command as texts } from "./words.js";
 
 /**
  * The verbs that have a custom form.
@@ -31,11 +31,11 @@ export function forms(verbs, app, world, node, acts) {
   const verb = verbs.find((one) => formOf(one) === name);
   if (verb === undefined) return nothing;
   const ofNode = verb.button.group === "node";
-  if (ofNode && node === null) return html`<p class="muted small">${said.chooseNode}</p>`;
+  if (ofNode && node === null) return html`<p class="muted small">${texts.chooseNode}</p>`;
   if (name in OWN) return OWN[name](app, world, act, verb, node ?? "");
   return form(
     () => order(formStep(verb, act.now().command.fields, ofNode ? node : null, world.members), world, act),
-    html`${inputs(app, world, act, verb)} <button class="primary">${said.give}</button>`,
+    html`${inputs(app, world, act, verb)} <button class="primary">${texts.give}</button>`,
   );
 }
 
@@ -97,19 +97,19 @@ function propose(app, world, act, _verb, node) {
     },
     html`
       <span class="field wide">
-        <label class="muted" for="command-value">${said.value}</label>
+        <label class="muted" for="command-value">${texts.value}</label>
         <input id="command-value" type="text" maxlength="200" autocomplete="off" aria-invalid=${value.trim() === ""} .value=${value}
           @focus=${(/** @type {Event} */ event) => /** @type {HTMLInputElement} */ (event.target).select()} @input=${(/** @type {Event} */ event) => act.fill("value", typed(event))} />
       </span>
       ${world.kind === "sandbox"
         ? nothing
-        : select(app, act, "instance", said.instance, [
-            ["", said.instanceCurrent],
-            ["new", said.instanceNew],
+        : select(app, act, "instance", texts.instance, [
+            ["", texts.instanceCurrent],
+            ["new", texts.instanceNew],
             ...plain(world.instances),
           ])}
-      <button class="primary">${said.give}</button>
-      ${value.trim() === "" ? html`<p class="small wide" role="alert">${said.valueNeeded}</p>` : nothing}
+      <button class="primary">${texts.give}</button>
+      ${value.trim() === "" ? html`<p class="small wide" role="alert">${texts.valueNeeded}</p>` : nothing}
     `,
   );
 }
@@ -118,8 +118,8 @@ function propose(app, world, act, _verb, node) {
 function request(app, _world, act, { name }, node) {
   return form(
     () => giveIf(requestStep(name, node, act.now()), act),
-    html`${requestInputs(name, app, act)} <button class="primary">${said.give}</button>
-    ${requestStep(name, node, app) === null ? html`<p class="small wide" role="alert">${said.keyNeeded}</p>` : nothing}`,
+    html`${requestInputs(name, app, act)} <button class="primary">${texts.give}</button>
+    ${requestStep(name, node, app) === null ? html`<p class="small wide" role="alert">${texts.keyNeeded}</p>` : nothing}`,
   );
 }
 
@@ -130,9 +130,9 @@ function partition(app, world, act) {
   return form(
     () => giveIf(step(act.now()), act),
     html`
-      ${marks(app, world, act, said.sides)}
-      <p class="sides">${said.sidesAre(world.members.filter((node) => app.picked.includes(node)), other)}</p>
-      <button class="primary" ?disabled=${step(app) === null}>${said.split}</button>
+      ${marks(app, world, act, texts.sides)}
+      <p class="sides">${texts.sidesAre(world.members.filter((node) => app.picked.includes(node)), other)}</p>
+      <button class="primary" ?disabled=${step(app) === null}>${texts.split}</button>
     `,
   );
 }
@@ -144,9 +144,9 @@ function cut(app, world, act) {
   return form(
     () => giveIf(cutStep(endsOf(act.now())), act),
     html`
-      ${marks(app, world, act, said.ends)}
-      <p class="sides">${said.endsAre(ends)}</p>
-      <button class="primary" ?disabled=${cutStep(ends) === null}>${said.cutIt}</button>
+      ${marks(app, world, act, texts.ends)}
+      <p class="sides">${texts.endsAre(ends)}</p>
+      <button class="primary" ?disabled=${cutStep(ends) === null}>${texts.cutIt}</button>
     `,
   );
 }
@@ -174,21 +174,21 @@ function rule(app, world, act) {
       order({ [verb.name]: { name, ...formStep(verb, act.now().command.fields, null, world.members)[verb.name] } }, world, act);
     },
     html`
-      ${select(app, act, "rule", said.what, rules.map(({ name, button }) => [name, button.label]))} ${inputs(app, world, act, chosen(app))}
-      <button class="primary">${said.give}</button>
+      ${select(app, act, "rule", texts.what, rules.map(({ name, button }) => [name, button.label]))} ${inputs(app, world, act, chosen(app))}
+      <button class="primary">${texts.give}</button>
     `,
   );
 }
 
 /** @param {App} _app @param {World} world @param {CommandActs} act */
 function release(_app, world, act) {
-  if (world.faults.length === 0) return html`<p class="small muted">${said.nothingInForce}</p>`;
+  if (world.faults.length === 0) return html`<p class="small muted">${texts.nothingInForce}</p>`;
   return html`
     <ul class="plain form">
       ${world.faults.map(
         ({ name, text, held }) => html`<li>
-          <button @click=${() => act.give(held ? { release: { name } } : { heal: [name] })}>${held ? said.releaseOne(name) : said.healOne(name)}</button>
-          ${held ? html`<button @click=${() => act.give({ release: { name, first: 1 } })}>${said.releaseFirst(name)}</button>` : nothing}
+          <button @click=${() => act.give(held ? { release: { name } } : { heal: [name] })}>${held ? texts.releaseOne(name) : texts.healOne(name)}</button>
+          ${held ? html`<button @click=${() => act.give({ release: { name, first: 1 } })}>${texts.releaseFirst(name)}</button>` : nothing}
           <span class="small muted">${text}</span>
         </li>`,
       )}
@@ -224,9 +224,9 @@ function configure(app, world, act, verb) {
   return form(
     send,
     html`
-      <p class="small muted wide">${said.configureHow}</p>
+      <p class="small muted wide">${texts.configureHow}</p>
       ${inputs(app, world, act, verb)}
-      <button class="primary" ?disabled=${isEmpty(app)}>${said.give}</button>
+      <button class="primary" ?disabled=${isEmpty(app)}>${texts.give}</button>
     `,
   );
 }

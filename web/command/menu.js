@@ -8,7 +8,7 @@ import { html } from "../vendor/lit-html/lit-html.js";
 import { forms } from "./forms.js";
 import { asking, nodeButtons } from "./panel.js";
 import { offers } from "./verbs.js";
-import { command as said } from "./words.js";
+import { command as texts } from "./words.js";
 
 const OFTEN = new Set(["propose", "put", "get", "kill", "start", "pause", "resume"]);
 
@@ -21,13 +21,13 @@ export function nodeMenu(app, state, world, node, act, held) {
   const of = (/** @type {boolean} */ often) => buttons.filter(({ verb }) => OFTEN.has(verb.name) === often).map(({ button }) => button);
   const verbs = (/** @type {boolean} */ often) => offers(world, "node").filter(({ name }) => OFTEN.has(name) === often);
   return html`
-    <div class="node-menu" role="group" aria-label=${said.titleTo(node)}>
-      <strong class="menu-title" aria-hidden="true">${said.titleTo(node)}</strong>
+    <div class="node-menu" role="group" aria-label=${texts.titleTo(node)}>
+      <strong class="menu-title" aria-hidden="true">${texts.titleTo(node)}</strong>
       ${asking(app, world, act)}
       <div class="buttons">${of(true)}</div>
       ${forms(verbs(true), app, world, node, act)}
       <details ?open=${verbs(false).some(({ name }) => name === app.command.form)}>
-        <summary>${said.more}</summary>
+        <summary>${texts.more}</summary>
         <div class="buttons">${of(false)}</div>
         ${forms(verbs(false), app, world, node, act)}
       </details>

@@ -12,7 +12,7 @@ import { formOf, forms } from "./forms.js";
 import { latestRequest } from "./requests.js";
 import { formStep, order, targetsOf } from "./steps.js";
 import { offers, verbOf } from "./verbs.js";
-import { command as said } from "./words.js";
+import { command as texts } from "./words.js";
 
 /**
  * @param {App} app @param {State | null} state @param {World} world @param {CommandActs} act
@@ -23,11 +23,11 @@ export function commandPanel(app, state, world, act, held = nothing) {
   const form = (/** @type {string[]} */ ...groups) => forms(offers(world, ...groups), app, world, node, act);
   return html`
     <div class="commands">
-      <h3>${node === null ? said.title : said.titleTo(node)}</h3>
-      ${world.manual ? nothing : picker(app, world, act)} ${node === null && !world.manual ? html`<p class="small muted">${said.chooseFirst}</p>` : nothing}
+      <h3>${node === null ? texts.title : texts.titleTo(node)}</h3>
+      ${world.manual ? nothing : picker(app, world, act)} ${node === null && !world.manual ? html`<p class="small muted">${texts.chooseFirst}</p>` : nothing}
       ${answers(app)} ${reply(app)} ${asking(app, world, act)} ${held} ${world.manual ? picker(app, world, act) : nothing} ${node === null ? nothing : html`<div class="buttons">${nodeButtons(app, state, world, node, act).map(({ button }) => button)}</div>`}
-      ${form("node")} ${section(said.toCluster, offers(world, "network", "rule"), app, world, act)}
-      ${form("network", "rule")} ${section(said.toAll, offers(world, "all"), app, world, act)} ${form("all")}
+      ${form("node")} ${section(texts.toCluster, offers(world, "network", "rule"), app, world, act)}
+      ${form("network", "rule")} ${section(texts.toAll, offers(world, "all"), app, world, act)} ${form("all")}
     </div>
   `;
 }
@@ -35,7 +35,7 @@ export function commandPanel(app, state, world, act, held = nothing) {
 /** @param {App} app @param {World} world @param {CommandActs} act */
 function picker(app, world, act) {
   return html`
-    <div class="pick-node" role="group" aria-label=${said.chooseNode}>
+    <div class="pick-node" role="group" aria-label=${texts.chooseNode}>
       ${world.members.map(
         (node) => html`<button aria-pressed=${app.node === node} @click=${() => act.node(node)}>${node}</button>`,
       )}
@@ -72,7 +72,7 @@ function button(verb, app, world, node, act) {
   const { group, label, hint } = verb.button;
   const idle = group === "network" && verb.role === "repair" && world.faults.length === 0;
   const form = formOf(verb);
-  if (form !== null) return html`<button ?disabled=${idle} aria-expanded=${app.command.form === form} @click=${() => act.open(form)}>${group === "rule" ? said.rule : label}</button>`;
+  if (form !== null) return html`<button ?disabled=${idle} aria-expanded=${app.command.form === form} @click=${() => act.open(form)}>${group === "rule" ? texts.rule : label}</button>`;
   // Ignore the second click of a double click: closing a form moves another button under the pointer.
   const click = (/** @type {MouseEvent} */ event) => (node === null || event.detail < 2 ? order(formStep(verb, {}, node), world, act) : undefined);
   return html`<button ?disabled=${idle} title=${hint || nothing} @click=${click}>${label}</button>`;
@@ -84,10 +84,10 @@ export function asking(app, world, act) {
   if (one === null) return nothing;
   return html`
     <div class="asking" role="alertdialog" aria-labelledby="asking-text">
-      <p id="asking-text">${said.hits(one.text, said.hitsWhere(world.kind, targetsOf(one.step)))} ${verbOf(one.step)?.button?.hint ?? ""}</p>
+      <p id="asking-text">${texts.hits(one.text, texts.hitsWhere(world.kind, targetsOf(one.step)))} ${verbOf(one.step)?.button?.hint ?? ""}</p>
       <div class="group">
-        <button class="danger" id="confirm" @click=${act.confirm}>${said.give}</button>
-        <button @click=${act.leave}>${said.leave}</button>
+        <button class="danger" id="confirm" @click=${act.confirm}>${texts.give}</button>
+        <button @click=${act.leave}>${texts.leave}</button>
       </div>
     </div>
   `;
@@ -103,7 +103,7 @@ function answers({ command }) {
     ${earlier.length === 0
       ? nothing
       : html`<details class="earlier">
-          <summary class="small muted">${said.earlier(earlier.length)}</summary>
+          <summary class="small muted">${texts.earlier(earlier.length)}</summary>
           <ul class="plain sent">
             ${earlier.map(answer)}
           </ul>
@@ -124,6 +124,6 @@ function answer({ text, state, answer: reply }) {
   return html`<li class=${state}>
     <span class="mark" aria-hidden="true">${SIGNS[state]}</span>
     <span class="text">${text}</span>
-    <span class="muted small">${state === "pending" ? said.pending : prose(reply)}</span>
+    <span class="muted small">${state === "pending" ? texts.pending : prose(reply)}</span>
   </li>`;
 }

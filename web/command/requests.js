@@ -8,7 +8,7 @@
 import { typed } from "../field.js";
 import { valueText } from "../log/values.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { command as said } from "./words.js";
+import { command as texts } from "./words.js";
 
 /** The inputs of each request. @type {Record<string, string[]>} */
 export const REQUESTS = { put: ["key", "value"], get: ["key"], delete: ["key"], cas: ["key", "expected", "value"] };
@@ -39,9 +39,9 @@ export function requestStep(verb, at, app) {
 export function requestInputs(verb, app, act) {
   return REQUESTS[verb].map(
     (name) => html`<span class="field request-field">
-      <label class="muted" for="command-${name}">${said.requestFields[name]}</label>
+      <label class="muted" for="command-${name}">${texts.requestFields[name]}</label>
       <input id="command-${name}" type="text" maxlength=${MOST_CHARS} autocomplete="off" autocapitalize="off" spellcheck="false"
-        placeholder=${name === "expected" ? said.noValue : nothing} aria-invalid=${name === "key" && inputValue(app, name) === ""} .value=${inputValue(app, name)}
+        placeholder=${name === "expected" ? texts.noValue : nothing} aria-invalid=${name === "key" && inputValue(app, name) === ""} .value=${inputValue(app, name)}
         @focus=${(/** @type {Event} */ event) => /** @type {HTMLInputElement} */ (event.target).select()} @input=${(/** @type {Event} */ event) => act.fill(name, typed(event))} />
     </span>`,
   );
@@ -58,10 +58,10 @@ export function latestRequest({ timeline, cursor, mode, live }) {
   for (let at = last; at >= Math.max(last - SEARCHED_COUNT, 0); at -= 1) {
     const line = log.event(at);
     if (line?.event === "command_completed") replies.set(line.operation, line);
-    if (line?.event === "replacement_started") return said.replacing(line.of);
-    if (line?.event === "replacement_finished") return said.replaced(line.of, line.outcome === "ok");
+    if (line?.event === "replacement_started") return texts.replacing(line.of);
+    if (line?.event === "replacement_finished") return texts.replaced(line.of, line.outcome === "ok");
     if (line?.event !== "command_invoked") continue;
-    const request = said.request(line.op, shortened(line.key), line.value === undefined ? null : shortened(line.value), line.to);
+    const request = texts.request(line.op, shortened(line.key), line.value === undefined ? null : shortened(line.value), line.to);
     return `${request}: ${replyText(line.op, replies.get(line.operation))}`;
   }
   return "";
@@ -69,11 +69,11 @@ export function latestRequest({ timeline, cursor, mode, live }) {
 
 /** @param {string} op @param {Line | undefined} reply */
 function replyText(op, reply) {
-  if (reply === undefined) return said.replies.waiting;
-  if (reply.outcome !== "ok") return reply.outcome === "failed" ? said.failed(reply.reason) : said.replies.unknown;
-  if (reply.status === "mismatch") return said.replies.mismatch;
-  if ((op === "get" || op === "delete") && !reply.found) return said.replies.missing;
-  return op === "get" ? said.valueRead(shortened(reply.value)) : said.replies.ok;
+  if (reply === undefined) return texts.replies.waiting;
+  if (reply.outcome !== "ok") return reply.outcome === "failed" ? texts.failed(reply.reason) : texts.replies.unknown;
+  if (reply.status === "mismatch") return texts.replies.mismatch;
+  if ((op === "get" || op === "delete") && !reply.found) return texts.replies.missing;
+  return op === "get" ? texts.valueRead(shortened(reply.value)) : texts.replies.ok;
 }
 
 /** @param {import("../log/types.d.ts").Value} value */

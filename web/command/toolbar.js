@@ -11,7 +11,7 @@ import { asking, reply } from "./panel.js";
 import { REQUESTS, requestInputs, requestStep } from "./requests.js";
 import { order, partitionStep, proposeStep, whileOpen } from "./steps.js";
 import { nextValue } from "./values.js";
-import { command as said } from "./words.js";
+import { command as texts } from "./words.js";
 
 /**
  * The tools that act on one node. Each returns its step for a node, or null if the node's status rules it out.
@@ -68,19 +68,19 @@ export function toolbar(app, state, world, act, status) {
   // aria-disabled, because a disabled button would lose the keyboard focus after its command.
   /** @type {(tool: string, usable: boolean, click: () => void) => unknown} */
   const button = (tool, usable, click) =>
-    html`<button id=${formOf(tool)} title=${said.toolHints[tool]} aria-disabled=${!usable} aria-expanded=${tool in AT_ONCE ? nothing : tool === open} @click=${() => usable && click()}>${said.tools[tool]}</button>`;
+    html`<button id=${formOf(tool)} title=${texts.toolHints[tool]} aria-disabled=${!usable} aria-expanded=${tool in AT_ONCE ? nothing : tool === open} @click=${() => usable && click()}>${texts.tools[tool]}</button>`;
 
   function secondRow() {
     if (app.command.asking !== null && app.node === null) return asking(app, world, act);
     if (open === "partition") return sidePicker(app, world, act);
     if (open !== undefined) return nodePicker(app, world, act, open, isDown);
     const latest = reply(app);
-    if (status === nothing && latest === nothing) return html`<p class="muted">${world.knows("partition") ? said.dragHint : said.clickHint}</p>`;
+    if (status === nothing && latest === nothing) return html`<p class="muted">${world.knows("partition") ? texts.dragHint : texts.clickHint}</p>`;
     return html`${latest} ${status}`;
   }
 
   return html`
-    <div class="toolbar" role="group" aria-label=${said.toolbar}>
+    <div class="toolbar" role="group" aria-label=${texts.toolbar}>
       ${tools.map((tool) => button(tool, isUsable(tool), () => act.tool(formOf(tool))))}
       ${world.knows("heal") ? button("heal", canHeal, () => act.give(AT_ONCE.heal)) : nothing}
       ${switches.map((tool) => button(tool, true, () => act.give(AT_ONCE[tool])))}
@@ -101,7 +101,7 @@ function nodePicker(app, world, act, tool, isDown) {
   const stepAt = (/** @type {string} */ node) => NODE_TOOLS[tool](node, isDown(node), app);
   return html`<div class="tool-nodes" role="group" aria-labelledby="tool-prompt">
     ${tool in REQUESTS ? requestInputs(tool, app, act) : nothing}
-    <span id="tool-prompt">${tool === "propose" ? said.proposeAt(nextValue(app)) : said.toolPrompts[tool]}</span>
+    <span id="tool-prompt">${tool === "propose" ? texts.proposeAt(nextValue(app)) : texts.toolPrompts[tool]}</span>
     ${world.members.map((node) => html`<button ?disabled=${stepAt(node) === null} @click=${() => finish(tool, NODE_TOOLS[tool](node, isDown(node), act.now()), world, act)}>${node}</button>`)}
   </div>`;
 }
@@ -110,8 +110,8 @@ function nodePicker(app, world, act, tool, isDown) {
 function sidePicker(app, world, act) {
   const step = (/** @type {App} */ now) => partitionStep(now.picked, world.members);
   return html`<div class="tool-nodes" role="group" aria-labelledby="tool-prompt">
-    <span id="tool-prompt">${said.toolPrompts.partition}</span>
+    <span id="tool-prompt">${texts.toolPrompts.partition}</span>
     ${world.members.map((node) => html`<button aria-pressed=${app.picked.includes(node)} @click=${() => act.mark(node)}>${node}</button>`)}
-    <button class="primary" ?disabled=${step(app) === null} @click=${() => finish("partition", step(act.now()), world, act)}>${said.apply}</button>
+    <button class="primary" ?disabled=${step(app) === null} @click=${() => finish("partition", step(act.now()), world, act)}>${texts.apply}</button>
   </div>`;
 }

@@ -4,7 +4,7 @@
 /** @import {Step} from "./state.js" */
 
 import { words } from "../words.js";
-import { command as said } from "./words.js";
+import { command as texts } from "./words.js";
 
 /**
  * @typedef {{kind: string, many: boolean, words: Record<string, string>, schema: Record<string, any>}} Field
@@ -38,7 +38,7 @@ export const inRecipe = (name, manual, protocol = "single") => verbsOf(protocol)
 const PLACEHOLDER = /\{(\w+)(\?)?\}/g;
 
 /** Describe a step in words. @param {Step} step */
-export function told(step, protocol = "single") {
+export function describeStep(step, protocol = "single") {
   const verb = verbOf(step, protocol);
   if (!verb?.told) return JSON.stringify(step);
   const given = verb.bare === null ? step[verb.name] : { [verb.bare]: step[verb.name] };
@@ -55,7 +55,7 @@ const inputOf = (verb, name) => verb.button?.inputs.find(({ field }) => field ==
 function describeValue(verb, name, value) {
   const { kind = "text", words: own = {} } = verb.fields[name] ?? {};
   if (kind === "groups") return value.map((/** @type {string[]} */ side) => [side].flat().join(" ")).join(" | ");
-  if (kind === "settings") return words.joined(Object.keys(value).map((one) => said.setting(inputOf(verb, one)?.label ?? one, describeValue(verb, one, value[one]))));
+  if (kind === "settings") return words.joined(Object.keys(value).map((one) => texts.setting(inputOf(verb, one)?.label ?? one, describeValue(verb, one, value[one]))));
   if (Array.isArray(value)) return kind === "choice" ? value.join(", ") : words.joined(value);
   if (Object.hasOwn(own, value)) return own[value];
   const option = inputOf(verb, name)?.options.find((one) => (one.value ?? one.name) === value);

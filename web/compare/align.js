@@ -58,8 +58,8 @@ export async function keysOf(rows, instances, by, exact) {
     const line = JSON.parse(row);
     // Ignore the run's name, and its table of instances, which their own events repeat.
     const own = (TABLES[line.event] ?? []).filter((field) => !strict || field !== "instances");
-    const told = Object.entries(line).filter(([name, field]) => !isAside(name, field) && !own.includes(name));
-    keys.push(JSON.stringify(strict ? told : told.map(([field, value]) => [field, INSTANCES.includes(field) ? (rank.get(value) ?? value) : value])));
+    const fields = Object.entries(line).filter(([name, field]) => !isAside(name, field) && !own.includes(name));
+    keys.push(JSON.stringify(strict ? fields : fields.map(([field, value]) => [field, INSTANCES.includes(field) ? (rank.get(value) ?? value) : value])));
     await breathe();
   }
   return keys;

@@ -42,6 +42,6 @@ export function figuresOf(timeline) {
 
 /** List the chosen values by instance. If an instance chose two values, both are listed. @param {Timeline} timeline */
 function chosenText({ chosen }) {
-  const told = chosen.slice(0, 3).map(({ value, ballot }) => words.chosenAt(shortText(value), ballot));
-  return chosen.length > 3 ? `${told.join("; ")}; ${words.andMore(chosen.length - 3)}` : told.join("; ");
+  const labels = chosen.slice(0, 3).map(({ value, ballot }) => words.chosenAt(shortText(value), ballot));
+  return chosen.length > 3 ? `${labels.join("; ")}; ${words.andMore(chosen.length - 3)}` : labels.join("; ");
 }

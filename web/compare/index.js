@@ -133,7 +133,7 @@ function compared(now, diff, acts) {
   const count = diff.same.length;
   const go = (/** @type {(app: App) => App} */ step) => () => acts.update(step);
   return html`
-    ${told(now, diff)}
+    ${firstDifference(now, diff)}
     <div class="compare-steps row">
       <div class="group">
         <button @click=${go((app) => toHunk(app, -1))}>${words.previous}</button>
@@ -162,7 +162,7 @@ function compared(now, diff, acts) {
 }
 
 /** Describe the first difference in a sentence. @param {Compare} now @param {Compared} diff */
-function told(now, diff) {
+function firstDifference(now, diff) {
   const { hunks } = diff;
   if (hunks.length === 0) return html`<p class="compare-told">${words.same}</p>`;
   const [hunk] = hunks;

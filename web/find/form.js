@@ -84,10 +84,10 @@ function conditionOn({ terms }, field) {
 
 /**
  * Pair values with their labels. If there is a label for "any", the first option omits the field.
- * @param {string[]} values @param {Record<string, string>} [said] @param {string} [none] @returns {[string, string][]}
+ * @param {string[]} values @param {Record<string, string>} [labels] @param {string} [none] @returns {[string, string][]}
  */
-function choices(values, said = {}, none) {
-  const all = values.map((value) => /** @type {[string, string]} */ ([value, said[value] ?? value]));
+function choices(values, labels = {}, none) {
+  const all = values.map((value) => /** @type {[string, string]} */ ([value, labels[value] ?? value]));
   return none === undefined ? all : [["", none], ...all];
 }
 

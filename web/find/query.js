@@ -245,12 +245,12 @@ export function formatQuery({ shapes, links }) {
 /** @param {Shape} shape */
 function formatShape({ kinds, terms }) {
   const group = Object.keys(GROUPS).find((name) => GROUPS[name].length > 0 && GROUPS[name].join() === kinds.join());
-  const told = terms.map(({ field, op, values, quoted }) => {
+  const conditions = terms.map(({ field, op, values, quoted }) => {
     // Quotes also distinguish a value from a keyword.
     const texts = values.map((value) => (quoted || value === "" || /[\s",]/.test(value) ? `"${value.replace(/[\\"]/g, "\\$&")}"` : value));
     return `${field}${op}${texts.join(",")}`;
   });
-  return [...(group === undefined ? kinds : [group]), ...told].join(" ") || "message";
+  return [...(group === undefined ? kinds : [group]), ...conditions].join(" ") || "message";
 }
 
 /**

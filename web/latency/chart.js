@@ -7,7 +7,7 @@
 import { OUTCOMES } from "../log/latency.js";
 import { remembering } from "../log/lists.js";
 import { html, nothing, svg } from "../vendor/lit-html/lit-html.js";
-import { latencyWords as said } from "./words.js";
+import { latencyWords as texts } from "./words.js";
 
 /** Up to this many faults are also shaded behind the latencies. More would hide them. */
 const MOST_SHADED_FAULTS = 12;
@@ -35,8 +35,8 @@ function latencyPanel(latency) {
     level("p50", x, width, yOf(p50_ms)),
   ]);
   return [
-    heading(said.latency, [...Object.entries(said.percentiles), ...(shaded.length > 0 ? [["shade", said.shaded]] : [])]),
-    plot("latencies", ticks.map((ms) => [yOf(ms), said.ms(ms)]), [shaded.map((span) => spanBar("shade", latency, span)), marks]),
+    heading(texts.latency, [...Object.entries(texts.percentiles), ...(shaded.length > 0 ? [["shade", texts.shaded]] : [])]),
+    plot("latencies", ticks.map((ms) => [yOf(ms), texts.ms(ms)]), [shaded.map((span) => spanBar("shade", latency, span)), marks]),
   ];
 }
 
@@ -52,7 +52,7 @@ function requestsPanel({ buckets, duration_s }) {
       return bar(name, at * width, y, width, height);
     });
   });
-  return [heading(said.requests, OUTCOMES.map((name) => [name, name])), plot("requests", [[0, said.rate(top)], [100, "0"]], bars)];
+  return [heading(texts.requests, OUTCOMES.map((name) => [name, name])), plot("requests", [[0, texts.rate(top)], [100, "0"]], bars)];
 }
 
 /** @param {Latency} latency */
@@ -65,12 +65,12 @@ function faultsPanel(latency) {
     return percent === 0 ? nothing : bar("fault", at * width, 100 - height, width, height);
   };
   return [
-    heading(said.faults, [["fault", isCounted ? said.share : said.active]]),
+    heading(texts.faults, [["fault", isCounted ? texts.share : texts.active]]),
     latency.faults.map(
-      ({ kind, count, spans, active_percent }) => html`<span class="latency-kind">${said.kind(kind, count)}</span>
+      ({ kind, count, spans, active_percent }) => html`<span class="latency-kind">${texts.kind(kind, count)}</span>
         <svg class="latency-plot latency-faults">
           ${level("grid", 0, 100, 100)} ${active_percent.map(share)}
-          ${spans.map((span) => svg`<g><title>${said.span(kind, span)}</title>${spanBar("fault", latency, span)}</g>`)}
+          ${spans.map((span) => svg`<g><title>${texts.span(kind, span)}</title>${spanBar("fault", latency, span)}</g>`)}
         </svg>`,
     ),
   ];
@@ -81,9 +81,9 @@ function timeAxis({ duration_s }) {
   const step = roundUp(duration_s / 6);
   const ticks = Array.from({ length: Math.floor(duration_s / step) + 1 }, (_, at) => ({ seconds: at * step, x: `${(100 * at * step) / duration_s}%` }));
   return html`<svg class="latency-plot latency-time">
-      ${ticks.map(({ seconds, x }) => svg`<line class="plot-max" x1=${x} x2=${x} y2="5" /><text x=${x} y="1.5em" text-anchor="middle">${said.number(seconds, 2)}</text>`)}
+      ${ticks.map(({ seconds, x }) => svg`<line class="plot-max" x1=${x} x2=${x} y2="5" /><text x=${x} y="1.5em" text-anchor="middle">${texts.number(seconds, 2)}</text>`)}
     </svg>
-    <span class="latency-unit">${said.time}</span>`;
+    <span class="latency-unit">${texts.time}</span>`;
 }
 
 /** @param {string} title @param {string[][]} legend the style and the meaning of each mark */

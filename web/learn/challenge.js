@@ -13,15 +13,15 @@ import { words } from "./words.js";
 export function challengeCard(app, acts) {
   const challenge = shownChallenge(app);
   if (challenge === undefined) return nothing;
-  const { room, exhibit, place, id } = challenge;
-  const text = room === "tour" ? words.tour[exhibit] : words.exhibits[exhibit];
+  const { page, stepId, place, id } = challenge;
+  const text = page === "tour" ? words.tour[stepId] : words.lessons[stepId];
   return html`
     <section class="card challenge-card" aria-labelledby="challenge-title">
       <div>
         <h2 id="challenge-title">${words.challenge} <span class="muted small">${text.title}</span></h2>
         <p>${text.challenge}</p>
       </div>
-      <button @click=${() => acts.update((now) => guided(now, room, id, place))}>← ${room === "tour" ? words.backToTour : words.backToExhibit}</button>
+      <button @click=${() => acts.update((now) => guided(now, page, id, place))}>← ${page === "tour" ? words.backToTour : words.backToLesson}</button>
       <button class="close" aria-label=${words.closeChallenge} title=${words.closeChallenge} @click=${() => acts.update((now) => learned(now, { challenge: "" }))}>✕</button>
     </section>
   `;

@@ -9,24 +9,24 @@ import { TOURS, placesOf } from "./guides.js";
 
 /**
  * @typedef {object} Challenge a sandbox exercise at the end of the tour or of a lesson
- * @property {string} id "tour", or the exhibit's
- * @property {"tour" | "exhibit"} room
- * @property {string} exhibit the tour step or lesson that holds its text
+ * @property {string} id "tour", or a lesson's ID
+ * @property {"tour" | "exhibit"} page
+ * @property {string} stepId the tour step or lesson that holds its text
  * @property {number} place the position in the guide at which it is shown
  * @property {Recipe} recipe its initial run
  */
 
 /**
  * Return the challenge of the tour or of a lesson.
- * @param {string} id "tour", or an exhibit's
+ * @param {string} id "tour", or a lesson's ID
  * @returns {Challenge | undefined} undefined if the id is unknown
  */
 export function challengeOf(id) {
-  const room = TOURS.has(id) ? "tour" : "exhibit";
-  const places = placesOf(room, id);
+  const page = TOURS.has(id) ? "tour" : "exhibit";
+  const places = placesOf(page, id);
   const place = places.findIndex(({ beat }) => beat.open !== undefined);
   if (place < 0) return undefined;
-  return { id, room, exhibit: places[place].id, place, recipe: places[place].beat.open?.recipe };
+  return { id, page, stepId: places[place].id, place, recipe: places[place].beat.open?.recipe };
 }
 
 /** The recipe fields that, with the commands, determine how a run starts. */

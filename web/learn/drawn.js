@@ -28,14 +28,14 @@ let fitted = 0;
  * @param {App} app @param {Acts} acts
  */
 export function learnDrawn(app, acts) {
-  const { room, arrived } = app.learn;
-  const place = room === null ? "" : room === "tour" || room === "exhibit" ? "guide" : "sheet";
+  const { page, arrived } = app.learn;
+  const place = page === null ? "" : page === "tour" || page === "exhibit" ? "guide" : "sheet";
   if (document.body.dataset.learn !== place) document.body.dataset.learn = place;
-  if (room === null) {
+  if (page === null) {
     opening = "";
     return;
   }
-  if (room === "variant") return showVariant(app, acts);
+  if (page === "variant") return showVariant(app, acts);
   const wanted = sceneOf(app);
   if (wanted === null || opening !== "") return;
   const { key, scene } = wanted;
@@ -77,7 +77,7 @@ function open(acts, story, key) {
     .then((trouble) => {
       opening = "";
       // Mark a failed story as arrived, so that it is not requested in a loop.
-      acts.update((now) => (trouble === null || now.learn.room === null ? learned(now, {}) : learned(now, { arrived: key, trouble })));
+      acts.update((now) => (trouble === null || now.learn.page === null ? learned(now, {}) : learned(now, { arrived: key, trouble })));
     });
 }
 

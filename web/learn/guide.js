@@ -9,7 +9,7 @@ import { violationsUpTo } from "../log/timeline.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { durable } from "./figure.js";
 import { skippedTerms } from "./glossary.js";
-import { exhibitAfter, placeIndex, placesOf, stepsOf } from "./guides.js";
+import { lessonAfter, placeIndex, placesOf, stepsOf } from "./guides.js";
 import { openVariant } from "./list.js";
 import { gridInGuide, operationsInGuide } from "./multi/figures.js";
 import { guided, learned, left, mayGoOn, placeOf, predicted, sceneOf, turned, wentOn } from "./state.js";
@@ -22,9 +22,9 @@ const LETTERS = ["A", "B", "C", "D"];
 export function guide(app, acts) {
   const here = placeOf(app);
   if (here === null) return nothing;
-  const { room, exhibit } = app.learn;
+  const { page, guideId } = app.learn;
   const answered = here.beat.question === undefined ? undefined : app.learn.answers[here.key];
-  const text = wordsOf(room, here);
+  const text = wordsOf(page, here);
   const asked = text.questions?.[here.beatNumber] ?? text.question;
   // The answer moves the scene on, so it has its own caption.
   const [headline, caption] = splitHeadline(answered === undefined ? text.beats[here.beatNumber - 1] : (asked?.then ?? ""));
@@ -34,10 +34,10 @@ export function guide(app, acts) {
   return html`
     <section class="stage guide" aria-labelledby="guide-title" data-place=${here.key} ?data-simplified=${here.beat.simplified} ?data-arrived=${app.learn.arrived === sceneOf(app)?.key}>
       <div class="guide-head">
-        ${room === "tour" ? steps(acts, exhibit, here) : html`<span class="muted">${words.exhibit}</span>`}
+        ${page === "tour" ? steps(acts, guideId, here) : html`<span class="muted">${words.lesson}</span>`}
         <span class="guide-name">${text.title}</span>
         ${here.beatCount > 1 ? html`<span class="muted small">${words.beat(here.beatNumber, here.beatCount)}</span>` : nothing}
-        <button class="guide-close" aria-label=${room === "tour" ? words.leaveTour : words.leaveExhibit} title=${words.leaveTitle} @click=${() => acts.update(left)}>✕</button>
+        <button class="guide-close" aria-label=${page === "tour" ? words.leaveTour : words.leaveLesson} title=${words.leaveTitle} @click=${() => acts.update(left)}>✕</button>
       </div>
       <h2 id="guide-title" class="say" tabindex="-1" aria-live="polite">${withDefinitions(headline, marked)}</h2>
       <div class="guide-text" id="guide-text">
@@ -48,7 +48,7 @@ export function guide(app, acts) {
           ${answered === undefined || asked === undefined ? nothing : revealed(here, asked, answered)} ${trouble(app)} ${here.beat.simplified ? nothing : brokenSoFar(app)}
         </div>
         ${gridInGuide(app, acts)}
-        ${here.beat.open === undefined ? nothing : opening(acts, here, text, exhibit)}
+        ${here.beat.open === undefined ? nothing : opening(acts, here, text, guideId)}
       </div>
       ${buttons(app, acts, here)}
     </section>
@@ -59,7 +59,7 @@ export function guide(app, acts) {
 export function guideTitle(app) {
   const here = placeOf(app);
   if (here === null) return null;
-  return app.learn.room === "tour" ? words.tourTitle : words.nextExhibit(words.exhibits[here.id].title);
+  return app.learn.page === "tour" ? words.tourTitle : words.nextLesson(words.lessons[here.id].title);
 }
 
 const HEADLINE = /^(.+?[.?])\s+(.*)$/s;
@@ -77,9 +77,9 @@ function withDefinitions(text, marked) {
   return text.split(/\*([\w -]+)\*/).map((piece, index) => (index % 2 === 0 ? withTerms(piece, marked) : html`<dfn>${withTerms(piece, marked)}</dfn>`));
 }
 
-/** @param {string | null} room @param {Place} place */
-export function wordsOf(room, { id }) {
-  return room === "tour" ? words.tour[id] : words.exhibits[id];
+/** @param {string | null} page @param {Place} place */
+export function wordsOf(page, { id }) {
+  return page === "tour" ? words.tour[id] : words.lessons[id];
 }
 
 /** The tour's steps as a row of buttons. @param {Acts} acts @param {string} tour @param {Place} here */
@@ -196,8 +196,8 @@ export async function intoSandbox(acts, recipe, challenge = "") {
 
 /** @param {App} app @param {Acts} acts @param {Place} here */
 function buttons(app, acts, here) {
-  const { room, exhibit } = app.learn;
-  const places = placesOf(room ?? "", exhibit);
+  const { page, guideId } = app.learn;
+  const places = placesOf(page ?? "", guideId);
   const at = places.indexOf(here);
   const next = places[at + 1];
   const goesOn = mayGoOn(app);
@@ -207,19 +207,19 @@ function buttons(app, acts, here) {
       ${!goesOn
         ? html`<button @click=${() => acts.update((now) => predicted(now, -1))}>${words.show}</button>`
         : next === undefined
-          ? endButton(acts, room, exhibit)
+          ? endButton(acts, page, guideId)
           : html`<button class="primary next" @click=${() => acts.update((now) => turned(now, 1))}>
-              ${room === "tour" && next.stepNumber !== here.stepNumber ? words.nextStep(words.tour[next.id].title) : words.next} →
+              ${page === "tour" && next.stepNumber !== here.stepNumber ? words.nextStep(words.tour[next.id].title) : words.next} →
             </button>`}
     </div>
   `;
 }
 
-/** Show the button at the end of a guide. @param {Acts} acts @param {string | null} room @param {string} exhibit */
-function endButton(acts, room, exhibit) {
-  const after = exhibitAfter(room, exhibit);
+/** Show the button at the end of a guide. @param {Acts} acts @param {string | null} page @param {string} guideId */
+function endButton(acts, page, guideId) {
+  const after = lessonAfter(page, guideId);
   if (after === undefined) return html`<button class="primary" @click=${() => acts.update(wentOn)}>${words.done}</button>`;
   return html`<button class="next" @click=${() => acts.update(wentOn)}>
-    ${words.nextExhibit(words.exhibits[after.id].title)} →
+    ${words.nextLesson(words.lessons[after.id].title)} →
   </button>`;
 }

@@ -3,7 +3,7 @@
 /** @import {Beat} from "./scenes.js" */
 /** @import {Step} from "./tour.js" */
 
-import { EXHIBITS } from "./exhibits.js";
+import { SINGLE_LESSONS } from "./single_lessons.js";
 import { INTRO } from "./intro.js";
 import { MULTI_LESSONS } from "./multi/lessons.js";
 import { TOUR } from "./tour.js";
@@ -25,7 +25,7 @@ export const TOURS = new Map([
 ]);
 
 /** The lessons on both protocols, in teaching order. */
-export const LESSONS = [...EXHIBITS, ...MULTI_LESSONS];
+export const LESSONS = [...SINGLE_LESSONS, ...MULTI_LESSONS];
 
 /** The tour that the navigation and the welcome screen start. */
 export const MAIN_TOUR = "intro";
@@ -35,25 +35,25 @@ const cache = new Map();
 
 /**
  * Return the steps of a guide; none if there is no such guide.
- * @param {string} room @param {string} name a tour's key or a lesson's ID
+ * @param {string} page @param {string} name a tour's key or a lesson's ID
  * @returns {Step[]}
  */
-export function stepsOf(room, name) {
-  return room === "tour" ? (TOURS.get(name) ?? []) : LESSONS.filter((one) => one.id === name);
+export function stepsOf(page, name) {
+  return page === "tour" ? (TOURS.get(name) ?? []) : LESSONS.filter((one) => one.id === name);
 }
 
 /**
  * Return the places of a guide, in order.
- * @param {string} room @param {string} name a tour's key or a lesson's ID
+ * @param {string} page @param {string} name a tour's key or a lesson's ID
  * @returns {Place[]}
  */
-export function placesOf(room, name) {
-  const cacheKey = `${room}/${name}`;
+export function placesOf(page, name) {
+  const cacheKey = `${page}/${name}`;
   let places = cache.get(cacheKey);
   if (places === undefined) {
-    places = stepsOf(room, name).flatMap(({ id, beats }, step) =>
+    places = stepsOf(page, name).flatMap(({ id, beats }, step) =>
       beats.map((beat, index) => ({
-        key: `${room === "tour" ? name : room}/${id}/${index}`,
+        key: `${page === "tour" ? name : page}/${id}/${index}`,
         id,
         beat,
         stepNumber: step + 1,
@@ -72,13 +72,13 @@ export function placeIndex(tour, step, beat = 1) {
 }
 
 /** @param {string} id */
-export function exhibitOf(id) {
+export function lessonOf(id) {
   return LESSONS.find((one) => one.id === id);
 }
 
-/** Return the lesson that follows a guide; undefined after the last one. @param {string | null} room @param {string} exhibit */
-export function exhibitAfter(room, exhibit) {
-  return room === "tour" ? LESSONS[0] : LESSONS[LESSONS.findIndex((one) => one.id === exhibit) + 1];
+/** Return the lesson that follows a guide; undefined after the last one. @param {string | null} page @param {string} guideId */
+export function lessonAfter(page, guideId) {
+  return page === "tour" ? LESSONS[0] : LESSONS[LESSONS.findIndex((one) => one.id === guideId) + 1];
 }
 
 /** Return every place of every guide, for the tests. @returns {Place[]} */

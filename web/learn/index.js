@@ -16,7 +16,7 @@ import { storyOf } from "./variants.js";
 
 /** Render the open guide, list, known bug or challenge. @param {App} app @param {Acts} acts */
 export function learnStage(app, acts) {
-  switch (app.learn.room) {
+  switch (app.learn.page) {
     case "tour":
     case "exhibit":
       return guide(app, acts);
@@ -33,8 +33,8 @@ export function learnStage(app, acts) {
 
 /** Start the main tour, or resume it where it was closed. @param {App} app @returns {App} */
 export function startTour(app) {
-  const { room, place, exhibit } = app.learn;
-  const goesOn = room === null && exhibit === MAIN_TOUR && place > 0 && place < placesOf("tour", MAIN_TOUR).length - 1;
+  const { page, place, guideId } = app.learn;
+  const goesOn = page === null && guideId === MAIN_TOUR && place > 0 && place < placesOf("tour", MAIN_TOUR).length - 1;
   return guided({ ...app, sheet: null }, "tour", MAIN_TOUR, goesOn ? place : 0);
 }
 
@@ -46,19 +46,19 @@ export function startTour(app) {
  */
 export async function follow(fields, acts) {
   if (followed(acts.get(), fields) === null) {
-    if (acts.get().learn.room !== null) acts.update(left);
+    if (acts.get().learn.page !== null) acts.update(left);
     if (fields.has("sandbox")) acts.update((now) => learned(now, { challenge: fields.get("challenge") ?? "" }));
     return false;
   }
   acts.update((now) => followed(now, fields) ?? now);
-  if (["variants", "variant"].includes(acts.get().learn.room ?? "")) await readVariants(acts);
+  if (["variants", "variant"].includes(acts.get().learn.page ?? "")) await readVariants(acts);
   return true;
 }
 
 /** Whether the open page has no run of its own, so that another must be loaded behind it. @param {App} app */
 export function bare(app) {
-  const { room } = app.learn;
-  return isList(app) || (room === "variant" && storyOf(app) === null);
+  const { page } = app.learn;
+  return isList(app) || (page === "variant" && storyOf(app) === null);
 }
 
 /**
@@ -67,14 +67,14 @@ export function bare(app) {
  * @returns {boolean} whether the key was taken
  */
 export function learnKey(app, acts, event) {
-  const { room } = app.learn;
-  if (room === null || event.ctrlKey || event.metaKey || event.altKey) return false;
+  const { page } = app.learn;
+  if (page === null || event.ctrlKey || event.metaKey || event.altKey) return false;
   const target = /** @type {HTMLElement} */ (event.target);
   if (belongsTo(target, event)) return false;
   if (event.key === " " && target.closest("button, a, summary") !== null) return false;
   // Escape closes an open menu before it closes the guide.
   if (event.key === "Escape" && document.querySelector("#at, .line .menu") !== null) return false;
-  const step = keyOf(event.key, room === "tour" || room === "exhibit", isStaged(app));
+  const step = keyOf(event.key, page === "tour" || page === "exhibit", isStaged(app));
   if (step === null) return false;
   event.preventDefault();
   acts.update(step);

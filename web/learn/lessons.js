@@ -1,10 +1,10 @@
-// The list of lessons. In links and in the code a lesson is called an exhibit.
+// The list of lessons. Links and the keys of answers call a lesson an "exhibit".
 
 /** @import {App} from "../state.js" */
 /** @import {Acts} from "../shell/actions.js" */
 
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { EXHIBITS } from "./exhibits.js";
+import { SINGLE_LESSONS } from "./single_lessons.js";
 import { MULTI_LESSONS } from "./multi/lessons.js";
 import { guided, left } from "./state.js";
 import { words } from "./words.js";
@@ -14,18 +14,18 @@ export function lessonList(app, acts) {
   return html`
     <section class="stage gallery lessons" aria-labelledby="guide-title">
       <div class="guide-head">
-        <h2 id="guide-title" tabindex="-1"><span class="guide-name">${words.exhibitsTitle}</span></h2>
+        <h2 id="guide-title" tabindex="-1"><span class="guide-name">${words.lessonsTitle}</span></h2>
         <span class="spacer"></span>
         <button class="guide-close" @click=${() => acts.update(left)}>${words.leave}</button>
       </div>
-      <p class="muted">${words.exhibitsIntro}</p>
+      <p class="muted">${words.lessonsIntro}</p>
       <h3>${words.singleLessons}</h3>
       <ol class="plain gallery-cards lesson-list">
-        ${EXHIBITS.map(({ id }, index) => card(app, acts, id, index + 1))}
+        ${SINGLE_LESSONS.map(({ id }, index) => card(app, acts, id, index + 1))}
       </ol>
       <h3>${words.multiLessons}</h3>
-      <ol class="plain gallery-cards lesson-list" start=${EXHIBITS.length + 1}>
-        ${MULTI_LESSONS.map(({ id }, index) => card(app, acts, id, EXHIBITS.length + index + 1))}
+      <ol class="plain gallery-cards lesson-list" start=${SINGLE_LESSONS.length + 1}>
+        ${MULTI_LESSONS.map(({ id }, index) => card(app, acts, id, SINGLE_LESSONS.length + index + 1))}
       </ol>
     </section>
   `;
@@ -33,7 +33,7 @@ export function lessonList(app, acts) {
 
 /** @param {App} app @param {Acts} acts @param {string} id @param {number} number */
 function card(app, acts, id, number) {
-  const { title, insight, section } = words.exhibits[id];
+  const { title, insight, section } = words.lessons[id];
   const isAnswered = Object.keys(app.learn.answers).some((key) => key.startsWith(`exhibit/${id}/`));
   return html`<li>
     <button class="run lesson" @click=${() => acts.update((now) => guided(now, "exhibit", id, 0))}>

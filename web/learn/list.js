@@ -23,16 +23,16 @@ export function openKnownBugs(acts) {
   void readVariants(acts);
 }
 
-/** @param {Acts} acts @param {"lessons" | "variants"} room */
-function openList(acts, room) {
-  acts.update((now) => learned({ ...now, sheet: null, playing: false }, { room, arrived: "", trouble: null }));
+/** @param {Acts} acts @param {"lessons" | "variants"} page */
+function openList(acts, page) {
+  acts.update((now) => learned({ ...now, sheet: null, playing: false }, { page, arrived: "", trouble: null }));
   scrollTo({ top: 0 });
 }
 
 /** Return whether the open page has no run to show, and so fills the window: a list, or a variant without a story. @param {App} app */
 export function isList(app) {
-  const { room, variants } = app.learn;
-  return room === "lessons" || room === "variants" || (room === "variant" && variants !== null && storyOf(app) === null);
+  const { page, variants } = app.learn;
+  return page === "lessons" || page === "variants" || (page === "variant" && variants !== null && storyOf(app) === null);
 }
 
 /** Load variants.json, unless it is already loaded. @param {Acts} acts */
@@ -53,7 +53,7 @@ export async function readVariants(acts) {
 export function openVariant(acts, variant, story = "") {
   acts.update((now) => {
     const { repair } = now.learn;
-    return learned(now, { room: "variant", variant, story, arrived: "", trouble: null, repair: { ...repair, answer: null, error: null } });
+    return learned(now, { page: "variant", variant, story, arrived: "", trouble: null, repair: { ...repair, answer: null, error: null } });
   });
   // The list may have been scrolled down.
   scrollTo({ top: 0 });
@@ -116,7 +116,7 @@ function filters(app, acts, variants) {
         <label for="variant-insight">${words.lessonFilter}</label>
         <select id="variant-insight" @change=${(/** @type {Event} */ event) => set({ insight: typed(event) })}>
           <option value="" ?selected=${filter.insight === ""}>${words.any}</option>
-          ${lessons.map(({ id }) => html`<option value=${id} ?selected=${filter.insight === id}>${words.exhibits[id].title}</option>`)}
+          ${lessons.map(({ id }) => html`<option value=${id} ?selected=${filter.insight === id}>${words.lessons[id].title}</option>`)}
         </select>
       </span>
     </div>

@@ -11,8 +11,8 @@ import { words } from "./words.js";
 
 /** @param {App} app @param {Acts} acts */
 export function learnPanel(app, acts) {
-  const { room, exhibit, answers } = app.learn;
-  const here = room === "tour" && exhibit === MAIN_TOUR ? placeOf(app) : null;
+  const { page, guideId, answers } = app.learn;
+  const here = page === "tour" && guideId === MAIN_TOUR ? placeOf(app) : null;
   const go = (/** @type {"tour" | "exhibit"} */ to, /** @type {string} */ id, /** @type {number} */ at) => () =>
     acts.update((now) => guided(now, to, id, at));
   const seen = (/** @type {string} */ prefix) => Object.keys(answers).some((key) => key.startsWith(prefix));
@@ -33,17 +33,17 @@ export function learnPanel(app, acts) {
         </ol>
       </section>
       <section aria-labelledby="contents-exhibits">
-        <h3 id="contents-exhibits">${words.exhibitsTitle}</h3>
-        <p class="small muted">${words.exhibitsIntro}</p>
+        <h3 id="contents-exhibits">${words.lessonsTitle}</h3>
+        <p class="small muted">${words.lessonsIntro}</p>
         <ol class="plain contents-list">
           ${LESSONS.map(({ id }) => {
-            const current = room === "exhibit" && exhibit === id;
+            const current = page === "exhibit" && guideId === id;
             return html`<li>
               <button class="link ${current ? "current" : ""}" aria-current=${current ? "true" : "false"} @click=${go("exhibit", id, 0)}>
-                ${words.exhibits[id].title}
+                ${words.lessons[id].title}
               </button>
               ${seen(`exhibit/${id}/`) ? html`<span class="small good" title=${words.seen}>✓<span class="visually-hidden"> ${words.seen}</span></span>` : nothing}
-              <span class="small muted">${words.exhibits[id].insight}</span>
+              <span class="small muted">${words.lessons[id].insight}</span>
             </li>`;
           })}
         </ol>
@@ -51,7 +51,7 @@ export function learnPanel(app, acts) {
       <section aria-labelledby="contents-variants">
         <h3 id="contents-variants">${words.variantsTitle}</h3>
         <p class="small muted">${words.variantsIntro}</p>
-        <button aria-expanded=${room === "variants"} @click=${() => openKnownBugs(acts)}>${words.openVariants}</button>
+        <button aria-expanded=${page === "variants"} @click=${() => openKnownBugs(acts)}>${words.openVariants}</button>
       </section>
     </div>
   `;

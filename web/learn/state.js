@@ -4,9 +4,9 @@
 /** @import {Scene} from "./scenes.js" */
 /** @import {Variant} from "./variants.js" */
 
-import { exhibitAfter, exhibitOf, placeIndex, placesOf } from "./guides.js";
+import { lessonAfter, lessonOf, placeIndex, placesOf } from "./guides.js";
 
-/** @typedef {"tour" | "exhibit" | "lessons" | "variants" | "variant"} Room */
+/** @typedef {"tour" | "exhibit" | "lessons" | "variants" | "variant"} Page */
 
 /**
  * @typedef {object} Repair the editor of one variant
@@ -20,8 +20,8 @@ import { exhibitAfter, exhibitOf, placeIndex, placesOf } from "./guides.js";
 
 /**
  * @typedef {object} Learn
- * @property {Room | null} room the kind of page that is open
- * @property {string} exhibit the guide that is or was last open: a lesson's ID or a tour's key
+ * @property {Page | null} page the kind of page that is open
+ * @property {string} guideId the guide that is or was last open: a lesson's ID or a tour's key
  * @property {number} place the index of the open guide's caption
  * @property {Record<string, number>} answers the index of the reader's answer, by the place's key
  * @property {string} arrived the scene that was last brought to the screen
@@ -36,8 +36,8 @@ import { exhibitAfter, exhibitOf, placeIndex, placesOf } from "./guides.js";
 
 /** @type {Learn} */
 export const LEARN_FIRST = {
-  room: null,
-  exhibit: "",
+  page: null,
+  guideId: "",
   place: 0,
   answers: {},
   arrived: "",
@@ -55,34 +55,34 @@ export function learned(app, part) {
   return { ...app, learn: { ...app.learn, ...part } };
 }
 
-/** Open a guide at a place. @param {App} app @param {"tour" | "exhibit"} room @param {string} exhibit @param {number} place @returns {App} */
-export function guided(app, room, exhibit, place) {
+/** Open a guide at a place. @param {App} app @param {"tour" | "exhibit"} page @param {string} guideId @param {number} place @returns {App} */
+export function guided(app, page, guideId, place) {
   const was = app.learn;
-  const to = Math.min(Math.max(place, 0), placesOf(room, exhibit).length - 1);
+  const to = Math.min(Math.max(place, 0), placesOf(page, guideId).length - 1);
   // Selecting the current place again restores its scene.
-  const here = was.room === room && was.exhibit === exhibit && was.place === to;
-  return learned({ ...app, playing: false }, { room, exhibit, place: to, arrived: here ? "" : was.arrived, trouble: null });
+  const here = was.page === page && was.guideId === guideId && was.place === to;
+  return learned({ ...app, playing: false }, { page, guideId, place: to, arrived: here ? "" : was.arrived, trouble: null });
 }
 
 /** Close the guide or list. Answers and edited code are kept. @param {App} app @returns {App} */
 export function left(app) {
-  return learned(app, { room: null, arrived: "", trouble: null });
+  return learned(app, { page: null, arrived: "", trouble: null });
 }
 
 /** Open the next lesson, or close the last one. @param {App} app @returns {App} */
 export function wentOn(app) {
-  const { room, exhibit } = app.learn;
-  const after = exhibitAfter(room, exhibit);
+  const { page, guideId } = app.learn;
+  const after = lessonAfter(page, guideId);
   return after === undefined ? left(app) : guided(app, "exhibit", after.id, 0);
 }
 
 /** Go to the next or previous caption. After the last one, open the next lesson. @param {App} app @param {1 | -1} direction @returns {App} */
 export function turned(app, direction) {
-  const { room, exhibit, place } = app.learn;
-  if (room !== "tour" && room !== "exhibit") return app;
+  const { page, guideId, place } = app.learn;
+  if (page !== "tour" && page !== "exhibit") return app;
   if (direction > 0 && !mayGoOn(app)) return app;
-  if (direction > 0 && place + 1 >= placesOf(room, exhibit).length) return wentOn(app);
-  return guided(app, room, exhibit, place + direction);
+  if (direction > 0 && place + 1 >= placesOf(page, guideId).length) return wentOn(app);
+  return guided(app, page, guideId, place + direction);
 }
 
 /** Whether the question at this place, if there is one, has been answered. @param {App} app */
@@ -102,9 +102,9 @@ export function predicted(app, answer) {
 
 /** Return the current place of the open guide, or null. @param {App} app */
 export function placeOf(app) {
-  const { room, exhibit, place } = app.learn;
-  if (room !== "tour" && room !== "exhibit") return null;
-  return placesOf(room, exhibit)[place] ?? null;
+  const { page, guideId, place } = app.learn;
+  if (page !== "tour" && page !== "exhibit") return null;
+  return placesOf(page, guideId)[place] ?? null;
 }
 
 /**
@@ -128,13 +128,13 @@ export function hidesFuture(app) {
 
 /** Return the URL hash of the open guide or list; empty if none is open. @param {App} app */
 export function learnHash(app) {
-  const { room, exhibit, variant } = app.learn;
-  if (room === "lessons" || room === "variants") return room;
-  if (room === "variant") return `variant=${variant}`;
+  const { page, guideId, variant } = app.learn;
+  if (page === "lessons" || page === "variants") return page;
+  if (page === "variant") return `variant=${variant}`;
   const here = placeOf(app);
   if (here === null) return "";
   const beat = here.beatNumber > 1 ? `.${here.beatNumber}` : "";
-  return room === "tour" ? `${exhibit}=${here.stepNumber}${beat}` : `exhibit=${exhibit}${beat}`;
+  return page === "tour" ? `${guideId}=${here.stepNumber}${beat}` : `exhibit=${guideId}${beat}`;
 }
 
 /**
@@ -148,13 +148,13 @@ export function followed(app, fields) {
     const [step, beat] = (fields.get(tour) ?? "").split(".").map(Number);
     return guided(app, "tour", tour, placeIndex(tour, step, beat || 1));
   }
-  const [exhibit, beat] = (fields.get("exhibit") ?? "").split(".");
-  if (exhibitOf(exhibit) !== undefined) return guided(app, "exhibit", exhibit, Number(beat || 1) - 1);
-  if (fields.has("lessons")) return learned(app, { room: "lessons", trouble: null });
-  if (fields.has("variants")) return learned(app, { room: "variants", trouble: null });
+  const [guideId, beat] = (fields.get("exhibit") ?? "").split(".");
+  if (lessonOf(guideId) !== undefined) return guided(app, "exhibit", guideId, Number(beat || 1) - 1);
+  if (fields.has("lessons")) return learned(app, { page: "lessons", trouble: null });
+  if (fields.has("variants")) return learned(app, { page: "variants", trouble: null });
   const variant = fields.get("variant");
   if (variant === null) return null;
   // The result of one variant's repair must not be shown for another.
   const repair = { ...app.learn.repair, answer: null, error: null };
-  return learned(app, { room: "variant", variant, story: "", arrived: "", trouble: null, repair });
+  return learned(app, { page: "variant", variant, story: "", arrived: "", trouble: null, repair });
 }

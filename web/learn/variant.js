@@ -57,7 +57,7 @@ function description(app, acts, variant) {
 /** @param {Acts} acts @param {string} lesson its ID */
 function lessonLink(acts, lesson) {
   const openLesson = () => acts.update((now) => guided(now, "exhibit", lesson, 0));
-  return html`<p class="small"><button class="link" @click=${openLesson}>${words.relatedLesson(words.exhibits[lesson].title)}</button></p>`;
+  return html`<p class="small"><button class="link" @click=${openLesson}>${words.relatedLesson(words.lessons[lesson].title)}</button></p>`;
 }
 
 /** The sign and the screen-reader text of each kind of diff row, so that colour is not the only cue. @type {Record<DiffRow[0], [string, string]>} */
@@ -72,8 +72,8 @@ function change(variant) {
     <h3>${words.changeTitle} ${where === null ? nothing : html`<span class="muted small">${where}</span>`}</h3>
     <div class="diff" role="region" tabindex="0" aria-label=${words.diffLabel(count("add"), count("del"))}>
       ${variant.diff.map(([kind, text]) => {
-        const [mark, said] = MARKS[kind];
-        return html`<div class="diff-row ${kind}"><span class="diff-mark" aria-hidden="true">${mark}</span>${kind === "same" ? nothing : html`<span class="visually-hidden">${said}: </span>`}<code>${text}</code></div>`;
+        const [mark, label] = MARKS[kind];
+        return html`<div class="diff-row ${kind}"><span class="diff-mark" aria-hidden="true">${mark}</span>${kind === "same" ? nothing : html`<span class="visually-hidden">${label}: </span>`}<code>${text}</code></div>`;
       })}
     </div>
     ${note === undefined ? nothing : html`<p class="small muted diff-note">${note}</p>`}
@@ -173,7 +173,7 @@ function evidence(app, acts) {
                 ${event.at < 0
                   ? html`<span class="muted">${event.name}</span>`
                   : html`<button class="link ${event.at === app.cursor ? "current" : ""}" @click=${() => acts.go(event.at)}>
-                      ${narrate(timeline.catalogue, timeline.told(event.at))}
+                      ${narrate(timeline.catalogue, timeline.narratedLine(event.at))}
                     </button>
                     <span class="muted small">${event.name}</span>`}
               </li>`,

@@ -1,8 +1,8 @@
 // The texts around the tour and the lessons. Their captions are in tour_words.js
-// and exhibit_words.js, and the texts of the known bugs are in variant_words.js.
+// and lesson_words.js, and the texts of the known bugs are in variant_words.js.
 
 import { words as base } from "../words.js";
-import { exhibits } from "./exhibit_words.js";
+import { lessons } from "./lesson_words.js";
 import { intro } from "./intro_words.js";
 import { multiLessons } from "./multi/words.js";
 import { tour } from "./tour_words.js";
@@ -13,15 +13,15 @@ const { joined } = base;
 export const words = {
   joined,
   tour: { ...intro, ...tour },
-  exhibits: { ...exhibits, ...multiLessons },
+  lessons: { ...lessons, ...multiLessons },
   ...variantWords,
 
   // Controls and labels
   tourTitle: "The tour",
   tourIntro: "Paxos in ten minutes. The tour starts from the consensus problem, and adds one idea in each step.",
-  exhibitsTitle: "Lessons",
-  exhibitsIntro: "Each lesson covers one idea of Paxos. Predict what happens, watch the run, then try it yourself in the sandbox.",
-  exhibit: "Lesson",
+  lessonsTitle: "Lessons",
+  lessonsIntro: "Each lesson covers one idea of Paxos. Predict what happens, watch the run, then try it yourself in the sandbox.",
+  lesson: "Lesson",
   singleLessons: "Paxos: choosing one value",
   multiLessons: "Multi-Paxos: a replicated log",
   /** @param {number} beat @param {number} count */
@@ -34,11 +34,11 @@ export const words = {
   /** @param {string} title */
   nextStep: (title) => `Next: ${title}`,
   /** @param {string} title */
-  nextExhibit: (title) => `Lesson: ${title}`,
+  nextLesson: (title) => `Lesson: ${title}`,
   done: "Done",
   leave: "Close",
   leaveTour: "Leave the tour",
-  leaveExhibit: "Close the lesson",
+  leaveLesson: "Close the lesson",
   leaveTitle: "Close (Esc)",
   brokenSoFar: "Violated so far:",
   seen: "answered",
@@ -53,7 +53,7 @@ export const words = {
   inThePaper: (term) => `In “Paxos Made Simple”: ${term}`,
   challenge: "Your turn",
   openSandbox: "Open it in the sandbox",
-  backToExhibit: "Back to the lesson",
+  backToLesson: "Back to the lesson",
   backToTour: "Back to the tour",
   closeChallenge: "Hide the challenge",
   openWhole: "See the whole run",

@@ -3,12 +3,12 @@
 /** @import {LiveInfo} from "./state.js" */
 
 import { keptToken } from "../link.js";
-import { live as said } from "./words.js";
+import { live as texts } from "./words.js";
 
 /** @returns {Promise<LiveInfo>} */
 export async function askLive() {
   const response = await fetch("live.json").catch(() => null);
-  if (response === null || !response.ok) return { available: false, why: response === null ? said.noAnswer : said.unavailable };
+  if (response === null || !response.ok) return { available: false, why: response === null ? texts.noAnswer : texts.unavailable };
   return response.json();
 }
 
@@ -20,13 +20,13 @@ export async function askLive() {
  */
 export async function post(what, body) {
   const token = keptToken();
-  if (token === null) return { ok: false, sentence: said.noToken };
+  if (token === null) return { ok: false, sentence: texts.noToken };
   const response = await fetch(`live/${what}`, {
     method: "POST",
     headers: { "Content-Type": "application/json", "X-Paxos-Lab-Token": token },
     body: JSON.stringify(body),
   }).catch(() => null);
   const answer = await response?.json().catch(() => null);
-  if (response === null || typeof answer?.sentence !== "string") return { ok: false, sentence: said.noAnswer };
+  if (response === null || typeof answer?.sentence !== "string") return { ok: false, sentence: texts.noAnswer };
   return { ...answer, ok: response.ok && answer.ok === true };
 }

@@ -19,7 +19,7 @@ import * as change from "../state.js";
 import { askLive, post } from "./api.js";
 import { Feed } from "./feed.js";
 import { liveBeside, liveStage } from "./view.js";
-import { live as said } from "./words.js";
+import { live as texts } from "./words.js";
 
 /** The polling interval for a run that the CLI or another tab has started. */
 const LOOK_EVERY_MS = 1500;
@@ -44,7 +44,7 @@ export function makeLive(acts, catalogue) {
   const feed = new Feed({
     state: (state) => set({ feed: state }),
     lines: arrived,
-    told,
+    onMessage,
     refused: () => void again(),
   });
 
@@ -79,7 +79,7 @@ export function makeLive(acts, catalogue) {
       const timeline = caughtUp(extended(now.timeline, lines), length);
       return change.regrown(now, timeline, jumps(now) ? timeline.length - 1 : now.cursor, following);
     }
-    const meta = { members: info?.members ?? [], world: info?.world, title: said.title(info?.world, info?.members ?? []) };
+    const meta = { members: info?.members ?? [], world: info?.world, title: texts.title(info?.world, info?.members ?? []) };
     // The first events of a Multi-Paxos run need not show its protocol.
     const earlier = shown === null ? [] : Array.from({ length: shown.length }, (_, at) => shown.line(at));
     const timeline = startRun?.(catalogue(), [...earlier, ...lines], meta, early) ?? buildTimeline(catalogue(), { lines, meta, verdict: early.verdict ?? null, why: early.why ?? null });
@@ -109,12 +109,12 @@ export function makeLive(acts, catalogue) {
     const given = Object.entries(get().live.info?.instances ?? {});
     for (const { event, instance } of lines) {
       if (event !== "propose_invoked" || names.has(instance)) continue;
-      names.set(instance, given.find(([, number]) => number === instance)?.[0] ?? said.instance(names.size + 1));
+      names.set(instance, given.find(([, number]) => number === instance)?.[0] ?? texts.instance(names.size + 1));
     }
   }
 
   /** @param {"live" | "verdict" | "why" | "ended"} name @param {any} content */
-  function told(name, content) {
+  function onMessage(name, content) {
     // An ended part reports no run, although the run may continue. `ended` follows, and asks the server.
     if (name === "live") return content.run === null ? undefined : set({ info: content });
     if (name === "ended") return void ended(content);
@@ -131,11 +131,11 @@ export function makeLive(acts, catalogue) {
   async function ended({ run, next, sentence }) {
     if (next !== undefined) {
       // Only a part of a long run has ended, so follow the run into the next part.
-      acts.announce(said.continues(next));
+      acts.announce(texts.continues(next));
       return attach();
     }
     set({ ended: run, feed: "off", busy: null });
-    acts.announce(run === null ? (sentence ?? said.endedBadly) : said.ended(run));
+    acts.announce(run === null ? (sentence ?? texts.endedBadly) : texts.ended(run));
     const [info, offers] = await Promise.all([askLive(), getJson("runs.json").catch(() => null)]);
     set({ info });
     update((now) => ({ ...now, runs: offers?.runs ?? now.runs }));
@@ -211,7 +211,7 @@ export function makeLive(acts, catalogue) {
 
   const begin = () => {
     forget();
-    void run("begin", said.beginning);
+    void run("begin", texts.beginning);
   };
   /** @param {Live["choice"]} choice */
   function choose(choice) {
@@ -219,7 +219,7 @@ export function makeLive(acts, catalogue) {
     // The list of variants shows their descriptions.
     void readVariants(/** @type {any} */ (acts));
   }
-  const end = () => void run("end", said.ending);
+  const end = () => void run("end", texts.ending);
 
   /** Jump to the newest event, and follow the run again. */
   function goLive() {

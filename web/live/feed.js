@@ -18,7 +18,7 @@ const TRY_AGAIN_MS = 1500;
  * @typedef {object} FeedActs
  * @property {(lines: Line[]) => void} lines called at most once per frame, in order, without gaps or duplicates
  * @property {(state: "off" | "connecting" | "open" | "lost") => void} state
- * @property {(name: "live" | "verdict" | "why" | "ended", content: any) => void} told
+ * @property {(name: "live" | "verdict" | "why" | "ended", content: any) => void} onMessage
  * @property {() => void} refused the server rejected the cursor or is not responding; call `resume` or `open` to continue
  */
 
@@ -87,14 +87,14 @@ export class Feed {
     source.addEventListener("error", () => this.#failed(source));
     source.addEventListener("lines", (event) => this.#onLines(event));
     for (const name of /** @type {const} */ (["live", "verdict", "why"])) {
-      source.addEventListener(name, (event) => this.act.told(name, JSON.parse(event.data)));
+      source.addEventListener(name, (event) => this.act.onMessage(name, JSON.parse(event.data)));
     }
     source.addEventListener("ended", (event) => {
       const content = JSON.parse(event.data);
       // Pass on the remaining events before reporting the end.
       this.#flush(Infinity);
       this.close();
-      this.act.told("ended", content);
+      this.act.onMessage("ended", content);
     });
   }
 

@@ -10,7 +10,7 @@ import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { prose } from "../shell/prose.js";
 import { timeOf } from "../view/time.js";
 import { words } from "../words.js";
-import { live as said } from "./words.js";
+import { live as texts } from "./words.js";
 
 /** @param {App} app @param {{begin: () => void, end: () => void, goLive: () => void}} act */
 export function liveBeside(app, act) {
@@ -20,31 +20,31 @@ export function liveBeside(app, act) {
   // Ending a long run takes a while, so every tab shows the server's progress message.
   const busy = live.info?.state === "ending" ? live.info.why : live.busy;
   return html`
-    <span class="chip">${said.events(timeline.multi?.run.log.length ?? timeline.length)}</span>
+    <span class="chip">${texts.events(timeline.multi?.run.log.length ?? timeline.length)}</span>
     ${going ? now(app, act) : nothing}
     ${busy !== null
       ? html`<span class="muted small" role="status">${busy}</span>`
       : going
-        ? live.token ? html`<button @click=${act.end}>${said.end}</button>` : nothing
+        ? live.token ? html`<button @click=${act.end}>${texts.end}</button>` : nothing
         : live.info?.available && live.token ? html`<button class="primary" @click=${act.begin}>${beginLabel(live.info)}</button>` : nothing}
   `;
 }
 
 /** @param {LiveInfo | null} info */
 function beginLabel(info) {
-  return info?.world === "local" ? said.beginLocal(info.members?.length ?? 0) : said.begin;
+  return info?.world === "local" ? texts.beginLocal(info.members?.length ?? 0) : texts.begin;
 }
 
 /** @param {App} app @param {{goLive: () => void}} act */
 function now(app, act) {
   const { live, timeline } = app;
   if (live.feed === "connecting" || live.feed === "lost") {
-    return html`<span class="chip warn" role="status">${live.feed === "lost" ? said.lost : said.connecting}</span>`;
+    return html`<span class="chip warn" role="status">${live.feed === "lost" ? texts.lost : texts.connecting}</span>`;
   }
-  if (live.following) return html`<span class="chip now"><span class="dot" aria-hidden="true"></span>${said.live}</span>`;
+  if (live.following) return html`<span class="chip now"><span class="dot" aria-hidden="true"></span>${texts.live}</span>`;
   return html`
-    <span class="chip">${said.behind(timeline === null ? words.ms(0) : timeOf(timeline, Math.max(app.cursor, 0)))}</span>
-    <button class="primary go-live" aria-keyshortcuts="g" @click=${act.goLive}>${said.goLive} <kbd>g</kbd></button>
+    <span class="chip">${texts.behind(timeline === null ? words.ms(0) : timeOf(timeline, Math.max(app.cursor, 0)))}</span>
+    <button class="primary go-live" aria-keyshortcuts="g" @click=${act.goLive}>${texts.goLive} <kbd>g</kbd></button>
   `;
 }
 
@@ -73,23 +73,23 @@ export function liveStage(app, act) {
   const { info, busy, ended, token } = live;
   if (ended !== null) {
     return html`<div class="card ended">
-      <p role="status">${said.ended(ended)} <button class="link" @click=${() => act.open(ended)}>${said.open}</button></p>
+      <p role="status">${texts.ended(ended)} <button class="link" @click=${() => act.open(ended)}>${texts.open}</button></p>
       ${choices(app, act.choose)}
     </div>`;
   }
   if (timeline !== null) {
     const part = info?.part;
     return html`
-      ${part === undefined ? nothing : html`<p class="card part" role="status">${said.part(part)} <strong>${said.earlier[part.verdict] ?? nothing}</strong></p>`}
-      ${token ? nothing : html`<p class="card notice">${said.noToken}</p>`}
+      ${part === undefined ? nothing : html`<p class="card part" role="status">${texts.part(part)} <strong>${texts.earlier[part.verdict] ?? nothing}</strong></p>`}
+      ${token ? nothing : html`<p class="card notice">${texts.noToken}</p>`}
     `;
   }
-  const waits = info === null ? said.asking : (busy ?? (info.run ? said.waiting : null));
-  const begin = token ? html`<button class="primary" @click=${act.begin}>${beginLabel(info)}</button>` : html`<p class="notice">${said.noToken}</p>`;
+  const waits = info === null ? texts.asking : (busy ?? (info.run ? texts.waiting : null));
+  const begin = token ? html`<button class="primary" @click=${act.begin}>${beginLabel(info)}</button>` : html`<p class="notice">${texts.noToken}</p>`;
   return html`
     <section class="card start" aria-labelledby="live-title">
-      <h2 id="live-title">${said.startTitle}</h2>
-      <p>${said.startHow}</p>
+      <h2 id="live-title">${texts.startTitle}</h2>
+      <p>${texts.startHow}</p>
       ${info === null ? nothing : html`<p class=${info.available ? "muted" : "notice"}>${prose(info.why)}</p>`}
       ${waits !== null ? html`<p class="muted" role="status">${waits}</p>` : info?.available ? html`${choices(app, act.choose)} ${begin}` : nothing}
     </section>

@@ -35,8 +35,8 @@ export class Clocks {
     this.last = [];
     /** The position of the previous event of the node that logged the newest event. @type {number | undefined} */
     this.before = undefined;
-    /** `room[a][b]` is the most that clock b can be ahead of clock a, given the events so far. @type {number[][]} */
-    this.room = [];
+    /** `maxAhead[a][b]` is the most that clock b can be ahead of clock a, given the events so far. @type {number[][]} */
+    this.maxAhead = [];
     /** The orchestrator's clocks. @type {Set<number>} */
     this.ofLab = new Set();
     /** For each clock, the shift that `settle` has already applied to its events. @type {number[]} */
@@ -69,8 +69,8 @@ export class Clocks {
     let apart = this.#timeOf(other) - this.#timeOf(one);
     if (isRead && apart < 0 && apart > -SLIGHT_NS) apart = 0;
     const [first, second] = [this.#clockOf(one), this.#clockOf(other)];
-    if (first === second || apart >= this.room[first][second]) return;
-    const missing = -(this.room[second][first] + apart);
+    if (first === second || apart >= this.maxAhead[first][second]) return;
+    const missing = -(this.maxAhead[second][first] + apart);
     // No constant offset between the two clocks explains these times, so one clock was reset.
     if (missing > 0 && (missing < SLIGHT_NS || !this.#findSet(one, other, missing))) return;
     this.#narrow(this.#clockOf(one), this.#clockOf(other), apart);
@@ -84,7 +84,7 @@ export class Clocks {
   begin(one, begin) {
     const apart = this.#timeOf(one) - this.#timeOf(begin);
     const [lab, node] = [this.#clockOf(begin), this.#clockOf(one)];
-    if (apart < -BEGIN_MOST_NS && this.room[node][lab] + apart + BEGIN_NS >= 0) this.#narrow(lab, node, apart + BEGIN_NS);
+    if (apart < -BEGIN_MOST_NS && this.maxAhead[node][lab] + apart + BEGIN_NS >= 0) this.#narrow(lab, node, apart + BEGIN_NS);
   }
 
   /**
@@ -125,10 +125,10 @@ export class Clocks {
 
   /** @param {number} node @param {number} from */
   #begin(node, from) {
-    const clock = this.room.length;
-    for (const row of this.room) row.push(Infinity);
-    this.room.push(Array(clock + 1).fill(Infinity));
-    this.room[clock][clock] = 0;
+    const clock = this.maxAhead.length;
+    for (const row of this.maxAhead) row.push(Infinity);
+    this.maxAhead.push(Array(clock + 1).fill(Infinity));
+    this.maxAhead[clock][clock] = 0;
     this.had[node].push({ from, clock });
   }
 
@@ -137,7 +137,7 @@ export class Clocks {
    * @param {number} node @param {number} last @param {number} from @returns {boolean} false if there are already too many clocks
    */
   #set(node, last, from) {
-    if (this.room.length >= MOST_CLOCKS) return false;
+    if (this.maxAhead.length >= MOST_CLOCKS) return false;
     const before = this.#clockOf(last);
     const apart = this.#timeOf(from) - this.#timeOf(last);
     this.#begin(node, from);
@@ -159,7 +159,7 @@ export class Clocks {
     const { node } = this.lines.columns;
     const from = this.had[node[one]][this.had[node[one]].length - 1].from;
     let next = one;
-    for (let at = one - 1; at >= from && this.room.length < MOST_CLOCKS; at -= 1) {
+    for (let at = one - 1; at >= from && this.maxAhead.length < MOST_CLOCKS; at -= 1) {
       if (node[at] !== node[one]) continue;
       if (this.#timeOf(next) - this.#timeOf(at) >= missing) return this.#set(node[one], at, next);
       next = at;
@@ -169,11 +169,11 @@ export class Clocks {
 
   /** @param {number} one @param {number} other @param {number} apart */
   #narrow(one, other, apart) {
-    const { room } = this;
+    const { maxAhead } = this;
     this.isOff ||= apart < 0;
-    for (const row of room) {
+    for (const row of maxAhead) {
       const way = row[one] + apart;
-      if (way < row[other]) for (let clock = 0; clock < room.length; clock += 1) row[clock] = Math.min(row[clock], way + room[other][clock]);
+      if (way < row[other]) for (let clock = 0; clock < maxAhead.length; clock += 1) row[clock] = Math.min(row[clock], way + maxAhead[other][clock]);
     }
   }
 
@@ -185,10 +185,10 @@ export class Clocks {
     const done = [];
     // Place the nodes' clocks first, because messages give tighter bounds than the orchestrator's
     // reads.
-    const all = [...this.room.keys()];
+    const all = [...this.maxAhead.keys()];
     for (const clock of [...all.filter((one) => !this.ofLab.has(one)), ...this.ofLab]) {
-      const least = Math.max(...done.map((other) => moves[other] - this.room[other][clock]));
-      const most = Math.min(...done.map((other) => moves[other] + this.room[clock][other]));
+      const least = Math.max(...done.map((other) => moves[other] - this.maxAhead[other][clock]));
+      const most = Math.min(...done.map((other) => moves[other] + this.maxAhead[clock][other]));
       const known = [0, ...done.map((other) => moves[other])].find((by) => least <= by && by <= most);
       moves[clock] = known ?? (least > 0 ? least : most);
       done.push(clock);

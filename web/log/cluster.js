@@ -10,7 +10,7 @@ import { OPEN } from "./columns.js";
 import { SHAPE } from "./draft.js";
 import { ORCHESTRATOR } from "./lines.js";
 import { empty, fold } from "./reducer.js";
-import { WALLS } from "./partitions.js";
+import { PARTITION_FAULTS } from "./partitions.js";
 
 /** The event types that affect every instance. */
 const SHARED = new Set([
@@ -62,7 +62,7 @@ export class Cluster {
       this.flights.loseEarlier(line, at, node);
       this.draft.lines.columns.shape[at] = line.incarnation > 1 ? SHAPE.restart : SHAPE.start;
     }
-    if (line.event === "fault_applied" && WALLS.has(line.fault)) this.flights.loseAtWalls(line, at);
+    if (line.event === "fault_applied" && PARTITION_FAULTS.has(line.fault)) this.flights.loseAtPartitions(line, at);
     return true;
   }
 

@@ -70,15 +70,15 @@ export function codesOf(names) {
 /** Arrays double up to this capacity. Larger ones grow by a quarter, to waste less memory. */
 const DOUBLED = 262_144;
 
-/** Return the next capacity of a growing array. @param {number} room @returns {number} */
-export function roomier(room) {
-  return Math.max(256, room < DOUBLED ? room * 2 : Math.ceil(room * 1.25));
+/** Return the next capacity of a growing array. @param {number} capacity @returns {number} */
+export function nextCapacity(capacity) {
+  return Math.max(256, capacity < DOUBLED ? capacity * 2 : Math.ceil(capacity * 1.25));
 }
 
 /** Return the array, or a longer copy if it cannot hold `count` entries. @template {Uint8Array | Int32Array} T @param {T} array @param {number} count @returns {T} */
-export function withRoom(array, count) {
+export function withCapacity(array, count) {
   if (count <= array.length) return array;
-  const wider = new /** @type {any} */ (array.constructor)(Math.max(count, roomier(array.length)));
+  const wider = new /** @type {any} */ (array.constructor)(Math.max(count, nextCapacity(array.length)));
   wider.set(array);
   return wider;
 }
@@ -88,7 +88,7 @@ export class Table {
   /** @param {Record<string, NumberType>} types */
   constructor(types) {
     this.count = 0;
-    this.room = 0;
+    this.capacity = 0;
     /** @type {Record<string, any>} */
     this.columns = {};
     for (const name of Object.keys(types)) this.columns[name] = new ARRAYS[types[name]](0);
@@ -96,9 +96,9 @@ export class Table {
 
   /** Append an entry and return its index. The caller must fill in every column. */
   add() {
-    if (this.count === this.room) {
-      this.room = roomier(this.room);
-      for (const name in this.columns) this.columns[name] = withRoom(this.columns[name], this.room);
+    if (this.count === this.capacity) {
+      this.capacity = nextCapacity(this.capacity);
+      for (const name in this.columns) this.columns[name] = withCapacity(this.columns[name], this.capacity);
     }
     return this.count++;
   }
@@ -169,7 +169,7 @@ export function decodeColumns(buffer) {
     const from = 16 + length + offset;
     if (from + count * ARRAYS[/** @type {NumberType} */ (type)].BYTES_PER_ELEMENT > buffer.byteLength) return null;
     tables[table].columns[name] = new ARRAYS[/** @type {NumberType} */ (type)](buffer, from, count);
-    tables[table].count = tables[table].room = count;
+    tables[table].count = tables[table].capacity = count;
   }
   return Object.keys(TABLES).every((name) => tables[name] !== undefined) ? { tables, small } : null;
 }

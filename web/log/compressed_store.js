@@ -9,7 +9,7 @@ import { logWords } from "./words.js";
 
 /**
  * A store of texts by number. Each number is written once.
- * @typedef {object} Shelf
+ * @typedef {object} CompressedStore
  * @property {(number: number, text: string) => void} put
  * @property {(number: number) => Promise<string>} get rejects if the text was never stored or cannot be decompressed
  * @property {() => number} waitingCount the number of texts that are not compressed yet
@@ -22,8 +22,8 @@ let jobCount = 0;
 let worker = null;
 let dead = typeof Worker === "undefined";
 
-/** Create a store for one run. The worker starts when the first text is stored. @returns {Shelf} */
-export function shelf() {
+/** Create a store for one run. The worker starts when the first text is stored. @returns {CompressedStore} */
+export function compressedStore() {
   /** Each entry is a string until it has been compressed. @type {Map<number, string | ArrayBuffer>} */
   const kept = new Map();
   return {
@@ -34,7 +34,7 @@ export function shelf() {
     },
     async get(number) {
       const found = kept.get(number);
-      if (found === undefined) throw new Error(`no text ${number} was put on this shelf`);
+      if (found === undefined) throw new Error(`no text ${number} was put in this store`);
       if (typeof found === "string") return found;
       return unpacked(found).catch((error) => {
         throw new LogError(logWords.notUnpacked, { cause: error });

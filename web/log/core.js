@@ -3,9 +3,9 @@
 
 /** @import {Catalogue, Line, Value} from "./types.d.ts" */
 /** @import {Table} from "./columns.js" */
-/** @import {BallotSpan, Choice, Flight, LearnedSpan, NodeSpan, Point, WallSpan} from "./timeline.js" */
+/** @import {BallotSpan, Choice, Flight, LearnedSpan, NodeSpan, Point, PartitionSpan} from "./timeline.js" */
 
-import { ENDS, FATES, OPEN, POINTS, withRoom } from "./columns.js";
+import { ENDS, FATES, OPEN, POINTS, withCapacity } from "./columns.js";
 import { KINDS } from "./messages.js";
 import { Endings, States } from "./states.js";
 import { membersOf } from "./files.js";
@@ -24,7 +24,7 @@ import { ValueColours } from "./values.js";
  * @property {string[][]} quorums
  * @property {string[]} members
  * @property {NodeSpan[]} nodeSpans
- * @property {WallSpan[]} walls
+ * @property {PartitionSpan[]} walls
  * @property {{at: number, step: number, say: string}[]} steps
  * @property {Names} names
  */
@@ -109,8 +109,8 @@ export class Core {
     const { tables } = this;
     const count = tables.lines.count;
     this.run ??= this.#firstRun();
-    this.ours = withRoom(this.ours, count);
-    this.current = withRoom(this.current, count);
+    this.ours = withCapacity(this.ours, count);
+    this.current = withCapacity(this.current, count);
     const of = tables.lines.columns.instance;
     const sorted = this.instances.length;
     for (let at = this.count; at < count; at += 1) {

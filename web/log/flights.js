@@ -160,7 +160,7 @@ export class Flights {
   }
 
   /** Mark as lost the messages in flight on links that were just cut. @param {Line} line @param {number} at */
-  loseAtWalls(line, at) {
+  loseAtPartitions(line, at) {
     for (const place of [...this.flying.keys()]) {
       if (!this.held.has(place) && this.draft.isCut(place)) this.lose(place, line, at);
     }

@@ -35,7 +35,7 @@ const COLOUR = /\x1b\[[0-9;]*m/g;
 /** The container name and timestamp that Docker puts before a line. */
 const PREFIX = /^(?:[\w.-]+ *\| ?)?(?:\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:?\d\d) )?\s*$/;
 /** Matches a container's other output and Compose's own messages, which are not log events. */
-const SAID_BESIDE = /^(?:[\w.-]+ *\| ?|[\w.-]+ exited with code |Attaching to )/;
+const OTHER_OUTPUT = /^(?:[\w.-]+ *\| ?|[\w.-]+ exited with code |Attaching to )/;
 
 /** @param {number} size in bytes */
 export function refuseTooLarge(size) {
@@ -159,7 +159,7 @@ function unwrapped(row) {
   const at = row.indexOf("{");
   const before = (at < 0 ? row : row.slice(0, at)).replace(COLOUR, "");
   if (at >= 0 && PREFIX.test(before.trimStart())) return row.slice(at);
-  return before.trim() === "" || SAID_BESIDE.test(before) ? "" : row;
+  return before.trim() === "" || OTHER_OUTPUT.test(before) ? "" : row;
 }
 
 /** Describe a file's format from its first non-blank line, or return null if it may be a log. @param {string} row */

@@ -29,8 +29,8 @@ export function gapNotices(timeline) {
   const holed = parts.filter((part) => lacks(part) > 0);
   const missing = holed.reduce((sum, part) => sum + lacks(part), 0);
   const twice = parts.flatMap((part) => part.twice);
-  const said = missing === 0 ? [] : [words.gap(missing, [...new Set(holed.map(({ node }) => node))], firstMissing(timeline, holed[0]))];
-  return twice.length === 0 ? said : [...said, words.twice(twice.length, twice[0])];
+  const messages = missing === 0 ? [] : [words.gap(missing, [...new Set(holed.map(({ node }) => node))], firstMissing(timeline, holed[0]))];
+  return twice.length === 0 ? messages : [...messages, words.twice(twice.length, twice[0])];
 }
 
 /** @param {Timeline} timeline @returns {Map<string, Part>} by node and incarnation, such as "n1/2" */
@@ -54,7 +54,7 @@ function partsOf(timeline) {
   }
   for (const part of seen.values()) if (part.mixed) recount(timeline, part);
   const parts = new Map([...seen.values()].map((part) => [`${part.node}/${part.incarnation}`, part]));
-  if (closed >= 0) told(parts, timeline.line(closed).pieces);
+  if (closed >= 0) extendParts(parts, timeline.line(closed).pieces);
   // `log_closed` does not list the orchestrator's own events, which always start at 1.
   for (const part of parts.values()) if (part.node === ORCHESTRATOR) part.first = Math.min(part.first, 1);
   return parts;
@@ -76,7 +76,7 @@ function recount({ core }, part) {
  * Extend the parts to the ranges that `log_closed` lists.
  * @param {Map<string, Part>} parts @param {any} pieces the ranges by node; not validated, because the log is untrusted
  */
-function told(parts, pieces) {
+function extendParts(parts, pieces) {
   for (const [node, own] of Object.entries(pieces ?? {})) {
     for (const { incarnation, first, last } of Array.isArray(own) ? own : []) {
       if (![incarnation, first, last].every(Number.isSafeInteger) || last < first) continue;

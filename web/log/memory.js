@@ -7,7 +7,7 @@
 
 import { Chunks } from "./chunks.js";
 import { rowOf } from "./lines.js";
-import { shelf } from "./compressed_store.js";
+import { compressedStore } from "./compressed_store.js";
 
 /** The events per chunk, the number of newest chunks to keep, and the number of restored chunks to cache. */
 const CHUNK = 1_024;
@@ -15,8 +15,8 @@ const NEWEST = 32;
 const LOOKED_AT = 24;
 
 export class MemoryLines {
-  /** @param {import("./compressed_store.js").Shelf} [old] the compressed store for old events */
-  constructor(old = shelf()) {
+  /** @param {import("./compressed_store.js").CompressedStore} [old] the compressed store for old events */
+  constructor(old = compressedStore()) {
     this.length = 0;
     this.old = old;
     /** The chunks of events. A chunk that has moved to the compressed store is null. @type {(Line[] | null)[]} */

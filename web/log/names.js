@@ -1,7 +1,7 @@
 // Maps an event ID (n1/2/417) to the event's position in the log, without storing a string per
 // event.
 
-import { withRoom } from "./columns.js";
+import { withCapacity } from "./columns.js";
 
 /** The number of unused entries that an array may always have. Very sparse `seq` numbers go into a map instead. */
 const SPARE = 100_000;
@@ -27,7 +27,7 @@ export class Names {
     }
     const place = seq - list.base;
     if (place < 0 || place > list.count * 4 + SPARE) return void list.rest.set(seq, at);
-    if (place >= list.places.length) list.places = withRoom(list.places, place + 1);
+    if (place >= list.places.length) list.places = withCapacity(list.places, place + 1);
     list.places[place] = at + 1;
     list.count += 1;
   }

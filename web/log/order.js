@@ -106,8 +106,8 @@ export class Needs {
     if (node === ORCHESTRATOR) found.push(...readBy(line));
     // A definite outcome must have come from the node's reply. With the outcome `unknown`, the
     // client may have received no reply.
-    const isTold = event === "propose_completed" && line.outcome !== "unknown";
-    const more = isTold ? this.answerOf(line.operation) : this.released.get(cause);
+    const isDefinite = event === "propose_completed" && line.outcome !== "unknown";
+    const more = isDefinite ? this.answerOf(line.operation) : this.released.get(cause);
     return more === undefined ? found : [...found, more];
   }
 }
@@ -194,8 +194,8 @@ function isReady(queue, queues, known) {
 
 /** @param {Map<string, Queue>} queues @param {Needs} known */
 function findRounds(queues, known) {
-  const told = queues.get(ORCHESTRATOR)?.lines ?? [];
-  told.forEach((line, number) => {
+  const orchestratorLines = queues.get(ORCHESTRATOR)?.lines ?? [];
+  orchestratorLines.forEach((line, number) => {
     const wanted = known.of(line);
     for (let need = wanted.pop(); need !== undefined; need = wanted.pop()) {
       const [node, key] = need;
@@ -209,6 +209,6 @@ function findRounds(queues, known) {
     }
   });
   for (const { node, lines, rounds } of queues.values()) {
-    while (rounds.length < lines.length) rounds.push(node === ORCHESTRATOR ? rounds.length : told.length);
+    while (rounds.length < lines.length) rounds.push(node === ORCHESTRATOR ? rounds.length : orchestratorLines.length);
   }
 }

@@ -1,6 +1,6 @@
 // Text compression. Log events shrink to about a sixteenth of their size.
 
-import { withRoom } from "./columns.js";
+import { withCapacity } from "./columns.js";
 
 /** @param {string} text @returns {Promise<ArrayBuffer>} */
 export function packed(text) {
@@ -29,7 +29,7 @@ export async function bytesOf(stream, counted, expected = 0) {
   let [bytes, count] = [new Uint8Array(expected), 0];
   const write = (/** @type {Uint8Array} */ piece) => {
     counted?.(count + piece.length);
-    bytes = withRoom(bytes, count + piece.length);
+    bytes = withCapacity(bytes, count + piece.length);
     bytes.set(piece, count);
     count += piece.length;
   };

@@ -6,7 +6,7 @@
 import { compareNodes, equal } from "./lines.js";
 
 /** The faults that cut links. */
-export const WALLS = new Set(["isolate", "partition", "cut", "cut one way"]);
+export const PARTITION_FAULTS = new Set(["isolate", "partition", "cut", "cut one way"]);
 
 /**
  * Return the index of the fault that a `fault_undone` event ends: the last exact match, or else the
@@ -27,7 +27,7 @@ export function withCuts(state) {
   /** @type {Set<string>} */
   const cuts = new Set();
   for (const fault of state.faults) {
-    if (!WALLS.has(fault.fault)) continue;
+    if (!PARTITION_FAULTS.has(fault.fault)) continue;
     if (fault.fault === "cut one way") {
       for (const [source, to] of oneWay(fault, state.members)) cuts.add(`${source}>${to}`);
     } else {

@@ -19,7 +19,7 @@ import {
 } from "./updates.js";
 import { NO_BALLOT, ORCHESTRATOR, lineId, sameValue } from "./lines.js";
 import { REPLIES } from "./messages.js";
-import { WALLS, lastFault, withCuts } from "./partitions.js";
+import { PARTITION_FAULTS, lastFault, withCuts } from "./partitions.js";
 
 export { empty, instanceOf, quorum } from "./updates.js";
 
@@ -134,7 +134,7 @@ const HANDLERS = {
       return targets.reduce((/** @type {State} */ next, /** @type {string} */ node) => ended(next, node, fault, id), added);
     }
     if (fault === "pause") return turned(withStatus(added, targets, "up", "paused"), id, "pause", null);
-    if (WALLS.has(fault)) return turned(lostAtWalls(withCuts(added)), id, "wall", null);
+    if (PARTITION_FAULTS.has(fault)) return turned(lostAtPartitions(withCuts(added)), id, "wall", null);
     return added;
   },
 
@@ -143,7 +143,7 @@ const HANDLERS = {
     const faults = state.faults.filter((_, position) => position !== index);
     const next = { ...state, faults };
     if (line.fault === "pause") return turned(withStatus(next, line.targets, "paused", "up"), id, "resume", null);
-    if (WALLS.has(line.fault)) return turned(withCuts(next), id, "heal", null);
+    if (PARTITION_FAULTS.has(line.fault)) return turned(withCuts(next), id, "heal", null);
     return next;
   },
 };
@@ -263,7 +263,7 @@ function lost(state, fits) {
 }
 
 /** @param {State} state @returns {State} */
-function lostAtWalls(state) {
+function lostAtPartitions(state) {
   return lost(state, ({ source, to, held_at }) => held_at === null && state.cuts.includes(`${source}>${to}`));
 }
 

@@ -26,7 +26,7 @@ const INSTANCES = 12;
  * log has been searched for these events.
  * @typedef {{places: number[], kept: State[], scanned: number, tip: {count: number, state: State}}} Folded
  */
-/** @typedef {{core: Core, length: number, at: number, instance: number, state: State}} Told */
+/** @typedef {{core: Core, length: number, at: number, instance: number, state: State}} CachedState */
 
 export class States {
   /** @param {string[]} members */
@@ -36,8 +36,8 @@ export class States {
     this.folded = new Map();
     this.whole = folding(this.first, 0);
     this.shared = folding(this.first, 0);
-    /** The last result, because several views request the same state for each frame. @type {Told | null} */
-    this.told = null;
+    /** The last result, because several views request the same state for each frame. @type {CachedState | null} */
+    this.cached = null;
   }
 
   /**
@@ -46,13 +46,13 @@ export class States {
    * @returns {State}
    */
   at(core, length, at, instance) {
-    const { told } = this;
-    if (told !== null && told.core === core && told.length === length && told.at === at && told.instance === instance) return told.state;
+    const { cached } = this;
+    if (cached !== null && cached.core === core && cached.length === length && cached.at === at && cached.instance === instance) return cached.state;
     const [state, isWhole] = instance === 0 ? this.#reached(core, this.whole, at + 1, (place) => place) : this.#ofInstance(core, length, at, instance);
     const found = instance === 0 ? state : completed(core, state, at);
     // Do not cache a state for which events are still loading. The view is redrawn when they
     // arrive.
-    if (isWhole) this.told = { core, length, at, instance, state: found };
+    if (isWhole) this.cached = { core, length, at, instance, state: found };
     return found;
   }
 

@@ -40,7 +40,7 @@ export { causality, neighbours } from "./causes.js";
  */
 
 /** @typedef {{node: string, status: string, how: string | null, from: number, to: number}} NodeSpan `to` may be OPEN */
-/** @typedef {{cuts: string[], from: number, to: number}} WallSpan `to` may be OPEN */
+/** @typedef {{cuts: string[], from: number, to: number}} PartitionSpan `to` may be OPEN */
 /** @typedef {{instance: number, ballot: string, value: Value, acceptors: string[], at: number}} Choice */
 /** @typedef {{at: number, kind: string, instance: number | null}} Point */
 /** @typedef {{instance: number, node: string, value: Value, from: number, to: number}} LearnedSpan `to` may be OPEN */
@@ -48,23 +48,23 @@ export { causality, neighbours } from "./causes.js";
 
 export class Timeline {
   /**
-   * @param {Core} core @param {{verdict: Verdict | null, judged: number, why: Map<number, Why[]>}} said
+   * @param {Core} core @param {{verdict: Verdict | null, judged: number, why: Map<number, Why[]>}} results
    * @param {{indexer: Indexer, kept: MemoryLines} | null} growing
    */
-  constructor(core, said, growing) {
+  constructor(core, results, growing) {
     this.core = core;
     this.catalogue = core.catalogue;
     this.length = core.count;
-    this.verdict = said.verdict;
+    this.verdict = results.verdict;
     /** The number of events that the verdict covers. For these, only the verdict decides what is a violation. */
-    this.judged = said.judged;
+    this.judged = results.judged;
     /** The checker's explanations, by event position. */
-    this.why = said.why;
-    this.said = said;
+    this.why = results.why;
+    this.results = results;
     this.growing = growing;
     /** The positions of the Accept requests that violate a rule. @type {Set<number>} */
-    this.groundless = new Set((said.verdict?.violations ?? []).filter(({ request }) => request !== null).map(({ at }) => at));
-    this.points = judgedPoints(core.points, said, this.groundless);
+    this.groundless = new Set((results.verdict?.violations ?? []).filter(({ request }) => request !== null).map(({ at }) => at));
+    this.points = judgedPoints(core.points, results, this.groundless);
     this.members = core.known.members;
     /** One lane per node, sorted by number. The order never changes, so that nodes are easy to follow. */
     this.lanes = [...[...this.members].sort(compareNodes), ...core.known.nodes.filter((node) => node.startsWith("g")).sort(compareNodes)];
@@ -127,7 +127,7 @@ export class Timeline {
   }
 
   /** Return an event for narration, without a justification that the checker has rejected. @param {number} at */
-  told(at) {
+  narratedLine(at) {
     return asJudged(this.line(at), this.verdict);
   }
 
@@ -199,7 +199,7 @@ export function buildTimeline(catalogue, { lines, meta, verdict, why }) {
   const core = new Core(catalogue, growing.indexer, (at) => growing.kept.get(at), meta);
   growing.kept.changed = (trouble) => core.loaded(trouble);
   grow(core, growing, lines);
-  return new Timeline(core, readSaid(core, verdict, why), growing);
+  return new Timeline(core, readResults(core, verdict, why), growing);
 }
 
 /**
@@ -208,10 +208,10 @@ export function buildTimeline(catalogue, { lines, meta, verdict, why }) {
  * @param {Timeline} timeline an in-memory timeline, which must not be used afterwards @param {Line[]} lines
  * @returns {Timeline}
  */
-export function extended({ core, growing, said }, lines) {
+export function extended({ core, growing, results }, lines) {
   if (growing === null) throw new Error("a run that was read from an index does not grow");
   grow(core, growing, lines);
-  return new Timeline(core, said, growing);
+  return new Timeline(core, results, growing);
 }
 
 /** @param {Core} core @param {{indexer: Indexer, kept: MemoryLines}} growing @param {Line[]} lines */
@@ -227,27 +227,27 @@ function grow(core, { indexer, kept }, lines) {
  */
 export function indexedTimeline(core, verdict, why) {
   core.extend();
-  return new Timeline(core, readSaid(core, verdict, why), null);
+  return new Timeline(core, readResults(core, verdict, why), null);
 }
 
 /**
  * Return the timeline with a different verdict.
  * @param {Timeline} timeline @param {any} verdict verdict.json's content, or null
  */
-export function withVerdict({ core, growing, said }, verdict) {
-  return new Timeline(core, { ...readSaid(core, verdict, null), why: said.why }, growing);
+export function withVerdict({ core, growing, results }, verdict) {
+  return new Timeline(core, { ...readResults(core, verdict, null), why: results.why }, growing);
 }
 
 /**
  * Return the timeline with different explanations.
  * @param {Timeline} timeline @param {any} why why.json's content, or null
  */
-export function withWhy({ core, growing, said }, why) {
-  return new Timeline(core, { ...said, why: readWhys(why, core.known.names) }, growing);
+export function withWhy({ core, growing, results }, why) {
+  return new Timeline(core, { ...results, why: readWhys(why, core.known.names) }, growing);
 }
 
-/** @param {Core} core @param {any} verdict @param {any} why @returns {Timeline["said"]} */
-function readSaid(core, verdict, why) {
+/** @param {Core} core @param {any} verdict @param {any} why @returns {Timeline["results"]} */
+function readResults(core, verdict, why) {
   const { names } = core.known;
   const read = verdict === null || verdict === undefined ? null : readVerdict(verdict, names);
   const judged = read === null ? 0 : (read.lines ?? core.count);
@@ -342,7 +342,7 @@ export function pointsUpTo(points, at) {
  * Reconcile the indexer's turning points with the verdict. For the events that the verdict covers,
  * it decides which are violations. An Accept that violates a rule is not shown as the required
  * adoption of a reported value.
- * @param {Point[]} points @param {Timeline["said"]} said @param {Set<number>} groundless
+ * @param {Point[]} points @param {Timeline["results"]} results @param {Set<number>} groundless
  */
 function judgedPoints(points, { verdict, judged }, groundless) {
   if (verdict === null) return points;

@@ -89,9 +89,9 @@ export const standingOf = ({ verdict, unjudged }) => (verdict === "ok" && unjudg
  * @param {Violation} violation
  */
 export function proofOf({ at, events }) {
-  const breach = events.find((event) => event.at === at);
-  const witness = events.find((event) => event !== breach);
-  return events.filter((event) => event === breach || event === witness);
+  const offending = events.find((event) => event.at === at);
+  const witness = events.find((event) => event !== offending);
+  return events.filter((event) => event === offending || event === witness);
 }
 
 /** Return a key that is equal for all sends of the same Accept, or null for any other event. @param {any} line */

@@ -9,7 +9,7 @@ import { typed } from "../field.js";
 import { html, nothing, svg } from "../vendor/lit-html/lit-html.js";
 import { eventCount, positionOf, violationsOf } from "./positions.js";
 import { shownBranch } from "./state.js";
-import { sandbox as said } from "./words.js";
+import { sandbox as texts } from "./words.js";
 
 const WIDTH = 1000;
 const HEIGHT = 22;
@@ -30,7 +30,7 @@ export function branchRows(app, act) {
   if (branches.length < 2) return nothing;
   const most = Math.max(...branches.map((branch) => eventCount(branch.timeline)));
   return html`
-    <section class="branches" aria-label=${said.branches}>
+    <section class="branches" aria-label=${texts.branches}>
       <ol class="plain">
         ${ordered(branches).map(([branch, depth]) => row(app, branch, depth, most, act))}
       </ol>
@@ -46,13 +46,13 @@ export function branchBar(app, act) {
   const parent = branches.find(({ id }) => id === shown.parent);
   const choose = (/** @type {Event} */ event) => act.show(branches.find(({ id }) => String(id) === typed(event)) ?? shown);
   return html`<div class="branch-bar" role="status">
-    <select aria-label=${said.shownBranch} @change=${choose}>
+    <select aria-label=${texts.shownBranch} @change=${choose}>
       ${ordered(branches).map(([{ id, name }]) => html`<option value=${id} .selected=${id === shown.id}>${name}</option>`)}
     </select>
     ${parent === undefined
       ? nothing
-      : html`<span class="muted">${said.forkedAfter(shown.at)}</span>
-          <button class="link" @click=${() => act.show(parent, shown.at)}>${said.backToParent(parent.name)}</button>`}
+      : html`<span class="muted">${texts.forkedAfter(shown.at)}</span>
+          <button class="link" @click=${() => act.show(parent, shown.at)}>${texts.backToParent(parent.name)}</button>`}
   </div>`;
 }
 
@@ -72,13 +72,13 @@ function row(app, branch, depth, most, act) {
   return html`
     <li class=${current ? "current" : ""}>
       <span class="branch-name depth-${Math.min(depth, 4)}">
-        ${sandbox.naming === branch.id ? naming(branch, act) : html`<button class="link" aria-current=${current} title=${said.show(branch.name, eventCount(branch.timeline))} @click=${() => act.show(branch)}>${branch.name}</button>`}
+        ${sandbox.naming === branch.id ? naming(branch, act) : html`<button class="link" aria-current=${current} title=${texts.show(branch.name, eventCount(branch.timeline))} @click=${() => act.show(branch)}>${branch.name}</button>`}
       </span>
       ${picture(app, branch, most, current)}
       <span class="branch-acts">
-        <button class="small-button" aria-label=${said.renameOne(branch.name)} title=${said.rename} @click=${() => act.naming(branch.id)}>✎</button>
-        ${current ? nothing : html`<button class="small-button" aria-label=${said.compareOne(branch.name)} title=${said.compare} @click=${() => act.compare(branch)}>⇄</button>`}
-        <button class="small-button" aria-label=${said.dropOne(branch.name)} title=${said.drop} @click=${() => act.drop(branch.id)}>✕</button>
+        <button class="small-button" aria-label=${texts.renameOne(branch.name)} title=${texts.rename} @click=${() => act.naming(branch.id)}>✎</button>
+        ${current ? nothing : html`<button class="small-button" aria-label=${texts.compareOne(branch.name)} title=${texts.compare} @click=${() => act.compare(branch)}>⇄</button>`}
+        <button class="small-button" aria-label=${texts.dropOne(branch.name)} title=${texts.drop} @click=${() => act.drop(branch.id)}>✕</button>
       </span>
       ${current && parent !== undefined ? origin(branch, parent, act) : nothing}
     </li>
@@ -95,15 +95,15 @@ function naming(branch, act) {
   const key = (/** @type {KeyboardEvent} */ event) => {
     if (event.key === "Escape") act.naming(null);
   };
-  return html`<form @submit=${done} @keydown=${key}><input name="name" type="text" maxlength="40" aria-label=${said.name} .value=${branch.name} autofocus /></form>`;
+  return html`<form @submit=${done} @keydown=${key}><input name="name" type="text" maxlength="40" aria-label=${texts.name} .value=${branch.name} autofocus /></form>`;
 }
 
 /** Describe the fork in words, with links to it and to the first difference. @param {Branch} branch @param {Branch} parent @param {BranchActs} act */
 function origin(branch, parent, act) {
   return html`<p class="small muted branch-origin">
-    ${said.forkText(branch.at, branch.divergence, parent.name)}
-    <button class="link" @click=${() => act.go(Math.max(branch.at, 0))}>${said.goFork}</button>
-    ${branch.divergence < 0 ? nothing : html` · <button class="link" @click=${() => act.go(branch.divergence)}>${said.goDifference}</button>`}
+    ${texts.forkText(branch.at, branch.divergence, parent.name)}
+    <button class="link" @click=${() => act.go(Math.max(branch.at, 0))}>${texts.goFork}</button>
+    ${branch.divergence < 0 ? nothing : html` · <button class="link" @click=${() => act.go(branch.divergence)}>${texts.goDifference}</button>`}
   </p>`;
 }
 

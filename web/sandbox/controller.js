@@ -26,7 +26,7 @@ import { recipeOf } from "./recipes.js";
 import { atEnd, broughtBack, currentBranch, divergence, dropped, goesOn, inRest, inTurn, replaced, sharedLines, shownBranch } from "./state.js";
 import { sandboxBeside, sandboxStage } from "./view.js";
 import { makeWays } from "./explore_actions.js";
-import { sandbox as said } from "./words.js";
+import { sandbox as texts } from "./words.js";
 
 /** Each branch keeps a complete log in memory. */
 const MOST_BRANCHES = 12;
@@ -140,7 +140,7 @@ export function makeSandbox(acts, catalogue, give) {
     update((now) => ({ ...change.modeChanged(now, "sandbox"), trouble: null, sheet: null, command: { ...now.command, fields: {} } }));
     set({ making: false, opening: recipe });
     try {
-      const { branch } = await computeBranch(recipe, said.running, { parent: null, at: -1, name: said.first });
+      const { branch } = await computeBranch(recipe, texts.running, { parent: null, at: -1, name: texts.first });
       // A later request has replaced this one.
       if (ticket !== latest) return;
       const { mode } = get();
@@ -185,7 +185,7 @@ export function makeSandbox(acts, catalogue, give) {
   function command(step, moment) {
     const now = get();
     const parent = currentBranch(now.sandbox);
-    if (parent === null) return Promise.resolve({ ok: false, sentence: said.wantsSandbox });
+    if (parent === null) return Promise.resolve({ ok: false, sentence: texts.wantsSandbox });
     const cursor = positionOf(now, moment);
     const after = afterOf(parent, cursor);
     const last = moment === undefined ? atEnd(now) : after >= lengthOf(parent);
@@ -228,18 +228,18 @@ export function makeSandbox(acts, catalogue, give) {
     const { branches } = get().sandbox;
     const { parent: id, after: wanted, last, joins } = placeOf(order);
     const parent = branchOf(id);
-    if (parent === undefined) return { ok: false, sentence: said.gone };
+    if (parent === undefined) return { ok: false, sentence: texts.gone };
     const after = last ? lengthOf(parent) : wanted;
     const same = last || joins;
-    if (!same && branches.length >= MOST_BRANCHES) return { ok: false, sentence: said.tooManyBranches };
+    if (!same && branches.length >= MOST_BRANCHES) return { ok: false, sentence: texts.tooManyBranches };
     // The branch may have been recomputed meanwhile. Fork the version that the user saw.
     const shared = same ? after : sharedLines(parent.text, order.shown.text, after);
     const recipe = forked(shared < after ? order.shown : parent, after, step);
-    const place = same ? { parent: parent.parent, at: parent.at, name: parent.name } : { parent: parent.id, at: shared - 1, name: said.branch(branches.length) };
-    const { branch, refused } = await computeBranch(recipe, same ? said.running : said.forking, place);
+    const place = same ? { parent: parent.parent, at: parent.at, name: parent.name } : { parent: parent.id, at: shared - 1, name: texts.branch(branches.length) };
+    const { branch, refused } = await computeBranch(recipe, same ? texts.running : texts.forking, place);
     const no = refused.find((one) => one.command === recipe.commands.length - 1);
     if (no !== undefined) return { ok: false, sentence: no.sentence };
-    if (branchOf(parent.id) === undefined) return { ok: false, sentence: said.gone };
+    if (branchOf(parent.id) === undefined) return { ok: false, sentence: texts.gone };
     const result = same ? { ...branch, id: parent.id } : branch;
     // The first event that the command changed. Events that were already in progress come before it.
     const shows = same ? divergence(parent.text, branch.text) : branch.divergence;
@@ -256,7 +256,7 @@ export function makeSandbox(acts, catalogue, give) {
     // Keep the cursor if the user has moved to an earlier event meanwhile.
     else if (lookedBack) arrive(result, positionOf(get()), parent.id, get().timeline?.multi?.slot);
     else if (arrive(result, order.watched || goesOn(get()) ? Math.min(positionOf(get()), seen) : seen, parent.id, slot) && !byHand) goOn(result);
-    return { ok: true, sentence: said.wentOn(lengthOf(branch), branch.stopped) };
+    return { ok: true, sentence: texts.wentOn(lengthOf(branch), branch.stopped) };
   }
 
   /**
@@ -310,9 +310,9 @@ export function makeSandbox(acts, catalogue, give) {
     const app = get();
     if (app.mode !== "sandbox") {
       const recipe = recipeOf(app);
-      if (recipe === null) return acts.trouble(said.recordedHow);
+      if (recipe === null) return acts.trouble(texts.recordedHow);
       await open(recipe, Math.max(positionOf(app), 0), app.timeline?.multi?.name);
-      acts.announce(said.ownRun);
+      acts.announce(texts.ownRun);
     }
     if (step === undefined || get().mode !== "sandbox" || get().trouble !== null) return;
     const answer = await command(step).catch((error) => ({ ok: false, sentence: sentenceOf(error) }));
@@ -325,9 +325,9 @@ export function makeSandbox(acts, catalogue, give) {
    * @param {{name: string, seen: (branch: Branch) => number}} as `seen` returns the event to show
    */
   async function turn(parent, recipe, after, { name, seen }) {
-    if (get().sandbox.branches.length >= MOST_BRANCHES) return acts.trouble(said.tooManyBranches);
+    if (get().sandbox.branches.length >= MOST_BRANCHES) return acts.trouble(texts.tooManyBranches);
     try {
-      const { branch, refused } = await computeBranch(recipe, said.forking, { parent: parent.id, at: after - 1, name });
+      const { branch, refused } = await computeBranch(recipe, texts.forking, { parent: parent.id, at: after - 1, name });
       if (branchOf(parent.id) === undefined) return;
       if (refused.length > 0) acts.announce(refused[0].sentence);
       set({ branches: [...get().sandbox.branches, branch] });
@@ -342,7 +342,7 @@ export function makeSandbox(acts, catalogue, give) {
     const parent = currentBranch(get().sandbox);
     if (parent === null) return;
     const after = afterOf(parent, positionOf(get()));
-    void turn(parent, rewound(parent, after), after, { name: said.branch(get().sandbox.branches.length), seen: (branch) => lengthOf(branch) - 1 });
+    void turn(parent, rewound(parent, after), after, { name: texts.branch(get().sandbox.branches.length), seen: (branch) => lengthOf(branch) - 1 });
   }
 
   const ways = makeWays({ ...acts, engine, set, turn, open });
@@ -351,7 +351,7 @@ export function makeSandbox(acts, catalogue, give) {
   async function judge() {
     const { timeline, meta } = get();
     if (timeline === null) return;
-    set({ busy: said.judging });
+    set({ busy: texts.judging });
     try {
       const view = timeline.multi;
       const lines = timeline.core.merged ?? (await (view?.run.log.blob() ?? timeline).text());
@@ -464,7 +464,7 @@ export function makeSandbox(acts, catalogue, give) {
       if (branch === null || !isByHand(branch.recipe)) return "";
       // The list of held messages is in view, and the grid needs the room.
       if (branch.timeline.multi) return "";
-      return atEnd(app) ? said.clickToDeliver : said.heldPast;
+      return atEnd(app) ? texts.clickToDeliver : texts.heldPast;
     },
     /** Deliver a clicked message, if it is waiting for manual delivery. @param {number} flight @returns {boolean} whether it was waiting */
     delivers(flight) {

@@ -4,7 +4,7 @@
 /** @import {Sandbox} from "./state.js" */
 
 import { sentenceOf } from "../shell/actions.js";
-import { sandbox as said } from "./words.js";
+import { sandbox as texts } from "./words.js";
 
 /** The approximate start and length of each stage, as fractions of the start-up. @type {Record<string, [number, number]>} */
 const PARTS = { pyodide: [0, 0.5], core: [0.5, 0.05], python: [0.55, 0.45], ready: [1, 0] };
@@ -17,7 +17,7 @@ export function makeEngine(set) {
   /** Fetch `sandbox.json`, and record which engine is available or why there is none. */
   async function offered() {
     const response = await fetch("sandbox.json").catch(() => null);
-    const offer = response?.ok ? await response.json() : { available: false, why: said.missing };
+    const offer = response?.ok ? await response.json() : { available: false, why: texts.missing };
     if (offer.available) set({ runsOn: offer.engine === "server" ? "server" : "pyodide" });
     else set({ engine: "missing", stage: offer.why, runsOn: null });
     return offer;

@@ -7,7 +7,7 @@ import { typed } from "../field.js";
 import { valueText } from "../log/values.js";
 import { prose } from "../shell/prose.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { sandbox as said } from "./words.js";
+import { sandbox as texts } from "./words.js";
 
 /** The options for each search bound, with the default first. @type {[string, string[]][]} */
 export const BOUNDS = [
@@ -29,15 +29,15 @@ export function exploration(app, act) {
   const { whatif, busy, engine, form } = app.sandbox;
   if (app.timeline?.multi) return html`<p class="small muted">${app.timeline.multi.words.noExploring}</p>`;
   if (engine === "missing") return nothing;
-  const exploring = busy === said.exploring;
+  const exploring = busy === texts.exploring;
   return html`
     <section class="explore" aria-labelledby="explore-title">
-      <h3 id="explore-title">${said.explore}</h3>
-      <p class="small muted">${said.exploreHow}</p>
+      <h3 id="explore-title">${texts.explore}</h3>
+      <p class="small muted">${texts.exploreHow}</p>
       <div class="bounds">
         ${BOUNDS.map(
           ([name, options]) => html`<span class="field">
-            <label class="muted small" for="bound-${name}">${said.bounds[name]}</label>
+            <label class="muted small" for="bound-${name}">${texts.bounds[name]}</label>
             <select id="bound-${name}" @change=${(/** @type {Event} */ event) => act.fill(name, typed(event))}>
               ${options.toSorted().map((option) => html`<option value=${option} ?selected=${option === (form[name] ?? options[0])}>${option}</option>`)}
             </select>
@@ -45,8 +45,8 @@ export function exploration(app, act) {
         )}
       </div>
       ${exploring
-        ? html`<p class="small" role="status">${said.exploring} <button class="link" @click=${act.cancel}>${said.stop}</button></p>`
-        : html`<button class="primary" ?disabled=${busy !== null} @click=${act.explore}>${said.exploreNow(app.cursor + 1)}</button>`}
+        ? html`<p class="small" role="status">${texts.exploring} <button class="link" @click=${act.cancel}>${texts.stop}</button></p>`
+        : html`<button class="primary" ?disabled=${busy !== null} @click=${act.explore}>${texts.exploreNow(app.cursor + 1)}</button>`}
       ${whatif === null || exploring ? nothing : answer(whatif.answer, whatif.at, act)}
     </section>
   `;
@@ -59,13 +59,13 @@ function answer(found, at, act) {
   const values = /** @type {Value[]} */ (found.can_choose ?? []).map(valueText);
   return html`
     <div class="answer answer-${mark}" role="status">
-      <p class="muted small">${said.answerAt(at + 1)}</p>
+      <p class="muted small">${texts.answerAt(at + 1)}</p>
       <p><strong>${headline(found)}</strong></p>
       <p>${capital(found.sentence ?? "")}</p>
       <dl class="small">
-        ${found.chosen == null ? nothing : html`<div><dt>${said.already}</dt><dd>${valueText(found.chosen)}</dd></div>`}
-        <div><dt>${found.complete ? said.can : said.canSeen}</dt><dd>${values.length === 0 && !found.any_other ? (found.complete ? said.none : said.noneSeen) : [...values, ...(found.any_other ? [values.length === 0 ? said.any : said.anyOther] : [])].join(", ")}</dd></div>
-        <div><dt>${said.looked}</dt><dd>${said.states(found.states ?? 0)}${found.complete ? `, ${said.complete}` : `, ${said.notComplete}`}</dd></div>
+        ${found.chosen == null ? nothing : html`<div><dt>${texts.already}</dt><dd>${valueText(found.chosen)}</dd></div>`}
+        <div><dt>${found.complete ? texts.can : texts.canSeen}</dt><dd>${values.length === 0 && !found.any_other ? (found.complete ? texts.none : texts.noneSeen) : [...values, ...(found.any_other ? [values.length === 0 ? texts.any : texts.anyOther] : [])].join(", ")}</dd></div>
+        <div><dt>${texts.looked}</dt><dd>${texts.states(found.states ?? 0)}${found.complete ? `, ${texts.complete}` : `, ${texts.notComplete}`}</dd></div>
       </dl>
       ${way(found, act)}
     </div>
@@ -77,22 +77,22 @@ function answer(found, at, act) {
  * @param {any} found
  */
 function headline({ verdict, complete, ballots_searched: searched }) {
-  if (verdict === "safe within bounds" && !complete) return said.safeWith(searched);
-  return said.verdicts[verdict] ?? verdict;
+  if (verdict === "safe within bounds" && !complete) return texts.safeWith(searched);
+  return texts.verdicts[verdict] ?? verdict;
 }
 
 /** Render the shortest counterexample. @param {any} found @param {ExploreActs} act */
 function way(found, act) {
   if (!Array.isArray(found.way) || found.way.length === 0) return nothing;
   return html`
-    <h4>${said.way}</h4>
+    <h4>${texts.way}</h4>
     <ol class="small way">
       ${found.way.map((/** @type {unknown} */ step) => html`<li>${String(step)}</li>`)}
     </ol>
     ${found.branch
-      ? html`<p class="small muted">${found.branch.after > 0 ? said.takeHow : said.takeAlone}</p>
-          <button @click=${act.take}>${found.branch.after > 0 ? said.openShortest : said.openAlone}</button>`
-      : html`<p class="small muted">${said.noWay} ${prose(capital(found.no_branch ?? ""))}</p>`}
+      ? html`<p class="small muted">${found.branch.after > 0 ? texts.takeHow : texts.takeAlone}</p>
+          <button @click=${act.take}>${found.branch.after > 0 ? texts.openShortest : texts.openAlone}</button>`
+      : html`<p class="small muted">${texts.noWay} ${prose(capital(found.no_branch ?? ""))}</p>`}
   `;
 }
 

@@ -7,22 +7,22 @@ import { drawn } from "../field.js";
 import { sentenceOf } from "../shell/actions.js";
 import { BOUNDS } from "./explore.js";
 import { currentBranch } from "./state.js";
-import { sandbox as said } from "./words.js";
+import { sandbox as texts } from "./words.js";
 
 /**
- * @typedef {object} RoomActs the sandbox's actions that are used here
+ * @typedef {object} ControllerActs the sandbox's actions that are used here
  * @property {(part: Partial<Sandbox>) => void} set
  * @property {(parent: Branch, recipe: Recipe, after: number, as: {name: string, seen: (branch: Branch) => number}) => Promise<void>} turn
  * @property {(recipe: Recipe) => Promise<void>} open
  */
 
-/** @param {Pick<Acts, "get" | "trouble" | "engine"> & RoomActs} act */
+/** @param {Pick<Acts, "get" | "trouble" | "engine"> & ControllerActs} act */
 export function makeWays({ get, trouble, engine, set, turn, open }) {
   async function explore() {
     const app = get();
     const branch = currentBranch(app.sandbox);
     if (app.timeline === null) return;
-    set({ busy: said.exploring, whatif: null });
+    set({ busy: texts.exploring, whatif: null });
     try {
       const at = app.cursor + 1;
       const bounds = Object.fromEntries(BOUNDS.map(([name, usual]) => [name, Number(app.sandbox.form[name] ?? usual[0])]));
@@ -45,7 +45,7 @@ export function makeWays({ get, trouble, engine, set, turn, open }) {
     if (whatif === null || !way) return;
     const parent = branches.find((one) => one.id === whatif.branch);
     if (parent === undefined || way.after === 0) return void open(way.recipe);
-    void turn(parent, way.recipe, way.after, { name: said.wayName, seen: (branch) => Math.min(way.after, branch.timeline.length - 1) });
+    void turn(parent, way.recipe, way.after, { name: texts.wayName, seen: (branch) => Math.min(way.after, branch.timeline.length - 1) });
   }
 
   return { explore, take, cancel: () => void engine().then((one) => one.cancel()) };

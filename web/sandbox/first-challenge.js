@@ -12,7 +12,7 @@ import { valueText } from "../log/values.js";
 import { currentInstance } from "../state.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { shownBranch } from "./state.js";
-import { sandbox as said } from "./words.js";
+import { sandbox as texts } from "./words.js";
 
 const STORAGE_KEY = "first-challenge";
 
@@ -49,12 +49,12 @@ function progress(app, branch) {
   const instance = currentInstance(app);
   const state = stateAt(branch.timeline, app.cursor, instance);
   const isPartitioned = state.cuts.length > 0;
-  if (app.cursor < conflictAt(branch)) return { solved: false, text: isPartitioned ? said.challengePropose : said.challengePartition };
-  if (isPartitioned) return { solved: false, text: said.challengeHeal };
+  if (app.cursor < conflictAt(branch)) return { solved: false, text: isPartitioned ? texts.challengePropose : texts.challengePartition };
+  if (isPartitioned) return { solved: false, text: texts.challengeHeal };
   const { chosen, learned } = instanceOf(state, instance);
   const allLearned = state.members.every((node) => node in learned || state.nodes[node]?.status !== "up");
-  if (chosen.length === 0 || !allLearned) return { solved: false, text: said.challengeWatch };
-  return { solved: true, text: said.challengeResult(valueText(chosen[0].value).slice(0, 24)) };
+  if (chosen.length === 0 || !allLearned) return { solved: false, text: texts.challengeWatch };
+  return { solved: true, text: texts.challengeResult(valueText(chosen[0].value).slice(0, 24)) };
 }
 
 /** @param {App} app @param {() => void} close */
@@ -63,7 +63,7 @@ export function firstChallenge(app, close) {
   if (branch === null || !app.sandbox.challenge) return nothing;
   const { solved, text } = progress(app, branch);
   return html`<div class="first-challenge ${solved ? "solved" : ""}">
-    <p role="status"><strong>${solved ? said.challengeSolved : said.challengeTitle}</strong> <span>${text}</span></p>
-    <button class="quiet" aria-label=${said.challengeClose} title=${said.challengeClose} @click=${close}>✕</button>
+    <p role="status"><strong>${solved ? texts.challengeSolved : texts.challengeTitle}</strong> <span>${text}</span></p>
+    <button class="quiet" aria-label=${texts.challengeClose} title=${texts.challengeClose} @click=${close}>✕</button>
   </div>`;
 }

@@ -11,7 +11,7 @@ import { positionOf } from "./positions.js";
 import { isByHand, isByHandAt } from "./recipe.js";
 import { recipeOf } from "./recipes.js";
 import { atEnd, currentBranch, shownBranch } from "./state.js";
-import { sandbox as said } from "./words.js";
+import { sandbox as texts } from "./words.js";
 
 const DELAY_MS = 50;
 
@@ -21,7 +21,7 @@ export function heldList(app, act) {
   if (branch === null || (!isByHand(branch.recipe) && branch.held.length === 0)) return nothing;
   return html`
     <section class="held" aria-labelledby="held-title">
-      <h3 id="held-title" aria-level=${app.details ? nothing : 2}>${said.held}${branch.timeline.multi && atEnd(app) ? ` (${branch.held.length})` : nothing}</h3>
+      <h3 id="held-title" aria-level=${app.details ? nothing : 2}>${texts.held}${branch.timeline.multi && atEnd(app) ? ` (${branch.held.length})` : nothing}</h3>
       ${atEnd(app) ? waiting(branch, act) : past(branch, act)}
     </section>
   `;
@@ -30,21 +30,21 @@ export function heldList(app, act) {
 /** @param {Branch} branch @param {{give: (step: Step, cursor?: number) => void}} act */
 function waiting(branch, act) {
   const can = branch.held.filter((one) => one.step !== null && one.step !== undefined);
-  if (can.length === 0) return html`<p class="small muted">${said.heldNone}</p>`;
+  if (can.length === 0) return html`<p class="small muted">${texts.heldNone}</p>`;
   const { nodes } = stateAt(branch.timeline, branch.timeline.length - 1);
   /** @type {Set<string>} */
   const steps = new Set();
   const canDrop = branch.timeline.multi !== null && isByHand(branch.recipe);
   return html`
-    <p class="small muted">${isByHand(branch.recipe) ? said.heldHow : said.heldByGate}</p>
+    <p class="small muted">${isByHand(branch.recipe) ? texts.heldHow : texts.heldByGate}</p>
     <ul class="plain">
       ${can.map((one) => {
         const why = whyNot(one, nodes, steps);
-        const text = one.what === "timer" ? said.heldTimer(one) : said.heldMessage(withPayload(branch.timeline, one), one.slot ? slotName(one.slot) : "");
+        const text = one.what === "timer" ? texts.heldTimer(one) : texts.heldMessage(withPayload(branch.timeline, one), one.slot ? slotName(one.slot) : "");
         return html`<li class="held-${one.what} ${one.kind ?? ""}">
           <span>${text}${why === "" ? nothing : html` <span class="muted small">(${why})</span>`}</span>
-          <button aria-disabled=${why !== ""} @click=${() => why === "" && act.give(one.step)}>${one.what === "timer" ? said.fire : said.deliver}</button>
-          ${canDrop && one.what === "message" ? html`<button aria-label=${said.dropHeld(text)} @click=${() => act.give({ drop_message: one.line })}>${said.dropShort}</button>` : nothing}
+          <button aria-disabled=${why !== ""} @click=${() => why === "" && act.give(one.step)}>${one.what === "timer" ? texts.fire : texts.deliver}</button>
+          ${canDrop && one.what === "message" ? html`<button aria-label=${texts.dropHeld(text)} @click=${() => act.give({ drop_message: one.line })}>${texts.dropShort}</button>` : nothing}
         </li>`;
       })}
     </ul>
@@ -60,8 +60,8 @@ function whyNot({ what, rule, step, to }, nodes, steps) {
   const key = JSON.stringify(step);
   const second = rule != null && steps.has(key);
   steps.add(key);
-  if (what === "message" && nodes[to]?.status === "down") return said.receiverDown(to);
-  return second ? said.olderFirst : "";
+  if (what === "message" && nodes[to]?.status === "down") return texts.receiverDown(to);
+  return second ? texts.olderFirst : "";
 }
 
 /** Add the ballot and value from the log, because the message filter does not report them. @param {import("../log/timeline.js").Timeline} timeline @param {any} one */
@@ -74,9 +74,9 @@ function withPayload(timeline, one) {
 
 /** @param {Branch} branch @param {{rewind: () => void}} act */
 function past(branch, act) {
-  if (!isByHand(branch.recipe)) return html`<p class="small muted">${said.heldPast}</p>`;
-  return html`<p class="small muted">${said.heldPast}</p>
-    <button @click=${act.rewind}>${said.goBackHere}</button>`;
+  if (!isByHand(branch.recipe)) return html`<p class="small muted">${texts.heldPast}</p>`;
+  return html`<p class="small muted">${texts.heldPast}</p>
+    <button @click=${act.rewind}>${texts.goBackHere}</button>`;
 }
 
 /** Return the step that delivers a held message, or null if it is not held. @param {App} app @param {number} place @returns {Step | null} */
@@ -99,22 +99,22 @@ export function messageSteps(app, place, give) {
     const step = deliveryOf(app, place);
     if (step === null) return nothing;
     /** @type {[string, () => void][]} */
-    const drop = app.timeline.multi ? [[said.dropMessage, () => give({ drop_message: flight.id })]] : [];
-    return buttons([[said.deliverMessage, () => give(step)], ...drop]);
+    const drop = app.timeline.multi ? [[texts.dropMessage, () => give({ drop_message: flight.id })]] : [];
+    return buttons([[texts.deliverMessage, () => give(step)], ...drop]);
   }
   // Apply the command at the cursor if the message is in flight there, or else right after it was sent.
   const cursor = app.cursor >= flight.sent && app.cursor < flight.ended ? app.cursor : flight.sent;
   return buttons([
-    [said.dropMessage, () => give({ drop_message: flight.id }, cursor)],
-    [said.delayMessage, () => give({ delay_message: { message: flight.id, delay_ms: DELAY_MS } }, cursor)],
-    [said.duplicateMessage, () => give({ duplicate_message: flight.id }, cursor)],
-    [said.deliverMessage, () => give({ deliver_message: flight.id }, cursor)],
+    [texts.dropMessage, () => give({ drop_message: flight.id }, cursor)],
+    [texts.delayMessage, () => give({ delay_message: { message: flight.id, delay_ms: DELAY_MS } }, cursor)],
+    [texts.duplicateMessage, () => give({ duplicate_message: flight.id }, cursor)],
+    [texts.deliverMessage, () => give({ deliver_message: flight.id }, cursor)],
   ]);
 }
 
 /** @param {[string, () => void][]} list */
 function buttons(list) {
-  return html`<div class="message-acts" role="group" aria-label=${said.messageTitle}>
+  return html`<div class="message-acts" role="group" aria-label=${texts.messageTitle}>
     ${list.map(([name, does]) => html`<button @click=${does}>${name}</button>`)}
   </div>`;
 }

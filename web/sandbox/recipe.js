@@ -5,7 +5,7 @@
 /** @import {Recipe} from "./state.js" */
 
 import { packed, unpacked } from "../log/packing.js";
-import { sandbox as said } from "./words.js";
+import { sandbox as texts } from "./words.js";
 
 /** Mail and chat programs truncate longer links. */
 const LINK_LIMIT = 6000;
@@ -21,7 +21,7 @@ const DEPTH_LIMIT = 20;
  */
 export async function packRecipe(recipe) {
   const text = toBase64Url(new Uint8Array(await packed(JSON.stringify(recipe))));
-  if (text.length > LINK_LIMIT) throw new Error(said.tooLong(recipe.commands.length));
+  if (text.length > LINK_LIMIT) throw new Error(texts.tooLong(recipe.commands.length));
   return text;
 }
 
@@ -31,11 +31,11 @@ export async function packRecipe(recipe) {
  * @throws {Error} if the text is not a valid recipe
  */
 export async function unpackRecipe(text) {
-  if (text.length > LINK_LIMIT) throw new Error(said.linkOverLimit(LINK_LIMIT));
+  if (text.length > LINK_LIMIT) throw new Error(texts.linkOverLimit(LINK_LIMIT));
   try {
     return checked(JSON.parse(await unpacked(fromBase64Url(text), TEXT_LIMIT)));
   } catch {
-    throw new Error(said.noRecipe);
+    throw new Error(texts.noRecipe);
   }
 }
 

@@ -10,7 +10,7 @@ import { words } from "../words.js";
 import { eventCount } from "./positions.js";
 import { CONDITION_NAMES, SIZES, recipeOfForm, usualSize } from "./recipes.js";
 import { currentBranch } from "./state.js";
-import { sandbox as said } from "./words.js";
+import { sandbox as texts } from "./words.js";
 
 /**
  * @typedef {object} SandboxActs
@@ -27,13 +27,13 @@ export function sandboxBeside(app, act) {
   if (app.timeline === null || branch === null) return nothing;
   const { recipe } = branch;
   return html`
-    <span class="chip">${said.seed} ${recipe.seed}</span>
-    ${app.timeline.multi ? html`<span class="chip">${said.protocols.multi}</span>` : nothing}
+    <span class="chip">${texts.seed} ${recipe.seed}</span>
+    ${app.timeline.multi ? html`<span class="chip">${texts.protocols.multi}</span>` : nothing}
     ${recipe.variant === null ? nothing : html`<span class="chip warn" title=${describeVariant(app, recipe.variant)}>${recipe.variant}</span>`}
     <span class="chip">${words.counted(eventCount(app.timeline), "event")}</span>
     ${app.sandbox.busy === null ? nothing : html`<span class="chip busy-chip" role="status">${app.sandbox.busy}</span>`}
     ${back(app, act)}
-    <button aria-expanded=${app.sandbox.making} @click=${act.making}>${said.newRun}</button>
+    <button aria-expanded=${app.sandbox.making} @click=${act.making}>${texts.newRun}</button>
   `;
 }
 
@@ -41,18 +41,18 @@ export function sandboxBeside(app, act) {
 function back({ sandbox: { before, busy } }, act) {
   if (before === null) return nothing;
   const { branches } = before;
-  return html`<button class="back" title=${said.backHint(branches.length)} ?disabled=${busy !== null} @click=${act.back}>${said.back(branches[0].recipe.seed)}</button>`;
+  return html`<button class="back" title=${texts.backHint(branches.length)} ?disabled=${busy !== null} @click=${act.back}>${texts.back(branches[0].recipe.seed)}</button>`;
 }
 
 /** @param {App} app @param {SandboxActs} act */
 export function sandboxStage(app, act) {
   const { sandbox, timeline } = app;
-  if (timeline !== null) return sandbox.making ? html`<section class="card start" aria-label=${said.newRun}>${form(app, act)}</section>` : nothing;
+  if (timeline !== null) return sandbox.making ? html`<section class="card start" aria-label=${texts.newRun}>${form(app, act)}</section>` : nothing;
   if (sandbox.opening !== null) return opening(app, sandbox.opening, act);
   return html`
     <section class="card start" aria-labelledby="sandbox-title">
-      <h2 id="sandbox-title">${said.title}</h2>
-      <p>${said.how}</p>
+      <h2 id="sandbox-title">${texts.title}</h2>
+      <p>${texts.how}</p>
       ${engineState(app, act)} ${sandbox.engine === "missing" ? nothing : form(app, act)}
     </section>
   `;
@@ -62,8 +62,8 @@ export function sandboxStage(app, act) {
 function opening(app, { seed, nodes, commands, scenario }, act) {
   return html`
     <section class="card start opening" aria-labelledby="sandbox-title">
-      <h2 id="sandbox-title">${said.openingTitle}</h2>
-      <p>${said.openingWhat(seed, nodes, commands.length, scenario)}</p>
+      <h2 id="sandbox-title">${texts.openingTitle}</h2>
+      <p>${texts.openingWhat(seed, nodes, commands.length, scenario)}</p>
       ${app.sandbox.engine === "off" ? html`<p class="muted" role="status">${app.sandbox.busy}</p>` : engineState(app, act)}
     </section>
   `;
@@ -74,15 +74,15 @@ function engineState({ sandbox }, act) {
   switch (sandbox.engine) {
     case "starting":
       return html`<p class="engine" role="status">
-        <progress aria-label=${said.progress} max="1" .value=${sandbox.progress}></progress>
-        <span class="muted">${said.starting(sandbox.stage, Math.round(sandbox.progress * 100))}</span>
+        <progress aria-label=${texts.progress} max="1" .value=${sandbox.progress}></progress>
+        <span class="muted">${texts.starting(sandbox.stage, Math.round(sandbox.progress * 100))}</span>
       </p>`;
     case "missing":
       return html`<p class="notice"><strong>${prose(sandbox.stage)}</strong></p>`;
     case "failed":
-      return html`<p class="trouble" role="alert">${sandbox.stage} <button @click=${act.start}>${said.startNow}</button></p>`;
+      return html`<p class="trouble" role="alert">${sandbox.stage} <button @click=${act.start}>${texts.startNow}</button></p>`;
     case "off":
-      return html`<p class="muted">${said.off} <button class="link" @click=${act.start}>${said.startNow}</button></p>`;
+      return html`<p class="muted">${texts.off} <button class="link" @click=${act.start}>${texts.startNow}</button></p>`;
     default:
       return sandbox.busy === null ? nothing : html`<p class="muted" role="status">${sandbox.busy}</p>`;
   }
@@ -104,17 +104,17 @@ function form(app, act) {
   </span>`;
   return html`
     <form class="form new-run" @submit=${submit}>
-      ${select("protocol", said.protocol, "single", Object.entries(said.protocols))}
+      ${select("protocol", texts.protocol, "single", Object.entries(texts.protocols))}
       <span class="field">
-        <label class="muted" for="new-seed">${said.seed}</label>
+        <label class="muted" for="new-seed">${texts.seed}</label>
         <input id="new-seed" type="number" min="0" max="999999" .value=${filled.seed ?? "7"} @input=${(/** @type {Event} */ event) => act.fill("seed", typed(event))} />
       </span>
-      ${select("nodes", said.nodes, String(usualSize(filled)), SIZES.map((size) => [String(size), String(size)]))}
-      ${select("manual", said.by, "no", [["no", said.byItself], ["yes", said.byHand]])}
-      ${filled.manual === "yes" ? nothing : select("conditions", said.conditions, "calm", CONDITION_NAMES.map((name) => [name, /** @type {any} */ (said.conditionNames)[name]]))}
-      ${filled.protocol === "multi" ? nothing : select("scheme", said.scheme, "rounds", Object.entries(said.schemes))}
-      ${select("variant", said.variant, "", [["", said.correct], ...variantOptions(app, filled.protocol ?? "single")])}
-      <button class="primary">${said.make}</button> ${chosenVariant(app)}
+      ${select("nodes", texts.nodes, String(usualSize(filled)), SIZES.map((size) => [String(size), String(size)]))}
+      ${select("manual", texts.by, "no", [["no", texts.byItself], ["yes", texts.byHand]])}
+      ${filled.manual === "yes" ? nothing : select("conditions", texts.conditions, "calm", CONDITION_NAMES.map((name) => [name, /** @type {any} */ (texts.conditionNames)[name]]))}
+      ${filled.protocol === "multi" ? nothing : select("scheme", texts.scheme, "rounds", Object.entries(texts.schemes))}
+      ${select("variant", texts.variant, "", [["", texts.correct], ...variantOptions(app, filled.protocol ?? "single")])}
+      <button class="primary">${texts.make}</button> ${chosenVariant(app)}
     </form>
   `;
 }

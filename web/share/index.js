@@ -90,9 +90,9 @@ async function make(what, acts) {
     acts.update(changed({ busy: null, done: words.made(file.name, file.size) }));
   } catch (error) {
     // Expected errors have a message for the user. Any other error is a bug.
-    const said = error instanceof ShareError || error instanceof LogError;
-    acts.update(changed({ busy: null, failed: true, done: said ? error.message : words.failed(String(error)) }));
-    if (!said) console.warn(error);
+    const isExpected = error instanceof ShareError || error instanceof LogError;
+    acts.update(changed({ busy: null, failed: true, done: isExpected ? error.message : words.failed(String(error)) }));
+    if (!isExpected) console.warn(error);
   }
 }
 

@@ -8,8 +8,8 @@ import { words } from "../words.js";
 
 /** Return the title from the log or `run.json`, or else the run's name. @param {{timeline: Timeline | null, name: string, meta?: any}} app @returns {string} */
 export function titleOf({ timeline, name, meta }) {
-  const told = [timeline?.run?.title, meta?.title].find((title) => typeof title === "string" && title !== "");
-  return told ?? name;
+  const knownTitle = [timeline?.run?.title, meta?.title].find((title) => typeof title === "string" && title !== "");
+  return knownTitle ?? name;
 }
 
 /** Describe a moment by its event number and time. @param {Timeline} timeline @param {number} cursor */

@@ -16,7 +16,7 @@ import { shareWords as words } from "./words.js";
 export const WIDTH_MOST = 6000;
 const WIDTH_LEAST = 360;
 /** Space for labels after the last event. */
-const END_ROOM = 90;
+const END_MARGIN = 90;
 /** The minimum pixels per slot for a whole run, unless the picture would get too wide. */
 const SCALE_USUAL = 17;
 /** The width of one row in a report. It matches the text, and is legible on A4. */
@@ -36,7 +36,7 @@ export function framed(view, whole) {
   if (!whole) return { view, width: Math.round(view.width) };
   const timeline = /** @type {Timeline} */ (view.timeline);
   const slots = layout(timeline, view.instance, view.axis).width;
-  const margins = WIDTH_MOST - laneWidth(WIDTH_MOST) + END_ROOM;
+  const margins = WIDTH_MOST - laneWidth(WIDTH_MOST) + END_MARGIN;
   const scale = Math.min(Math.max(view.scale, SCALE_USUAL), (WIDTH_MOST - margins) / slots);
   const width = Math.max(Math.ceil(slots * scale + margins), WIDTH_LEAST);
   return { view: { ...view, left: 0, scale, width }, width };
@@ -64,8 +64,8 @@ export function svgRows(app, palette, { measure, ids }) {
   const timeline = /** @type {Timeline} */ (app.timeline);
   const lanes = laneWidth(ROW_WIDTH);
   const { width: slots, place } = layout(timeline, app.instance, app.axis);
-  const scale = Math.min(SCALE_USUAL, (ROWS_MOST * lanes - END_ROOM) / slots);
-  const count = Math.ceil((slots * scale + END_ROOM) / lanes);
+  const scale = Math.min(SCALE_USUAL, (ROWS_MOST * lanes - END_MARGIN) / slots);
+  const count = Math.ceil((slots * scale + END_MARGIN) / lanes);
   const title = words.pictureOf(titleOf(app), momentText(timeline, app.cursor));
   return Array.from({ length: count }, (_, row) => {
     const left = (row * lanes) / scale;
@@ -99,14 +99,14 @@ function drawn({ view, width }, lit, palette, { title, measure, ids }) {
   const geo = geometry(timeline, view, width);
   const svg = new SvgContext(geo.width, geo.height, measure);
   paint(/** @type {CanvasRenderingContext2D} */ (/** @type {unknown} */ (svg)), geo, /** @type {any} */ ({ ...view, timeline, ...lit }), palette);
-  const tell = (/** @type {string} */ name) => told(timeline, name);
-  return svg.toSvg({ title, description: words.pictureSays, background: palette.card, tell, ids });
+  const describe = (/** @type {string} */ name) => describeMessage(timeline, name);
+  return svg.toSvg({ title, description: words.pictureSays, background: palette.card, describe, ids });
 }
 
 /** Describe a message, or return its event ID while the event is loading. @param {Timeline} timeline @param {string} name */
-function told(timeline, name) {
+function describeMessage(timeline, name) {
   const at = timeline.at(name);
-  return at < 0 || timeline.line(at).pending === true ? name : narrate(timeline.catalogue, timeline.told(at));
+  return at < 0 || timeline.line(at).pending === true ? name : narrate(timeline.catalogue, timeline.narratedLine(at));
 }
 
 /**

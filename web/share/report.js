@@ -84,7 +84,7 @@ function facts({ name, timeline, cursor, meta }) {
   const run = timeline.run;
   const count = timeline.length;
   /** @type {[string, unknown][]} */
-  const told = [
+  const entries = [
     ["run", name],
     ["scenario", run?.scenario ?? meta?.scenario],
     ["world", run?.world ?? meta?.world],
@@ -96,7 +96,7 @@ function facts({ name, timeline, cursor, meta }) {
     ["lasted", base.ms(timeline.ms[restOf(timeline)])],
     ["moment", momentText(timeline, cursor)],
   ];
-  const known = told.filter(([, value]) => value !== undefined && value !== null && value !== "");
+  const known = entries.filter(([, value]) => value !== undefined && value !== null && value !== "");
   return markup`<dl>${known.map(([key, value]) => markup`<div><dt>${words.facts[key]}</dt><dd>${value}</dd></div>`)}</dl>`;
 }
 
@@ -132,7 +132,7 @@ ${one.text} <span class="small muted">${one.mustHappen && `${base.mustHappen} ·
 /** Render one event of the evidence: its sentence, its ID and its explanations. @param {Timeline} timeline @param {{name: string, at: number}} event */
 function quoted(timeline, { name, at }) {
   if (at < 0) return markup`<li class="muted">${base.seeEvent(name)}</li>`;
-  return markup`<li>${narrate(timeline.catalogue, timeline.told(at))}
+  return markup`<li>${narrate(timeline.catalogue, timeline.narratedLine(at))}
 <span class="small muted">${timeOf(timeline, at)}, ${name}</span>
 ${(timeline.why.get(at) ?? []).map((why) => markup`<br><span class="small"><strong class="${why.ok ? "ok" : "violated"}">${words.because}</strong> ${why.sentence}</span>`)}</li>`;
 }
@@ -225,16 +225,16 @@ async function story({ timeline, cursor }) {
     const level = timeline.level(at);
     if (timeline.ours[at] && (level === "story" || (details && level === "detail"))) places.push(at);
   }
-  const told = places.slice(0, ROWS_MOST);
+  const shownPlaces = places.slice(0, ROWS_MOST);
   const lines = [];
-  for (const at of told) lines.push(asJudged(await lineOf(timeline, at), timeline.verdict));
+  for (const at of shownPlaces) lines.push(asJudged(await lineOf(timeline, at), timeline.verdict));
   const rows = bundled(timeline.catalogue, lines);
   const broken = new Set(timeline.points.filter((point) => point.kind === "violation").map((point) => point.at));
-  const now = rows.findLastIndex(({ first }) => told[first] <= cursor);
+  const now = rows.findLastIndex(({ first }) => shownPlaces[first] <= cursor);
   /** @type {Markup[]} */
   const written = [];
   for (const [index, { first, count: size, text }] of rows.entries()) {
-    const [at, end] = [told[first], told[first + size - 1]];
+    const [at, end] = [shownPlaces[first], shownPlaces[first + size - 1]];
     const line = lines[first];
     const bad = [...broken].some((one) => one >= at && one <= end);
     const kind = `${line.event === "step_started" ? "step" : ""} ${bad ? "bad" : ""} ${index === now ? "now" : ""}`.trim().replace(/ +/g, " ");
@@ -247,5 +247,5 @@ async function story({ timeline, cursor }) {
 ${!details && markup`<p class="muted">${words.storyOnly}</p>`}
 <table class="story"><thead><tr><th scope="col">${words.time}</th><th scope="col">${words.node}</th><th scope="col">${words.what}</th></tr></thead>
 <tbody>${written}</tbody></table>
-${places.length > told.length && markup`<p class="muted">${words.storyCut(places.length - told.length)}</p>`}</section>`;
+${places.length > shownPlaces.length && markup`<p class="muted">${words.storyCut(places.length - shownPlaces.length)}</p>`}</section>`;
 }

@@ -323,10 +323,10 @@ export class SvgContext {
 
   /**
    * The picture as a file.
-   * @param {{title: string, description: string, background: string, tell?: (name: string) => string, footer?: string, ids?: string}} about
-   *   `tell`: the sentence of a message, by the line that sent it; `ids`: what its ids begin with, for a picture within a page
+   * @param {{title: string, description: string, background: string, describe?: (name: string) => string, footer?: string, ids?: string}} about
+   *   `describe`: the sentence of a message, by the line that sent it; `ids`: what its ids begin with, for a picture within a page
    */
-  toSvg({ title, description, background, tell, ids = "" }) {
+  toSvg({ title, description, background, describe, ids = "" }) {
     const own = (/** @type {string} */ text) => text.replace(/id="clip/g, `id="${ids}clip`).replace(/url\(#clip/g, `url(#${ids}clip`);
     const out = [
       `<svg xmlns="http://www.w3.org/2000/svg" width="${this.width}" height="${this.height}" viewBox="0 0 ${this.width} ${this.height}" role="img">`,
@@ -344,7 +344,7 @@ export class SvgContext {
           if (item.clip !== 0) out.push(own(`<g clip-path="url(#clip${item.clip})">`));
         }
         if (item.about !== null) out.push(`<g class="message" data-line="${escaped(item.about)}">`);
-        if (item.about !== null && tell !== undefined) out.push(`<title>${escaped(tell(item.about))}</title>`);
+        if (item.about !== null && describe !== undefined) out.push(`<title>${escaped(describe(item.about))}</title>`);
         ({ clip, about } = item);
       }
       const attributes = [...item.attributes].map(([name, value]) => ` ${name}="${escaped(value)}"`).join("");

@@ -38,14 +38,14 @@ function flow(data) {
 /** @param {any} data */
 const isNest = (data) => typeof data === "object" && data !== null && Object.keys(data).length > 0;
 
-/** Whether the data is flat and short enough for one line. @param {any} data @param {number} room */
-function fits(data, room) {
+/** Whether the data is flat and short enough for one line. @param {any} data @param {number} maxWidth */
+function fits(data, maxWidth) {
   if (!isNest(data)) return true;
   const parts = /** @type {any[]} */ (Object.values(data));
   const simple = Array.isArray(data)
     ? parts.every((part) => !isNest(part) || (Array.isArray(part) && !part.some(isNest)))
     : parts.every((part) => !isNest(part) || !Object.values(part).some(isNest));
-  return simple && flow(data).length <= room;
+  return simple && flow(data).length <= maxWidth;
 }
 
 /**

@@ -176,8 +176,8 @@ export function makeAddress(acts, live, lists, welcome) {
 
   /** @param {App} app @returns {string | null} null while it is not known yet */
   function wanted(app) {
-    const room = learnHash(app) || compareHash(app);
-    if (room !== "") return `#${room}`;
+    const pageHash = learnHash(app) || compareHash(app);
+    if (pageHash !== "") return `#${pageHash}`;
     if (app.timeline === null) return app.mode === "live" ? "#live" : null;
     // Keep the URL empty on the untouched first screen, so that a reload shows it again.
     if (app.welcome === "fresh") return "";
@@ -201,8 +201,8 @@ export function makeAddress(acts, live, lists, welcome) {
   async function link() {
     const app = get();
     const page = location.href.replace(/#.*$/, "");
-    const room = learnHash(app) || compareHash(app);
-    if (room !== "") return `${page}#${room}`;
+    const pageHash = learnHash(app) || compareHash(app);
+    if (pageHash !== "") return `${page}#${pageHash}`;
     if (app.timeline === null) throw new Error(words.nothingToLink);
     if (app.mode === "sandbox" && app.recipe !== null) return page + momentHash(app, `sandbox=${await packRecipe(app.recipe)}`) + challengeField(app);
     const hash = hashOf(app);

@@ -4,7 +4,7 @@
 /** @import {App} from "../state.js" */
 
 import { rowAt, rowsOf } from "../view/events.js";
-import { told, toldAt } from "../view/event_panel.js";
+import { currentSentence, describedAt } from "../view/event_panel.js";
 
 /** The minimum time between two announcements. */
 const LIVE_MS = 900;
@@ -29,17 +29,17 @@ export function revealRow(app) {
 }
 
 /** @type {number | undefined} */
-let telling;
+let announceTimer;
 
 /** @param {App} app @param {() => App} get */
-export function tell(app, get) {
-  const at = toldAt(app);
-  if (telling !== undefined || live.dataset.at === `${app.name} ${at}`) return;
+export function announce(app, get) {
+  const at = describedAt(app);
+  if (announceTimer !== undefined || live.dataset.at === `${app.name} ${at}`) return;
   live.dataset.at = `${app.name} ${at}`;
-  live.textContent = told(app);
-  telling = window.setTimeout(() => {
-    telling = undefined;
+  live.textContent = currentSentence(app);
+  announceTimer = window.setTimeout(() => {
+    announceTimer = undefined;
     const now = get();
-    if (now.timeline !== null) tell(now, get);
+    if (now.timeline !== null) announce(now, get);
   }, LIVE_MS);
 }

@@ -13,9 +13,9 @@ import { commandPanel } from "../command/panel.js";
 import { REQUESTS } from "../command/requests.js";
 import { order, partitionStep } from "../command/steps.js";
 import { applyTool, toolbar } from "../command/toolbar.js";
-import { inRecipe, told } from "../command/verbs.js";
-import { command as said } from "../command/words.js";
-import { live as liveSaid } from "../live/words.js";
+import { inRecipe, describeStep } from "../command/verbs.js";
+import { command as texts } from "../command/words.js";
+import { live as liveTexts } from "../live/words.js";
 import { drawn } from "../field.js";
 import { ruleLabel } from "../learn/variant.js";
 import { narrate } from "../log/narration.js";
@@ -25,7 +25,7 @@ import { lengthOf } from "../sandbox/places.js";
 import { isByHandAt } from "../sandbox/recipe.js";
 import { recipeOf } from "../sandbox/recipes.js";
 import { atEnd, currentBranch, goesOn, inRest, inTurn, shownBranch } from "../sandbox/state.js";
-import { sandbox as sandboxSaid } from "../sandbox/words.js";
+import { sandbox as sandboxTexts } from "../sandbox/words.js";
 import * as change from "../state.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { marksAt } from "../view/verdict_panel.js";
@@ -47,10 +47,10 @@ export function makeCommands(acts, live, sandbox) {
   /** Give a command, and report its outcome. @param {Step} step @param {number} [cursor] */
   async function give(step, cursor) {
     const { mode } = get();
-    if (mode !== "live" && mode !== "sandbox") return acts.announce(sandboxSaid.recorded);
+    if (mode !== "live" && mode !== "sandbox") return acts.announce(sandboxTexts.recorded);
     nextId += 1;
     const id = nextId;
-    const text = told(step, protocolOf(get()));
+    const text = describeStep(step, protocolOf(get()));
     set((now) => given(now, { id, step, text }));
     // The panel reports the outcome, also to screen readers.
     update((now) => ({ ...now, picked: [], panel: "do", ...(change.isStaged(now) ? { node: null, selected: -1 } : {}) }));
@@ -59,7 +59,7 @@ export function makeCommands(acts, live, sandbox) {
     const answer = await (mode === "live" ? live.command(step) : sandbox.command(step, cursor)).catch((error) => ({ ok: false, sentence: sentenceOf(error) }));
     // The server's sentence about a request is for the CLI. Here the reply appears by itself.
     const isSent = mode === "live" && answer.ok && [...Object.keys(REQUESTS), "workload", "replace"].some((verb) => verb in step);
-    set((now) => answered(now, id, answer.ok, isSent ? said.requestSent : answer.sentence));
+    set((now) => answered(now, id, answer.ok, isSent ? texts.requestSent : answer.sentence));
     // The stage shows a command's effect, so only a refusal needs a message.
     if (change.isStaged(get()) && !answer.ok) acts.announce(answer.sentence);
     // After a click in the panel, scroll to the outcome. A keyboard shortcut does not scroll.
@@ -72,7 +72,7 @@ export function makeCommands(acts, live, sandbox) {
     now: get,
     give,
     ask(/** @type {Step} */ step) {
-      set((now) => ({ ...now, asking: { step, text: told(step, protocolOf(get())) }, form: null }));
+      set((now) => ({ ...now, asking: { step, text: describeStep(step, protocolOf(get())) }, form: null }));
       update((now) => ({ ...now, panel: "do" }));
       // Enter then confirms, and Escape cancels.
       void drawn().then(() => document.getElementById("confirm")?.focus());
@@ -106,15 +106,15 @@ export function makeCommands(acts, live, sandbox) {
     if (key === "now") return live.goLive();
     const app = get();
     const can = commanded(app);
-    if (can === null) return app.mode === "live" || app.timeline === null ? undefined : acts.announce(sandboxSaid.recorded);
+    if (can === null) return app.mode === "live" || app.timeline === null ? undefined : acts.announce(sandboxTexts.recorded);
     const { world, by } = can;
     if (key === "split") {
       // If no nodes are marked, ask for the two sides.
       const step = partitionStep(app.picked, world.members);
-      if (step === null && change.isStaged(app)) return acts.announce(said.markFirst);
+      if (step === null && change.isStaged(app)) return acts.announce(texts.markFirst);
       return step === null ? by.open("partition") : by.give(step);
     }
-    if (app.node === null || !world.members.includes(app.node)) return acts.announce(said.chooseNode);
+    if (app.node === null || !world.members.includes(app.node)) return acts.announce(texts.chooseNode);
     if (key === "propose") {
       const form = world.protocol === "multi" ? "put" : "propose";
       update((now) => ({ ...now, panel: "do", command: { ...now.command, form } }));
@@ -127,10 +127,10 @@ export function makeCommands(acts, live, sandbox) {
   function menu(app) {
     const { timeline, node, selected } = app;
     if (timeline === null || (app.details && selected >= 0)) return nothing;
-    if (selected >= 0) return html`<p>${narrate(timeline.catalogue, timeline.told(timeline.flight(selected).sent))}</p> ${sandbox.messageActs(app, selected)}`;
+    if (selected >= 0) return html`<p>${narrate(timeline.catalogue, timeline.narratedLine(timeline.flight(selected).sent))}</p> ${sandbox.messageActs(app, selected)}`;
     if (node === null || !timeline.members.includes(node)) return nothing;
     const can = commanded(app);
-    if (can === null) return html`<p class="muted">${app.mode === "live" ? liveSaid.noToken : sandboxSaid.recordedHow}</p>`;
+    if (can === null) return html`<p class="muted">${app.mode === "live" ? liveTexts.noToken : sandboxTexts.recordedHow}</p>`;
     const { world, by } = can;
     // The panel has the same buttons.
     if (by === act && app.details && app.panel === "do") return nothing;
@@ -179,7 +179,7 @@ export function makeCommands(acts, live, sandbox) {
     forkOffer: (app) =>
       app.timeline === null || recipeOf(app) === null
         ? nothing
-        : html`<button class="fork" title=${sandboxSaid.forkHint} @click=${() => void acts.fork()}>${sandboxSaid.fork}</button>`,
+        : html`<button class="fork" title=${sandboxTexts.forkHint} @click=${() => void acts.fork()}>${sandboxTexts.fork}</button>`,
   };
 }
 
@@ -249,8 +249,8 @@ function panel(app, state, act, sandbox, acts) {
     return html`${banner(app, world, acts, sandbox.go)} ${commandPanel(app, shownState(app, state), world, act, world.manual ? held : nothing)}
     ${world.manual ? nothing : held} ${app.mode === "sandbox" ? sandbox.exploration(app) : nothing}`;
   }
-  if (app.mode === "live") return html`<p class="muted small">${app.live.token ? prose(app.live.info?.why ?? "") : liveSaid.noToken}</p>`;
-  if (app.mode === "sandbox") return html`<p class="muted small">${sandboxSaid.how}</p>`;
+  if (app.mode === "live") return html`<p class="muted small">${app.live.token ? prose(app.live.info?.why ?? "") : liveTexts.noToken}</p>`;
+  if (app.mode === "sandbox") return html`<p class="muted small">${sandboxTexts.how}</p>`;
   return recorded(app, sandbox, acts);
 }
 
@@ -261,15 +261,15 @@ function shownState(app, state) {
 
 /** Say which cluster or event a command will act on. @param {App} app @param {World} world @param {Acts} acts @param {(position: number) => void} go */
 function banner(app, world, acts, go) {
-  if (app.mode === "live" && app.live.feed === "lost") return html`<p class="small hit cut-off" role="status">${liveSaid.cutOff}</p>`;
-  if (app.mode === "live") return html`<p class="small hit">${said.liveNow(world.kind, liveSaid.where(world.kind, world.members))}.</p>`;
+  if (app.mode === "live" && app.live.feed === "lost") return html`<p class="small hit cut-off" role="status">${liveTexts.cutOff}</p>`;
+  if (app.mode === "live") return html`<p class="small hit">${texts.liveNow(world.kind, liveTexts.where(world.kind, world.members))}.</p>`;
   const branch = currentBranch(app.sandbox);
   const end = branch === null ? 0 : lengthOf(branch);
   const wrong = brokenHere(app, acts);
   const number = positionOf(app) + 1;
   if (number >= end || inRest(app)) return wrong;
-  const where = goesOn(app) ? said.goesOn : inTurn(app) ? said.inTurn(number) : said.forks(number);
-  return html`${wrong}<p class="small hit">${where} <button class="primary" @click=${() => go(end - 1)}>${said.toEnd}</button></p>`;
+  const where = goesOn(app) ? texts.goesOn : inTurn(app) ? texts.inTurn(number) : texts.forks(number);
+  return html`${wrong}<p class="small hit">${where} <button class="primary" @click=${() => go(end - 1)}>${texts.toEnd}</button></p>`;
 }
 
 /** Explain why playback stopped at a violation, and link to the evidence. @param {App} app @param {Acts} acts */
@@ -279,7 +279,7 @@ function brokenHere(app, acts) {
   const here = marksAt(app).violations.filter((violation) => violation.at === app.cursor);
   if (here.length === 0) return nothing;
   const rules = [...new Set(here.map((violation) => ruleLabel(timeline, violation.rule)))];
-  return html`<p class="small hit wrong" role="status">${said.brokenHere(rules)} <button @click=${() => acts.panel("verdict")}>${said.toVerdict}</button></p>`;
+  return html`<p class="small hit wrong" role="status">${texts.brokenHere(rules)} <button @click=${() => acts.panel("verdict")}>${texts.toVerdict}</button></p>`;
 }
 
 /** @param {App} app @param {ReturnType<typeof import("../sandbox/controller.js").makeSandbox>} sandbox @param {Acts} acts */
@@ -288,13 +288,13 @@ function recorded(app, sandbox, acts) {
   const at = app.timeline?.nameOf(Math.max(app.cursor, 0)) ?? "EVENT";
   return html`
     <div class="commands">
-      <p>${sandboxSaid.recorded}</p>
+      <p>${sandboxTexts.recorded}</p>
       ${can
-        ? html`<p class="muted small">${sandboxSaid.forkHint}</p>
-            <button class="primary" @click=${() => void acts.fork()}>${sandboxSaid.fork}</button>`
+        ? html`<p class="muted small">${sandboxTexts.forkHint}</p>
+            <button class="primary" @click=${() => void acts.fork()}>${sandboxTexts.fork}</button>`
         : app.timeline?.multi
-          ? html`<p class="muted small">${sandboxSaid.recordedHow}</p>`
-          : html`<p class="muted small">${sandboxSaid.recordedHow} ${sandboxSaid.recordedAsk}</p>
+          ? html`<p class="muted small">${sandboxTexts.recordedHow}</p>`
+          : html`<p class="muted small">${sandboxTexts.recordedHow} ${sandboxTexts.recordedAsk}</p>
             <pre class="shell">paxos-lab whatif ${app.source?.kind === "run" ? app.source.name : "RUN"} --at ${at}</pre>`}
       ${sandbox.exploration(app)}
     </div>

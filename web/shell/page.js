@@ -21,7 +21,7 @@ import { events } from "../view/events.js";
 import { header, latestRun } from "../stage/header.js";
 import { stage } from "../stage/view.js";
 import { chooser, help, runBar, sheetCard } from "../view/frame.js";
-import { happening, sentenceAt } from "../view/event_panel.js";
+import { eventPanel, sentenceAt } from "../view/event_panel.js";
 import { inForce } from "../view/network.js";
 import { words } from "../words.js";
 import { litIn } from "./canvas.js";
@@ -102,7 +102,7 @@ function depth(app, act) {
       ${timeline.multi?.clients.card(app, acts)}
       <div class="card middle stack">
         ${acceptors(app, state, instance, act.node)}
-        ${happening(app, {
+        ${eventPanel(app, {
           go: acts.go,
           unselect: () => acts.update((now) => ({ ...now, selected: -1 })),
           hush: () => acts.update((now) => ({ ...now, peeked: false })),

@@ -48,7 +48,7 @@ export function makePanels(redraw) {
 /** Return whether the only change is that the timeline has more events. @param {App} before @param {App} after */
 function hasGrown(before, after) {
   const [was, is] = [before.timeline, after.timeline];
-  if (was === null || is === null || was.core !== is.core || was.said !== is.said || is.length <= was.length) return false;
+  if (was === null || is === null || was.core !== is.core || was.results !== is.results || is.length <= was.length) return false;
   // A step by the user is rendered at once.
   return after.live.following || before.cursor === after.cursor;
 }

@@ -7,13 +7,13 @@
 import { findPanel } from "../find/index.js";
 import { learnPanel } from "../learn/panel.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { judgement, marksAt } from "../view/verdict_panel.js";
+import { verdictPanel, marksAt } from "../view/verdict_panel.js";
 import { words } from "../words.js";
 
 /** What each panel holds, in the order of their tabs. @type {Record<Panel, (app: App, act: PageActs, state: State | null) => unknown>} */
 const PANELS = {
   do: (app, { doing }, state) => doing(app, state),
-  verdict: (app, { acts }) => judgement(app, acts),
+  verdict: (app, { acts }) => verdictPanel(app, acts),
   learn: (app, { acts }) => learnPanel(app, acts),
   find: (app, { acts }) => findPanel(app, acts),
 };

@@ -50,7 +50,7 @@ export async function welcome({ get, update }, playOn) {
 export function showsWelcome(app) {
   if (app.welcome !== "fresh" && app.welcome !== "touched") return false;
   // An open guide replaces the card, and an open sheet covers the run that it describes.
-  return app.mode === "story" && app.learn.room === null && app.sheet === null;
+  return app.mode === "story" && app.learn.page === null && app.sheet === null;
 }
 
 /** @param {App} app @param {import("../main.js").PageActs} act */

@@ -9,7 +9,7 @@
 import { sceneOf } from "../learn/state.js";
 import { sameValue } from "../log/lines.js";
 import { proposersOf } from "./proposers.js";
-import { toldOf, turnAt, turnsOf } from "./key_moments.js";
+import { captionOf, turnAt, turnsOf } from "./key_moments.js";
 
 /**
  * @typedef {object} Attention
@@ -42,7 +42,7 @@ export function attentionOf(app, view, moving) {
   const at = byEvent ? app.cursor : turn.at;
   if (at < 0) return { nodes: () => null, mentions: () => true };
   const line = timeline.line(at);
-  const named = byEvent ? [] : toldOf(app, turn).parts.flatMap((part) => (typeof part === "string" ? (part.match(/\bn\d+\b/g) ?? []) : []));
+  const named = byEvent ? [] : captionOf(app, turn).parts.flatMap((part) => (typeof part === "string" ? (part.match(/\bn\d+\b/g) ?? []) : []));
   const faulty = NODE_FAULTS.has(line.fault) && Array.isArray(line.targets) ? line.targets : [];
   const subjects = [line.of ?? line.node, ...faulty, ...named].filter((node) => timeline.lanes.includes(node));
   const ballot = line.ballot ?? line.accepted?.ballot ?? proposersOf(view)[line.node]?.ballot;

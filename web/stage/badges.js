@@ -11,7 +11,7 @@ import { nothing, svg } from "../vendor/lit-html/lit-html.js";
 import { distance, gapTo, towards } from "./geometry.js";
 import { drawLeader, valueIn } from "./labels.js";
 import { proposersOf } from "./proposers.js";
-import { ring as said } from "./ring_words.js";
+import { ring as texts } from "./ring_words.js";
 import { widthOf } from "./text.js";
 import { runningTimer } from "./timers.js";
 
@@ -37,9 +37,9 @@ export function badgesOf(timeline, cursor, state, instance, geo) {
     const heard = (sentAccept ? accepts_heard : promises_heard).length;
     // The state counts replies by ballot, but a broken proposer may reuse a ballot after a restart.
     const forgotten = heard > 0 && noReplySinceRestart(timeline, cursor, instance, node, kind);
-    const replies = { text: said.replies(kind, ballot), have: forgotten ? 0 : heard, need: quorum(state) };
+    const replies = { text: texts.replies(kind, ballot), have: forgotten ? 0 : heard, need: quorum(state) };
     const isWaiting = phase === "preparing" || phase === "accepting";
-    return [{ node, spot, text: said.proposer(valueIn(sentAccept ? value : wanted, geo)), replies: isWaiting ? replies : null, timer: runningTimer(timeline, cursor, instance, node) }];
+    return [{ node, spot, text: texts.proposer(valueIn(sentAccept ? value : wanted, geo)), replies: isWaiting ? replies : null, timer: runningTimer(timeline, cursor, instance, node) }];
   });
 }
 
@@ -60,7 +60,7 @@ function noReplySinceRestart(timeline, cursor, instance, node, kind) {
 
 /** The badge in words, for a screen reader. @param {Badge} badge */
 export function badgeTexts({ text, replies, timer }) {
-  return [text, ...(replies === null ? [] : [`${replies.text}: ${said.replyCount(replies.have, replies.need)}`]), ...(timer === null ? [] : [said.timer(timer.timer, timer.leftMs)])];
+  return [text, ...(replies === null ? [] : [`${replies.text}: ${texts.replyCount(replies.have, replies.need)}`]), ...(timer === null ? [] : [texts.timer(timer.timer, timer.leftMs)])];
 }
 
 /** @param {Badge} badge @param {Space} space @param {boolean} outside only outside the ring, where no message passes @returns {Progress | null} */
@@ -71,7 +71,7 @@ export function placeProgress(badge, space, outside) {
   const widths = [
     ...(replies === null ? [] : [widthOf(replies.text, font) + font * (0.4 + replies.need * DOT_STEP)]),
     // Measured for the widest time, so that the box does not move while the timer runs.
-    ...(timer === null ? [] : [widthOf(said.timer(timer.timer, 888), font)]),
+    ...(timer === null ? [] : [widthOf(texts.timer(timer.timer, 888), font)]),
   ];
   if (widths.length === 0) return null;
   const centre = { x: geo.cx, y: geo.cy };
@@ -92,6 +92,6 @@ export function drawProgress(progress) {
     ${drawLeader(progress)}
     <rect x=${left} y=${top} width=${box.width} height=${box.height} rx=${font * 0.4} />
     ${replies === null ? nothing : svg`<text x=${left + font * 0.4} y=${row(0)} font-size=${font}>${replies.text}</text>${Array.from({ length: replies.need }, (_, index) => dot(replies, index))}`}
-    ${timer === null ? nothing : svg`<text class="minor" x=${left + font * 0.4} y=${row(replies === null ? 0 : 1)} font-size=${font}>${said.timer(timer.timer, timer.leftMs)}</text>`}
+    ${timer === null ? nothing : svg`<text class="minor" x=${left + font * 0.4} y=${row(replies === null ? 0 : 1)} font-size=${font}>${texts.timer(timer.timer, timer.leftMs)}</text>`}
   </g>`;
 }

@@ -13,7 +13,7 @@ import * as change from "../state.js";
 import { render } from "../vendor/lit-html/lit-html.js";
 import { keepFocus } from "./focus.js";
 import { geometry } from "./geometry.js";
-import { breachAt } from "./proofs.js";
+import { violationAt } from "./proofs.js";
 import { ring } from "./ring.js";
 import { drawLine, sides } from "./partition_drag.js";
 import { sceneFor } from "./scene.js";
@@ -129,9 +129,9 @@ export function makeStage(store, acts, player, commands) {
     acts: {
       turn: ({ rest }) => acts.go(rest),
       proof: (at) => {
-        const breach = breachAt(get());
+        const violation = violationAt(get());
         acts.go(at);
-        update((now) => ({ ...now, proof: breach?.at ?? -1 }));
+        update((now) => ({ ...now, proof: violation?.at ?? -1 }));
       },
       back: () => turned(-1),
       next: () => turned(1),

@@ -10,28 +10,28 @@ import { sceneOf } from "../learn/state.js";
 import { NO_BALLOT, isOfKind } from "../log/lines.js";
 import { route } from "./geometry.js";
 import { messageRows, valueIn } from "./labels.js";
-import { breachAt, provedBy } from "./proofs.js";
-import { ring as said } from "./ring_words.js";
+import { violationAt, provedBy } from "./proofs.js";
+import { ring as texts } from "./ring_words.js";
 
 /** @typedef {{nodes: string[], value: Value | null, rows: Row[], pin: number}} Majority `nodes` are in clockwise order */
-/** @typedef {{node: string, spot: Circle, rows: Row[], pin: number, routes: Route[], flights: number[], isFault: boolean}} Exhibit one event of a proof; `flights` are the messages that it sent */
+/** @typedef {{node: string, spot: Circle, rows: Row[], pin: number, routes: Route[], flights: number[], isFault: boolean}} EvidenceItem one event of a proof; `flights` are the messages that it sent */
 
-/** @param {App} app @param {Geometry} geo @returns {{majorities: Majority[], exhibits: Exhibit[]}} */
+/** @param {App} app @param {Geometry} geo @returns {{majorities: Majority[], evidence: EvidenceItem[]}} */
 export function evidenceOf(app, geo) {
   const timeline = /** @type {Timeline} */ (app.timeline);
-  const breach = breachAt(app);
-  const proof = (breach === null ? [] : provedBy(timeline, breach)).map((one, index) => ({ ...one, pin: index + 1 }));
+  const violation = violationAt(app);
+  const proof = (violation === null ? [] : provedBy(timeline, violation)).map((one, index) => ({ ...one, pin: index + 1 }));
   /** @param {string[]} names @param {Value | null} value @param {Row[]} title @param {number} pin @returns {Majority} */
   const majority = (names, value, title, pin) => {
     const nodes = [...geo.spots.keys()].filter((node) => names.includes(node));
-    return { nodes, value, pin, rows: [...title, { text: said.group(nodes, nodes.length > timeline.members.length / 2), minor: title.length > 0 }] };
+    return { nodes, value, pin, rows: [...title, { text: texts.group(nodes, nodes.length > timeline.members.length / 2), minor: title.length > 0 }] };
   };
   const chosen = proof.flatMap(({ choice, pin }) =>
-    choice === undefined ? [] : [majority(choice.acceptors, choice.value, [{ text: said.chosenAt(valueIn(choice.value, geo), choice.ballot), value: choice.value }], pin)],
+    choice === undefined ? [] : [majority(choice.acceptors, choice.value, [{ text: texts.chosenAt(valueIn(choice.value, geo), choice.ballot), value: choice.value }], pin)],
   );
   const majorities = chosen.length > 0 ? chosen : (sceneOf(app)?.scene.majorities ?? []).map((names) => majority(names, null, [], 0));
-  /** @type {Exhibit[]} */
-  const exhibits = [];
+  /** @type {EvidenceItem[]} */
+  const evidence = [];
   for (const { at, choice, pin } of proof) {
     const line = timeline.line(at);
     const node = geo.spots.has(line.node) ? line.node : line.of;
@@ -45,11 +45,11 @@ export function evidenceOf(app, geo) {
       return to === undefined || to === spot ? [] : [route(geo, spot, to)];
     });
     const rows = eventRows(timeline, at, line, geo);
-    const isRepeat = flights.length > 0 && exhibits.some((other) => other.node === node && other.rows[0]?.text === rows[0].text);
-    const note = timeline.groundless.has(at) ? said.wrongAccept : isRepeat ? said.sentAgain : "";
-    exhibits.push({ node, spot, pin, routes, flights, rows: note === "" ? rows : [...rows, { text: note, minor: true }], isFault: chosen.length > 0 || at === breach?.at });
+    const isRepeat = flights.length > 0 && evidence.some((other) => other.node === node && other.rows[0]?.text === rows[0].text);
+    const note = timeline.groundless.has(at) ? texts.wrongAccept : isRepeat ? texts.sentAgain : "";
+    evidence.push({ node, spot, pin, routes, flights, rows: note === "" ? rows : [...rows, { text: note, minor: true }], isFault: chosen.length > 0 || at === violation?.at });
   }
-  return { majorities: majorities.filter(({ nodes }) => nodes.length > 0), exhibits };
+  return { majorities: majorities.filter(({ nodes }) => nodes.length > 0), evidence };
 }
 
 /** The messages of the broadcast that an event belongs to. @param {Timeline} timeline @param {number} at @returns {number[]} */
@@ -64,13 +64,13 @@ function broadcastAt({ head, flightAt, length }, at) {
 /** A short label for an event; no rows if only its number can be shown. @param {Timeline} timeline @param {number} at @param {Line} line @param {Geometry} geo @returns {Row[]} */
 function eventRows(timeline, at, { event, value, accepted, promised }, geo) {
   if (timeline.flightAt[at] >= 0) {
-    return [...messageRows(timeline.flight(timeline.flightAt[at]), geo), ...(event.endsWith("_received") ? [{ text: said.received, minor: true }] : [])];
+    return [...messageRows(timeline.flight(timeline.flightAt[at]), geo), ...(event.endsWith("_received") ? [{ text: texts.received, minor: true }] : [])];
   }
-  if (isOfKind("value", value) && event === "value_learned") return [{ text: said.learned(valueIn(value, geo)), value }];
-  if (isOfKind("value", value) && event === "propose_answered") return [{ text: said.replied(valueIn(value, geo)), value }];
+  if (isOfKind("value", value) && event === "value_learned") return [{ text: texts.learned(valueIn(value, geo)), value }];
+  if (isOfKind("value", value) && event === "propose_answered") return [{ text: texts.replied(valueIn(value, geo)), value }];
   if (event !== "state_persisted" && event !== "state_recovered") return [];
   return [
-    { text: (promised ?? NO_BALLOT) === NO_BALLOT ? said.nothingPromised : said.hasPromised(promised) },
-    accepted == null ? { text: said.nothingAccepted, minor: true } : { text: said.hasAccepted(accepted.ballot, valueIn(accepted.value, geo)), value: accepted.value },
+    { text: (promised ?? NO_BALLOT) === NO_BALLOT ? texts.nothingPromised : texts.hasPromised(promised) },
+    accepted == null ? { text: texts.nothingAccepted, minor: true } : { text: texts.hasAccepted(accepted.ballot, valueIn(accepted.value, geo)), value: accepted.value },
   ];
 }

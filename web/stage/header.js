@@ -11,7 +11,7 @@ import { marksAt } from "../view/verdict_panel.js";
 import { titleOf } from "../view/frame.js";
 import { words } from "../words.js";
 
-const said = words.header;
+const texts = words.header;
 
 /** @typedef {keyof typeof words.sections} Section */
 
@@ -42,19 +42,19 @@ export function header(app, act) {
         <h1>${words.title}</h1>
         ${navigation(app, act)}
         <span class="spacer wide"></span>
-        ${latest === null ? nothing : html`<button class="wide latest" title=${latest.title || latest.run} @click=${() => act.run(latest.run)}>${said.latest}</button>`}
-        ${sheet("help", html`${said.shortcuts} <kbd>?</kbd>`)}
-        <button class="wide" @click=${act.fullScreen}>${said.fullScreen} <kbd>f</kbd></button>
+        ${latest === null ? nothing : html`<button class="wide latest" title=${latest.title || latest.run} @click=${() => act.run(latest.run)}>${texts.latest}</button>`}
+        ${sheet("help", html`${texts.shortcuts} <kbd>?</kbd>`)}
+        <button class="wide" @click=${act.fullScreen}>${texts.fullScreen} <kbd>f</kbd></button>
         <button class="wide" aria-label=${theme} title=${theme} @click=${act.theme}>◐</button>
       </div>
       <div class="run-row">
         <p class="title" data-run=${app.source?.name ?? ""} title=${title}><span class="run-title">${title}</span></p>
-        ${tabOf(app.mode) === "replay" ? nothing : html`<button class="wide" @click=${act.replay}>${said.replay}</button>`}
+        ${tabOf(app.mode) === "replay" ? nothing : html`<button class="wide" @click=${act.replay}>${texts.replay}</button>`}
         ${verdict(app, act)}
-        <button aria-pressed=${app.details} @click=${act.details}>${said.details} <kbd>d</kbd></button>
-        ${hasLatency(app) ? sheet("latency", said.latency) : nothing} ${sheet("share", said.export)} ${sheet("compare", said.compare)}
+        <button aria-pressed=${app.details} @click=${act.details}>${texts.details} <kbd>d</kbd></button>
+        ${hasLatency(app) ? sheet("latency", texts.latency) : nothing} ${sheet("share", texts.export)} ${sheet("compare", texts.compare)}
         <div class="menu-place">
-          <button aria-haspopup="true" aria-expanded=${app.menu} @click=${act.menu}>${said.more} <span aria-hidden="true">▾</span></button>
+          <button aria-haspopup="true" aria-expanded=${app.menu} @click=${act.menu}>${texts.more} <span aria-hidden="true">▾</span></button>
           ${app.menu ? menu(app, act, theme) : nothing}
         </div>
       </div>
@@ -71,9 +71,9 @@ export function latestRun({ runs }) {
 function currentSection({ sheet, learn, mode, welcome }) {
   if (sheet === "runs") return "runs";
   if (sheet === "learn") return "lessons";
-  if (learn.room === "tour") return "tour";
-  if (learn.room === "variants" || learn.room === "variant") return "bugs";
-  if (learn.room !== null) return "lessons";
+  if (learn.page === "tour") return "tour";
+  if (learn.page === "variants" || learn.page === "variant") return "bugs";
+  if (learn.page !== null) return "lessons";
   if (mode === "live" || mode === "sandbox") return mode;
   return welcome === null ? "runs" : null;
 }
@@ -82,7 +82,7 @@ function currentSection({ sheet, learn, mode, welcome }) {
 function navigation(app, act) {
   const current = currentSection(app);
   const sections = /** @type {[Section, string][]} */ (Object.entries(words.sections));
-  return html`<nav aria-label=${said.navigation}>
+  return html`<nav aria-label=${texts.navigation}>
     ${sections.map(([name, label]) => html`<button aria-current=${name === current ? "page" : nothing} @click=${act.sections[name]}>${label}</button>`)}
   </nav>`;
 }
@@ -100,12 +100,12 @@ function menu(app, act, theme) {
   return html`
     <div class="veil" @click=${act.menu}></div>
     <div class="menu">
-      ${latest === null ? nothing : item(said.latest, () => act.run(latest.run))}
-      ${tabOf(app.mode) === "replay" ? nothing : item(said.replay, act.replay)}
-      ${hasLatency(app) ? item(said.latency, () => act.sheet("latency")) : nothing}
-      ${item(said.export, () => act.sheet("share"))} ${item(said.compare, () => act.sheet("compare"))}
+      ${latest === null ? nothing : item(texts.latest, () => act.run(latest.run))}
+      ${tabOf(app.mode) === "replay" ? nothing : item(texts.replay, act.replay)}
+      ${hasLatency(app) ? item(texts.latency, () => act.sheet("latency")) : nothing}
+      ${item(texts.export, () => act.sheet("share"))} ${item(texts.compare, () => act.sheet("compare"))}
       ${item(words.sheets.help, () => act.sheet("help"))}
-      ${document.fullscreenEnabled ? item(said.fullScreen, act.fullScreen) : nothing} ${item(theme, act.theme)}
+      ${document.fullscreenEnabled ? item(texts.fullScreen, act.fullScreen) : nothing} ${item(theme, act.theme)}
     </div>
   `;
 }
@@ -117,6 +117,6 @@ function verdict(app, act) {
   const bad = mark === "violated";
   return html`<button class="verdict-sign ${mark}" @click=${act.verdict}>
     <svg viewBox="0 0 20 20" aria-hidden="true"><circle cx="10" cy="10" r="9" /><path d=${bad ? "M6.5 6.5l7 7m0-7l-7 7" : mark === "ok" ? "M5.8 10.4l3 3 5.6-6.3" : "M10 5.5v5m0 3v.5"} /></svg>
-    <span>${mark === "ok" && app.timeline.witnessed ? said.noViolationSeen : mark === "ok" && over ? said.safe : said.verdicts[mark]}</span>
+    <span>${mark === "ok" && app.timeline.witnessed ? texts.noViolationSeen : mark === "ok" && over ? texts.safe : texts.verdicts[mark]}</span>
   </button>`;
 }

@@ -27,7 +27,7 @@ import { waitsOf } from "./waits.js";
  * @property {number[]} [more] the events of the same fault at other nodes
  */
 /** @typedef {string | {value: Value}} Part a piece of a caption */
-/** @typedef {{kind: string, parts: Part[], label: Part[], why: Part[]}} Told */
+/** @typedef {{kind: string, parts: Part[], label: Part[], why: Part[]}} Caption */
 
 /** When several turns share an event, the one with the highest weight is shown. @type {Record<string, number>} */
 const WEIGHTS = { violation: 9, chosen: 8, yield: 7, learned: 6, all_learned: 6, quorum: 5, propose: 4, answered: 2, step: 1 };
@@ -167,19 +167,19 @@ function first(timeline) {
 
 /** @typedef {Record<string, any>} Facts */
 
-/** A cache of the captions. @type {WeakMap<Turn, Told>} */
-const told = new WeakMap();
+/** A cache of the captions. @type {WeakMap<Turn, Caption>} */
+const captions = new WeakMap();
 
-/** @param {Pick<App, "timeline" | "instance" | "mode">} app @param {Turn} turn @returns {Told} */
-export function toldOf(app, turn) {
-  const known = told.get(turn) ?? tell(app, turn);
+/** @param {Pick<App, "timeline" | "instance" | "mode">} app @param {Turn} turn @returns {Caption} */
+export function captionOf(app, turn) {
+  const known = captions.get(turn) ?? makeCaption(app, turn);
   // In a long run, the event may still be loading.
-  if (turn.at < 0 || !app.timeline?.line(turn.at).pending) told.set(turn, known);
+  if (turn.at < 0 || !app.timeline?.line(turn.at).pending) captions.set(turn, known);
   return known;
 }
 
-/** @param {Pick<App, "timeline" | "instance" | "mode">} app @param {Turn} turn @returns {Told} */
-function tell(app, turn) {
+/** @param {Pick<App, "timeline" | "instance" | "mode">} app @param {Turn} turn @returns {Caption} */
+function makeCaption(app, turn) {
   const timeline = /** @type {Timeline} */ (app.timeline);
   const facts = Object.assign(factsOf(timeline, turn), timeline.multi?.facts(turn));
   // A sandbox or a live cluster is idle until the user gives a command.
@@ -218,10 +218,10 @@ function scenarioParts(timeline, say) {
 /** @param {Timeline} timeline @param {Turn} turn @returns {Facts} */
 function factsOf(timeline, { kind, at, rest, more = [] }) {
   if (at < 0) return { all: timeline.members.length };
-  const line = timeline.told(at);
+  const line = timeline.narratedLine(at);
   const state = stateAt(timeline, Math.max(at, rest), timeline.instanceOf(at) || undefined);
   const instance = timeline.instanceOf(at) || timeline.current[at];
-  const nodes = [...new Set([at, ...more].flatMap((one) => subjectsOf(timeline.told(one))))];
+  const nodes = [...new Set([at, ...more].flatMap((one) => subjectsOf(timeline.narratedLine(one))))];
   const common = { node: nodes, count: nodes.length, several: nodes.length > 1, all: state.members.length, need: quorum(state), witnessed: timeline.witnessed && !timeline.multi };
   const view = instanceOf(state, instance);
   switch (kind) {
@@ -275,7 +275,7 @@ function promised(timeline, at, ballot) {
   const have = ballot?.promises_heard.length ?? 0;
   for (let line = at + 1; line < Math.min(timeline.length, at + NEAR); line += 1) {
     if (timeline.eventOf(line) !== "accept_sent" || timeline.nodeOf(line) !== timeline.nodeOf(at)) continue;
-    const { value, reported_by = null } = timeline.told(line);
+    const { value, reported_by = null } = timeline.narratedLine(line);
     return { have, value, reported_by, unjustified: timeline.groundless.has(line) };
   }
   return { have, value: null, reported_by: null };

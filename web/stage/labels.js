@@ -7,7 +7,7 @@
 import { MAX_BATCH_CHARS, shortText, styleOf } from "../log/values.js";
 import { nothing, svg } from "../vendor/lit-html/lit-html.js";
 import { xy } from "./geometry.js";
-import { ring as said } from "./ring_words.js";
+import { ring as texts } from "./ring_words.js";
 import { widthOf } from "./text.js";
 
 /** @typedef {{text: string, minor?: boolean, value?: Value | null}} Row `minor`: in a smaller font; `value`: on that value's colour */
@@ -40,13 +40,13 @@ export const colourOf = (timeline, value) => (value == null ? "" : `sv${styleOf(
  */
 export function messageRows({ kind, ballot, value, accepted, promised }, geo, narrow = false) {
   const carried = ["prepare", "promise", "nack"].includes(kind) ? null : value;
-  const parts = said.message(kind, [...(ballot === null ? [] : [ballot]), ...(carried === null ? [] : [valueIn(carried, geo)])]);
+  const parts = texts.message(kind, [...(ballot === null ? [] : [ballot]), ...(carried === null ? [] : [valueIn(carried, geo)])]);
   /** @type {Row[]} */
   const rows = (narrow && carried !== null ? parts : [parts.join("")]).map((text) => ({ text, value: carried }));
   if (kind === "promise") {
-    rows.push({ minor: true, value: accepted?.value, text: accepted === null ? said.nothingAccepted : said.reports(accepted.ballot, valueIn(accepted.value, geo)) });
+    rows.push({ minor: true, value: accepted?.value, text: accepted === null ? texts.nothingAccepted : texts.reports(accepted.ballot, valueIn(accepted.value, geo)) });
   }
-  if (kind === "nack" && promised !== null) rows.push({ minor: true, text: said.hasPromised(promised) });
+  if (kind === "nack" && promised !== null) rows.push({ minor: true, text: texts.hasPromised(promised) });
   return rows;
 }
 

@@ -13,7 +13,7 @@ import { nothing, svg } from "../vendor/lit-html/lit-html.js";
 import { badgeTexts } from "./badges.js";
 import { segment, tagWidth } from "./geometry.js";
 import { colourOf, valueIn } from "./labels.js";
-import { ring as said } from "./ring_words.js";
+import { ring as texts } from "./ring_words.js";
 import { fitting, widthOf } from "./text.js";
 
 /** @typedef {{leader: string | null, disk: string | null}} Role the tags of a Multi-Paxos node */
@@ -52,11 +52,11 @@ export function nodesOf(state, instance, geo, badges, shared, roleOf) {
     // A batch's name is too long for a tag, so it is not repeated if the node shows it already.
     const isRepeated = geo.batches && learned === disk.accepted?.value;
     const below = /** @type {[boolean, string, string][]} */ ([
-      [status === "down", "halted", ended_by === "stop" ? said.stopped : said.crashed],
-      [status === "paused", "halted", said.paused],
-      [shared.includes(name), "shared", said.inBoth],
-      [memory.promised !== disk.promised || memory.accepted?.ballot !== disk.accepted?.ballot, "volatile", said.notOnDisk],
-      [learned !== null, "learned", said.learned(isRepeated ? "" : valueIn(learned ?? "", geo)).trim()],
+      [status === "down", "halted", ended_by === "stop" ? texts.stopped : texts.crashed],
+      [status === "paused", "halted", texts.paused],
+      [shared.includes(name), "shared", texts.inBoth],
+      [memory.promised !== disk.promised || memory.accepted?.ballot !== disk.accepted?.ballot, "volatile", texts.notOnDisk],
+      [learned !== null, "learned", texts.learned(isRepeated ? "" : valueIn(learned ?? "", geo)).trim()],
     ]).find(([applies]) => applies);
     const tags = [...(above === null ? [] : [tag(above === role?.disk ? "halted" : "proposer", above, spot, -1, geo)]), ...(below === undefined ? [] : [tag(below[1], below[2], spot, 1, geo)])];
     return { name, spot, status, isGuest: !state.members.includes(name), memory, disk, learned, badge, role, tags };
@@ -75,7 +75,7 @@ export function drawNode(timeline, node, { picked, dimmed }, pick) {
   const most = timeline.multi ? MAX_BATCH_CHARS : undefined;
   const { x, y, r } = spot;
   const pair = memory.accepted === null ? null : { ballot: memory.accepted.ballot, text: shortText(memory.accepted.value, most) };
-  const label = said.nodeLabel(name, status, memory.promised === NO_BALLOT ? "" : memory.promised, pair, learned === null ? null : shortText(learned, most), badge === undefined ? [role?.leader, role?.disk].flatMap((text) => text ?? []) : badgeTexts(badge));
+  const label = texts.nodeLabel(name, status, memory.promised === NO_BALLOT ? "" : memory.promised, pair, learned === null ? null : shortText(learned, most), badge === undefined ? [role?.leader, role?.disk].flatMap((text) => text ?? []) : badgeTexts(badge));
   return svg`
     <circle class="backing" cx=${x} cy=${y} r=${r} />
     <g class="node ${status} ${picked ? "picked" : ""} ${dimmed ? "dimmed" : ""} ${isGuest ? "guest" : ""}" role="button" tabindex="0"
@@ -83,7 +83,7 @@ export function drawNode(timeline, node, { picked, dimmed }, pick) {
       <circle class="body" cx=${x} cy=${y} r=${r} />
       ${learned === null ? nothing : svg`<path class="knows v${styleOf(timeline.values, learned).index}" d=${segment(spot, r * CHORD, "above")} />`}
       <text class="name" x=${x} y=${y - r * (isGuest ? 0.2 : 0.52)} font-size=${r * (isGuest ? 0.5 : 0.35)}>${name}</text>
-      ${isGuest ? svg`<text class="minor" x=${x} y=${y + r * 0.32} font-size=${r * 0.32}>${said.guest}</text>` : [promised(node), accepted(timeline, node)]}
+      ${isGuest ? svg`<text class="minor" x=${x} y=${y + r * 0.32} font-size=${r * 0.32}>${texts.guest}</text>` : [promised(node), accepted(timeline, node)]}
       <circle class="edge" cx=${x} cy=${y} r=${r} stroke-width=${Math.max(r * (badge === undefined && !role?.leader ? 0.022 : 0.04), 1.2)} />
       ${badge?.timer ? timerArc(spot, badge.timer) : nothing}
       ${node.tags.map(drawTag)}
@@ -96,9 +96,9 @@ const wordSize = (r) => Math.min(Math.max(r * 0.195, 11), r * 0.235);
 /** @param {NodeShape} node */
 function promised({ spot: { x, y, r }, memory, disk }) {
   const top = y - r * 0.14;
-  if (memory.promised === NO_BALLOT) return svg`<text class="promised minor" x=${x} y=${top} font-size=${wordSize(r)}>${said.nothingPromised}</text>`;
-  const size = fitting(`${said.promised} ${memory.promised}`, wordSize(r), r * 1.8);
-  return svg`<text class="promised state ${memory.promised === disk.promised ? "" : "volatile"}" x=${x} y=${top} font-size=${size}>${said.promised} <tspan class="ballot">${memory.promised}</tspan></text>`;
+  if (memory.promised === NO_BALLOT) return svg`<text class="promised minor" x=${x} y=${top} font-size=${wordSize(r)}>${texts.nothingPromised}</text>`;
+  const size = fitting(`${texts.promised} ${memory.promised}`, wordSize(r), r * 1.8);
+  return svg`<text class="promised state ${memory.promised === disk.promised ? "" : "volatile"}" x=${x} y=${top} font-size=${size}>${texts.promised} <tspan class="ballot">${memory.promised}</tspan></text>`;
 }
 
 /** The lower half: filled with the value's colour once it is on disk, and dashed before that. @param {Timeline} timeline @param {NodeShape} node */
@@ -107,7 +107,7 @@ function accepted(timeline, { spot, memory, disk }) {
   const shown = disk.accepted ?? memory.accepted;
   if (shown === null) {
     return svg`<path class="chord" d="M${x - r} ${y + r * CHORD}h${2 * r}" />
-      <text class="minor" x=${x} y=${y + r * 0.34} font-size=${fitting(said.nothingAccepted, wordSize(r), r * 1.75)}>${said.nothingAccepted}</text>`;
+      <text class="minor" x=${x} y=${y + r * 0.34} font-size=${fitting(texts.nothingAccepted, wordSize(r), r * 1.75)}>${texts.nothingAccepted}</text>`;
   }
   const text = shortText(shown.value, timeline.multi ? MAX_BATCH_CHARS : 10);
   const size = fitting(text, r * 0.29, r * 1.36);
@@ -118,7 +118,7 @@ function accepted(timeline, { spot, memory, disk }) {
   return svg`
     ${disk.accepted === null ? nothing : svg`<path class="lower v${styleOf(timeline.values, disk.accepted.value).index}" d=${segment(spot, r * CHORD, "below")} />`}
     ${unsaved === null ? nothing : svg`<path class="unsaved ${colourOf(timeline, unsaved.value)}" stroke-width=${r * 0.06} stroke-dasharray="${r * 0.1} ${r * 0.07}" d=${segment({ ...spot, r: r * 0.95 }, r * CHORD, "below")} />`}
-    <text class="state ${tone}" x=${x} y=${y + r * (rows.length > 1 ? 0.21 : 0.26)} font-size=${fitting(`${said.accepted} ${shown.ballot}`, wordSize(r), r * 1.72)}>${said.accepted} <tspan>${shown.ballot}</tspan></text>
+    <text class="state ${tone}" x=${x} y=${y + r * (rows.length > 1 ? 0.21 : 0.26)} font-size=${fitting(`${texts.accepted} ${shown.ballot}`, wordSize(r), r * 1.72)}>${texts.accepted} <tspan>${shown.ballot}</tspan></text>
     ${rows.map((row, index) => svg`<text class="value ${tone}" x=${x} y=${y + r * (rows.length > 1 ? 0.44 + index * 0.21 : 0.56)} font-size=${rows.length > 1 ? small : size}>${row}</text>`)}`;
 }
 

@@ -5,7 +5,7 @@
 /** @import {Core} from "../log/core.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 
-import { roomier } from "../log/columns.js";
+import { nextCapacity } from "../log/columns.js";
 
 /** The minimum flight time of a message. */
 export const FLIGHT_MS = 1300;
@@ -48,7 +48,7 @@ export function paceOf(timeline) {
 function extend(pace, timeline) {
   const { core, length, flightAt, head, ours } = timeline;
   if (pace.ms.length < length) {
-    const wider = new Float64Array(Math.max(length, roomier(pace.ms.length)));
+    const wider = new Float64Array(Math.max(length, nextCapacity(pace.ms.length)));
     wider.set(pace.ms);
     pace.ms = wider;
   }

@@ -8,10 +8,10 @@
 
 import { sidesOf } from "../log/timeline.js";
 import { between, distance, towards, xy } from "./geometry.js";
-import { ring as said } from "./ring_words.js";
+import { ring as texts } from "./ring_words.js";
 
 /**
- * @typedef {object} Wall
+ * @typedef {object} Partition
  * @property {string} line the SVG path of the partition; empty if there is none
  * @property {string} stubs the SVG path of the other cut links; empty if there are none
  * @property {Point[]} ends of the stubs
@@ -22,8 +22,8 @@ import { ring as said } from "./ring_words.js";
 
 const MAX_ROWS = 3;
 
-/** @param {State} state @param {Geometry} geo @returns {Wall | null} */
-export function wallOf({ members, cuts }, geo) {
+/** @param {State} state @param {Geometry} geo @returns {Partition | null} */
+export function partitionOf({ members, cuts }, geo) {
   if (cuts.length === 0) return null;
   const nodes = [...geo.spots.keys()].filter((node) => members.includes(node));
   const spotOf = (/** @type {string} */ node) => /** @type {Circle} */ (geo.spots.get(node));
@@ -38,14 +38,14 @@ export function wallOf({ members, cuts }, geo) {
   const links = cuts.map((cut) => cut.split(">")).filter(([from, to]) => nodes.includes(from) && nodes.includes(to) && sideOf(from) === sideOf(to));
   const stubs = links.map(([from, to]) => stub(spotOf(from), spotOf(to), geo));
   const points = curves.flat();
-  const details = [...(gaps.length > 2 ? [said.sides(sides)] : []), ...linkTexts(links)];
+  const details = [...(gaps.length > 2 ? [texts.sides(sides)] : []), ...linkTexts(links)];
   return {
     line: curves.map((samples) => `M${samples.map(xy).join("L")}`).join(""),
     stubs: stubs.map(({ path }) => path).join(""),
     ends: stubs.map(({ end }) => end),
     points,
     anchor: curves.length === 0 ? { x: geo.cx, y: geo.cy } : curves.flatMap((samples) => [samples[0], samples[samples.length - 1]]).reduce((low, end) => (end.y > low.y ? end : low)),
-    rows: [{ text: curves.length === 0 ? said.linksCut : said.partition }, ...details.slice(0, MAX_ROWS).map((text, row) => ({ minor: true, text: row === MAX_ROWS - 1 && details.length > MAX_ROWS ? "…" : text }))],
+    rows: [{ text: curves.length === 0 ? texts.linksCut : texts.partition }, ...details.slice(0, MAX_ROWS).map((text, row) => ({ minor: true, text: row === MAX_ROWS - 1 && details.length > MAX_ROWS ? "…" : text }))],
   };
 }
 
@@ -95,5 +95,5 @@ function linkTexts(links) {
       if (to.length > 0) groups.set(key, { from: [...(groups.get(key)?.from ?? []), from], to, both });
     }
   }
-  return [...groups.values()].map(({ from, to, both }) => said.cannotReach(from, to, both));
+  return [...groups.values()].map(({ from, to, both }) => texts.cannotReach(from, to, both));
 }

@@ -9,7 +9,7 @@ import { compareNodes, sameValue } from "../log/lines.js";
 import { pointsUpTo } from "../log/timeline.js";
 import { nothing, svg } from "../vendor/lit-html/lit-html.js";
 import { colourOf, valueIn } from "./labels.js";
-import { ring as said } from "./ring_words.js";
+import { ring as texts } from "./ring_words.js";
 import { fitting, widthOf } from "./text.js";
 
 const OTHERS_SHOWN = 2;
@@ -24,22 +24,22 @@ export function drawResults(timeline, cursor, instance, view, geo) {
     svg`<text class=${name} x=${x} y=${font * (TOP + y)} font-size=${fitting(text, size, left.width)}>${text}</text>`;
   const [first] = view.chosen;
   const second = view.chosen.find(({ value }) => !sameValue(value, first.value));
-  const chosen = (/** @type {(string | {value: Value})[]} */ ...parts) => phrase(timeline, geo, [said.chosen, ...parts], x, font * (TOP + 2.2), font, "start");
+  const chosen = (/** @type {(string | {value: Value})[]} */ ...parts) => phrase(timeline, geo, [texts.chosen, ...parts], x, font * (TOP + 2.2), font, "start");
   const minor = Math.max(font * 0.84, 10);
   const { shown, more } = otherResults(timeline, cursor, instance);
   const end = right.x + right.width / 2;
   return svg`<g class="results">
-    ${line("instance", timeline.multi?.title ?? said.instance(instance), 0.8, font * 1.2)}
+    ${line("instance", timeline.multi?.title ?? texts.instance(instance), 0.8, font * 1.2)}
     ${
       first === undefined
-        ? svg`<g class="result-empty">${line("minor", said.nothingChosen, 2.2, font)}</g>`
+        ? svg`<g class="result-empty">${line("minor", texts.nothingChosen, 2.2, font)}</g>`
         : second === undefined
-          ? svg`<g class="result-chosen">${chosen(first)}${line("minor", said.chosenBy(first.acceptors.toSorted(compareNodes), first.ballot), 3.5, minor)}</g>`
-          : svg`<g class="result-broken">${chosen(first, said.and, second)}${line("violated", said.twoChosen, 3.5, minor)}</g>`
+          ? svg`<g class="result-chosen">${chosen(first)}${line("minor", texts.chosenBy(first.acceptors.toSorted(compareNodes), first.ballot), 3.5, minor)}</g>`
+          : svg`<g class="result-broken">${chosen(first, texts.and, second)}${line("violated", texts.twoChosen, 3.5, minor)}</g>`
     }
     <g class="other-instances">
-      ${shown.map((choice, row) => svg`<g>${phrase(timeline, geo, [said.instanceChose(choice.instance), choice], end, font * (TOP + 0.8 + row * 1.4), minor, "end")}</g>`)}
-      ${more === 0 ? nothing : svg`<text class="minor end" x=${end} y=${font * (TOP + 3.5)} font-size=${minor}>${said.moreChosen(more)}</text>`}
+      ${shown.map((choice, row) => svg`<g>${phrase(timeline, geo, [texts.instanceChose(choice.instance), choice], end, font * (TOP + 0.8 + row * 1.4), minor, "end")}</g>`)}
+      ${more === 0 ? nothing : svg`<text class="minor end" x=${end} y=${font * (TOP + 3.5)} font-size=${minor}>${texts.moreChosen(more)}</text>`}
     </g>
   </g>`;
 }

@@ -10,7 +10,7 @@ import { arrow, distance, gapTo, outline } from "./geometry.js";
 import { colourOf, drawLabel, drawLeader, drawPin } from "./labels.js";
 import { drawNode } from "./nodes.js";
 import { drawResults } from "./results.js";
-import { ring as said } from "./ring_words.js";
+import { ring as texts } from "./ring_words.js";
 
 /**
  * @typedef {object} RingActs
@@ -22,15 +22,15 @@ import { ring as said } from "./ring_words.js";
 
 /** @param {Scene} scene @param {RingActs} act */
 export function ring(scene, act) {
-  const { app, timeline, geo, bright, messages, labels, exhibits } = scene;
-  const inProof = exhibits.flatMap(({ flights }) => flights);
+  const { app, timeline, geo, bright, messages, labels, evidence } = scene;
+  const inProof = evidence.flatMap(({ flights }) => flights);
   return svg`
     ${scene.majorities.map((majority, index) => majorityOutline(scene, majority, index))}
-    ${wallLine(scene, act)}
+    ${partitionLine(scene, act)}
     <g class="arrows">
       ${messages.filter(({ place }) => !inProof.includes(place)).map((one) => drawArrow(scene, one.route, `${colourOf(timeline, carriedValue(one))} ${stateOf(one)}`))}
-      ${exhibits.map(({ routes, isFault }) => routes.map((route) => drawArrow(scene, route, isFault ? "fault" : "")))}
-      ${[...labels, ...exhibits.flatMap(({ placed }) => placed ?? [])].map(drawLeader)}
+      ${evidence.map(({ routes, isFault }) => routes.map((route) => drawArrow(scene, route, isFault ? "fault" : "")))}
+      ${[...labels, ...evidence.flatMap(({ placed }) => placed ?? [])].map(drawLeader)}
     </g>
     ${drawResults(timeline, app.cursor, scene.instance, scene.view, geo)}
     ${scene.progress.map(drawProgress)}
@@ -38,8 +38,8 @@ export function ring(scene, act) {
     ${messages.map((message) => messageDot(scene, message, act))}
     ${labels.map((label) => messageLabel(scene, label, act))}
     ${scene.majorities.map(({ placed }, index) => (placed === null ? nothing : svg`<g class="majority-label ${ORDINALS[index]}">${drawLabel(timeline, placed)}</g>`))}
-    ${exhibits.map(({ node, placed, point, pin, isFault }) => svg`<g class="exhibit ${isFault ? "fault" : ""}" data-of=${node}>${placed === null ? drawPin(point, pin, geo.font * 0.7) : drawLabel(timeline, placed)}</g>`)}
-    ${wallLabel(scene, act)} ${collapsedCount(scene, act)}
+    ${evidence.map(({ node, placed, point, pin, isFault }) => svg`<g class="exhibit ${isFault ? "fault" : ""}" data-of=${node}>${placed === null ? drawPin(point, pin, geo.font * 0.7) : drawLabel(timeline, placed)}</g>`)}
+    ${partitionLabel(scene, act)} ${collapsedCount(scene, act)}
     ${scene.losses.map((loss) => cross(loss, geo.font * 0.5))}
   `;
 }
@@ -53,20 +53,20 @@ function majorityOutline({ timeline, geo }, { nodes, value }, index) {
 }
 
 /** @param {Scene} scene @param {RingActs} act */
-function wallLine({ wall, geo: { font } }, { heal }) {
-  if (wall === null) return nothing;
+function partitionLine({ partition, geo: { font } }, { heal }) {
+  if (partition === null) return nothing;
   return svg`<g class="walls">
-    ${wall.line === "" ? nothing : svg`<path class="wall" stroke-width=${font * 0.2} stroke-dasharray="${font * 0.55} ${font * 0.45}" d=${wall.line} />`}
-    ${wall.stubs === "" ? nothing : svg`<path class="cut" stroke-width=${font * 0.14} d=${wall.stubs} />`}
-    ${heal === null ? nothing : svg`<path class="heals" stroke-width=${font * 1.4} d=${wall.line + wall.stubs} @pointerdown=${(/** @type {Event} */ event) => event.stopPropagation()} @click=${heal} />`}
+    ${partition.line === "" ? nothing : svg`<path class="wall" stroke-width=${font * 0.2} stroke-dasharray="${font * 0.55} ${font * 0.45}" d=${partition.line} />`}
+    ${partition.stubs === "" ? nothing : svg`<path class="cut" stroke-width=${font * 0.14} d=${partition.stubs} />`}
+    ${heal === null ? nothing : svg`<path class="heals" stroke-width=${font * 1.4} d=${partition.line + partition.stubs} @pointerdown=${(/** @type {Event} */ event) => event.stopPropagation()} @click=${heal} />`}
   </g>`;
 }
 
 /** @param {Scene} scene @param {RingActs} act */
-function wallLabel({ timeline, wallLabel: placed }, { heal }) {
+function partitionLabel({ timeline, partitionLabel: placed }, { heal }) {
   if (placed === null) return nothing;
   if (heal === null) return svg`<g class="wall-label">${drawLabel(timeline, placed)}</g>`;
-  return svg`<g class="wall-label" role="button" tabindex="0" aria-label=${said.heal} @click=${heal}><title>${said.heal}</title>${drawLabel(timeline, placed)}</g>`;
+  return svg`<g class="wall-label" role="button" tabindex="0" aria-label=${texts.heal} @click=${heal}><title>${texts.heal}</title>${drawLabel(timeline, placed)}</g>`;
 }
 
 /** The value whose colour a message has. @param {Drawn} message */
@@ -86,7 +86,7 @@ function drawArrow({ geo: { font } }, route, look) {
 function messageDot({ app, timeline, messages, geo }, message, act) {
   const { dot, flight, place, held, text } = message;
   const { font } = geo;
-  const label = said.messageLabel(flight, text, held);
+  const label = texts.messageLabel(flight, text, held);
   // The clickable area ends halfway to the next message, and at a node's edge.
   const reach = Math.min(
     font * 1.1,
@@ -115,7 +115,7 @@ function messageLabel({ app, timeline }, label, act) {
 function collapsedCount({ timeline, count, expanded }, act) {
   if (count === null) return nothing;
   return svg`<g class="collapsed" role="button" tabindex="0" aria-expanded=${expanded} aria-label=${count.label.rows[0].text} @click=${act.expand}>
-    <title>${said.collapsedHow}</title>${drawLabel(timeline, count)}
+    <title>${texts.collapsedHow}</title>${drawLabel(timeline, count)}
   </g>`;
 }
 

@@ -3,7 +3,7 @@
 
 /** @import {App} from "../state.js" */
 /** @import {Timeline} from "../log/timeline.js" */
-/** @import {Exhibit, Majority} from "./evidence.js" */
+/** @import {EvidenceItem, Majority} from "./evidence.js" */
 /** @import {Box, Circle, Geometry, Point, Route} from "./geometry.js" */
 /** @import {Label, Placed} from "./labels.js" */
 /** @import {Clock, Message} from "./messages.js" */
@@ -20,9 +20,9 @@ import { measured, messageRows } from "./labels.js";
 import { lossesOf, messagesOf } from "./messages.js";
 import { nodesOf } from "./nodes.js";
 import { restMs } from "./pace.js";
-import { ring as said } from "./ring_words.js";
+import { ring as texts } from "./ring_words.js";
 import { Space, crossings } from "./space.js";
-import { wallOf } from "./partitions.js";
+import { partitionOf } from "./partitions.js";
 
 /** @typedef {Message & {route: Route}} Routed */
 /** @typedef {Routed & {dot: Point, text: string}} Drawn a message with the position of its dot and the text of its label */
@@ -43,10 +43,10 @@ export function sceneFor(app, geo, clock, { isManual, expanded }) {
   const view = instanceOf(state, instance);
   const moving = app.playing || Math.abs(clock.now - restMs(clock.ms, app.cursor)) > 60;
 
-  const { majorities, exhibits } = evidenceOf(app, geo);
-  const proving = exhibits.length > 0 || majorities.some(({ pin }) => pin > 0);
+  const { majorities, evidence } = evidenceOf(app, geo);
+  const proving = evidence.length > 0 || majorities.some(({ pin }) => pin > 0);
   const attention = attentionOf(app, view, moving);
-  const inProof = exhibits.flatMap(({ flights }) => flights);
+  const inProof = evidence.flatMap(({ flights }) => flights);
   const beat = sceneOf(app)?.scene;
   // A beat that lists its messages may ask about one that was sent before its receiver crashed.
   const all = messagesOf(timeline, app.cursor, state, instance, clock, isManual, (beat?.messages?.length ?? 0) > 0);
@@ -60,15 +60,15 @@ export function sceneFor(app, geo, clock, { isManual, expanded }) {
   const badges = badgesOf(timeline, app.cursor, state, instance, geo).map((badge) => (hidesTimeouts && badge.timer?.timer === "patience" ? { ...badge, timer: null } : badge));
   const shared = majorities.length === 2 ? majorities[0].nodes.filter((node) => majorities[1].nodes.includes(node)) : [];
   const nodes = nodesOf(state, instance, geo, badges, shared, (node) => timeline.multi?.roleOf(node, app.cursor));
-  const wall = wallOf(state, geo);
+  const partition = partitionOf(state, geo);
   const space = new Space(geo, [...geo.corners, ...nodes.flatMap(({ tags }) => tags.map(({ box }) => box))]);
-  space.circles.push(...(wall?.ends ?? []).map((end) => ({ ...end, r: geo.r * 0.1 })));
+  space.circles.push(...(partition?.ends ?? []).map((end) => ({ ...end, r: geo.r * 0.1 })));
   space.circles.push(...badges.filter(({ timer }) => timer !== null).map(({ spot }) => ({ ...spot, r: spot.r * 1.08 })));
-  const lines = [...routed.map((one) => one.route.points), ...exhibits.flatMap(({ routes }) => routes.map(({ points }) => points)), wall?.points ?? []];
+  const lines = [...routed.map((one) => one.route.points), ...evidence.flatMap(({ routes }) => routes.map(({ points }) => points)), partition?.points ?? []];
 
   const count = others.length === 0 ? null : placeCount(others, expanded, space);
-  const wallLabel = wall === null ? null : placeWallLabel(wall, space, lines);
-  const exhibited = exhibits.map((exhibit) => ({ ...exhibit, ...placeExhibit(exhibit, space, lines) }));
+  const partitionLabel = partition === null ? null : placePartitionLabel(partition, space, lines);
+  const placedEvidence = evidence.map((item) => ({ ...item, ...placeEvidence(item, space, lines) }));
   const outlined = majorities.map((majority) => ({ ...majority, placed: placeMajority(majority, shared, space, lines) }));
   const active = proving ? [] : badges.filter(({ node }) => bright?.includes(node) ?? true);
   const outside = active.map((badge) => placeProgress(badge, space, true));
@@ -87,7 +87,7 @@ export function sceneFor(app, geo, clock, { isManual, expanded }) {
     dot: early.get(message) ?? (app.playing && !message.held ? along(message.route, message.progress) : placeDot(message, space)),
   }));
   const losses = lossesOf(timeline, app.cursor, geo, clock);
-  return { app, timeline, geo, instance, state, view, nodes, bright, wall, wallLabel, majorities: outlined, exhibits: exhibited, progress, messages, labels, count, expanded, losses };
+  return { app, timeline, geo, instance, state, view, nodes, bright, partition, partitionLabel, majorities: outlined, evidence: placedEvidence, progress, messages, labels, count, expanded, losses };
 }
 
 /** @param {Message[]} messages @param {Geometry} geo @returns {Routed[]} */
@@ -127,7 +127,7 @@ function grouped(messages) {
 function placeGroup(group, space, lines) {
   const { geo } = space;
   const [late, held] = [group.some((one) => one.late), group.every((one) => one.held && !one.manual)];
-  const note = late && held ? said.staleAndDelayed : late ? said.stale : held ? said.delayed : "";
+  const note = late && held ? texts.staleAndDelayed : late ? texts.stale : held ? texts.delayed : "";
   const shapes = [false, true].map((narrow) => measured([...messageRows(group[0].flight, geo, narrow), ...(note === "" ? [] : [{ text: note, minor: true }])], geo.font));
   return placeOnRoutes(shapes, group.map((one) => one.route), spotOf(geo, hubOf(group[0])), space, lines);
 }
@@ -172,8 +172,8 @@ function placeDot({ route: path, progress }, space) {
   return space.take(size, stops) ?? space.takeNear(size, stops[0]) ?? stops[0];
 }
 
-/** @param {Exhibit} exhibit @param {Space} space @param {Point[][]} lines @returns {{placed: Placed | null, point: Point}} `point`: where the number goes if there is no label */
-function placeExhibit({ rows, pin, routes, spot }, space, lines) {
+/** @param {EvidenceItem} item @param {Space} space @param {Point[][]} lines @returns {{placed: Placed | null, point: Point}} `point`: where the number goes if there is no label */
+function placeEvidence({ rows, pin, routes, spot }, space, lines) {
   const { font } = space.geo;
   const placed = rows.length === 0 ? null : placeOnRoutes([measured(rows, font, pin)], routes, spot, space, lines);
   return { placed, point: placed?.box ?? space.takeNear({ width: font * 1.5, height: font * 1.5 }, spot) ?? spot };
@@ -189,8 +189,8 @@ function placeMajority({ nodes, rows, pin }, shared, space, lines) {
   return box === null ? null : { label, box, leader: null };
 }
 
-/** @param {import("./partitions.js").Wall} wall @param {Space} space @param {Point[][]} lines @returns {Placed | null} */
-function placeWallLabel({ rows, anchor, points }, space, lines) {
+/** @param {import("./partitions.js").Partition} partition @param {Space} space @param {Point[][]} lines @returns {Placed | null} */
+function placePartitionLabel({ rows, anchor, points }, space, lines) {
   const { font } = space.geo;
   const arrows = lines.filter((line) => line !== points);
   for (const shown of [rows, rows.slice(0, 1)]) {
@@ -205,7 +205,7 @@ function placeWallLabel({ rows, anchor, points }, space, lines) {
 function placeCount(messages, expanded, space) {
   const { font, height } = space.geo;
   const delayed = messages.filter(({ held }) => held).length;
-  const text = expanded ? said.collapse(messages.length) : said.collapsed(delayed, messages.length - delayed);
+  const text = expanded ? texts.collapse(messages.length) : texts.collapsed(delayed, messages.length - delayed);
   const label = measured([{ text }], font * 0.92);
   const box = space.takeNear(label, { x: label.width / 2 + 4, y: height - label.height / 2 - 2 });
   return box === null ? null : { label, box, leader: null };

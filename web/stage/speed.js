@@ -4,7 +4,7 @@
 
 import { html } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
-import { stage as said } from "./words.js";
+import { stage as texts } from "./words.js";
 
 export const SPEEDS = [0.25, 0.5, 1, 2, 4];
 
@@ -19,10 +19,10 @@ export function speedChanged(app, direction) {
  * @param {App} app @param {(direction: 1 | -1) => void} change
  */
 export function speedControl({ speed }, change) {
-  return html`<div class="stage-speed" role="group" aria-label=${said.speedLabel}>
-    <button aria-label=${said.slower} title=${said.slowerTitle} aria-disabled=${speed === SPEEDS[0]} @click=${() => change(-1)}>−</button>
+  return html`<div class="stage-speed" role="group" aria-label=${texts.speedLabel}>
+    <button aria-label=${texts.slower} title=${texts.slowerTitle} aria-disabled=${speed === SPEEDS[0]} @click=${() => change(-1)}>−</button>
     <span aria-live="polite">${words.times(speed)}</span>
-    <button aria-label=${said.faster} title=${said.fasterTitle} aria-disabled=${speed === SPEEDS.at(-1)} @click=${() => change(1)}>+</button>
+    <button aria-label=${texts.faster} title=${texts.fasterTitle} aria-disabled=${speed === SPEEDS.at(-1)} @click=${() => change(1)}>+</button>
     <span class="stage-speed-name" aria-hidden="true">${words.speed}</span>
   </div>`;
 }

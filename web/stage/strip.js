@@ -9,8 +9,8 @@ import { shortText, styleOf } from "../log/values.js";
 import { html, nothing, svg } from "../vendor/lit-html/lit-html.js";
 import { TURN_SIGNS, pathOf } from "../view/points.js";
 import { pinsOf } from "./proofs.js";
-import { toldOf, turnAt, turnsOf } from "./key_moments.js";
-import { stage as said } from "./words.js";
+import { captionOf, turnAt, turnsOf } from "./key_moments.js";
+import { stage as texts } from "./words.js";
 
 /** How many key moments are visible at once. */
 const IN_SIGHT = 11;
@@ -26,30 +26,30 @@ export function strip(app, act) {
   const after = turns.length - from - shown.length;
   const pins = [...pinsOf(app)].map(([at, number]) => ({ number, place: turnAt(turns, at) }));
   return html`
-    <nav class="strip" aria-label=${said.strip}>
-      ${from === 0 ? nothing : html`<span class="beyond">${said.earlier(from)}</span>`}
+    <nav class="strip" aria-label=${texts.strip}>
+      ${from === 0 ? nothing : html`<span class="beyond">${texts.earlier(from)}</span>`}
       <ol class="plain">
         ${shown.map((turn, index) => html`<li class=${from + index <= now ? "been" : ""}>
           ${pins.filter(({ place }) => place === from + index).map(({ number }) => html`<span class="number" aria-hidden="true">${number}</span>`)}
           ${point(app, turn, from + index, now, act)}
         </li>`)}
       </ol>
-      ${after === 0 ? nothing : html`<span class="beyond">${said.later(after)}</span>`}
+      ${after === 0 ? nothing : html`<span class="beyond">${texts.later(after)}</span>`}
     </nav>
   `;
 }
 
 /** @param {App} app @param {Turn} turn @param {number} place @param {number} now @param {{turn: (turn: Turn) => void}} act */
 function point(app, turn, place, now, act) {
-  if (place > now) return html`<button aria-label=${said.toCome} @click=${() => act.turn(turn)}><svg viewBox="-12 -12 24 24" aria-hidden="true"><circle class="ahead" r="4" /></svg></button>`;
+  if (place > now) return html`<button aria-label=${texts.toCome} @click=${() => act.turn(turn)}><svg viewBox="-12 -12 24 24" aria-hidden="true"><circle class="ahead" r="4" /></svg></button>`;
   const timeline = /** @type {Timeline} */ (app.timeline);
-  const told = toldOf(app, turn);
-  const value = told.label.find((part) => typeof part !== "string");
+  const caption = captionOf(app, turn);
+  const value = caption.label.find((part) => typeof part !== "string");
   const colour = turn.kind === "violation" ? "bad" : turn.kind === "chosen" && value !== undefined ? `v${styleOf(timeline.values, value.value).index}` : "";
-  const label = text(told.label);
+  const label = text(caption.label);
   const sign = TURN_SIGNS[SLOT_SIGNS[turn.kind] ?? turn.kind];
   return html`
-    <button aria-current=${place === now ? "step" : "false"} aria-label=${label === "" ? text(told.parts) : label} @click=${() => act.turn(turn)}>
+    <button aria-current=${place === now ? "step" : "false"} aria-label=${label === "" ? text(caption.parts) : label} @click=${() => act.turn(turn)}>
       <svg class="sign" viewBox="-7.5 -7.5 15 15" aria-hidden="true">
         ${sign.parts.map((part) => svg`<path class="turn ${colour}${part.filled ? "" : "outline"}" d=${pathOf(part, 0, 0)} />`)}
       </svg>

@@ -6,7 +6,7 @@
 
 import * as change from "../state.js";
 import { lineAt, paceOf, restMs } from "./pace.js";
-import { toldOf, turnAt, turnsOf } from "./key_moments.js";
+import { captionOf, turnAt, turnsOf } from "./key_moments.js";
 
 const calm = matchMedia("(prefers-reduced-motion: reduce)");
 
@@ -103,7 +103,7 @@ export function makeTime({ get, update }, paint) {
     // Do not pause for captions on the way to a requested moment.
     if (app.playing && place !== read && app.cursor >= rest && app.playTo === Infinity) {
       read = place;
-      reading = READ_MS + toldOf(app, turns[place]).parts.join(" ").split(" ").length * WORD_MS;
+      reading = READ_MS + captionOf(app, turns[place]).parts.join(" ").split(" ").length * WORD_MS;
     }
     if (leaves) now = Math.min(now, restMs(ms, app.cursor));
     const at = leaves ? app.cursor + Number(reading <= 0 && now >= restMs(ms, app.cursor)) : Math.min(lineAt(ms, now), exit);

@@ -11,11 +11,11 @@ import { slotExit } from "../state.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words } from "../words.js";
 import { styledParts } from "./parts.js";
-import { breachAt, provedBy } from "./proofs.js";
+import { violationAt, provedBy } from "./proofs.js";
 import { speedControl } from "./speed.js";
 import { strip } from "./strip.js";
-import { toldOf, turnAt, turnsOf } from "./key_moments.js";
-import { stage as said } from "./words.js";
+import { captionOf, turnAt, turnsOf } from "./key_moments.js";
+import { stage as texts } from "./words.js";
 
 /**
  * @typedef {object} StageActs
@@ -39,15 +39,15 @@ import { stage as said } from "./words.js";
  */
 export function stage(app, act, { picker, grid, gridPlace, clients, aside, menu, controls, hint, beside }) {
   return html`
-    <section class="show" aria-label=${said.label}>
+    <section class="show" aria-label=${texts.label}>
       <div class="ring">
         <svg id="ring" role="group" aria-label=${words.ringLabel} @pointerdown=${act.down} @keydown=${entered}></svg>
         ${picker}
-        ${menu === nothing ? nothing : html`<div id="at" class="at" role="dialog" aria-label=${said.commands} tabindex="-1">${menu}</div>`}
+        ${menu === nothing ? nothing : html`<div id="at" class="at" role="dialog" aria-label=${texts.commands} tabindex="-1">${menu}</div>`}
         ${controls}
       </div>
       ${gridPlace === "below" && grid !== nothing ? html`<div class="below-ring">${grid}</div>` : nothing}
-      <div class="says">${aside === nothing ? sentence(app, act, hint || (act.heals(app) ? said.healHow : ""), clients) : aside} ${gridPlace === "beside" ? grid : nothing} ${act.algorithm(app)} <div class="beside">${guessed(app.timeline)}${beside}</div></div>
+      <div class="says">${aside === nothing ? sentence(app, act, hint || (act.heals(app) ? texts.healHow : ""), clients) : aside} ${gridPlace === "beside" ? grid : nothing} ${act.algorithm(app)} <div class="beside">${guessed(app.timeline)}${beside}</div></div>
       <div class="stage-foot">${strip(app, act)} ${app.details ? nothing : speedControl(app, act.speed)}</div>
     </section>
   `;
@@ -70,8 +70,8 @@ function sentence(app, act, hint, clients) {
   const timeline = /** @type {Timeline} */ (app.timeline);
   const turns = turnsOf(app);
   const place = turnAt(turns, app.cursor);
-  const told = toldOf(app, turns[place]);
-  const breach = breachAt(app);
+  const caption = captionOf(app, turns[place]);
+  const violation = violationAt(app);
   const predict = timeline.run?.predict;
   const last = place === turns.length - 1 && app.cursor >= turns[place].rest && slotExit(app) === null;
   const first = place === 0 && app.cursor <= turns[0].rest && (app.staysInSlot || !timeline.multi?.turnAcross(turns, app.cursor, -1));
@@ -79,28 +79,28 @@ function sentence(app, act, hint, clients) {
   const own = app.mode === "live" || app.mode === "sandbox";
   const asks = place === 0 && predict && !own && (timeline.multi === null || timeline.multi.run.log.rankOf(timeline.multi.slot) === 0);
   return html`
-    <p class="say" id="say" aria-live="polite"><span>${parting(app, timeline.members) ?? styledParts(timeline, told.parts)}</span></p>
+    <p class="say" id="say" aria-live="polite"><span>${partitionPreview(app, timeline.members) ?? styledParts(timeline, caption.parts)}</span></p>
     <div class="go" ?hidden=${own && turns.length === 1}>
-      <button ?disabled=${first} @click=${act.back}>${said.back}</button>
-      <button class="primary" @click=${act.play}>${app.playing ? said.pause : last ? said.again : breach === null ? said.play : said.goOn}</button>
-      <button ?disabled=${last} @click=${act.next}>${said.next}</button>
-      ${told.why.length === 0 || asks ? nothing : html`<button class="quiet" aria-expanded=${app.why} @click=${act.why}>${said.why}</button>`}
+      <button ?disabled=${first} @click=${act.back}>${texts.back}</button>
+      <button class="primary" @click=${act.play}>${app.playing ? texts.pause : last ? texts.again : violation === null ? texts.play : texts.goOn}</button>
+      <button ?disabled=${last} @click=${act.next}>${texts.next}</button>
+      ${caption.why.length === 0 || asks ? nothing : html`<button class="quiet" aria-expanded=${app.why} @click=${act.why}>${texts.why}</button>`}
       ${clients}
     </div>
-    <div class="more" tabindex=${breach === null && (asks || app.why) ? 0 : nothing}>
-      ${breach !== null
-        ? proofs(timeline, breach, act)
+    <div class="more" tabindex=${violation === null && (asks || app.why) ? 0 : nothing}>
+      ${violation !== null
+        ? proofs(timeline, violation, act)
         : asks
           ? html`<p><strong>${words.predict}</strong> ${predict}</p>`
           : app.why
-            ? html`<p>${styledParts(timeline, told.why)}</p>`
+            ? html`<p>${styledParts(timeline, caption.why)}</p>`
             : hint}
     </div>
   `;
 }
 
 /** Describe the partition that the user is drawing or marking, or return null. @param {App} app @param {string[]} members */
-function parting({ command: { line }, picked }, members) {
+function partitionPreview({ command: { line }, picked }, members) {
   const side = line?.side ?? picked;
   if (line === null && side.length === 0) return null;
   const other = members.filter((node) => !side.includes(node));
@@ -108,12 +108,12 @@ function parting({ command: { line }, picked }, members) {
   return line === null ? words.pressToSplit(side, other) : words.splitWouldBe(side, other);
 }
 
-/** @param {Timeline} timeline @param {Violation} breach @param {StageActs} act */
-function proofs(timeline, breach, act) {
+/** @param {Timeline} timeline @param {Violation} violation @param {StageActs} act */
+function proofs(timeline, violation, act) {
   return html`<ol class="plain proofs">
-    ${provedBy(timeline, breach).map(
+    ${provedBy(timeline, violation).map(
       ({ at, text }, index) => html`<li>
-        <button @click=${() => act.proof(at)}><span class="number" aria-hidden="true">${index + 1}</span> <span>${text ?? narrate(timeline.catalogue, timeline.told(at))}</span></button>
+        <button @click=${() => act.proof(at)}><span class="number" aria-hidden="true">${index + 1}</span> <span>${text ?? narrate(timeline.catalogue, timeline.narratedLine(at))}</span></button>
       </li>`,
     )}
   </ol>`;

@@ -69,7 +69,7 @@ function row(app, state, view, node, pick) {
       ${cell(memory, (one) => ballotText(one.promised), memory?.promised === disk.promised)}
       <td>${onDisk(ballotText(disk.promised), unsure && disk.promised !== NO_BALLOT)}</td>
       ${cell(memory, (one) => pairText(timeline, one.accepted), equal(memory?.accepted, disk.accepted))}
-      <td>${onDisk(pairText(timeline, disk.accepted), unsure && disk.accepted !== null)} ${ahead(timeline, saidBeyond(view, node, disk))}</td>
+      <td>${onDisk(pairText(timeline, disk.accepted), unsure && disk.accepted !== null)} ${ahead(timeline, unsyncedAccepted(view, node, disk))}</td>
       <td>${known === undefined ? (status === "down" ? html`<i>${words.lost}</i>` : words.none) : swatch(timeline, known.value)}</td>
     </tr>
   `;
@@ -114,17 +114,17 @@ function pairText(timeline, pair) {
  * restart would lose it.
  * @param {InstanceView} view @param {string} node @param {Memory} disk @returns {Proposal | null}
  */
-function saidBeyond(view, node, disk) {
+function unsyncedAccepted(view, node, disk) {
   const durable = disk.accepted?.ballot ?? NO_BALLOT;
   return Object.entries(view.ballots).reduce((/** @type {Proposal | null} */ found, [ballot, { accepted }]) => {
-    const said = accepted.find((tally) => tally.acceptors.includes(node));
-    return said === undefined || compareBallots(ballot, found?.ballot ?? durable) <= 0 ? found : { ballot, value: said.value };
+    const reply = accepted.find((tally) => tally.acceptors.includes(node));
+    return reply === undefined || compareBallots(ballot, found?.ballot ?? durable) <= 0 ? found : { ballot, value: reply.value };
   }, null);
 }
 
 /** @param {Timeline} timeline @param {Proposal | null} pair */
 function ahead(timeline, pair) {
-  return pair === null ? nothing : html`<span class="ahead" title=${words.saidAhead}>${words.said} ${pairText(timeline, pair)}</span>`;
+  return pair === null ? nothing : html`<span class="ahead" title=${words.notOnDisk}>${words.replied} ${pairText(timeline, pair)}</span>`;
 }
 
 /**
@@ -223,8 +223,8 @@ export function choice(app, state, instance, go) {
   const missing = state.members.filter((node) => view.learned[node] === undefined && !learned.some((one) => one.node === node));
   const first = view.chosen[0];
   // If there is only one value, do not repeat it for each node.
-  const told = [...view.chosen, ...learned].map(({ value }) => value);
-  const several = first === undefined || told.some((value) => !sameValue(value, first.value));
+  const values = [...view.chosen, ...learned].map(({ value }) => value);
+  const several = first === undefined || values.some((value) => !sameValue(value, first.value));
   return html`
     <section class="choice" aria-labelledby="choice-title">
       <h3 id="choice-title">${words.choice}</h3>

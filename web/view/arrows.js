@@ -163,17 +163,17 @@ function decorate(ctx, geo, scene, palette, now, flight, points, alpha) {
   const [from, to] = [points[0], points[points.length - 1]];
   const place = (/** @type {number} */ part) => /** @type {[number, number]} */ ([from[0] + (to[0] - from[0]) * part, from[1] + (to[1] - from[1]) * part]);
   const flat = from[1] === to[1];
-  const told = flight.kind === "promise" ? flight.accepted : flight.kind === "nack" && geo.scale >= 9 ? flight.promised : null;
-  if (told === null) return;
+  const payload = flight.kind === "promise" ? flight.accepted : flight.kind === "nack" && geo.scale >= 9 ? flight.promised : null;
+  if (payload === null) return;
   // Put a value between the lanes, where there is free space.
-  const [x, y] = flat ? place(0.5) : place(typeof told === "string" ? 0.45 : (geo.gap * 0.5) / Math.abs(to[1] - from[1]));
+  const [x, y] = flat ? place(0.5) : place(typeof payload === "string" ? 0.45 : (geo.gap * 0.5) / Math.abs(to[1] - from[1]));
   const reached = flight.ended <= scene.cursor || (flight.sent <= scene.cursor && x <= now);
   if (!reached && !scene.future) return;
   ctx.globalAlpha = alpha * (reached ? 1 : FAINT + 0.1);
-  if (typeof told === "string") {
-    label(ctx, words.refusedFor(told), x, y - (flat ? 10 : 0), palette.nack, palette.card, "center");
+  if (typeof payload === "string") {
+    label(ctx, words.refusedFor(payload), x, y - (flat ? 10 : 0), palette.nack, palette.card, "center");
   } else {
-    const style = styleOf(scene.timeline.values, told.value);
+    const style = styleOf(scene.timeline.values, payload.value);
     square(ctx, x, y - (flat ? 16 : 0), 10, style.colour, palette.ink, style.letter);
   }
 }

@@ -139,7 +139,7 @@ export function density(ctx, geo, scene, palette, now, faint) {
     for (let group = 0; group < GROUPS.length; group += 1) sum += counts[place * GROUPS.length + group];
     if (sum > most) most = sum;
   }
-  const room = geo.gap * 0.4;
+  const maxHeight = geo.gap * 0.4;
   for (let group = 0; group < GROUPS.length; group += 1) {
     ctx.fillStyle = String(palette[GROUPS[group]]);
     for (let bar = 0; bar < bars; bar += 1) {
@@ -156,7 +156,7 @@ export function density(ctx, geo, scene, palette, now, faint) {
           if (other < group) below += counts[place + other];
           sum += counts[place + other];
         }
-        const high = Math.max(room * Math.sqrt(sum / most), 2);
+        const high = Math.max(maxHeight * Math.sqrt(sum / most), 2);
         const from = (below / sum) * high;
         const to = Math.max(((below + count) / sum) * high, from + 0.8);
         if (group === DOTTED) {

@@ -17,7 +17,7 @@ import { wordPicture } from "./signs.js";
 import { timeOf } from "./time.js";
 import { words } from "../words.js";
 
-/** @typedef {{go: (at: number) => void, unselect: () => void, hush: () => void, message: (flight: number) => unknown}} HappeningActs `hush`: hide later events again */
+/** @typedef {{go: (at: number) => void, unselect: () => void, hush: () => void, message: (flight: number) => unknown}} EventPanelActs `hush`: hide later events again */
 
 /** Return whether the run asks for a prediction at the cursor. @param {App} app */
 export function asksNow({ timeline, cursor, mode }) {
@@ -29,21 +29,21 @@ export function seesFuture(app) {
   return app.future && (app.peeked || !asksNow(app));
 }
 
-/** @param {App} app @param {HappeningActs} act */
-export function happening(app, act) {
+/** @param {App} app @param {EventPanelActs} act */
+export function eventPanel(app, act) {
   const timeline = /** @type {Timeline} */ (app.timeline);
-  const at = toldAt(app);
+  const at = describedAt(app);
   const line = timeline.line(at);
   const points = pointsAt(app, at);
   const { run } = timeline;
   return html`
     <section class="happening" aria-labelledby="now-title">
       <h2 class="row" id="now-title">
-        ${words.happening(timeOf(timeline, at))}
+        ${words.eventTitle(timeOf(timeline, at))}
         <span class="muted">${words.eventOf(at, timeline.length)}</span>
         ${points.map((kind) => html`<span class="chip point ${kind}">${wordPicture(kind)} ${words.points[kind]}</span> `)}
       </h2>
-      <p class="sentence">${told(app)}</p>
+      <p class="sentence">${currentSentence(app)}</p>
       ${app.selected < 0 ? nothing : message(app, timeline.flight(app.selected), act)}
       <div class="detail" role="region" aria-label=${words.detailLabel} tabindex="0">
         ${consequence(timeline, at)} ${whys(timeline, at, act.go)}
@@ -67,7 +67,7 @@ const LOOK_BACK = 400;
  * timer or a disk write.
  * @param {App} app
  */
-export function toldAt({ timeline, cursor, mode, live }) {
+export function describedAt({ timeline, cursor, mode, live }) {
   if (mode !== "live" || !live.following || timeline === null) return cursor;
   for (let at = cursor; at > Math.max(cursor - LOOK_BACK, -1); at -= 1) if (timeline.level(at) !== "quiet") return at;
   return cursor;
@@ -78,9 +78,9 @@ export function toldAt({ timeline, cursor, mode, live }) {
  * resets the message filters.
  * @param {App} app
  */
-export function told(app) {
+export function currentSentence(app) {
   const timeline = /** @type {Timeline} */ (app.timeline);
-  const at = toldAt(app);
+  const at = describedAt(app);
   const started = at >= restOf(timeline) && ["gate_changed", "log_closed"].includes(timeline.eventOf(at)) && nothingYet(app);
   return started ? words.atRest : sentenceAt(timeline, at);
 }
@@ -92,7 +92,7 @@ export function told(app) {
 export function sentenceAt(timeline, at) {
   const head = timeline.head[at];
   const run = [];
-  for (let other = head; other <= at; other += 1) if (timeline.head[other] === head) run.push(timeline.told(other));
+  for (let other = head; other <= at; other += 1) if (timeline.head[other] === head) run.push(timeline.narratedLine(other));
   return sentence(timeline.catalogue, run);
 }
 
@@ -206,8 +206,8 @@ function reasons(timeline, cursor, go) {
   const { because, leadsTo } = neighbours(timeline, cursor);
   /** One entry for each broadcast. */
   const decided = decisionOf(timeline, cursor);
-  const told = decided === undefined ? -1 : timeline.head[decided];
-  const heads = [...new Map(leadsTo.map((at) => [timeline.head[at], at])).values()].filter((at) => timeline.head[at] !== told);
+  const decisionHead = decided === undefined ? -1 : timeline.head[decided];
+  const heads = [...new Map(leadsTo.map((at) => [timeline.head[at], at])).values()].filter((at) => timeline.head[at] !== decisionHead);
   const link = (/** @type {number} */ at) =>
     html`<li><button class="link" @click=${() => go(at)}>${sentenceAt(timeline, at)}</button></li>`;
   return html`
@@ -219,7 +219,7 @@ function reasons(timeline, cursor, go) {
   `;
 }
 
-/** @param {App} app @param {Flight} flight @param {HappeningActs} act */
+/** @param {App} app @param {Flight} flight @param {EventPanelActs} act */
 function message(app, flight, act) {
   const timeline = /** @type {Timeline} */ (app.timeline);
   const ended = flight.fate === "open" ? -1 : flight.ended;

@@ -4,7 +4,7 @@
 /** @import {Timeline, Flight} from "../log/timeline.js" */
 /** @import {Core} from "../log/core.js" */
 
-import { FIRST_SIGN, SHAPES, roomier } from "../log/columns.js";
+import { FIRST_SIGN, SHAPES, nextCapacity } from "../log/columns.js";
 import { REQUESTS } from "../log/messages.js";
 import { restOf } from "../log/timeline.js";
 import { lostAt } from "./message_status.js";
@@ -91,13 +91,13 @@ function extendedLayout(timeline, name, instance, slotsPerMs) {
 /** @param {Timeline} timeline @param {Growing} grown @param {number} instance @param {number} rest the last event that does not only close the log */
 function extend({ core, length, ours, ms }, grown, instance, rest) {
   if (length > grown.x.length) {
-    const room = Math.max(length, roomier(grown.x.length));
+    const capacity = Math.max(length, nextCapacity(grown.x.length));
     for (const name of /** @type {const} */ (["x", "place"])) {
-      const wider = new Float64Array(room);
+      const wider = new Float64Array(capacity);
       wider.set(grown[name]);
       grown[name] = wider;
     }
-    const wider = new Uint8Array(room);
+    const wider = new Uint8Array(capacity);
     wider.set(grown.shown);
     grown.shown = wider;
   }
@@ -291,7 +291,7 @@ export function wayOf(timeline, geo, flight) {
  * @param {string[]} lanes @param {string[]} cuts
  * @returns {{above: number, oneWay: boolean}[]} `above` is the place of the upper lane
  */
-export function wallsBetween(lanes, cuts) {
+export function partitionsBetween(lanes, cuts) {
   const cut = new Set(cuts);
   return lanes.slice(1).flatMap((node, above) => {
     const [down, up] = [cut.has(`${lanes[above]}>${node}`), cut.has(`${node}>${lanes[above]}`)];
@@ -326,7 +326,7 @@ function stub(timeline, geo, flight, x0, y0, y1) {
  */
 function lostPart(timeline, geo, flight, y0, y1) {
   if (y0 === y1) return OF_LOOP[flight.fate];
-  if (flight.fate === "walled") return wallPart(timeline, geo, flight, y0, y1);
+  if (flight.fate === "walled") return partitionFraction(timeline, geo, flight, y0, y1);
   const off = (OFF_LANE[flight.fate] * geo.gap) / Math.abs(y1 - y0);
   // A request is dropped by its sender's message filter, and a reply by its receiver's.
   if (flight.fate === "dropped" && REQUESTS.has(flight.kind)) return off;
@@ -338,9 +338,9 @@ function lostPart(timeline, geo, flight, y0, y1) {
  * Return how far a message gets before the first partition on its path.
  * @param {Timeline} timeline @param {Geometry} geo @param {Flight} flight @param {number} y0 @param {number} y1
  */
-function wallPart(timeline, geo, flight, y0, y1) {
-  const span = timeline.walls.find((wall) => wall.from <= flight.ended && wall.to >= flight.ended);
-  const parts = wallsBetween(timeline.lanes, span?.cuts ?? [])
+function partitionFraction(timeline, geo, flight, y0, y1) {
+  const span = timeline.walls.find((partition) => partition.from <= flight.ended && partition.to >= flight.ended);
+  const parts = partitionsBetween(timeline.lanes, span?.cuts ?? [])
     .map(({ above }) => (geo.top + geo.gap * (above + 0.5) - y0) / (y1 - y0))
     .filter((part) => part > 0 && part < 1);
   // If only single links are cut, no partition is drawn between the lanes.

@@ -19,11 +19,11 @@ const PATIENCE_LINES = 40;
  */
 export function lostAt(timeline, flight) {
   if (flight.fate === "received") return Infinity;
-  const told = flight.fate === "open" ? Infinity : flight.ended;
+  const loggedEnd = flight.fate === "open" ? Infinity : flight.ended;
   // A held message has not left yet.
   const left = flight.holds.reduce((latest, hold) => Math.max(latest, hold.to), flight.sent);
   const down = spansOf(timeline, flight.to, "down").some((span) => span.from <= left && left < span.to);
-  return down ? Math.min(left, told) : told;
+  return down ? Math.min(left, loggedEnd) : loggedEnd;
 }
 
 /**

@@ -1,7 +1,7 @@
 // Partitions in the space-time view. Lanes keep their order for the whole run, so one partition may
 // need several bands, and its label names the nodes on each side.
 
-/** @import {WallSpan} from "../log/timeline.js" */
+/** @import {PartitionSpan} from "../log/timeline.js" */
 /** @import {Geometry} from "./layout.js" */
 /** @import {Palette} from "./palette.js" */
 /** @import {Scene} from "./spacetime.js" */
@@ -9,30 +9,30 @@
 import { compareNodes } from "../log/lines.js";
 import { sidesOf } from "../log/timeline.js";
 import { words } from "../words.js";
-import { wallsBetween, xOf } from "./layout.js";
+import { partitionsBetween, xOf } from "./layout.js";
 import { LABEL_FONT, hatch, label } from "./shapes.js";
 import { FAINT, endX, split, visible } from "./time.js";
 
 /** A partition narrower than this many pixels is drawn as a line. */
 const HATCH_LEAST = 8;
 /** In pixels. A shorter partition is a transient state while links are cut or healed. */
-const WALL_LEAST = 24;
+const PARTITION_LEAST = 24;
 /** With more cut directions than this, the label gives only their number. */
 const NAMED = 2;
 
 /** @param {CanvasRenderingContext2D} ctx @param {Geometry} geo @param {Scene} scene @param {Palette} palette @param {number} now */
-export function walls(ctx, geo, { timeline, cursor, future }, palette, now) {
+export function partitions(ctx, geo, { timeline, cursor, future }, palette, now) {
   let free = geo.gutter + 4;
-  for (const wall of timeline.walls) {
-    const [from, to] = [xOf(geo, wall.from), endX(timeline, geo, wall.to)];
+  for (const partition of timeline.walls) {
+    const [from, to] = [xOf(geo, partition.from), endX(timeline, geo, partition.to)];
     if (!visible(geo, from, to)) continue;
-    const between = wallsBetween(timeline.lanes, wall.cuts).map(({ above, oneWay }) => ({
+    const between = partitionsBetween(timeline.lanes, partition.cuts).map(({ above, oneWay }) => ({
       y: geo.top + geo.gap * (above + 0.5),
       oneWay,
     }));
     // Message filters are set one after another, so there are brief intermediate states. These get no
     // sign of their own.
-    if (between.length === 0 && to - from < WALL_LEAST) continue;
+    if (between.length === 0 && to - from < PARTITION_LEAST) continue;
     // Cut links between lanes that are not neighbours still get a mark.
     const bands = between.length > 0 ? between : [{ y: geo.top + geo.gap * (timeline.lanes.length - 1) + 16, oneWay: true }];
     split(ctx, geo, from, to, now, future, () => {
@@ -42,9 +42,9 @@ export function walls(ctx, geo, { timeline, cursor, future }, palette, now) {
         else hatch(ctx, from, y - 5, to - from, 10, palette.wall, oneWay);
       }
     });
-    if (wall.from > cursor && !future) continue;
-    ctx.globalAlpha = wall.from > cursor ? FAINT : 1;
-    free = wallName(ctx, geo, wallText(timeline.members, wall), Math.max(from, free), to, bands[0].y + (between.length > 0 ? -9 : 4), palette);
+    if (partition.from > cursor && !future) continue;
+    ctx.globalAlpha = partition.from > cursor ? FAINT : 1;
+    free = partitionName(ctx, geo, partitionText(timeline.members, partition), Math.max(from, free), to, bands[0].y + (between.length > 0 ? -9 : 4), palette);
     ctx.globalAlpha = 1;
   }
 }
@@ -55,11 +55,11 @@ export function walls(ctx, geo, { timeline, cursor, future }, palette, now) {
  * @param {number} to where the partition ends @param {number} y @param {Palette} palette
  * @returns {number} where the next one may begin
  */
-function wallName(ctx, geo, text, left, to, y, palette) {
+function partitionName(ctx, geo, text, left, to, y, palette) {
   ctx.font = LABEL_FONT;
   // A partition that has just started is narrow, so its label may extend beyond it.
-  const room = Math.max(to - left, WALL_LEAST * 8);
-  const shown = to - left < WALL_LEAST ? undefined : [text, words.wall].find((one) => ctx.measureText(one).width <= room);
+  const maxWidth = Math.max(to - left, PARTITION_LEAST * 8);
+  const shown = to - left < PARTITION_LEAST ? undefined : [text, words.wall].find((one) => ctx.measureText(one).width <= maxWidth);
   if (shown === undefined) return left;
   const wide = ctx.measureText(shown).width;
   const x = Math.max(Math.min(left, geo.width - wide - 6), geo.gutter + 4);
@@ -72,13 +72,13 @@ function wallName(ctx, geo, text, left, to, y, palette) {
 
 /* --- in words --------------------------------------------------------------------- */
 
-/** @type {WeakMap<WallSpan, string>} */
+/** @type {WeakMap<PartitionSpan, string>} */
 const known = new WeakMap();
 
-/** @param {string[]} members @param {WallSpan} wall */
-function wallText(members, wall) {
-  const text = known.get(wall) ?? cutText(members, wall.cuts);
-  known.set(wall, text);
+/** @param {string[]} members @param {PartitionSpan} partition */
+function partitionText(members, partition) {
+  const text = known.get(partition) ?? cutText(members, partition.cuts);
+  known.set(partition, text);
   return text;
 }
 
@@ -88,7 +88,7 @@ function wallText(members, wall) {
  */
 export function cutText(members, cuts) {
   const sides = sidesOf(members, cuts);
-  if (sides.length > 1) return words.wallOf(sides.sort((one, other) => compareNodes(one[0], other[0])));
+  if (sides.length > 1) return words.partitionOf(sides.sort((one, other) => compareNodes(one[0], other[0])));
   const ways = waysOf(cuts);
   return ways.length > NAMED ? words.cutCables(cuts.length) : ways.map(({ from, to, both }) => words.noWay(from, to, both)).join(", ");
 }

@@ -4,7 +4,7 @@
 /** @import {App} from "../state.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 
-import { roomier } from "../log/columns.js";
+import { nextCapacity } from "../log/columns.js";
 import { findMask } from "../find/search.js";
 import { sameFanOut, sentence } from "../log/narration.js";
 
@@ -120,7 +120,7 @@ export class Rows {
     if (open === null || !this.#keeps(timeline, open)) return;
     if (this.length === this.at.length) {
       for (const name of /** @type {const} */ (["at", "end", "count"])) {
-        const wider = new Int32Array(roomier(this.length));
+        const wider = new Int32Array(nextCapacity(this.length));
         wider.set(this[name]);
         this[name] = wider;
       }
@@ -153,7 +153,7 @@ export class Rows {
 
   /** @param {Timeline} timeline @param {Row} row */
   sentence(timeline, row) {
-    return sentence(timeline.catalogue, this.lines(timeline, row).map((at) => timeline.told(at)));
+    return sentence(timeline.catalogue, this.lines(timeline, row).map((at) => timeline.narratedLine(at)));
   }
 }
 

@@ -27,7 +27,7 @@ export function legend() {
   return [
     signList(words.legend, SIGNS.map(([name, picture]) => [picture, words.signs[name]])),
     signList(words.legendOfStrip, Object.keys(TURN_SIGNS).map((kind) => [point(kind), words.points[kind]])),
-    signList(words.legendAfar, AFAR.map(([name, picture]) => [picture, words.signs[name]])),
+    signList(words.legendZoomedOut, ZOOMED_OUT.map(([name, picture]) => [picture, words.signs[name]])),
     html`<h3>${words.legendOfMeters}</h3>
       <ul class="legend plain columns small" aria-label=${words.legendOfMeters}>
         ${Object.entries(words.voters).map(([standing, text]) => html`<li>${voter("n1", standing)} ${text}</li>`)}
@@ -72,7 +72,7 @@ const SIGNS = [
 ];
 
 /** The signs of the zoomed-out view. @type {[string, unknown][]} */
-const AFAR = [
+const ZOOMED_OUT = [
   ["openBallot", svg`<rect x="1" y="5.5" width="14" height="5" /><rect class="stroke" x="16" y="3" width="16" height="10" />`],
   ["chosenBallot", svg`<rect x="1" y="5.5" width="14" height="5" /><rect class="sv0" x="15" y="2" width="18" height="12" />`],
   ["density", svg`<path class="stroke" d="M3 3 V13 M6 1 V15 M9 5 V11" /><rect x="12" y="3" width="10" height="10" /><path stroke-dasharray="1.5 3" d="M27 1 V15 M31 3 V13" />`],

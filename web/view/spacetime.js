@@ -15,7 +15,7 @@ import { FACE } from "./palette.js";
 import { choicesIn, spansOf } from "./seen.js";
 import { LABEL_FONT, cross, label, mark, square } from "./shapes.js";
 import { proofs, violationBands, violationNames, violationsShown } from "./violations.js";
-import { walls } from "./partitions.js";
+import { partitions } from "./partitions.js";
 import { shortText, styleOf } from "../log/values.js";
 import { words } from "../words.js";
 
@@ -55,7 +55,7 @@ export function paint(ctx, geo, scene, palette) {
   axis(ctx, geo, scene, palette);
   steps(ctx, geo, scene, palette);
   learnedFills(ctx, geo, scene, palette, now);
-  walls(ctx, geo, scene, palette, now);
+  partitions(ctx, geo, scene, palette, now);
   lanes(ctx, geo, scene, palette, now);
   choices(ctx, geo, scene, palette);
   const broken = violationsShown(geo, scene);
@@ -110,7 +110,7 @@ function weight(scene, at) {
 /* --- behind everything ------------------------------------------------------------ */
 
 /** The distance between axis labels in pixels, which exceeds the longest label. */
-const LABEL_ROOM = 110;
+const LABEL_SPACING = 110;
 
 /** @param {CanvasRenderingContext2D} ctx @param {Geometry} geo @param {Scene} scene @param {Palette} palette */
 function axis(ctx, geo, { timeline, cursor, future }, palette) {
@@ -128,7 +128,7 @@ function axis(ctx, geo, { timeline, cursor, future }, palette) {
     const x = xOf(geo, at);
     if (x < free) continue;
     labels.push({ at, x });
-    free = x + LABEL_ROOM;
+    free = x + LABEL_SPACING;
   }
   // All labels get the same number of digits, enough to distinguish neighbours.
   const apart = labels.slice(1).map(({ at }, place) => Math.abs(timeline.ms[at] - timeline.ms[labels[place].at]));
@@ -166,11 +166,11 @@ function steps(ctx, geo, { timeline, cursor, future }, palette) {
 
 /**
  * Shorten the text to the available width.
- * @param {CanvasRenderingContext2D} ctx @param {string} text @param {number} room
+ * @param {CanvasRenderingContext2D} ctx @param {string} text @param {number} maxWidth
  */
-function cutTo(ctx, text, room) {
-  if (ctx.measureText(text).width <= room) return text;
-  const most = Math.floor((text.length * room) / ctx.measureText(text).width) - 1;
+function cutTo(ctx, text, maxWidth) {
+  if (ctx.measureText(text).width <= maxWidth) return text;
+  const most = Math.floor((text.length * maxWidth) / ctx.measureText(text).width) - 1;
   return most < CHAPTER_LEAST ? "" : `${text.slice(0, most).trimEnd()}…`;
 }
 
@@ -258,13 +258,13 @@ function choices(ctx, geo, scene, palette) {
     const text = shortText(value);
     const next = seen[place + 1]?.x ?? Infinity;
     ctx.font = CHOICE_FONT;
-    const told = choiceRoom(ctx, geo, [words.chosenAt(text, ballot), words.chosenBriefly(text), text], x, free, next);
-    square(ctx, told.left + 8, 15, 7, style.colour, palette.ink, style.letter);
-    free = told.left + told.wide + 4;
+    const placed = placeChoiceLabel(ctx, geo, [words.chosenAt(text, ballot), words.chosenBriefly(text), text], x, free, next);
+    square(ctx, placed.left + 8, 15, 7, style.colour, palette.ink, style.letter);
+    free = placed.left + placed.wide + 4;
     ctx.font = CHOICE_FONT;
     ctx.textAlign = "left";
     ctx.fillStyle = palette.ink;
-    if (told.text !== "") ctx.fillText(told.text, told.left + 20, 19);
+    if (placed.text !== "") ctx.fillText(placed.text, placed.left + 20, 19);
   });
   ctx.globalAlpha = 1;
 }
@@ -280,12 +280,12 @@ const TEXT_MORE = 24;
  * @param {CanvasRenderingContext2D} ctx @param {Geometry} geo @param {string[]} texts the longest first
  * @param {number} x @param {number} free where words may begin @param {number} next the line of the next choice
  */
-function choiceRoom(ctx, geo, texts, x, free, next) {
-  const rooms = texts.flatMap((text) => {
+function placeChoiceLabel(ctx, geo, texts, x, free, next) {
+  const candidates = texts.flatMap((text) => {
     const wide = ctx.measureText(text).width + TEXT_MORE;
     return [Math.min(x + 2, geo.width - wide - 4), x - wide - 6].map((left) => ({ text, wide, left }));
   });
-  const fitting = rooms.filter(({ left, wide }) => left >= free && left + wide >= x - 6);
+  const fitting = candidates.filter(({ left, wide }) => left >= free && left + wide >= x - 6);
   const alone = { text: "", wide: LETTER_WIDE, left: Math.min(Math.max(x + 2, free), geo.width - LETTER_WIDE) };
   return fitting.find(({ left, wide }) => left + wide <= next) ?? fitting[0] ?? alone;
 }
@@ -321,15 +321,15 @@ function marks(ctx, geo, scene, palette) {
     const text = caption(timeline, at);
     if (text !== "" && geo.scale >= 7 && x > (free.get(nodes[at]) ?? 0)) {
       const pushed = shape === "pushes" || shape === "yields" ? style : null;
-      const wish = shape === "wish";
+      const isRequest = shape === "wish";
       ctx.font = LABEL_FONT;
       const wide = ctx.measureText(text).width;
       // A label near the right edge moves inwards instead of being clipped.
-      const wanted = pushed !== null ? x + 11 : wish ? x + 10 : x - 4;
+      const wanted = pushed !== null ? x + 11 : isRequest ? x + 10 : x - 4;
       const left = Math.max(Math.min(wanted, geo.width - wide - 6), geo.gutter + (pushed !== null ? 18 : 2));
       if (pushed !== null) square(ctx, left - 10, y - 20, 6, pushed.colour, palette.ink, pushed.letter);
-      const raised = wish && answersWithin(scene, geo, at, left + wide) ? WISH_RAISED : WISH_UP;
-      label(ctx, text, left, wish ? y - raised : y - 16, pushed === null ? palette.muted : palette.ink, palette.card, "left");
+      const raised = isRequest && answersWithin(scene, geo, at, left + wide) ? REQUEST_RAISED : REQUEST_UP;
+      label(ctx, text, left, isRequest ? y - raised : y - 16, pushed === null ? palette.muted : palette.ink, palette.card, "left");
       free.set(nodes[at], left + wide + 24);
     }
   }
@@ -337,8 +337,8 @@ function marks(ctx, geo, scene, palette) {
 }
 
 /** How far above its lane a client request's label is: beside its triangle, or above a reply's. */
-const WISH_UP = 10;
-const WISH_RAISED = 19;
+const REQUEST_UP = 10;
+const REQUEST_RAISED = 19;
 /** Half the width of a reply's triangle, in pixels. */
 const ANSWER_HALF = 8;
 
@@ -366,7 +366,7 @@ function caption(timeline, at) {
   const text = () => shortText(timeline.core.known.values[value[at]], 12);
   switch (SHAPES[shape[at]]) {
     case "wish":
-      return words.wishes(text());
+      return words.request(text());
     case "begins":
       return timeline.flight(flight[at]).ballot ?? "";
     case "pushes":

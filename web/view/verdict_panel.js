@@ -74,7 +74,7 @@ function disagreedBy({ core, chosen, judged }, cursor) {
 }
 
 /** @param {App} app @param {Acts} acts */
-export function judgement(app, acts) {
+export function verdictPanel(app, acts) {
   const timeline = app.timeline;
   if (timeline === null) return nothing;
   const verdict = verdictOf(app);
@@ -211,6 +211,6 @@ function expectations(verdict, acts) {
 /** @param {Timeline} timeline @param {Quoted} event @param {(at: number) => void} go */
 function quote(timeline, event, go) {
   if (event.at < 0) return html`<span class="muted">${words.seeEvent(event.name)}</span>`;
-  return html`<button class="link" @click=${() => go(event.at)}>${narrate(timeline.catalogue, timeline.told(event.at))}</button>
+  return html`<button class="link" @click=${() => go(event.at)}>${narrate(timeline.catalogue, timeline.narratedLine(event.at))}</button>
     <span class="muted small">${event.name}</span>`;
 }

@@ -70,7 +70,7 @@ _LESSONS: Final = {
     Insight.SCHEMES: "schemes",
     Insight.RETRIES: "retries",
 }
-"""The lesson in ``web/learn/exhibits.js`` that teaches each principle."""
+"""The lesson in ``web/learn/single_lessons.js`` that teaches each principle."""
 
 _MULTI_LESSONS: Final = {
     "promise-one-slot": "log",

@@ -36,7 +36,7 @@ _BOUND: Final = """async () => {
     const press = (key, shiftKey) => ({ key, shiftKey, code: "", target: document.body, preventDefault() {} });
     const acts = { update() {} };
     const taken = (key, shift) =>
-        commandOf(press(key, shift)) !== null || learnKey({ learn: { room: "tour" } }, acts, press(key, shift));
+        commandOf(press(key, shift)) !== null || learnKey({ learn: { page: "tour" } }, acts, press(key, shift));
     return [...letters, ...named].flatMap((key) => [
         ...(taken(key, false) ? [key] : []),
         ...(/^Arrow|^[1-9]$/.test(key) && taken(key, true) ? [`Shift + ${key}`] : []),

@@ -21,9 +21,9 @@ def visit(browser: Browser, tmp_path: Path) -> Iterator[Visit]:
 
 
 _SHELVED = """async () => {
-  const { shelf } = await import("./log/compressed_store.js");
+  const { compressedStore } = await import("./log/compressed_store.js");
   const texts = Array.from({ length: 3 }, (_, run) => `${"so ".repeat(40_000)}${run} ä\\n`);
-  const shelves = [shelf(), shelf()];
+  const shelves = [compressedStore(), compressedStore()];
   texts.forEach((text, number) => shelves[number % 2].put(number, text));
   const at_once = await shelves[0].get(2);
   while (shelves.some((one) => one.waitingCount() > 0)) await new Promise(requestAnimationFrame);

@@ -8,7 +8,7 @@ globalThis.window = globalThis;
 
 const { buildTimeline, violationsUpTo } = await import("../../../web/log/timeline.js");
 const { FIRST, opened, played } = await import("../../../web/state.js");
-const { judgement, marksAt, stateChip } = await import("../../../web/view/verdict_panel.js");
+const { verdictPanel, marksAt, stateChip } = await import("../../../web/view/verdict_panel.js");
 
 /** All text of a template, its parts included. */
 function textOf(part) {
@@ -24,7 +24,7 @@ const first = opened({ ...FIRST, welcome: null }, { timeline, name: "run", sourc
 const rules = (found) => [...new Set(found.map(({ rule }) => rule))].sort();
 let playing = { ...first, cursor: 0, playing: true };
 while (playing.playing) playing = played(playing, false);
-const judged = (at) => textOf(judgement({ ...first, cursor: at }, { go() {} }));
+const judged = (at) => textOf(verdictPanel({ ...first, cursor: at }, { go() {} }));
 
 process.stdout.write(
   JSON.stringify({

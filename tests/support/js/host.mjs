@@ -6,7 +6,7 @@ import { syncBuiltinESMExports } from "node:module";
 import { createInterface } from "node:readline";
 
 const read = fs.readFileSync;
-const tell = process.stdout.write.bind(process.stdout);
+const write = process.stdout.write.bind(process.stdout);
 let given = "";
 let written = "";
 // What a script takes for its standard input and output.
@@ -30,5 +30,5 @@ for await (const row of createInterface({ input: process.stdin })) {
   } catch (thrown) {
     error = String(thrown.stack ?? thrown);
   }
-  tell(`${JSON.stringify([written, error])}\n`);
+  write(`${JSON.stringify([written, error])}\n`);
 }

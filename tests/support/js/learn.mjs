@@ -1,7 +1,7 @@
 // Reports the texts of the tour and the single-decree lessons, and the position of each in its story.
 // Reads the path of a directory of stories as JSON from standard input.
 import { readFileSync } from "node:fs";
-import { EXHIBITS } from "../../../web/learn/exhibits.js";
+import { SINGLE_LESSONS } from "../../../web/learn/single_lessons.js";
 import { allPlaces } from "../../../web/learn/guides.js";
 import { INTRO } from "../../../web/learn/intro.js";
 import { find, numberOf } from "../../../web/learn/moments.js";
@@ -39,7 +39,7 @@ function scene({ story, at, window = [], node, instance, majorities }) {
   };
 }
 
-const told = ({ id, beats }, all) => ({
+const describeLesson = ({ id, beats }, all) => ({
   id,
   title: all[id]?.title,
   section: all[id]?.section,
@@ -68,8 +68,8 @@ process.stdout.write(
         linked: open === undefined ? null : await unpackRecipe(await packRecipe(open.recipe)),
       };
     })),
-    intro: INTRO.map((step) => told(step, words.tour)),
-    tour: TOUR.map((step) => told(step, words.tour)),
-    exhibits: EXHIBITS.map((step) => told(step, words.exhibits)),
+    intro: INTRO.map((step) => describeLesson(step, words.tour)),
+    tour: TOUR.map((step) => describeLesson(step, words.tour)),
+    exhibits: SINGLE_LESSONS.map((step) => describeLesson(step, words.lessons)),
   }),
 );

@@ -5,7 +5,7 @@ import { currentRule } from "../../../web/algorithm/current.js";
 import { openFiles } from "../../../web/log/files.js";
 import { narrate } from "../../../web/log/narration.js";
 import { stateAt } from "../../../web/log/timeline.js";
-import { toldOf, turnsOf } from "../../../web/stage/key_moments.js";
+import { captionOf, turnsOf } from "../../../web/stage/key_moments.js";
 
 // lit-html and the stage's modules look at the browser when they are loaded.
 globalThis.document ??= { createTreeWalker: () => ({}) };
@@ -32,13 +32,13 @@ const text = (parts) => parts.map((part) => (typeof part === "string" ? part : `
 
 function shown(timeline) {
   const app = { timeline, instance: 0, mode: "replay", playing: false };
-  const told = turnsOf(app).map((turn) => toldOf(app, turn));
+  const captions = turnsOf(app).map((turn) => captionOf(app, turn));
   const cursors = Array.from({ length: timeline.length }, (_, at) => at);
   const [state] = Object.values(stateAt(timeline, timeline.length - 1).instances);
   return {
-    captions: told.map(({ parts }) => text(parts)),
-    whys: told.map(({ why }) => text(why)),
-    sentences: cursors.map((at) => narrate(timeline.catalogue, timeline.told(at))),
+    captions: captions.map(({ parts }) => text(parts)),
+    whys: captions.map(({ why }) => text(why)),
+    sentences: cursors.map((at) => narrate(timeline.catalogue, timeline.narratedLine(at))),
     rules: cursors.map((cursor) => currentRule({ ...app, cursor })?.rule ?? null),
     ids: cursors.map((at) => timeline.nameOf(at)),
     positions: cursors.map((at) => timeline.multi.positionAt(at)),

@@ -16,7 +16,7 @@ const { LogReader } = await import("../../../web/log/reading.js");
 const { makeOpener } = await import("../../../web/shell/open.js");
 const { makeStore } = await import("../../../web/shell/store.js");
 const { FIRST, opened } = await import("../../../web/state.js");
-const { happening } = await import("../../../web/view/event_panel.js");
+const { eventPanel } = await import("../../../web/view/event_panel.js");
 
 const request = JSON.parse(readFileSync(0, "utf-8"));
 const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));
@@ -53,7 +53,7 @@ const answers = {
     const shown = { ...opened({ ...FIRST, welcome: null }, run), cursor: at };
     const selected = Math.max(timeline.flightAt[at], 0);
     const acts = { go() {}, unselect() {}, hush() {}, message: () => "" };
-    return [shown, { ...shown, selected }].map((app) => textOf(happening(app, acts)).replace(/<[^>]*>/g, " ").replace(/\s+/g, " "));
+    return [shown, { ...shown, selected }].map((app) => textOf(eventPanel(app, acts)).replace(/<[^>]*>/g, " ").replace(/\s+/g, " "));
   },
   /** What comes of opening these files: the sentence, or null. */
   files({ files }) {

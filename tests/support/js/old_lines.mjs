@@ -31,7 +31,7 @@ globalThis.Worker = class {
   terminate() {}
 };
 if (request.worker === "none") delete globalThis.Worker;
-const { shelf } = await import("../../../web/log/compressed_store.js");
+const { compressedStore } = await import("../../../web/log/compressed_store.js");
 const { lineOf } = await import("../../../web/log/lines.js");
 const { MemoryLines } = await import("../../../web/log/memory.js");
 const { LineStore } = await import("../../../web/log/store.js");
@@ -58,7 +58,7 @@ function served(chunks, read) {
 const answers = {
   /** Texts that are put on a shelf, and what of them can be had when its worker is done or dead. */
   async shelf({ texts, worker }) {
-    const old = shelf();
+    const old = compressedStore();
     texts.forEach((text, number) => old.put(number, text));
     const atOnce = await Promise.all(texts.map((_, number) => old.get(number)));
     if (worker === "dies") {

@@ -9,8 +9,8 @@ globalThis.window = globalThis;
 
 const { buildTimeline } = await import("../../../web/log/timeline.js");
 const { FIRST, opened } = await import("../../../web/state.js");
-const { judgement } = await import("../../../web/view/verdict_panel.js");
-const { told } = await import("../../../web/view/event_panel.js");
+const { verdictPanel } = await import("../../../web/view/verdict_panel.js");
+const { currentSentence } = await import("../../../web/view/event_panel.js");
 const { LEARN_FIRST } = await import("../../../web/learn/state.js");
 const { variantStage } = await import("../../../web/learn/variant.js");
 
@@ -38,15 +38,15 @@ const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalog
 const timeline = buildTimeline(catalogue, { lines, meta: null, verdict, why });
 const source = { kind: "story", name };
 const app = { ...opened({ ...FIRST, welcome: null }, { timeline, name, source, notice: null, meta: null }), cursor: lines.length - 1 };
-const beside = { ...app, learn: { ...LEARN_FIRST, room: "variant", variant: variant.name, variants: [variant], story: name } };
+const beside = { ...app, learn: { ...LEARN_FIRST, page: "variant", variant: variant.name, variants: [variant], story: name } };
 const marked = timeline.points.filter(({ kind }) => kind === "violation").map(({ at }) => at);
 
 process.stdout.write(
   JSON.stringify({
-    tab: quotes(judgement(app, { go() {} })),
+    tab: quotes(verdictPanel(app, { go() {} })),
     variant: quotes(variantStage(beside, { go() {} })),
     marked: marked.map((at) => timeline.nameOf(at)),
-    headlines: marked.map((cursor) => told({ ...app, cursor })),
+    headlines: marked.map((cursor) => currentSentence({ ...app, cursor })),
     duties: timeline.points.filter(({ kind }) => kind === "yield").map(({ at }) => timeline.nameOf(at)),
   }),
 );

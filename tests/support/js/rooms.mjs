@@ -56,7 +56,7 @@ function drawn(calls) {
     if (typeof svg[name] === "function") svg[name](...args);
     else svg[name] = args[0];
   }
-  return svg.toSvg({ title: "a & b", description: "", background: "#fff", tell: (name) => `tells <${name}>` });
+  return svg.toSvg({ title: "a & b", description: "", background: "#fff", describe: (name) => `tells <${name}>` });
 }
 
 const answers = {

@@ -6,7 +6,7 @@ import { compareBallots } from "../../../web/log/lines.js";
 import { instanceOf } from "../../../web/log/reducer.js";
 import { buildTimeline, extended, stateAt } from "../../../web/log/timeline.js";
 import { FLIGHT_MS, lineAt, paceOf, restMs } from "../../../web/stage/pace.js";
-import { toldOf, turnAt, turnsOf } from "../../../web/stage/key_moments.js";
+import { captionOf, turnAt, turnsOf } from "../../../web/stage/key_moments.js";
 
 const { folder, names } = JSON.parse(readFileSync(0, "utf-8"));
 const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));
@@ -22,16 +22,16 @@ const text = (parts) => parts.map((part) => (typeof part === "string" ? part : `
 
 function turn(app, one) {
   const { timeline } = app;
-  const told = toldOf(app, one);
+  const caption = captionOf(app, one);
   const instance = timeline.instanceOf(Math.max(one.at, 0)) || timeline.current[Math.max(one.at, 0)];
   const { acceptors } = instanceOf(stateAt(timeline, one.rest, instance), instance);
   const line = one.at < 0 ? {} : timeline.line(one.at);
-  const value = told.parts.find((part) => typeof part !== "string")?.value;
+  const value = caption.parts.find((part) => typeof part !== "string")?.value;
   return {
     ...one,
-    text: text(told.parts),
-    label: text(told.label),
-    why: text(told.why),
+    text: text(caption.parts),
+    label: text(caption.label),
+    why: text(caption.why),
     /** What the picture shows: disks with the value that is told of, and disks that hold the promise. */
     disks: Object.values(acceptors).filter(({ disk }) => disk.accepted?.value === value).length,
     promises: (line.ballot ?? null) === null ? 0 : Object.values(acceptors).filter(({ disk }) => compareBallots(disk.promised, line.ballot) >= 0).length,

@@ -14,7 +14,7 @@ const isPhone = () => matchMedia("(max-width: 760px)").matches;
 /** Return the grid's place on the stage. @param {App} app @returns {"beside" | "below" | "guide"} */
 export function gridPlace(app) {
   const isLesson = sceneOf(app)?.scene.slot !== undefined;
-  if (app.details || !(isLesson || app.learn.room === "variant")) return "beside";
+  if (app.details || !(isLesson || app.learn.page === "variant")) return "beside";
   if (!isPhone() || document.fullscreenElement !== null) return "below";
   return isLesson ? "guide" : "beside";
 }

@@ -125,8 +125,8 @@ function revealMoment() {
     chart.style.setProperty("--names-width", `${names.width}px`);
     // A button shows another operation after the selection has moved, so the focus must follow.
     if (chart.contains(document.activeElement)) /** @type {HTMLElement | null} */ (chart.querySelector('[tabindex="0"]'))?.focus({ preventScroll: true });
-    const room = frame.right - names.right;
-    if (marker.left < names.right + 0.3 * room || marker.left > frame.right - 8) chart.scrollLeft += marker.left - (names.right + 0.8 * room);
+    const freeWidth = frame.right - names.right;
+    if (marker.left < names.right + 0.3 * freeWidth || marker.left > frame.right - 8) chart.scrollLeft += marker.left - (names.right + 0.8 * freeWidth);
     if (current.top < frame.top || current.bottom > frame.bottom) chart.scrollTop += current.top - (frame.top + frame.height / 2);
   }
 }

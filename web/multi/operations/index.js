@@ -4,7 +4,7 @@
 /** @import {Acts} from "../../shell/actions.js" */
 
 import { drawn } from "../../field.js";
-import { breachAt } from "../../stage/proofs.js";
+import { violationAt } from "../../stage/proofs.js";
 import { html, nothing } from "../../vendor/lit-html/lit-html.js";
 import { selectSlot } from "../picker.js";
 import { bars, explanation, goToOperation, selectedIn } from "./bars.js";
@@ -80,7 +80,7 @@ function conflictLink(app, acts, violation) {
 
 /** The line beside the stage's buttons: the link of the current violation, or else the store. @param {App} app @param {Acts} acts */
 function summary(app, acts) {
-  const link = conflictLink(app, acts, breachAt(app));
+  const link = conflictLink(app, acts, violationAt(app));
   return link === nothing ? storeLine(app) : link;
 }
 

@@ -1,10 +1,10 @@
-// The texts of the lessons, by the ids in exhibits.js. A caption is a headline
+// The texts of the lessons, by the ids in single_lessons.js. A caption is a headline
 // (its first sentence) and at most two more sentences.
 
 /** @import {StepWords} from "./tour_words.js" */
 
 /** @type {Record<string, StepWords>} */
-export const exhibits = {
+export const lessons = {
   "two-phases": {
     title: "Two phases",
     insight: "Phase 1 (Prepare, Promise) must complete before phase 2 (Accept, Accepted).",

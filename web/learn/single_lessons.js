@@ -1,6 +1,6 @@
-// The lessons, called exhibits in links and in the code. Each asks a question, shows
+// The lessons on single-decree Paxos. Each asks a question, shows
 // one principle at work, shows what fails without it, and ends with a sandbox
-// challenge. Their texts are in exhibit_words.js.
+// challenge. Their texts are in lesson_words.js.
 
 /** @import {Step} from "./tour.js" */
 
@@ -25,7 +25,7 @@ const FIVE = ["n1", "n2", "n3", "n4", "n5"];
 const HALVES = [["n1", "n2"], ["n3", "n4"]];
 
 /** @type {Step[]} */
-export const EXHIBITS = [
+export const SINGLE_LESSONS = [
   {
     id: "two-phases",
     beats: [
