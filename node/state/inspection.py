@@ -174,8 +174,8 @@ def _inspect(
         )
         return Finding(node_id, Health.FOREIGN, reason)
     if found.protocol != protocol:
-        theirs, ours = protocol_info(found.protocol), protocol_info(protocol)
-        reason = f"its disk is for {theirs.title}, not {ours.title}"
+        actual, configured = protocol_info(found.protocol), protocol_info(protocol)
+        reason = f"its disk is for {actual.title}, not {configured.title}"
         return Finding(node_id, Health.FOREIGN, reason)
     if isinstance(found, FormatRecord):
         return Finding(node_id, Health.PREPARED, "its format was not finished", found.identity)

@@ -11,6 +11,7 @@ from docker.errors import APIError
 from orchestrator.admin.live_client import LiveClient, keeper_of
 from orchestrator.backends.base import SAFE, Unsafe
 from orchestrator.backends.docker import engine
+from orchestrator.backends.docker._containers import protocol_of
 from orchestrator.backends.docker.images import NODE_IMAGE
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.membership import NO_CONTAINER
@@ -116,9 +117,9 @@ def _in_docker(counts: Sequence[int], protocols: Sequence[str]) -> list[_Candida
         running: list[_Candidate] = []
         left: list[_Candidate] = []
         for layout in map(engine.layout_of, counts):
-            there = engine.containers_of(api, layout).values()
-            is_up = any(container["State"] in {"running", "paused"} for container in there)
-            own = engine._protocol_of(api, layout) if there else None
+            there = engine.containers_of(api, layout)
+            is_up = any(container["State"] in {"running", "paused"} for container in there.values())
+            own = protocol_of(layout, there)
             volumes = set(engine.volumes_of(api, layout))
             for name in sorted(protocols, key=lambda name: name != own):
                 disks = map(replace(layout, protocol=name).volume_name, layout.node_ids)
@@ -205,9 +206,10 @@ def inside(
     layout = engine.unsafe_layout_of(node_count, unsafe) if unsafe else engine.layout_of(node_count)
     layout = layout if unsafe else replace(layout, protocol=protocol)
     with engine.connect() as api:
-        # Containers of the other protocol have the same names, but other volumes.
-        is_ours = engine._protocol_of(api, layout) == layout.protocol
-        there = engine.containers_of(api, layout) if is_ours else {}
+        there = engine.containers_of(api, layout)
+        if protocol_of(layout, there) != layout.protocol:
+            # Containers of the other protocol have the same names, but other volumes.
+            there = {}
         found = ClusterInspector(api, layout, layout.members)
         for node in layout.members:
             name = layout.container_name(node_key(node))

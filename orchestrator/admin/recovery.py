@@ -10,12 +10,15 @@ from node.state.files import RealFiles
 from node.state.inspection import Survey, survey
 from node.state.recovery import need_replacement, replace_disk
 from orchestrator.admin.discovery import FoundCluster
+from orchestrator.backends._multi.directory_swapper import DirectorySwapper
+from orchestrator.backends.docker._disk_commands import survey_with
+from orchestrator.backends.docker._start_lock import own_for_start
 from orchestrator.backends.docker.cluster import DockerCluster, disk_folder
 from orchestrator.backends.docker.engine import connect, containers_of, doing, layout_of
 from orchestrator.backends.docker.images import Say, build_images
-from orchestrator.backends.docker.provision import _own_for_start, make_disks_ready, start_cluster
+from orchestrator.backends.docker.provision import make_disks_ready, start_cluster
 from orchestrator.backends.docker.teardown import stop_nodes
-from orchestrator.backends.docker.volumes import _survey_with, replace_volume, survey_volumes
+from orchestrator.backends.docker.volumes import replace_volume, survey_volumes
 from orchestrator.backends.incarnations import highest_in, highest_in_files, logs_of_runs
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.membership import Membership
@@ -63,7 +66,7 @@ def need_cause(places: Places, found: FoundCluster, node: str) -> None:
         else:
             layout = layout_of(found.node_count)
             with connect() as api:
-                disks = _survey_with(api, layout, layout.image)
+                disks = survey_with(api, layout, layout.image)
         # Without an image the disks cannot be read. `recover` then builds the image and checks
         # the disks itself.
         if disks is not None:
@@ -89,14 +92,15 @@ def _of_local(places: Places, count: int, node: str, say: Say) -> Recovery:
         need_replacement(survey(*cluster.disks), node_key(node))
         folder = cluster.disks[0]
         say(f"searching all logs for the highest incarnation of {node}")
-        done = replace_disk(*cluster.disks, node_key(node), cluster._logged_incarnation(node))
+        above = DirectorySwapper(places, *cluster.disks).logged_incarnation(node)
+        done = replace_disk(*cluster.disks, node_key(node), above)
         kept = done.aside and Places.shown(folder / node / done.aside)
         return Recovery(done.incarnation, kept, Membership.of("local", survey(*cluster.disks)))
 
 
 def _of_docker(places: Places, count: int, node: str, say: Say) -> Recovery:
     layout, number = layout_of(count), node_key(node)
-    with _own_for_start(places, layout, say), connect() as api:
+    with own_for_start(places, layout, say), connect() as api:
         build_images(PROJECT, say, [layout.target])
         need_replacement(survey_volumes(api, layout, layout.image), number)
         # The node may still be running on state that it read before the damage.

@@ -2,6 +2,7 @@
 
 import contextlib
 from collections.abc import Iterable, Iterator
+from dataclasses import asdict
 from typing import Any
 
 from rich.console import Console
@@ -21,6 +22,8 @@ from orchestrator.admin.live_client import LiveClient
 from orchestrator.backends._multi.reports import latest_reports, memories_of
 from orchestrator.backends._node_api import node_api
 from orchestrator.backends.base import Cluster, Condition, Pair
+from orchestrator.backends.docker._containers import published_endpoints
+from orchestrator.backends.docker._disk_commands import membership_by_disks
 from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.networks import DockerCables
 from orchestrator.backends.docker.volumes import survey_volumes
@@ -63,6 +66,7 @@ def read_status(places: Places, found: FoundCluster) -> dict[str, Any]:
             "node": node,
             "condition": seen["conditions"].get(node, NO_PROCESS),
             "exit_code": seen["exit_codes"].get(node),
+            **asdict(cluster.endpoints(node)),
         }
         for node in cluster.members
     ]
@@ -118,12 +122,19 @@ def _of_docker(places: Places, found: FoundCluster) -> dict[str, Any]:
             roster = Membership.of("docker", disks, protocol=found.protocol)
             return {"world": "docker", "cluster": name, **_at_rest(nodes, roster)}
         unplugged = DockerCables(cluster.api, cluster.layout, cluster.removed).unplugged()
+        # `muster` does not inspect throwaway disks, but only the disks show which nodes vote.
+        by_disks = None
+        if found.protocol == MULTI.name:
+            by_disks = membership_by_disks(cluster.api, cluster.layout, cluster.removed)
+    # In the lab container, too, show the ports that are published on the host, not the addresses
+    # on the control network that this process calls.
+    for node in nodes:
+        container = cluster.containers.get(node["node"])
+        node.update(asdict(published_endpoints(cluster.layout, node["node"], container)))
     with contextlib.closing(
         DockerCluster(places, found.node_count, only_look=True, layout=cluster.layout)
     ) as asked:
-        # `muster` does not inspect throwaway disks, but only the disks show which nodes vote.
-        roster = asked._by_volumes() if found.protocol == MULTI.name else asked.muster()
-        return _of_running(asked, name, nodes, roster, unplugged)
+        return _of_running(asked, name, nodes, by_disks or asked.muster(), unplugged)
 
 
 def _of_running(
@@ -177,13 +188,6 @@ def _ask(cluster: Cluster, nodes: list[dict[str, Any]]) -> dict[str, control_pb2
 
         def ask(node: dict[str, Any]) -> None:
             name = node["node"]
-            # In the lab container, show the ports published on the host, not the addresses on the
-            # control network that this process calls.
-            if isinstance(cluster, DockerCluster):
-                places_of = cluster._published[name]
-            else:
-                places_of = cluster.endpoints(name)
-            node["paxos"], node["control"] = places_of.paxos, places_of.control
             if node["condition"] != Condition.RUNNING:
                 return
             try:

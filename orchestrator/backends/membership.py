@@ -4,6 +4,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Final, Self
 
+from orchestrator.backends._reasons import NOT_INSPECTED
 from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
 from paxos._protocols import SINGLE, protocol_info
@@ -13,8 +14,6 @@ if TYPE_CHECKING:
     from node.state.inspection import Survey
 
 NO_CONTAINER: Final = "no container"
-_NOT_INSPECTED: Final = "its disk was not inspected"
-"""How ``Absence.reason`` begins if no tool was available to read the disk, which may be healthy."""
 _REPAIRED_BY_UP: Final = frozenset({NO_CONTAINER, "prepared"})
 """The causes of absence that `make up` repairs without loss of the node's vote."""
 
@@ -163,7 +162,7 @@ class Membership:
         repairable = {
             node
             for node, absence in self.out.items()
-            if absence.cause in _REPAIRED_BY_UP or absence.reason.startswith(_NOT_INSPECTED)
+            if absence.cause in _REPAIRED_BY_UP or absence.reason.startswith(NOT_INSPECTED)
         }
         return {*self.voters, *repairable} - set(self.voteless)
 
@@ -194,7 +193,7 @@ class Membership:
             return self._start, "{} finishes formatting it."
         if cause == "unsupported":
             return self._start, "Run {} with the version of Paxos Lab that wrote the disk."
-        if self.out[node].reason.startswith(_NOT_INSPECTED):
+        if self.out[node].reason.startswith(NOT_INSPECTED):
             return self._start, "{} builds the image."
         if cause == "unreadable":
             # Do not suggest `recover`: the disk may be intact, and a recovered node never votes

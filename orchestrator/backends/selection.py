@@ -1,12 +1,12 @@
 """Selection of a scenario's world (simulator, processes or Docker), and Docker detection."""
 
-import contextlib
 import socket
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final
 
 from orchestrator.backends.base import Unsafe
+from orchestrator.backends.docker._containers import containers_protocol
 from orchestrator.backends.docker.context import engine_address
 from orchestrator.utils.errors import LabError
 from paxos._protocols import MULTI
@@ -43,7 +43,7 @@ def choose_world(world: str | None, scenario: Scenario, counts: Sequence[int]) -
         return Choice(
             "local", counts, "World: local processes (no containers are up; `make up` starts them)."
         )
-    if not (up := [count for count in up if _containers_protocol(count) != MULTI.name]):
+    if not (up := [count for count in up if containers_protocol(count) != MULTI.name]):
         return Choice("local", counts, "World: local processes (the containers run Multi-Paxos).")
     why = f"World: docker (a cluster of {', '.join(map(str, up))} is up)."
     return Choice("docker", up, why, "" if counts else _left_out(scenario, up))
@@ -92,15 +92,6 @@ def clusters_up() -> list[int]:
     from orchestrator.backends.docker.cluster import clusters_up as found  # noqa: PLC0415 - slow to load
 
     return found()
-
-
-def _containers_protocol(node_count: int) -> str | None:
-    """Return the protocol of the containers of `make up`, or ``None`` if there are none."""
-    from orchestrator.backends.docker import engine  # noqa: PLC0415 - slow to load
-
-    with contextlib.suppress(LabError), engine.connect() as api:
-        return engine._protocol_of(api, engine.layout_of(node_count))
-    return None
 
 
 def _ping() -> bool:

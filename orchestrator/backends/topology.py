@@ -47,9 +47,6 @@ STATES_FOLDER: Final = "/states"
 
 HEALTH_FILE: Final = "/run/paxos/healthy"
 
-_LAB_LABEL: Final = "lab.paxos.lab"
-"""The label of the ``lab`` service's containers and network. Its value is the project name."""
-
 _PROJECT: Final = re.compile(r"[a-z][a-z0-9-]{0,30}[a-z0-9]")
 _CABLE_PREFIX_BITS: Final = 29
 _ALL_CABLES_PREFIX_BITS: Final = 23
@@ -274,15 +271,6 @@ class Layout:
     def control_network_name(self) -> str:
         """The name of the control network."""
         return f"{self.project}_{CONTROL_NETWORK}"
-
-    @property
-    def _lab_network_name(self) -> str:
-        return f"{self.project}_lab"
-
-    @property
-    def _lab_subnet(self) -> IPv4Network:
-        prefix = self.settings.subnet_prefix
-        return IPv4Network(f"{prefix}.{self._third_octet + 8}.0/{_CONTROL_PREFIX_BITS}")
 
     @property
     def _port_base(self) -> int:

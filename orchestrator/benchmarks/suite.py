@@ -12,9 +12,9 @@ from pathlib import Path
 from statistics import median
 
 from orchestrator.backends.base import Cluster
+from orchestrator.backends.docker._containers import containers_protocol
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.rpc import Clients
-from orchestrator.backends.selection import _containers_protocol
 from orchestrator.benchmarks import latency, throughput
 from orchestrator.benchmarks.etcd import NoEtcd, etcd
 from orchestrator.benchmarks.throughput import Contender, Rate
@@ -113,7 +113,7 @@ def _opened(
     if world == "docker":
         from orchestrator.backends.docker.cluster import DockerCluster  # noqa: PLC0415 - slow to load
 
-        protocol = _containers_protocol(size) or SINGLE.name
+        protocol = containers_protocol(size) or SINGLE.name
         need_single("this benchmark", protocol, "use local processes (WORLD=local)")
         cluster = DockerCluster(places, size)
     else:

@@ -9,9 +9,9 @@ from rich.status import Status
 from rich.text import Text
 
 from orchestrator.backends.base import Cluster, Unsafe
+from orchestrator.backends.docker._containers import containers_protocol
 from orchestrator.backends.readiness import make_whole
 from orchestrator.backends.rpc import Clients, NodeSilent
-from orchestrator.backends.selection import _containers_protocol
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.console import report
 from orchestrator.console._flow_text import transcript_of
@@ -326,7 +326,7 @@ class Session:
             return UnsafeDockerCluster(self.places, node_count, unsafe, lambda _sentence: None)
         from orchestrator.backends.docker.cluster import DockerCluster  # noqa: PLC0415
 
-        if _containers_protocol(node_count) == MULTI.name:
+        if containers_protocol(node_count) == MULTI.name:
             need_single(
                 "a single-decree scenario", MULTI.name, "run it on local processes (WORLD=local)"
             )

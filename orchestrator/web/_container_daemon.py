@@ -16,7 +16,8 @@ from typing import Any, Final
 import docker
 
 from orchestrator.admin.live_client import KeeperPlan, complaints_of
-from orchestrator.backends.docker import _exec_socket, _lab_service, engine
+from orchestrator.backends.docker import engine
+from orchestrator.backends.docker._lab import exec_socket, lab_service
 from orchestrator.backends.topology import Layout
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
@@ -46,7 +47,7 @@ def main(plan: KeeperPlan) -> None:
         print(error, file=sys.stderr)
     # The container's other processes die when this process exits. Wait for them, because a
     # forwarder may not have passed on the last reply yet.
-    _exec_socket.await_forwarders()
+    exec_socket.await_forwarders()
 
 
 def _watch(
@@ -71,12 +72,12 @@ def _watch(
                 alive.add(name)
                 serving.add(name)
                 is_stopped = False
-                _lab_service.join_control(api, layout)
+                lab_service.join_control(api, layout)
             elif action == "die" or (action == "kill" and about.get("signal") in _FATAL):
                 if action == "die":
                     alive.discard(name)
                 if serving == {name}:
-                    _lab_service.leave_control(api, layout, _lab_service.own_id())
+                    lab_service.leave_control(api, layout, lab_service.own_id())
                 serving.discard(name)
         is_stopped |= action in _FROM_OUTSIDE and not serving
         if is_stopped and not alive:

@@ -14,7 +14,8 @@ from pathlib import Path
 import pytest
 from docker.errors import NotFound
 
-from orchestrator.backends.docker import _lab_service, images
+from orchestrator.backends.docker import images
+from orchestrator.backends.docker._lab import lab_service
 from orchestrator.backends.docker.compose_cli import find_compose
 from orchestrator.backends.docker.compose_file import document_of
 from orchestrator.utils.paths import PROJECT
@@ -55,7 +56,7 @@ class Service:
 
     def containers(self, part):
         """Return the service's containers whose command contains this text."""
-        found = _lab_service.containers(self.lab.api, self.lab.layout)
+        found = lab_service.containers(self.lab.api, self.lab.layout)
         return [one for one in found if part in one["Command"]]
 
     def await_daemon_exit(self):

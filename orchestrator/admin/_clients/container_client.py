@@ -22,8 +22,10 @@ from docker.errors import APIError, NotFound
 from docker.types import LogConfig
 
 from orchestrator.admin._clients.http_client import KeeperPlan, LiveClient
-from orchestrator.backends.docker import _exec_socket, _lab_service, engine
-from orchestrator.backends.topology import _LAB_LABEL, Layout
+from orchestrator.backends.docker import engine
+from orchestrator.backends.docker._lab import exec_socket, lab_service
+from orchestrator.backends.docker._names import LAB_LABEL
+from orchestrator.backends.topology import Layout
 from orchestrator.utils._container import IN_CONTAINER, PASSED_SETTINGS
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
@@ -47,10 +49,10 @@ class ContainerClient(LiveClient):
     @classmethod
     def of_this_process(cls, holder: LiveClient) -> "ContainerClient":
         """Return the client by which other containers and the host reach this process."""
-        container = _lab_service.own_id()
+        container = lab_service.own_id()
         with engine.connect() as api:
             started = engine.inspect(api, container, "the lab container")["State"]["StartedAt"]
-        host = "127.0.0.1" if holder.is_keeper else _lab_service.web_address(holder.port)[0]
+        host = "127.0.0.1" if holder.is_keeper else lab_service.web_address(holder.port)[0]
         return cls(**asdict(holder), container=container, started=started, host=host)
 
     def is_alive(self) -> bool:
@@ -68,7 +70,7 @@ class ContainerClient(LiveClient):
 
     def _connect(self, limit_s: float | None) -> socket.socket:
         try:
-            connection = _exec_socket.connect(self.container, self.host, self.port)
+            connection = exec_socket.connect(self.container, self.host, self.port)
         except LabError as error:
             raise ConnectionError(str(error)) from error
         connection.settimeout(limit_s)
@@ -107,7 +109,7 @@ def start_daemon(places: Places, plan: KeeperPlan) -> str | None:
                 environment=_environment(model),
                 # An image that Compose built has a project label. Clear the label, because this
                 # container is not part of the Compose project.
-                labels={_LAB_LABEL: layout.project, "com.docker.compose.project": ""},
+                labels={LAB_LABEL: layout.project, "com.docker.compose.project": ""},
                 host_config=api.create_host_config(
                     volumes_from=[model["Id"]],
                     security_opt=model["HostConfig"]["SecurityOpt"],
@@ -143,8 +145,8 @@ def _start(api: docker.APIClient, container: str) -> str:
 def _model(api: docker.APIClient, layout: Layout, home: Path) -> dict[str, Any] | None:
     """Return the container from which the daemon's container copies image, mounts and settings."""
     if IN_CONTAINER:
-        return engine.inspect(api, _lab_service.own_id(), "the lab container")
+        return engine.inspect(api, lab_service.own_id(), "the lab container")
     # A container of another project has that project's settings, and would control its nodes.
-    running = [one for one in _lab_service.containers(api, layout) if one["State"] == "running"]
-    ours = [one for one in running if Path(_lab_service.home_on_host(one)).resolve() == home]
+    running = [one for one in lab_service.containers(api, layout) if one["State"] == "running"]
+    ours = [one for one in running if Path(lab_service.home_on_host(one)).resolve() == home]
     return engine.inspect(api, ours[0]["Id"], "the lab container") if ours else None

@@ -6,8 +6,9 @@ from dataclasses import replace
 from orchestrator.admin import live_session
 from orchestrator.admin.live_client import KeeperPlan, LiveClient, keep
 from orchestrator.backends.docker import engine
+from orchestrator.backends.docker._start_lock import own_for_start
 from orchestrator.backends.docker.compose_cli import compose_up, find_compose
-from orchestrator.backends.docker.provision import _own_for_start, make_disks_ready
+from orchestrator.backends.docker.provision import make_disks_ready
 from orchestrator.backends.docker.volumes import survey_volumes
 from orchestrator.backends.topology import Layout
 from orchestrator.utils._container import START_NODES, need_host
@@ -43,7 +44,7 @@ def with_container(places: Places, client: LiveClient, node: str) -> LiveClient:
     live_session.tell(f"Restarting the live run, because {node} lost its container.", aside=True)
     live_session.end(places, client, aside=True)
     if not exists:
-        with _own_for_start(places, layout, lambda _sentence: None), engine.connect() as api:
+        with own_for_start(places, layout, lambda _sentence: None), engine.connect() as api:
             make_disks_ready(api, layout)
             compose_up(api, layout, find_compose(), [node])
     return keep(places, KeeperPlan("docker", client.node_count, protocol=MULTI.name))

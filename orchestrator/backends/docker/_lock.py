@@ -31,7 +31,7 @@ _HOLDER_LABEL: Final = "lab.paxos.holder"
 _ATTEMPT_COUNT: Final = 5
 _EXIT_LIMIT_S: Final = 3
 """How long the engine may take to notice that a holder was killed."""
-_GONE_OR_BUSY: Final = (HTTPStatus.NOT_FOUND, HTTPStatus.CONFLICT)
+GONE_OR_BUSY: Final = (HTTPStatus.NOT_FOUND, HTTPStatus.CONFLICT)
 
 
 class NoImageForLock(LabError):
@@ -151,7 +151,7 @@ def _ignoring_races() -> Iterator[None]:
         yield
     except APIError as error:
         # Podman reports a name conflict as an internal error.
-        if error.status_code not in _GONE_OR_BUSY and "already in use" not in str(error):
+        if error.status_code not in GONE_OR_BUSY and "already in use" not in str(error):
             raise
 
 

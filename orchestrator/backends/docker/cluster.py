@@ -1,13 +1,15 @@
 """A cluster of containers with real networks and volumes, driven through the Docker SDK."""
 
+# `import x as x` keeps a released name in this module.
+# ruff: noqa: PLC0414
+
 import contextlib
 import io
-import shutil
 import signal
 import socket
 import tarfile
 import tempfile
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 from datetime import datetime
 from pathlib import Path
@@ -17,21 +19,19 @@ import docker
 import requests
 from docker.errors import APIError
 
-from node.state.files import LOCK
+from orchestrator.backends._multi.volume_swapper import VolumeSwapper
 from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
 from orchestrator.backends.base import Cables, Condition, Endpoints, Sink
-from orchestrator.backends.docker import _lab_service, _lock, engine
+from orchestrator.backends.docker import _lock, engine
+from orchestrator.backends.docker._containers import protocol_of, published_endpoints
+from orchestrator.backends.docker._disk_commands import STATE_FOLDER as STATE_FOLDER
+from orchestrator.backends.docker._disk_commands import copy_state as copy_state
+from orchestrator.backends.docker._disk_commands import image_for, membership_by_disks
+from orchestrator.backends.docker._lab import lab_service
 from orchestrator.backends.docker.context import engine_address, other_machine
 from orchestrator.backends.docker.logs import ContainerFollower
 from orchestrator.backends.docker.networks import DockerCables
 from orchestrator.backends.docker.ownership import need_own
-from orchestrator.backends.docker.volumes import (
-    _image_or_name,
-    _survey_copies,
-    _survey_with,
-    _swap_volume,
-)
-from orchestrator.backends.incarnations import highest_in, highest_in_files, logs_of_runs
 from orchestrator.backends.membership import Membership
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
 from orchestrator.backends.state_directory import read_state_directory
@@ -44,9 +44,6 @@ from paxos._limits import shortened
 from paxos._protocols import MULTI, SINGLE, protocol_info
 from paxos.events import node_key
 from paxos.lab.world import Exit
-
-STATE_FOLDER: Final = "/state"
-"""The mount point of the volume in a node's container."""
 
 NODE_USER: Final = 10_001
 """The user ID that owns a node's files in its container."""
@@ -112,17 +109,16 @@ class DockerCluster:
         layout: Layout | None = None,
     ) -> None:
         self._layout = layout or engine.layout_of(node_count)
-        self._places = places
         self.members = self._layout.members
         self._lock = None if only_look else own(places, self._layout)
         try:
             self._api = engine.connect()
-            self._removed = self._find_removed()
-            protocol = engine._protocol_of(self._api, self._layout) or self._layout.protocol
+            there = engine.containers_of(self._api, self._layout)
+            self._removed = self._find_removed(there)
+            protocol = protocol_of(self._layout, there) or self._layout.protocol
             self._layout = replace(self._layout, protocol=protocol)
             self.roster = Membership(self.world, self.members, protocol=protocol)
             self._endpoints = {node: self._endpoints_of(node) for node in self.members}
-            self._published = self._endpoints
             if IN_CONTAINER:
                 self._endpoints = self._join_control()
             if not only_look:
@@ -134,6 +130,7 @@ class DockerCluster:
             f"the volumes {self._layout.volume_name(1)} to {self._layout.volume_name(node_count)}"
         )
         self.cables: Cables | None = DockerCables(self._api, self._layout, self._removed)
+        self._disk_swapper = VolumeSwapper(self._api, self._layout, places)
 
     def muster(self) -> Membership:
         """Find out which nodes are available, and which of them vote.
@@ -146,7 +143,7 @@ class DockerCluster:
         if not self._layout.unsafe:
             # A Multi-Paxos node does not serve the call that reports its identity.
             asked = self._by_nodes() if self._layout.protocol == SINGLE.name else None
-            self.roster = asked or self._by_volumes()
+            self.roster = asked or membership_by_disks(self._api, self._layout, self._removed)
         return self.roster
 
     def _by_nodes(self) -> Membership | None:
@@ -161,21 +158,6 @@ class DockerCluster:
             return None
         voteless = tuple(node for node, reply in said.items() if reply.never_votes)
         return Membership(self.world, self.members, voteless=voteless)
-
-    def _by_volumes(self) -> Membership:
-        nodes = [node for node in self.members if node not in self._removed]
-
-        def copy(number: int, target: Path) -> None:
-            copy_state(self._api, self._layout.container_name(number), STATE_FOLDER, target)
-
-        disks = _survey_with(self._api, self._layout, self._image(nodes[0]))
-        disks = disks or _survey_copies(self._layout, [*map(node_key, nodes)], copy)
-        return Membership.of(self.world, disks, self._removed, protocol=self._layout.protocol)
-
-    def _image(self, node: str) -> str:
-        """Return the image for a helper container that works on a node's volume."""
-        image_id = engine.inspect(self._api, self._container(node), node)["Image"]
-        return _image_or_name(self._api, self._layout, image_id)
 
     def endpoints(self, node: str) -> Endpoints:
         """Return the addresses at which this process reaches a node."""
@@ -279,28 +261,12 @@ class DockerCluster:
             write_state(self._api, self._container(node), STATE_FOLDER, place)
         return done
 
-    def _new_disk(self, node: str, disk: str, epoch: int, above: int) -> str:
-        aside = self._swap("new-disk", node, disk=disk, epoch=epoch, above=above)
-        return aside and f"{aside}/ of the volume {self._layout.volume_name(node_key(node))}"
-
-    def _restore_disk(self, node: str, above: int) -> None:
-        self._swap("restore-disk", node, above=above)
-
-    def _swap(self, command: str, node: str, **flags: object) -> str:
-        return _swap_volume(self._api, self._layout, self._image(node), command, node=node, **flags)
-
-    def _logged_incarnation(self, node: str) -> int:
-        runs = logs_of_runs(self._places.logs, self.world, len(self.members))
-        with engine.doing(f"reading the log of {node}"):
-            own = self._api.logs(self._container(node), stderr=False, stream=True, follow=False)
-            return max(highest_in(node, own), highest_in_files(node, runs))
-
     def _remove_from_volume(self, node: str, names: Sequence[str]) -> None:
         """Delete files with a helper container, because the engine's API cannot delete files."""
         with engine.doing(f"removing {', '.join(names)} from the volume of {node}"):
             volume = self._layout.volume_name(node_key(node))
             made = self._api.create_container(
-                self._image(node),
+                image_for(self._api, self._layout, node),
                 entrypoint=["rm", "--"],
                 command=[f"{STATE_FOLDER}/{name}" for name in names],
                 user=f"{NODE_USER}:{NODE_USER}",
@@ -363,8 +329,7 @@ class DockerCluster:
             raise LabError(f"{node} should be {wanted}, but Docker reports that it is {found}")
         return evidence
 
-    def _find_removed(self) -> list[str]:
-        there = engine.containers_of(self._api, self._layout)
+    def _find_removed(self, there: Collection[str]) -> list[str]:
         missing = [node for node in self.members if self._container(node) not in there]
         if len(missing) == len(self.members):
             raise LabError(
@@ -383,7 +348,7 @@ class DockerCluster:
 
     def _join_control(self) -> dict[str, Endpoints]:
         """Connect the ``lab`` container to the control network; return the nodes' addresses."""
-        subnet = _lab_service.join_control(self._api, self._layout)
+        subnet = lab_service.join_control(self._api, self._layout)
         # The bridge has the first address, and the nodes follow in order.
         hosts = {node: subnet[1 + node_key(node)] for node in self.members}
         return {
@@ -392,16 +357,8 @@ class DockerCluster:
         }
 
     def _endpoints_of(self, node: str) -> Endpoints:
-        if node in self._removed:
-            ports = self._layout.paxos_port, self._layout.control_port
-            return Endpoints(*(f"127.0.0.1:{port(node_key(node))}" for port in ports))
-        bindings = engine.inspect(self._api, self._container(node))["HostConfig"]["PortBindings"]
-
-        def published(port: int) -> str:
-            place = bindings[f"{port}/tcp"][0]
-            return f"{place['HostIp']}:{place['HostPort']}"
-
-        return Endpoints(published(PAXOS_PORT), published(CONTROL_PORT))
+        found = None if node in self._removed else engine.inspect(self._api, self._container(node))
+        return published_endpoints(self._layout, node, found)
 
     def _give_up_lock(self) -> None:
         if self._lock is not None:
@@ -455,38 +412,6 @@ def own(places: Places, layout: Layout) -> contextlib.ExitStack:
         folder = disk_folder(places, replace(layout, protocol=SINGLE.name))
         held.enter_context(own_folder(places, folder, what))
         return held.pop_all()
-
-
-def copy_state(api: docker.APIClient, container: str, folder: str, target: Path) -> None:
-    """Copy a state directory out of a container, which need not be running.
-
-    Args:
-        folder: the path of the state directory in the container.
-        target: the directory to create or replace.
-
-    Raises:
-        LabError: the engine refused, or the copy cannot be written.
-    """
-    with engine.doing(f"copying {folder} of {container}"):
-        stream, _ = api.get_archive(container, folder)
-        data = io.BytesIO(b"".join(stream))
-    fresh = target.with_name(f".{target.name}.new")
-    try:
-        shutil.rmtree(fresh, ignore_errors=True)
-        fresh.mkdir(parents=True)
-        with tarfile.open(fileobj=data) as archive:
-            for member in archive:
-                # Copy only the top-level files. A subdirectory holds an old disk that `recover`
-                # set aside, and its files have the same names as the current ones.
-                _, _, name = member.name.partition("/")
-                is_state = member.isfile() and "/" not in name
-                content = archive.extractfile(member) if is_state else None
-                if content is not None and name != LOCK:
-                    (fresh / name).write_bytes(content.read())
-        shutil.rmtree(target, ignore_errors=True)
-        fresh.rename(target)
-    except OSError as error:
-        raise LabError(f"{Places.shown(target)} cannot be written: {error.strerror}") from error
 
 
 def write_state(api: docker.APIClient, container: str, folder: str, source: Path) -> None:

@@ -5,13 +5,12 @@
 contexts. The SDK is not used here, because it reads only ``DOCKER_HOST`` and is slow to import.
 """
 
-import hashlib
 import os
 import socket
-from pathlib import Path
 from typing import Any, Final
 from urllib.parse import urlsplit
 
+from orchestrator.backends.docker._context_store import config_folder, endpoint_of
 from orchestrator.utils.json_io import object_in
 
 DEFAULT: Final = "default"
@@ -27,7 +26,7 @@ def context_name() -> str:
     if os.environ.get("DOCKER_HOST"):
         return DEFAULT
     named = os.environ.get("DOCKER_CONTEXT")
-    return named or str(object_in(_folder() / "config.json").get("currentContext") or DEFAULT)
+    return named or str(object_in(config_folder() / "config.json").get("currentContext") or DEFAULT)
 
 
 def engine_address() -> str | None:
@@ -38,29 +37,8 @@ def engine_address() -> str | None:
     name = context_name()
     if name == DEFAULT:
         return os.environ.get("DOCKER_HOST") or _SOCKET
-    address = _endpoint(name).get("Host")
+    address = endpoint_of(name).get("Host")
     return None if address is None else str(address)
-
-
-def _tls_settings(name: str) -> dict[str, Any]:
-    """Return the arguments of the SDK's ``TLSConfig`` for a context; empty if it has no TLS."""
-    folder = _context_folder("tls", name) / "docker"
-    authority, certificate, key = (folder / f"{file}.pem" for file in ("ca", "cert", "key"))
-    found: dict[str, Any] = {}
-    if authority.is_file():
-        found["ca_cert"] = str(authority)
-    if certificate.is_file() and key.is_file():
-        found["client_cert"] = (str(certificate), str(key))
-    return found and found | {"verify": not _endpoint(name).get("SkipTLSVerify")}
-
-
-def _endpoint(name: str) -> dict[str, Any]:
-    meta = object_in(_context_folder("meta", name) / "meta.json")
-    return dict(meta.get("Endpoints", {}).get("docker", {}))
-
-
-def _context_folder(kind: str, name: str) -> Path:
-    return _folder() / "contexts" / kind / hashlib.sha256(name.encode()).hexdigest()
 
 
 def other_machine(address: str | None) -> str | None:
@@ -89,7 +67,3 @@ def _is_here(family: int, place: Any) -> bool:
     except OSError:
         return False
     return True
-
-
-def _folder() -> Path:
-    return Path(os.environ.get("DOCKER_CONFIG") or Path.home() / ".docker")

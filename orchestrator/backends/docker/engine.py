@@ -17,16 +17,15 @@ from docker.utils import kwargs_from_env
 
 from orchestrator.backends._timeouts import LabTimeout
 from orchestrator.backends.base import Condition, Unsafe
+from orchestrator.backends.docker._context_store import tls_settings
 from orchestrator.backends.docker.context import (
     DEFAULT,
-    _tls_settings,
     context_name,
     engine_address,
     other_machine,
 )
 from orchestrator.backends.topology import NODE_COUNTS, ComposeSettings, Layout
 from orchestrator.utils.errors import LabError
-from paxos._protocols import PROTOCOL_LABEL, SINGLE
 
 LABEL: Final = "lab.paxos"
 COUNT_LABEL: Final = "lab.paxos.nodes"
@@ -103,7 +102,7 @@ def _address() -> dict[str, Any]:
         raise LabError(
             f"the Docker context {name!r} does not exist: `docker context ls` lists the contexts"
         )
-    tls = _tls_settings(name)
+    tls = tls_settings(name)
     return {"base_url": address, "tls": TLSConfig(**tls) if tls else False}
 
 
@@ -175,15 +174,6 @@ def containers_of(api: docker.APIClient, layout: Layout) -> dict[str, dict[str, 
         found = api.containers(all=True, filters={"label": f"{LABEL}=1"})
     named = {name.removeprefix("/"): entry for entry in found for name in entry["Names"]}
     return {name: entry for name, entry in named.items() if _is_of(layout, name, entry)}
-
-
-def _protocol_of(api: docker.APIClient, layout: Layout) -> str | None:
-    """Return the protocol of a cluster's node containers, or ``None`` if it has none."""
-    found = containers_of(api, layout)
-    for name in map(layout.container_name, layout.node_ids):
-        if name in found:
-            return str(found[name]["Labels"].get(PROTOCOL_LABEL, SINGLE.name))
-    return None
 
 
 def inspect(api: docker.APIClient, container: str, called: str = "") -> dict[str, Any]:

@@ -24,6 +24,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
+from orchestrator.backends.docker._names import LAB_IMAGE
 from orchestrator.backends.docker._sources import (
     CHECKSUMS_FILE,
     SOURCES_LABEL,
@@ -39,8 +40,6 @@ UNSAFE_IMAGE: Final = "paxos-lab/node:unsafe"
 
 IMAGE_OF_TARGET: Final = {"node": NODE_IMAGE, "unsafe": UNSAFE_IMAGE}
 """The image name for each build target of the Dockerfile."""
-
-_BUILT_IMAGES: Final = (*IMAGE_OF_TARGET.values(), "paxos-lab/lab:latest")
 
 BASE_IMAGE_VARIABLE: Final = "PAXOS_LAB_BASE_IMAGE"
 """The environment variable that names another image to build on."""
@@ -467,7 +466,7 @@ def remove_images() -> None:
 
     The base image is kept, because it is slow to build and holds no data from runs.
     """
-    for image in _BUILT_IMAGES:
+    for image in (*IMAGE_OF_TARGET.values(), LAB_IMAGE):
         if has_image(image):
             _run(["docker", "image", "rm", image], check=False)
     prune = ["docker", "image", "prune", "--force", "--filter=label=lab.paxos=1"]

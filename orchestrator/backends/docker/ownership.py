@@ -16,7 +16,7 @@ import docker
 from docker.errors import NotFound
 
 from orchestrator.backends import topology as names
-from orchestrator.backends.docker._lab_service import own_home_on_host
+from orchestrator.backends.docker._lab.lab_service import own_home_on_host
 from orchestrator.backends.docker.engine import COUNT_LABEL, HOME_LABEL, LABEL, containers_of, doing
 from orchestrator.backends.topology import Layout
 from orchestrator.utils._container import IN_CONTAINER

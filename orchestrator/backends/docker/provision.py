@@ -12,8 +12,9 @@ from node.state.inspection import Health, Survey
 from orchestrator.backends._timeouts import LabTimeout
 from orchestrator.backends.base import Unsafe
 from orchestrator.backends.docker import engine, teardown
-from orchestrator.backends.docker._lock import NoImageForLock
-from orchestrator.backends.docker.cluster import DockerCluster, need_answer, own
+from orchestrator.backends.docker._containers import protocol_of
+from orchestrator.backends.docker._start_lock import own_for_start
+from orchestrator.backends.docker.cluster import DockerCluster, need_answer
 from orchestrator.backends.docker.compose_cli import OTHER_PORTS, Compose, compose_up, find_compose
 from orchestrator.backends.docker.images import Say, build_images
 from orchestrator.backends.docker.ownership import claim, need_own, other_owner, release
@@ -53,7 +54,7 @@ def start_majority(
             cluster that did not exist before.
     """
     layout = replace(engine.layout_of(node_count), protocol=protocol)
-    with _own_for_start(places, layout, say), engine.connect() as api:
+    with own_for_start(places, layout, say), engine.connect() as api:
         _need_same_protocol(api, layout)
         _need_supported_engine(api)
         build_images(PROJECT, say, [layout.target])
@@ -66,17 +67,9 @@ def _need_same_protocol(api: docker.APIClient, layout: Layout) -> None:
     Raises:
         LabError: the cluster has such containers.
     """
-    running = engine._protocol_of(api, layout) or layout.protocol
+    running = protocol_of(layout, engine.containers_of(api, layout)) or layout.protocol
     if running != layout.protocol:
         raise other_is_running(f"{layout.node_count} containers", running, layout.protocol)
-
-
-def _own_for_start(places: Places, layout: Layout, say: Say) -> contextlib.ExitStack:
-    """Lock a cluster. The lock is a container, so on a new engine build the image first."""
-    with contextlib.suppress(NoImageForLock):
-        return own(places, layout)
-    build_images(PROJECT, say, [layout.target])
-    return own(places, layout)
 
 
 def start_cluster(api: docker.APIClient, places: Places, layout: Layout, say: Say) -> Membership:
@@ -214,7 +207,7 @@ class UnsafeDockerCluster(DockerCluster):
         )
         layout = engine.unsafe_layout_of(node_count, unsafe)
         self._places = places
-        self._held = _own_for_start(places, layout, say)
+        self._held = own_for_start(places, layout, say)
         try:
             with engine.connect() as api:
                 _need_supported_engine(api)

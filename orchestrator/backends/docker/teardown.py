@@ -10,15 +10,17 @@ from typing import Any, Final
 import docker
 from docker.errors import APIError, NotFound
 
-from orchestrator.backends.docker import _lab_service, engine
-from orchestrator.backends.docker._lock import _GONE_OR_BUSY, need_unlocked
+from orchestrator.backends.docker import engine
+from orchestrator.backends.docker._lab import lab_service
+from orchestrator.backends.docker._lock import GONE_OR_BUSY, need_unlocked
+from orchestrator.backends.docker._names import LAB_IMAGE, LAB_LABEL
 from orchestrator.backends.docker.cluster import disk_folder
 from orchestrator.backends.docker.compose_file import made_path
-from orchestrator.backends.docker.images import _BUILT_IMAGES, Say, has_image, remove_images
+from orchestrator.backends.docker.images import IMAGE_OF_TARGET, Say, has_image, remove_images
 from orchestrator.backends.docker.ownership import note_of, other_owner, release
 from orchestrator.backends.docker.trial_resources import abandoned
 from orchestrator.backends.rpc import at_once
-from orchestrator.backends.topology import _LAB_LABEL, Layout
+from orchestrator.backends.topology import Layout
 from orchestrator.utils._container import IN_CONTAINER
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import WAIT_FOR_IT, in_use
@@ -133,7 +135,7 @@ def _take_down(api: docker.APIClient, layout: Layout, say: Say) -> tuple[list[st
     if found:
         say(f"{layout.project}: stopping and removing {len(found)} containers")
     at_once(lambda name: remove_container(api, name), found)
-    _lab_service.release_networks(api, layout)
+    lab_service.release_networks(api, layout)
     cables = engine.networks_of(api, layout)
     if cables:
         say(f"{layout.project}: removing {len(cables)} networks")
@@ -147,13 +149,13 @@ def _take_down(api: docker.APIClient, layout: Layout, say: Say) -> tuple[list[st
 
 
 def _lab_containers(api: docker.APIClient, layout: Layout) -> list[str]:
-    return [one["Names"][0].removeprefix("/") for one in _lab_service.containers(api, layout)]
+    return [one["Names"][0].removeprefix("/") for one in lab_service.containers(api, layout)]
 
 
 def _lab_networks(api: docker.APIClient, layout: Layout) -> list[str]:
     with engine.doing(f"listing the networks of {layout.project}"):
-        found = api.networks(filters={"label": _LAB_LABEL})
-    return [one["Name"] for one in found if one["Labels"].get(_LAB_LABEL) == layout.project]
+        found = api.networks(filters={"label": LAB_LABEL})
+    return [one["Name"] for one in found if one["Labels"].get(LAB_LABEL) == layout.project]
 
 
 def _remove_lab_containers(api: docker.APIClient, layout: Layout, say: Say) -> list[str]:
@@ -166,7 +168,7 @@ def _remove_lab_containers(api: docker.APIClient, layout: Layout, say: Say) -> l
         except LabError as error:
             # A container of `docker compose run --rm` removes itself when it stops.
             cause = error.__cause__
-            if not isinstance(cause, APIError) or cause.status_code not in _GONE_OR_BUSY:
+            if not isinstance(cause, APIError) or cause.status_code not in GONE_OR_BUSY:
                 raise
             with engine.doing(f"removing {name}"), contextlib.suppress(NotFound):
                 api.wait(name, timeout=_REMOVAL_LIMIT_S, condition="removed")
@@ -247,7 +249,9 @@ def _on_engine(places: Places, node_counts: Sequence[int], *, images: bool) -> B
             networks=(*names(engine.networks_of), *names(_lab_networks), *left.networks),
             volumes=(*names(engine.volumes_of), *left.volumes),
             notes=tuple(name for name in map(note_of, layouts) if _has_volume(api, name)),
-            images=tuple(filter(has_image, _BUILT_IMAGES)) if images else (),
+            images=tuple(filter(has_image, (*IMAGE_OF_TARGET.values(), LAB_IMAGE)))
+            if images
+            else (),
             others=tuple(others),
         )
 

@@ -12,12 +12,11 @@ from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import IO, Any, Final
 
-from node.state._replacement import new_disk, restore_disk
 from node.state.files import OTHER_DISK, NoLock
 from node.state.formatting import DiskLost, make_ready
 from orchestrator.backends import base
+from orchestrator.backends._multi.directory_swapper import DirectorySwapper
 from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
-from orchestrator.backends.incarnations import highest_in_files, logs_of_runs
 from orchestrator.backends.local.fork_server import TETHER, Process
 from orchestrator.backends.log_files import FileFollower
 from orchestrator.backends.membership import Membership
@@ -98,6 +97,7 @@ class LocalCluster:
                 )
         self._ports = contextlib.ExitStack()
         self._lock: IO[bytes] | None = None
+        self._disk_swapper = DirectorySwapper(places, *self.disks)
 
     @property
     def disks(self) -> tuple[Path, str, tuple[int, ...]]:
@@ -221,23 +221,6 @@ class LocalCluster:
         if self.condition(node) is not base.Condition.EXITED:
             raise LabError(f"cannot change the disk of {node} while it is running: stop it first")
         return hurt(self._folder / node)
-
-    def _new_disk(self, node: str, disk: str, epoch: int, above: int) -> str:
-        try:
-            aside = new_disk(*self.disks, node_key(node), disk=disk, epoch=epoch, above=above)
-        except StorageError as error:
-            raise LabError(str(error)) from error
-        return aside and Places.shown(self._folder / node / aside)
-
-    def _restore_disk(self, node: str, above: int) -> None:
-        try:
-            restore_disk(self._folder / node, above=above)
-        except StorageError as error:
-            raise LabError(str(error)) from error
-
-    def _logged_incarnation(self, node: str) -> int:
-        runs = logs_of_runs(self._places.logs, self.world, len(self.members))
-        return highest_in_files(node, [*self._folder.glob("n*.log*"), *runs])
 
     def close(self) -> None:
         """Stop every node and unlock the disks."""

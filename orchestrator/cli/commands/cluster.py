@@ -9,12 +9,8 @@ import click
 
 from orchestrator.admin import live_client, live_session
 from orchestrator.backends import topology as names
-from orchestrator.backends.docker.compose_file import (
-    _MULTI_FILE,
-    _multi_override,
-    document_of,
-    path_of,
-)
+from orchestrator.backends.docker._compose_parts import MULTI_FILE, multi_override
+from orchestrator.backends.docker.compose_file import document_of, path_of
 from orchestrator.backends.docker.context import engine_address
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, Layout
 from orchestrator.cli.commands._up import print_docker_summary, up_local, up_unsafe, variant_flag
@@ -444,7 +440,7 @@ def compose(nodes: str | None) -> None:
     path.write_text(text, encoding="utf-8")
     print(f"wrote {Places.shown(path)}")
     if path.parent == PROJECT:
-        (PROJECT / _MULTI_FILE).write_text(_multi_override(layout), encoding="utf-8")
+        (PROJECT / MULTI_FILE).write_text(multi_override(layout), encoding="utf-8")
 
 
 def _report_foreign_clusters(sentences: Sequence[str], *, is_all: bool) -> None:

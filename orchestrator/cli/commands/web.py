@@ -48,11 +48,11 @@ def run_web(
     names = [host_name(name) for name in host_names]
     published = None
     if IN_CONTAINER:
-        from orchestrator.backends.docker import _lab_service  # noqa: PLC0415 - slow to load
+        from orchestrator.backends.docker._lab import lab_service  # noqa: PLC0415 - slow to load
 
-        published = _lab_service.web_address(port)
+        published = lab_service.web_address(port)
         # Print the URL after the nodes' first log events, which would push it off the screen.
-        _lab_service.await_nodes()
+        lab_service.await_nodes()
     clear_leftovers(places.logs)
     if IS_INSTALLED:
         # In a clone, `make web` fetches Pyodide. A failure shows in the "Sandbox" line below.

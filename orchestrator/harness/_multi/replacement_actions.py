@@ -10,7 +10,7 @@ from queue import SimpleQueue
 from typing import Final, TypeVar
 
 from orchestrator.backends._multi.client import admit_disk, call_store, replica_state
-from orchestrator.backends._multi.disk_swap import DiskSwapper
+from orchestrator.backends._multi.disk_swap import DiskSwapper, HasDiskSwapper
 from orchestrator.backends.base import Cluster
 from orchestrator.backends.readiness import running
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
@@ -85,10 +85,10 @@ class RealReplacing:
         disk, is_absent = secrets.token_hex(_DISK_NAME_BYTES), node in self._cluster.roster.out
         above = self._highest_incarnation(node)
         if is_absent:
-            above = max(above, self._swapper._logged_incarnation(node))
+            above = max(above, self._swapper.logged_incarnation(node))
         else:
             self._log_last_state(node)
-        self.kept[node] = self._swapper._new_disk(node, disk, epoch, above)
+        self.kept[node] = self._swapper.new_disk(node, disk, epoch, above)
         if is_absent:
             self.on_join(node, self._cluster.read_disk(node)["incarnation"] + 1)
         self._note_vote(node, votes=False)
@@ -97,7 +97,7 @@ class RealReplacing:
     def restore_old_disk(self, node: str) -> str:
         """Exchange the node's disk with the one that was set aside last, and return its name."""
         self._log_last_state(node)
-        self._swapper._restore_disk(node, self._highest_incarnation(node))
+        self._swapper.restore_disk(node, self._highest_incarnation(node))
         self.kept.pop(node, None)
         found = self.inspect_disk(node)
         if found is None:
@@ -110,9 +110,9 @@ class RealReplacing:
 
     @property
     def _swapper(self) -> DiskSwapper:
-        if not isinstance(self._cluster, DiskSwapper):
+        if not isinstance(self._cluster, HasDiskSwapper):
             raise LabError(f"the world {self._cluster.world!r} cannot exchange disks")
-        return self._cluster
+        return self._cluster._disk_swapper
 
     def _log_last_state(self, node: str) -> None:
         """Log how the node's last write ended, before the disk that shows it is set aside."""

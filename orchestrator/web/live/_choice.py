@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from typing import Any, NamedTuple, Protocol, runtime_checkable
 
-from orchestrator.backends.selection import _containers_protocol
+from orchestrator.backends.docker._containers import containers_protocol
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.web.security import Refusal
@@ -54,7 +54,7 @@ def check_containers_run(node_count: int, choice: Choice | None) -> None:
         LabError: the containers run something else.
     """
     if choice is not None and choice != Choice(
-        running := _containers_protocol(node_count) or SINGLE.name
+        running := containers_protocol(node_count) or SINGLE.name
     ):
         raise LabError(
             typed(

@@ -11,7 +11,8 @@ from typing import TYPE_CHECKING
 
 from orchestrator.admin.live_client import LiveClient
 from orchestrator.backends.base import Cluster, Unsafe
-from orchestrator.backends.selection import _containers_protocol, clusters_up, engine_answers
+from orchestrator.backends.docker._containers import containers_protocol
+from orchestrator.backends.selection import clusters_up, engine_answers
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
@@ -125,7 +126,7 @@ class LabWorld:
                 world, why = "local", f"{local} {typed(instead)}"
             else:
                 count, why = up, f"A cluster of {up} containers is up."
-                protocol = _containers_protocol(up) or SINGLE.name
+                protocol = containers_protocol(up) or SINGLE.name
         if protocol == MULTI.name:
             why += " The nodes run Multi-Paxos." if up else " The default protocol is Multi-Paxos."
         members = tuple(f"n{number}" for number in range(1, count + 1))
@@ -159,7 +160,7 @@ class LabWorld:
             raise LabError(self._no_engine)
         fitting = [count for count in clusters_up() if self._count in {None, count}]
         if self._is_strict:
-            fitting = [one for one in fitting if _containers_protocol(one) == self._protocol]
+            fitting = [one for one in fitting if containers_protocol(one) == self._protocol]
         if not fitting:
             sized = "" if self._count is None else f"{self._count} "
             sized += f"{protocol_info(self._protocol).title} " if self._is_strict else ""

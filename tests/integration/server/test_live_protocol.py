@@ -40,7 +40,7 @@ def test_containers_that_are_up_keep_their_protocol(tmp_path, monkeypatch):
     monkeypatch.setattr(backend, "engine_answers", lambda: True)
     monkeypatch.setattr(backend, "clusters_up", lambda: [3])
     for module in (backend, _choice):
-        monkeypatch.setattr(module, "_containers_protocol", lambda _count: "multi")
+        monkeypatch.setattr(module, "containers_protocol", lambda _count: "multi")
     offer = backend.LabWorld(Places(tmp_path), None, None).offer()
     assert (offer.world, offer.protocol, offer.has_choice) == ("docker", "multi", False)
     strict = backend.LabWorld(Places(tmp_path), None, None, is_strict=True).offer()

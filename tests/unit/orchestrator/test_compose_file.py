@@ -13,12 +13,8 @@ import pytest
 from ruamel.yaml import YAML
 
 from node.rpc.deny_list import is_within
-from orchestrator.backends.docker.compose_file import (
-    _multi_override,
-    compose_document,
-    compose_file,
-    document_of,
-)
+from orchestrator.backends.docker._compose_parts import multi_override
+from orchestrator.backends.docker.compose_file import compose_document, compose_file, document_of
 from orchestrator.backends.topology import (
     DEFAULT_SETTINGS,
     NODE_COUNTS,
@@ -66,7 +62,7 @@ def test_the_committed_file_is_what_the_generator_writes(root: Path) -> None:
 def test_the_committed_override_gives_the_nodes_of_make_up_with_multi_paxos(root: Path) -> None:
     """If the file was edited or the generator changed, run `make compose`."""
     text = (root / "docker-compose.multi.yml").read_text(encoding="utf-8")
-    assert text == _multi_override(Layout(5))
+    assert text == multi_override(Layout(5))
     override, single = parse(text), parse(compose_document(5))
     multi = parse(document_of(Layout(5, protocol="multi")))
     assert single["volumes"] | override["volumes"] == multi["volumes"]

@@ -12,9 +12,11 @@ from ruamel.yaml import YAML
 
 from orchestrator.admin import live_client
 from orchestrator.admin._clients import container_client
-from orchestrator.backends.docker import _lab_service, engine
+from orchestrator.backends.docker import engine
+from orchestrator.backends.docker._lab import lab_service
+from orchestrator.backends.docker._names import LAB_LABEL, lab_subnet
 from orchestrator.backends.docker.compose_file import document_of
-from orchestrator.backends.topology import _LAB_LABEL, NODE_COUNTS, ComposeSettings, Layout
+from orchestrator.backends.topology import NODE_COUNTS, ComposeSettings, Layout
 from orchestrator.utils import _container
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
@@ -55,7 +57,7 @@ def test_lab_network_overlaps_no_other_network():
     networks = [body for n in NODE_COUNTS for body in parsed(Layout(n))["networks"].values()]
     subnets = [IPv4Network(body["ipam"]["config"][0]["subnet"]) for body in networks]
     for count in NODE_COUNTS:
-        assert sum(Layout(count)._lab_subnet.overlaps(other) for other in subnets) == 1
+        assert sum(lab_subnet(Layout(count)).overlaps(other) for other in subnets) == 1
 
 
 @pytest.mark.parametrize(
@@ -135,7 +137,7 @@ def published_on(monkeypatch, bindings):
 def test_server_listens_on_its_own_network_and_prints_the_host_port(monkeypatch):
     """PAXOS_LAB_WEB_PORT changes only the host's port."""
     published_on(monkeypatch, [{"HostIp": "127.0.0.1", "HostPort": "9000"}])
-    assert _lab_service.web_address(8642) == ("10.213.58.2", 9000)
+    assert lab_service.web_address(8642) == ("10.213.58.2", 9000)
 
 
 @pytest.mark.parametrize(
@@ -146,7 +148,7 @@ def test_server_refuses_a_port_that_is_not_published_on_loopback(monkeypatch, bi
     """`docker compose run` publishes no port, and an edited file may publish it to everyone."""
     published_on(monkeypatch, bindings)
     with pytest.raises(LabError, match=advice):
-        _lab_service.web_address(8642)
+        lab_service.web_address(8642)
 
 
 def test_container_keeps_a_discovery_file_of_the_host_whose_lock_it_cannot_see(
@@ -169,7 +171,7 @@ def test_host_does_not_start_its_daemon_from_the_service_of_another_project(tmp_
     server = {
         "Id": "a",
         "State": "running",
-        "Labels": {_LAB_LABEL: "paxos-lab-5"},
+        "Labels": {LAB_LABEL: "paxos-lab-5"},
         "Mounts": [{"Destination": "/lab", "Source": str(tmp_path)}],
     }
     api = SimpleNamespace(containers=lambda **_: [server], inspect_container=lambda _: server)

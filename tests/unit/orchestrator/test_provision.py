@@ -14,13 +14,14 @@ import pytest
 from node.state.formatting import make_ready
 from node.state.inspection import Finding, Health, Survey
 from orchestrator.__main__ import app
-from orchestrator.backends.docker import compose_cli, provision, teardown
+from orchestrator.backends.docker import _start_lock, compose_cli, provision, teardown
+from orchestrator.backends.docker._disk_commands import survey_copies
 from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.engine import connect, layout_of
 from orchestrator.backends.docker.ownership import claim
 from orchestrator.backends.docker.provision import bring_up
 from orchestrator.backends.docker.teardown import everything, remove, take_down
-from orchestrator.backends.docker.volumes import _survey_copies, survey_volumes
+from orchestrator.backends.docker.volumes import survey_volumes
 from orchestrator.backends.membership import Membership
 from orchestrator.backends.rpc import Clients
 from orchestrator.backends.selection import choose_world
@@ -44,7 +45,8 @@ def engine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Engine]:
     monkeypatch.setenv("PAXOS_LAB_PORT_BASE", "18900")
     for module in (provision, compose_cli, teardown):
         monkeypatch.setattr(module, "PROJECT", tmp_path)
-    monkeypatch.setattr(provision, "build_images", lambda *_: None)
+    for module in (provision, _start_lock):
+        monkeypatch.setattr(module, "build_images", lambda *_: None)
     with pretended_engine() as engine:
         monkeypatch.setenv("DOCKER_HOST", engine.address)
         yield engine
@@ -337,7 +339,7 @@ def test_copy_that_looks_damaged_is_made_again(tmp_path: Path) -> None:
         if copied == [1, 2]:
             max(target.glob("segment-*")).write_bytes(b"half written")
 
-    found = _survey_copies(layout, (1, 2), copy)
+    found = survey_copies(layout, (1, 2), copy)
     assert copied == [1, 2, 2]
     assert [one.health for one in found.findings] == ["sound", "sound", "unreadable"]
 

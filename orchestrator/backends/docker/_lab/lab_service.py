@@ -18,7 +18,8 @@ import docker
 from docker.errors import APIError, NotFound
 
 from orchestrator.backends.docker import engine
-from orchestrator.backends.topology import _LAB_LABEL, Layout
+from orchestrator.backends.docker._names import LAB_LABEL, lab_network_name
+from orchestrator.backends.topology import Layout
 from orchestrator.utils._container import START_WEB
 from orchestrator.utils.errors import LabError
 
@@ -48,8 +49,8 @@ def own_home_on_host() -> str:
 def containers(api: docker.APIClient, layout: Layout) -> list[dict[str, Any]]:
     """Return the service's containers for a cluster, including those that have exited."""
     with engine.doing(f"listing the lab containers of {layout.project}"):
-        found = api.containers(all=True, filters={"label": _LAB_LABEL})
-    return [one for one in found if one["Labels"].get(_LAB_LABEL) == layout.project]
+        found = api.containers(all=True, filters={"label": LAB_LABEL})
+    return [one for one in found if one["Labels"].get(LAB_LABEL) == layout.project]
 
 
 def join_control(api: docker.APIClient, layout: Layout) -> IPv4Network:
@@ -104,9 +105,9 @@ def release_networks(api: docker.APIClient, layout: Layout) -> None:
     for container in found:
         leave_control(api, layout, container["Id"])
     if not found:
-        name = layout._lab_network_name
+        name = lab_network_name(layout)
         with engine.doing(f"removing the network {name}"), contextlib.suppress(NotFound):
-            if _LAB_LABEL in (api.inspect_network(name)["Labels"] or {}):
+            if LAB_LABEL in (api.inspect_network(name)["Labels"] or {}):
                 api.remove_network(name)
 
 
@@ -142,7 +143,7 @@ def await_nodes() -> None:
     """
     deadline = time.monotonic() + _NODES_LIMIT_S
     with engine.connect() as api:
-        project = engine.inspect(api, own_id(), "the lab container")["Config"]["Labels"][_LAB_LABEL]
+        project = engine.inspect(api, own_id(), "the lab container")["Config"]["Labels"][LAB_LABEL]
         layout = engine.layout_of(int(project.rpartition("-")[2]))
         while time.monotonic() < deadline:
             found = engine.containers_of(api, layout)

@@ -1,0 +1,1 @@
+"""Support for running the orchestrator itself in a container, the Compose service ``lab``."""
