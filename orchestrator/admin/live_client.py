@@ -191,20 +191,20 @@ def complaints_of(places: Places, plan: KeeperPlan | LiveClient) -> Path:
 
 
 def _start(places: Places, plan: KeeperPlan) -> None:
-    said = None
+    output = None
     if plan.world == "docker" and not plan.unsafe:
         from orchestrator.admin._clients.container_client import start_daemon
 
         # While the `lab` service is up, the host also starts the daemon in a container, because
         # commands in the service's containers cannot reach a process on the host.
-        said = start_daemon(places, plan)
-    if said is None:
-        said = _start_process(places, plan)
-    if said != READY:
+        output = start_daemon(places, plan)
+    if output is None:
+        output = _start_process(places, plan)
+    if output != READY:
         stderr_path = complaints_of(places, plan)
         drop_empty(stderr_path)
         raise LabError(
-            said or f"the daemon crashed while starting; see {Places.shown(stderr_path)}"
+            output or f"the daemon crashed while starting; see {Places.shown(stderr_path)}"
         )
 
 
@@ -223,17 +223,17 @@ def _start_process(places: Places, plan: KeeperPlan) -> str:
             start_new_session=True,
         )
     assert process.stdout is not None, "the daemon must be started with its output piped"
-    said = ""
+    output = ""
     with process.stdout:
         try:
-            said = process.stdout.read().decode()
+            output = process.stdout.read().decode()
         except KeyboardInterrupt:
             process.terminate()
             raise
         finally:
-            if said != READY:
+            if output != READY:
                 process.wait()
                 drop_empty(stderr_path)
     # Reap the daemon when it exits, or a long-running web UI server would collect zombies.
     threading.Thread(target=process.wait, daemon=True).start()
-    return said
+    return output

@@ -182,11 +182,11 @@ def _ask(cluster: Cluster, nodes: list[NodeState]) -> None:
                         clients, node.node, CALL_TIMEOUT_S, key_limit=KEY_LIMIT
                     )
                     return
-                told = clients.status(node.node)
+                instances = clients.status(node.node)
             except NodeSilent as silent:
                 node.remark = str(silent)
                 return
-            node.memory = {entry.instance: _in_memory(entry) for entry in told}
+            node.memory = {entry.instance: _in_memory(entry) for entry in instances}
 
         at_once(ask, nodes)
 
@@ -278,8 +278,8 @@ def _differing(disk: Mapping[str, Any], memory: Mapping[str, Any]) -> Iterator[s
         theirs = memory[name]
         ours = disk.get(name, "0.n0" if name == "promised" else None)
         if ours != theirs:
-            told = promise_text(theirs) if name == "promised" else _pair(theirs)
-            yield f"{name} {told}"
+            shown = promise_text(theirs) if name == "promised" else _pair(theirs)
+            yield f"{name} {shown}"
 
 
 def _pair(proposal: Mapping[str, Any] | None) -> str:

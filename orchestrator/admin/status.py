@@ -219,8 +219,8 @@ def _of_gates(infos: dict[str, control_pb2.InfoReply]) -> Iterator[dict[str, Any
     for node, info in infos.items():
         for rule in info.gate:
             at.setdefault((rule.name, rule_in_words(rule)), []).append(node)
-    for (name, words), nodes in at.items():
-        yield {"fault": "gate", "rule": name, "does": words, "at": nodes}
+    for (name, description), nodes in at.items():
+        yield {"fault": "gate", "rule": name, "does": description, "at": nodes}
 
 
 def rule_in_words(rule: control_pb2.GateRule) -> str:
@@ -287,7 +287,7 @@ def show_status(console: Console, status: dict[str, Any]) -> None:
     # Prefer the faults as the user entered them over those that the nodes report, because the nodes
     # report a single partition as a dozen filter rules.
     orders = status.get("standing")
-    for text in orders or map(_fault_in_words, status["faults"]):
+    for text in orders or map(_describe_fault, status["faults"]):
         paragraph(console, f"{'Active fault' if orders else 'Fault'}: {text}.", "yellow")
     if "run" in status:
         paragraph(console, f"The live run {status['run']} continues until `make down`.")
@@ -326,7 +326,7 @@ def _progress(node: dict[str, Any]) -> str:
     return str(node.get("highest_instance", "-"))
 
 
-def _fault_in_words(fault: dict[str, Any]) -> str:
+def _describe_fault(fault: dict[str, Any]) -> str:
     match fault["fault"]:
         case "unplugged":
             return f"the link {fault['cable']} is disconnected"

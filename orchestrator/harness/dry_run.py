@@ -15,13 +15,13 @@ def rehearse(scenario: Scenario, roster: Membership, seed: int) -> set[int]:
     The set contains 0 if a step failed, and the position (from 1) of each unmet expectation.
     """
     before = [do.Step(action) for action in _losses(roster)]
-    played = play(replace(scenario, steps=(*before, *scenario.steps)), len(roster.members), seed)
-    lines = Lines(played.instances)
-    lines.extend(played.lines)
-    operations = {one.name: one.number for one in played.operations}
-    rows = {row: figures(ones, played.lines) for row, ones in played.rows.items()}
+    record = play(replace(scenario, steps=(*before, *scenario.steps)), len(roster.members), seed)
+    lines = Lines(record.instances)
+    lines.extend(record.lines)
+    operations = {one.name: one.number for one in record.operations}
+    rows = {row: figures(ones, record.lines) for row, ones in record.rows.items()}
     findings = judge(scenario, Run(roster.members, lines, operations, rows))
-    met = [played.failure is None, *(finding.met for finding in findings)]
+    met = [record.failure is None, *(finding.met for finding in findings)]
     return {place for place, is_met in enumerate(met) if not is_met}
 
 

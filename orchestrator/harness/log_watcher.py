@@ -63,7 +63,7 @@ class Watch:
             self._take(self._early)
             self._early = []
 
-    def _add_node(self, node: str, start: Start) -> None:
+    def add_node(self, node: str, start: Start) -> None:
         """Set where the run starts in the log of a node that joins after :meth:`begin`."""
         with self._changed:
             self._starts[node] = start

@@ -152,16 +152,16 @@ class ManualNetwork:
 
 def in_words(message: control_pb2.HandedMessage) -> str:
     """Describe a message, for example ``promise 2.n2 (accepted 1.n1) from n1 to n2``."""
-    words = [message.kind]
+    parts = [message.kind]
     if message.HasField("ballot"):
-        words.append(_ballot(message.ballot))
+        parts.append(_ballot(message.ballot))
     if message.multi:
-        words.append(f"for slot {slot_name(message.instance)}")
+        parts.append(f"for slot {slot_name(message.instance)}")
     if message.value:
-        words.append(message.value.decode("utf-8"))
+        parts.append(message.value.decode("utf-8"))
     if message.HasField("accepted"):
-        words.append(f"(accepted {_ballot(message.accepted.ballot)})")
-    return " ".join([*words, f"from n{message.source} to n{message.to}"])
+        parts.append(f"(accepted {_ballot(message.accepted.ballot)})")
+    return " ".join([*parts, f"from n{message.source} to n{message.to}"])
 
 
 def _ballot(ballot: paxos_pb2.Ballot) -> str:

@@ -13,6 +13,7 @@ from orchestrator.backends._timeouts import WAIT_LIMIT_S
 from orchestrator.backends.base import Cluster, Condition, Sink
 from orchestrator.backends.readiness import running
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
+from orchestrator.harness._errors import RunAborted
 from orchestrator.harness._step_limits import steps_for_real_nodes
 from orchestrator.harness.instances import first_free
 from orchestrator.harness.log_watcher import Start, Watch
@@ -34,31 +35,27 @@ _NOT_STARTED: Final = -1
 
 
 class RealRun(RunRecord):
-    """A run whose events arrive from other processes."""
+    """A run whose events arrive from other processes.
+
+    Attributes:
+        timed_out: the run failed only because something did not happen in time.
+    """
 
     def __init__(
         self, scenario: Scenario, run: str, instances: dict[str, int], world: RealWorld
     ) -> None:
         super().__init__(scenario, run, instances, Player(world, rows_of(scenario)))
         self.watch, self.journal = world.watch, world.journal
-        self._timed_out = False
+        self.timed_out = False
 
 
-class _Aborted(LabError):
-    """A run could not be ended cleanly. Its events so far can still be saved and checked."""
-
-    def __init__(self, played: RealRun) -> None:
-        super().__init__(f"the run was aborted: {played.failure}")
-        self.played = played
-
-
-def _was_read(played: RealRun, node: str) -> bool:
+def _was_read(record: RealRun, node: str) -> bool:
     """Return whether the log already has the disk contents of a node's last incarnation."""
-    own = played.watch.of_node(node)
-    last = own[-1]["incarnation"] if own else int(played.pieces[node][-1]["incarnation"] or 0)
+    own = record.watch.of_node(node)
+    last = own[-1]["incarnation"] if own else int(record.pieces[node][-1]["incarnation"] or 0)
     return any(
         line["event"] == "disk_read" and line["of"] == node and line["incarnation_read"] >= last
-        for line in played.watch.of_node(LAB)
+        for line in record.watch.of_node(LAB)
     )
 
 
@@ -125,42 +122,42 @@ class Runner:
         instances = number_instances(scenario, 1)
         watch = Watch(instances, self._tell)
         world = RealWorld(self._cluster, self._clients, watch, manual=scenario.manual)
-        played = RealRun(scenario, run, instances, world)
+        record = RealRun(scenario, run, instances, world)
         follower = self._cluster.follow(watch.put)
         started = time.monotonic()
         try:
-            self._begin(played, on_begin)
-            error: Exception | None = self._perform(played, brake)
-            played.elapsed_s = time.monotonic() - started
+            self._begin(record, on_begin)
+            error: Exception | None = self._perform(record, brake)
+            record.elapsed_s = time.monotonic() - started
             try:
-                self._end(played, follower.drain)
+                self._end(record, follower.drain)
             except (LabError, NodeSilent) as unfinished:
                 error = error or unfinished
-                self._note_failure(played, unfinished)
+                self._note_failure(record, unfinished)
         except NodeSilent as silent:
             raise LabError(f"the run could not start: {silent}{self._ends()}") from silent
         finally:
             follower.close()
-            self._restore_settings(played)
-        played.is_interrupted |= brake.is_on
-        if isinstance(error, NodeSilent) and played.is_interrupted:
+            self._restore_settings(record)
+        record.is_interrupted |= brake.is_on
+        if isinstance(error, NodeSilent) and record.is_interrupted:
             raise KeyboardInterrupt from error
         if error is not None:
-            raise _Aborted(played) from error
-        return played
+            raise RunAborted(record) from error
+        return record
 
-    def _note_failure(self, played: RealRun, error: Exception) -> None:
+    def _note_failure(self, record: RealRun, error: Exception) -> None:
         """Add an error to the run's failure. Only the first error can mark the run as timed out."""
-        if played.failure is not None:
-            played.failure += f"; {error}"
+        if record.failure is not None:
+            record.failure += f"; {error}"
             return
-        exits = self._ends(played.player.stage.faults.down)
-        played.failure = f"{error}{exits}"
+        exits = self._ends(record.player.stage.faults.down)
+        record.failure = f"{error}{exits}"
         # If a node has crashed, that is the cause, and the timeout is only its effect.
-        played._timed_out = is_timeout(error) and not exits
+        record.timed_out = is_timeout(error) and not exits
 
     def _begin(
-        self, played: RealRun, on_begin: Callable[[Sequence[int]], None] = lambda _instances: None
+        self, record: RealRun, on_begin: Callable[[Sequence[int]], None] = lambda _instances: None
     ) -> None:
         # Make each node log an event after the follower has started. That event starts the
         # run's part of the node's log, and identifies the run.
@@ -168,77 +165,77 @@ class Runner:
         seqs = at_once(lambda node: self._clients.set_gate(node, [], identity), self._present)
         protocol = protocol_info(self._cluster.roster.protocol)
         if protocol.has_instances:
-            infos = self._number_instances(played)
+            infos = self._number_instances(record)
         else:
             infos = at_once(self._clients.info, self._present)
         # Read the settings before the run changes them.
         api, info_of = node_api(protocol.name), dict(zip(self._present, infos, strict=True))
         settings = at_once(lambda node: api.settings(self._clients, node, info_of[node]), info_of)
-        on_begin([played.instances[name] for name in played.scenario.instances])
+        on_begin([record.instances[name] for name in record.scenario.instances])
         # Change the settings after the run's first event, so that a replay sees the change.
-        if played.scenario.settings:
-            played.world.control.configure(dict(played.scenario.settings))
+        if record.scenario.settings:
+            record.world.control.configure(dict(record.scenario.settings))
         starts = {
             node: (info.incarnation, seq)
             for node, info, seq in zip(self._present, infos, seqs, strict=True)
         }
-        if protocol is MULTI and _is_first_run(played.watch, starts):
+        if protocol is MULTI and _is_first_run(record.watch, starts):
             starts = {node: (incarnation, 1) for node, (incarnation, _) in starts.items()}
         # A replay needs the settings, and the run may not include the event that lists them.
-        played.settings = dict(zip(self._present, settings, strict=True))
+        record.settings = dict(zip(self._present, settings, strict=True))
         roster = self._cluster.roster
-        for node in played.settings.keys() & roster.voteless:
-            played.settings[node]["votes"] = False
-        played.watch.begin({node: Start(*start) for node, start in starts.items()})
-        played.begin(starts, identity)
+        for node in record.settings.keys() & roster.voteless:
+            record.settings[node]["votes"] = False
+        record.watch.begin({node: Start(*start) for node, start in starts.items()})
+        record.begin(starts, identity)
         for node, absence in roster.out.items():
             reason = f"it stays out: {absence.reason}"
-            played.journal.write("node_exited", of=node, exit_code=_NOT_STARTED, reason=reason)
+            record.journal.write("node_exited", of=node, exit_code=_NOT_STARTED, reason=reason)
 
-    def _number_instances(self, played: RealRun) -> list[InfoReply]:
+    def _number_instances(self, record: RealRun) -> list[InfoReply]:
         """Choose instance numbers that no node had seen before the run started.
 
         Returns:
             Each node's reply to the ``Info`` call that confirmed that the numbers are unused.
         """
-        nodes, count = self._present, len(played.instances)
+        nodes, count = self._present, len(record.instances)
         while True:
             first = first_free(self._clients, nodes, count)
-            played.instances.update(number_instances(played.scenario, first))
+            record.instances.update(number_instances(record.scenario, first))
             last = first + count - 1
             infos = at_once(partial(self._clients.info, below=last + 1), nodes)
             # Another client may have used one of these instances meanwhile.
             if all(info.highest_instance < first for info in infos):
                 return infos
 
-    def _restore_settings(self, played: RealRun) -> None:
+    def _restore_settings(self, record: RealRun) -> None:
         """Undo the run's settings. Skip nodes that are down, because a restart resets them."""
-        numbers = played.instances.values()
+        numbers = record.instances.values()
         first, last = min(numbers, default=1), max(numbers, default=1)
         restore = partial(self._clients.restore_settings, first=first, last=last)
         # If this fails, the next run restores the settings before it starts.
         with contextlib.suppress(LabError, NodeSilent):
             at_once(restore, running(self._cluster))
 
-    def _perform(self, played: RealRun, brake: Brake) -> LabError | None:
+    def _perform(self, record: RealRun, brake: Brake) -> LabError | None:
         """Run the steps and undo the faults. Return the error if a fault could not be undone."""
         error = None
-        steps = steps_for_real_nodes(played.scenario)
+        steps = steps_for_real_nodes(record.scenario)
         try:
-            with brake.steps(), played.player.stage.faults:
-                if failed := played.player.play_steps(steps):
-                    self._note_failure(played, failed)
+            with brake.steps(), record.player.stage.faults:
+                if failed := record.player.play_steps(steps):
+                    self._note_failure(record, failed)
         except LabError as not_undone:
             error = not_undone
-            self._note_failure(played, error)
+            self._note_failure(record, error)
         except KeyboardInterrupt:
             # Every fault has been undone. All that remains is to record what happened.
-            played.is_interrupted = True
-            played.failure = "it was interrupted"
-        played.player.finish(played.failure)
+            record.is_interrupted = True
+            record.failure = "it was interrupted"
+        record.player.finish(record.failure)
         return error
 
-    def _end(self, played: RealRun, drain: Callable[[str, float], bool]) -> None:
+    def _end(self, record: RealRun, drain: Callable[[str, float], bool]) -> None:
         """Find each node's last event and wait for it, and read the disks of stopped nodes.
 
         Raises:
@@ -249,29 +246,29 @@ class Runner:
         errors = []
         for node in self._present:
             try:
-                lasts[node] = self._last_seq(played, node, drain)
+                lasts[node] = self._last_seq(record, node, drain)
             except (LabError, NodeSilent) as error:
                 errors.append(error)
-                own = played.watch.of_node(node)
-                lasts[node] = own[-1]["seq"] if own else played.pieces[node][0]["first"]
-        played.end(lasts)
-        self._extend_to_consistent_cut(played)
-        self._close_log(played)
+                own = record.watch.of_node(node)
+                lasts[node] = own[-1]["seq"] if own else record.pieces[node][0]["first"]
+        record.end(lasts)
+        self._extend_to_consistent_cut(record)
+        self._close_log(record)
         if errors:
             raise errors[0]
 
     def _last_seq(
-        self, played: RealRun, node: str, drain: Callable[[str, float], bool]
+        self, record: RealRun, node: str, drain: Callable[[str, float], bool]
     ) -> int | None:
         """Wait for a node's last event, and return its ``seq``, or ``None`` if the node is down."""
         if (info := self._final_info(node)) is not None:
-            played.watch.wait_until_at(node, info.incarnation, info.seq, _DRAIN_LIMIT_S)
+            record.watch.wait_until_at(node, info.incarnation, info.seq, _DRAIN_LIMIT_S)
             return info.seq
         # The disk shows whether the node's last writes completed, but not which events are
         # missing. So the disk is read only if the node's whole log has arrived. If a fault was
         # injected into the disk, the disk was read before the fault and is not read again.
-        if drain(node, _DRAIN_LIMIT_S) and not _was_read(played, node):
-            write_disk_read(self._cluster, played.journal, node)
+        if drain(node, _DRAIN_LIMIT_S) and not _was_read(record, node):
+            write_disk_read(self._cluster, record.journal, node)
         return None
 
     def _final_info(self, node: str) -> InfoReply | None:
@@ -285,7 +282,7 @@ class Runner:
                 raise
             return None
 
-    def _extend_to_consistent_cut(self, played: RealRun) -> None:
+    def _extend_to_consistent_cut(self, record: RealRun) -> None:
         """Extend each node's part of the log to include every event that another part refers to.
 
         The cluster may still be busy, with another client's request or a proposer's retry. One
@@ -293,31 +290,31 @@ class Runner:
         sender's part.
         """
         ends: dict[str, tuple[int, int]] = {}
-        for node, pieces in played.pieces.items():
+        for node, pieces in record.pieces.items():
             if pieces and (last := pieces[-1]["last"]) is not None:
                 ends[node] = int(pieces[-1]["incarnation"] or 0), last
         while True:
-            lines = {node: played.watch.of_node(node) for node in self._cluster.members}
+            lines = {node: record.watch.of_node(node) for node in self._cluster.members}
             later = ends_together(lines, ends)
             moved = {node: end for node, end in later.items() if end != ends[node]}
             # An event that another event refers to has already been written, so wait for it. If it
             # does not arrive, the verdict is unknown.
             if not moved or not all(
-                played.watch.wait_until_at(node, *end, _DRAIN_LIMIT_S)
+                record.watch.wait_until_at(node, *end, _DRAIN_LIMIT_S)
                 for node, end in moved.items()
             ):
                 break
             ends |= moved
             for node, (_, last) in moved.items():
-                played.pieces[node][-1]["last"] = last
+                record.pieces[node][-1]["last"] = last
 
-    def _close_log(self, played: RealRun) -> None:
+    def _close_log(self, record: RealRun) -> None:
         """Log what ``run.json`` says, so that the log can be checked without that file."""
         starts: dict[str, tuple[int, int]] = {}
         lines: list[Line] = []
         for node in self._present:
-            pieces = played.pieces[node]
-            own = played.watch.of_node(node)
+            pieces = record.pieces[node]
+            own = record.watch.of_node(node)
             # Record the first and last event, whether or not they have arrived. Events after
             # the last one do not belong to the run.
             first, last = pieces[0]["first"], pieces[-1]["last"]
@@ -328,7 +325,7 @@ class Runner:
                 own = [line for line in own if (line["incarnation"], line["seq"]) < end]
                 own.append({"node": node, "incarnation": end[0], "seq": last})
             lines += own
-        played.journal.write(**closing_fields(lines, starts, played.instances))
+        record.journal.write(**closing_fields(lines, starts, record.instances))
 
     def _ends(self, expected: tuple[str, ...] = ()) -> str:
         """Return a clause that lists the nodes that exited unexpectedly."""

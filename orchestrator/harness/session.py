@@ -17,8 +17,9 @@ from orchestrator.console import report
 from orchestrator.console._flow_text import transcript_of
 from orchestrator.console._multi.transcript import multi_transcript_of
 from orchestrator.console.narrator import Narrator, make_console
+from orchestrator.harness._errors import RunAborted
 from orchestrator.harness.preflight import ONLY_VIRTUAL, NodesUnavailable, cast, is_virtual
-from orchestrator.harness.runner import Runner, _Aborted
+from orchestrator.harness.runner import Runner
 from orchestrator.results._stopped import StoppedResult
 from orchestrator.results.writer import Result, collect, new_run_name
 from orchestrator.utils._protocol_errors import need_single
@@ -126,10 +127,10 @@ class Session:
                 failed_starts += 1
                 self.close()
         if ways_out:
-            told = f"{len(ways_out)} of {len(plays)} scenarios were skipped. {ways_out[0]}"
+            summary = f"{len(ways_out)} of {len(plays)} scenarios were skipped. {ways_out[0]}"
             if not self.results:
-                raise LabError(told)
-            self._warn(told)
+                raise LabError(summary)
+            self._warn(summary)
 
     def _warn(self, text: str) -> None:
         """Print a warning that affects the verdict. With JSON output, it goes to stderr."""
@@ -152,12 +153,12 @@ class Session:
             asks = self.alone or self.detail > BRIEF
             report.show_opening(self.console, scenario, world, node_count, asks=asks)
         with self._waiting(scenario):
-            result, played = self._play(scenario, world, node_count)
+            result, record = self._play(scenario, world, node_count)
         self.results.append(result)
         if self._narrator is not None:
             self._narrator.flush()
         elif is_shown:
-            hidden = self._print_flow(played, result)
+            hidden = self._print_flow(record, result)
             if is_brief_demo and not result.exit_code:
                 held = f"Safety held over {result.verdict.event_count:,} events."
                 report.paragraph(self.console, f"{held} {hidden}", "green")
@@ -191,38 +192,38 @@ class Session:
         runner = Runner(cluster, clients, self._on_events)
         with braked() as brake:
             try:
-                played, aborted = runner.play(scenario, run, self._begin, brake), None
-            except _Aborted as error:
-                played, aborted = error.played, error
+                record, aborted = runner.play(scenario, run, self._begin, brake), None
+            except RunAborted as error:
+                record, aborted = error.record, error
             finally:
                 self._is_interrupted = brake.is_on
-            result = collect(self.places, cluster, played)
-        if aborted or played._timed_out:
-            result = StoppedResult.of(result, timed_out=played._timed_out, aborted=bool(aborted))
+            result = collect(self.places, cluster, record)
+        if aborted or record.timed_out:
+            result = StoppedResult.of(result, timed_out=record.timed_out, aborted=bool(aborted))
         if aborted:
             # The next run gets new processes, or new connections to the containers.
             self.close()
             if self._is_interrupted:
                 # Do not claim below that every fault was undone.
                 raise aborted
-        if played.is_interrupted or brake.is_on:
+        if record.is_interrupted or brake.is_on:
             if self._narrator is not None:
                 self._narrator.flush()
             elif self.detail == BRIEF and not self.silent:
-                self._print_flow(played, result)
+                self._print_flow(record, result)
             self.say(f"Interrupted. The run so far is saved in {Places.shown(result.folder)}.")
             raise KeyboardInterrupt(UNDONE)
         if self.alone or not unsafe:
             # In a series, an unsafe run has its own disks, which no command reads.
             self.state_places.append(cluster.state_place + _reading(world, node_count, unsafe))
-        return result, played
+        return result, record
 
-    def _print_flow(self, played: RunRecord, result: Result) -> str:
+    def _print_flow(self, record: RunRecord, result: Result) -> str:
         """Print the message flow of a run, and return a sentence on what it leaves out."""
-        describe = multi_transcript_of if played.scenario.protocol == "multi" else transcript_of
+        describe = multi_transcript_of if record.scenario.protocol == "multi" else transcript_of
         transcript = describe(
-            played.scenario,
-            [line for own in played.world.logs().values() for line in own],
+            record.scenario,
+            [line for own in record.world.logs().values() for line in own],
             self.rows or SCREEN,
             self.console.width,
             evidence=[violation.at for violation in result.verdict.violations[:1]],
@@ -262,15 +263,15 @@ class Session:
     def _play_sim(self, scenario: Scenario, node_count: int, run: str) -> tuple[Result, RunRecord]:
         from orchestrator.harness.simulation import play_sim  # noqa: PLC0415 - loaded only if used
 
-        place, played = play_sim(scenario, node_count, self.seed, run)
-        result = collect(self.places, place, played)
+        place, record = play_sim(scenario, node_count, self.seed, run)
+        result = collect(self.places, place, record)
         if self._narrator is not None:
             # A simulated run is already over, so print all its events now, in virtual time order.
-            lines = [line for own in played.world.logs().values() for line in own]
-            named = [played.instances[name] for name in scenario.instances]
+            lines = [line for own in record.world.logs().values() for line in own]
+            named = [record.instances[name] for name in scenario.instances]
             self._narrator.begin(named, began_ns=min(line["at_ns"] for line in lines))
             self._narrator.put(lines)
-        return result, played
+        return result, record
 
     def _on_events(self, lines: list[Line]) -> None:
         if self._narrator is not None:

@@ -27,5 +27,5 @@ def play_sim(scenario: Scenario, node_count: int, seed: int, run: str) -> tuple[
         LabError: there is no such variant.
     """
     parts = parts_of(scenario.variant, protocol=scenario.protocol)
-    played = play_in_virtual_time(scenario, node_count, seed, parts)
-    return Place(played.members), replace(played.record, run=run)
+    result = play_in_virtual_time(scenario, node_count, seed, parts)
+    return Place(result.members), replace(result.record, run=run)

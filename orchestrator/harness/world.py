@@ -65,9 +65,9 @@ class WatchedWorld(World):
         with self._answered:
             return self._answered.wait_for(done, (until_ns - self.now_ns()) / SECOND)
 
-    def _tell_client(self, answer: Callable[[ClientAnswer], None], told: ClientAnswer) -> None:
+    def _tell_client(self, answer: Callable[[ClientAnswer], None], reply: ClientAnswer) -> None:
         with self._answered:
-            answer(told)
+            answer(reply)
             self._answered.notify_all()
 
 
@@ -217,10 +217,10 @@ class RealWorld(WatchedWorld):
         instance, line = self.instances[wish.instance], (int(incarnation), int(seq))
 
         def call() -> None:
-            told = self._clients.propose(
+            reply = self._clients.propose(
                 wish.at, instance, wish.value, wish.timeout_ms, line, is_manual=self.manual
             )
-            self._tell_client(answer, told)
+            self._tell_client(answer, reply)
 
         def is_taken(lines: Lines) -> bool:
             causes = (one.get("cause") for one in lines.of("propose_received"))

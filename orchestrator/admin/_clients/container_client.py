@@ -68,7 +68,8 @@ class ContainerClient(LiveClient):
                 return False
         return bool(state["Running"] and state["StartedAt"] == self.started)
 
-    def _connect(self, limit_s: float | None) -> socket.socket:
+    def connect(self, limit_s: float | None) -> socket.socket:
+        """Open a connection through the Docker engine."""
         try:
             connection = exec_socket.connect(self.container, self.host, self.port)
         except LabError as error:
@@ -100,11 +101,11 @@ def start_daemon(places: Places, plan: KeeperPlan) -> str | None:
         # Leave out ``lender``, so that the daemon does not exit with the web UI's server. Compose
         # stops that server together with the nodes. An exiting daemon undoes its faults, which
         # would start the nodes again.
-        words = [_DAEMON_FLAG, json.dumps(asdict(KeeperPlan(plan.world, plan.node_count)))]
+        argv = [_DAEMON_FLAG, json.dumps(asdict(KeeperPlan(plan.world, plan.node_count)))]
         with engine.doing("starting the container that controls the live run"):
             made = api.create_container(
                 model["Image"],
-                words,
+                argv,
                 name=f"{layout.project}-live-{secrets.token_hex(4)}",
                 environment=_environment(model),
                 # An image that Compose built has a project label. Clear the label, because this

@@ -114,7 +114,7 @@ class LiveClient:
 
     def _exchange(self, request: bytes, limit_s: float | None) -> dict[str, Any]:
         try:
-            with self._connect(limit_s) as connection:
+            with self.connect(limit_s) as connection:
                 connection.sendall(request)
                 with connection.makefile("rb") as answer:
                     return dict(json.loads(answer.read().partition(b"\r\n\r\n")[2]))
@@ -125,7 +125,13 @@ class LiveClient:
                 f"the live run {self.run} ended before it answered; check with `make status`"
             ) from error
 
-    def _connect(self, limit_s: float | None) -> socket.socket:
+    def connect(self, limit_s: float | None) -> socket.socket:
+        """Open a connection on which to send a :meth:`request`. ``None`` means no timeout.
+
+        Raises:
+            LabError: the process is on the host, and this is a container.
+            OSError: the process cannot be reached.
+        """
         if IN_CONTAINER:
             raise LabError(_ON_THE_HOST)
         return socket.create_connection(("127.0.0.1", self.port), limit_s)

@@ -140,12 +140,12 @@ def _batch(value: str) -> str:
     if not commands:
         return "no-op"
     first = commands[0]
-    words = [first.op, *(_quoted(text) for text in (first.key, first.value) if text is not None)]
+    parts = [first.op, *(_quoted(text) for text in (first.key, first.value) if text is not None)]
     if first.compare == "value":
-        words.append(f"if {_quoted(str(first.expected))}")
+        parts.append(f"if {_quoted(str(first.expected))}")
     elif first.compare is not None:
-        words.append(f"if {first.compare} {first.expected}" if first.expected else "if absent")
-    return " ".join(words) + (f" and {len(commands) - 1} more" if commands[1:] else "")
+        parts.append(f"if {first.compare} {first.expected}" if first.expected else "if absent")
+    return " ".join(parts) + (f" and {len(commands) - 1} more" if commands[1:] else "")
 
 
 def _quoted(text: str) -> str:

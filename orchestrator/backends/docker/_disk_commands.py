@@ -123,8 +123,8 @@ def answer_of(api: docker.APIClient, container: str) -> Any:
     """
     with doing(f"waiting for {container}"):
         code = api.wait(container, timeout=_LIMIT_S)["StatusCode"]
-        said = api.logs(container, stdout=code == 0, stderr=code != 0)
-    last = said.decode("utf-8", errors="replace").strip().rpartition("\n")[2]
+        output = api.logs(container, stdout=code == 0, stderr=code != 0)
+    last = output.decode("utf-8", errors="replace").strip().rpartition("\n")[2]
     if code == 0:
         return json.loads(last)
     refusal = last.removeprefix("error: ").rstrip(".") or f"{container} exited with code {code}"

@@ -151,12 +151,12 @@ class DockerCluster:
             return None
         with contextlib.closing(Clients(self)) as clients:
             try:
-                said = dict(zip(self.members, at_once(clients.greet, self.members), strict=True))
+                replies = dict(zip(self.members, at_once(clients.greet, self.members), strict=True))
             except NodeSilent:
                 return None
-        if len({reply.identity for reply in said.values()}) > 1:
+        if len({reply.identity for reply in replies.values()}) > 1:
             return None
-        voteless = tuple(node for node, reply in said.items() if reply.never_votes)
+        voteless = tuple(node for node, reply in replies.items() if reply.never_votes)
         return Membership(self.world, self.members, voteless=voteless)
 
     def endpoints(self, node: str) -> Endpoints:

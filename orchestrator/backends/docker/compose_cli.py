@@ -55,20 +55,20 @@ def find_compose() -> Compose:
     Raises:
         LabError: neither is installed, or the version is too old.
     """
-    for words in (["docker", "compose"], ["docker-compose"]):
-        if shutil.which(words[0]) is None:
+    for argv in (["docker", "compose"], ["docker-compose"]):
+        if shutil.which(argv[0]) is None:
             continue
-        done = _run([*words, "version", "--short"], _ASK_LIMIT_S)
+        done = _run([*argv, "version", "--short"], _ASK_LIMIT_S)
         if done.returncode != 0:
             continue
-        said = re.search(r"(\d+)\.(\d+)", done.stdout)
-        version = (int(said[1]), int(said[2])) if said else _REPLACES_SINCE
+        number = re.search(r"(\d+)\.(\d+)", done.stdout)
+        version = (int(number[1]), int(number[2])) if number else _REPLACES_SINCE
         if version < _COMPOSE_SINCE:
             raise LabError(
-                f"`{' '.join(words)}` is version {done.stdout.strip()}, but 1.29 or newer is "
+                f"`{' '.join(argv)}` is version {done.stdout.strip()}, but 1.29 or newer is "
                 f"needed: {_PLUGIN}, or use local processes (WORLD=local)"
             )
-        return words, version
+        return argv, version
     raise LabError(
         "neither `docker compose` nor `docker-compose` is installed: install one of them, "
         "or use local processes (WORLD=local)"
@@ -96,13 +96,13 @@ def compose_up(
         hashes = {row.split()[0]: row.split()[-1] for row in rows if row}
         wanted = {f"{layout.project}_{node}": hashes[node] for node in nodes if node in hashes}
     _remove_old(api, layout, wanted)
-    words = ["up", "--detach", "--no-build", "--no-deps", *(nodes or ["format"])]
-    done = _run([*command, *words], _COMPOSE_LIMIT_S, variables)
+    argv = ["up", "--detach", "--no-build", "--no-deps", *(nodes or ["format"])]
+    done = _run([*command, *argv], _COMPOSE_LIMIT_S, variables)
     if done.returncode == 0:
         return
-    said = (done.stderr + done.stdout).strip()
-    hint = next((f"; {hint}" for words, hint in _HINTS.items() if words in said.lower()), "")
-    last = "\n".join(said.splitlines()[-8:])
+    output = (done.stderr + done.stdout).strip()
+    hint = next((f"; {hint}" for text, hint in _HINTS.items() if text in output.lower()), "")
+    last = "\n".join(output.splitlines()[-8:])
     raise LabError(f"`{' '.join(program)} … up` exited with code {done.returncode}{hint}:\n{last}")
 
 

@@ -192,8 +192,8 @@ def condition_of(state: Mapping[str, Any]) -> Condition:
 def missing_limits(api: docker.APIClient) -> list[str]:
     """Return the resource limits that the engine does not support (some NAS or rootless ones)."""
     with doing("querying the resource limits that the engine supports"):
-        said = api.info()
-    return [limit for limit, needs in _LIMITS.items() if any(said.get(it) is False for it in needs)]
+        info = api.info()
+    return [limit for limit, needs in _LIMITS.items() if any(info.get(it) is False for it in needs)]
 
 
 def networks_of(api: docker.APIClient, layout: Layout) -> dict[str, dict[str, Any]]:

@@ -149,7 +149,7 @@ def base_image(say: Say) -> str:
     if refusal is None:
         return OFFICIAL_IMAGE
     if shutil.which("mmdebstrap") is None:
-        hints = [hint for words, hint in _PULL_HINTS.items() if words in refusal]
+        hints = [hint for text, hint in _PULL_HINTS.items() if text in refusal]
         ways = "; or ".join([*hints, _other_ways()])
         raise ImageError(f"{OFFICIAL_IMAGE} can't be pulled: {refusal}\nTo fix it: {ways}")
     say(f"it can't be pulled ({refusal}), so the base image is built from Debian packages")
@@ -206,8 +206,8 @@ def pull(image: str) -> str | None:
         if process.returncode == 0:
             return None
         complaints.seek(0)
-        said = complaints.read().decode("utf-8", errors="replace").strip()
-    return said.splitlines()[-1] if said else f"'docker pull' exited with code {process.returncode}"
+        lines = complaints.read().decode("utf-8", errors="replace").strip().splitlines()
+    return lines[-1] if lines else f"'docker pull' exited with code {process.returncode}"
 
 
 def make_base_image(say: Say) -> None:
@@ -484,8 +484,8 @@ def _stanzas_of_suite(text: str) -> Iterator[str]:
 def _lines_of_suite(text: str) -> Iterator[str]:
     """Yield the ``deb`` entries of a one-line-style sources file that name the release."""
     for line in text.splitlines():
-        words = re.sub(r"\[.*?\]", "", line).split()
-        if len(words) > 2 and words[0] == "deb" and _is_suite(words[2]):
+        fields = re.sub(r"\[.*?\]", "", line).split()
+        if len(fields) > 2 and fields[0] == "deb" and _is_suite(fields[2]):
             yield line
 
 
@@ -538,7 +538,7 @@ def _run(
             f"'{shown}' did not finish within {limit_s:.0f} s: is the engine overloaded?"
         ) from exc
     if check and done.returncode != 0:
-        said = [*done.stdout.splitlines(), *done.stderr.splitlines()]
-        last_lines = "\n".join(said[-LAST_LINES_COUNT:])
+        lines = [*done.stdout.splitlines(), *done.stderr.splitlines()]
+        last_lines = "\n".join(lines[-LAST_LINES_COUNT:])
         raise ImageError(f"'{shown}' exited with code {done.returncode}:\n{last_lines}")
     return done

@@ -103,8 +103,8 @@ class Process:
         self.send_signal(signal.SIGKILL)
 
     def _read(self) -> int | None:
-        told = os.read(self._life, _NUMBER_BYTES)
-        return int.from_bytes(told, "little", signed=True) if told else None
+        data = os.read(self._life, _NUMBER_BYTES)
+        return int.from_bytes(data, "little", signed=True) if data else None
 
 
 class ForkServer:
@@ -115,7 +115,7 @@ class ForkServer:
     """
 
     def __init__(self, *, loads_ahead: bool = _LOADS_AHEAD) -> None:
-        self._words = [_AHEAD] if loads_ahead else []
+        self._flags = [_AHEAD] if loads_ahead else []
         self._lock = threading.Lock()
         self._process: subprocess.Popen[bytes] | None = None
         self._socket: socket.socket | None = None
@@ -134,14 +134,14 @@ class ForkServer:
         """
         request = json.dumps({"settings": dict(settings), "flags": list(flags)}).encode()
         with self._lock:
-            life, told = os.pipe()
+            life, write_end = os.pipe()
             # Return without waiting for the process ID. If Ctrl-C interrupted that wait, the caller
             # would have no handle with which to stop the node.
             process = Process(life)
             try:
-                socket.send_fds(self._opened(), [request], [out, errors, told])
+                socket.send_fds(self._opened(), [request], [out, errors, write_end])
             finally:
-                os.close(told)
+                os.close(write_end)
             return process
 
     def close(self) -> None:
@@ -158,7 +158,7 @@ class ForkServer:
             self._socket, other = socket.socketpair()
             with other:
                 self._process = subprocess.Popen(
-                    interpreter.command("orchestrator.backends.local.fork_server", *self._words),
+                    interpreter.command("orchestrator.backends.local.fork_server", *self._flags),
                     stdin=other.fileno(),
                     stdout=subprocess.DEVNULL,
                     env=interpreter.surroundings(),
@@ -276,7 +276,7 @@ def _run_node(request: dict[str, Any]) -> NoReturn:
 
 if __name__ == "__main__":
     match sys.argv[1:]:
-        case [word] if word != _AHEAD:
-            _run_node(json.loads(word))
-        case words:
-            _serve_lab(loads_ahead=bool(words))
+        case [argument] if argument != _AHEAD:
+            _run_node(json.loads(argument))
+        case flags:
+            _serve_lab(loads_ahead=bool(flags))

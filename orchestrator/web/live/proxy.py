@@ -101,7 +101,7 @@ class Relay:
 
     async def _forward(self, keeper: LiveClient, request: bytes) -> Response:
         reader, writer = await asyncio.open_connection(
-            sock=await run_in_threadpool(keeper._connect, None)
+            sock=await run_in_threadpool(keeper.connect, None)
         )
         with contextlib.ExitStack() as opened:
             opened.callback(writer.close)

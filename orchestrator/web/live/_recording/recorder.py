@@ -106,7 +106,7 @@ class Recorder:
         for pieces in (self.played.pieces, self.part.pieces):
             pieces[node] = [{"incarnation": incarnation, "first": 1, "last": None}]
         self._bounds["starts"] = self._bounds["starts"] | {node: (incarnation, 1)}
-        self.watch._add_node(node, Start(incarnation, 1))
+        self.watch.add_node(node, Start(incarnation, 1))
         self.part.write_table()
 
     def add_instance(self, name: str, number: int) -> None:

@@ -1,0 +1,34 @@
+"""The ``status`` command on the disks of a local cluster that is not running."""
+
+import shutil
+
+import pytest
+from rich.console import Console
+
+from node.state.formatting import make_ready
+from orchestrator.admin.discovery import FoundCluster
+from orchestrator.admin.status import read_status, show_status
+from orchestrator.backends.local.cluster import LocalCluster
+from orchestrator.utils.paths import Places
+
+
+@pytest.mark.parametrize(
+    ("protocol", "other", "field"),
+    [("single", "multi", "highest_instance"), ("multi", "single", "on_disk")],
+)
+def test_status_reports_a_disk_of_the_other_protocol_as_foreign(tmp_path, protocol, other, field):
+    places, folders = Places(tmp_path), {}
+    for name in (protocol, other):
+        disks = LocalCluster(places, 3, protocol=name).disks
+        make_ready(*disks, protocol=name)
+        folders[name] = disks[0]
+    shutil.rmtree(folders[protocol] / "n3")
+    shutil.copytree(folders[other] / "n3", folders[protocol] / "n3")
+
+    status = read_status(places, FoundCluster("local", 3, "", protocol=protocol))
+    console = Console(record=True)
+    show_status(console, status)
+
+    assert [(one["node"], one["cause"]) for one in status["out"]] == [("n3", "foreign")]
+    assert [field in node for node in status["nodes"]] == [True, True, False]
+    assert "unavailable" in console.export_text()
