@@ -32,8 +32,7 @@ def _make(*words: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(["make", *words], cwd=ROOT, capture_output=True, text=True, check=False)
 
 
-def test_every_make_command_of_the_readme_is_a_target() -> None:
-    """A command that a newcomer copies from the README is one that make knows."""
+def test_every_make_command_in_the_readme_is_a_target() -> None:
     commands = [line.split() for line in _fenced(ROOT / "README.md") if line.startswith("make ")]
     assert ["make", "demo"] in commands
     assert ["make", "test"] in commands
@@ -56,7 +55,6 @@ def test_make_help_lists_every_target_that_a_user_may_call() -> None:
 
 
 def test_every_file_and_heading_that_a_document_links_to_exists() -> None:
-    """No link of a document leads nowhere."""
     documents = [*sorted(ROOT.glob("*.md")), *sorted((ROOT / "docs").rglob("*.md"))]
     assert len(documents) > 4
     for document in documents:
@@ -75,7 +73,6 @@ def _anchors(document: Path) -> set[str]:
 
 @pytest.mark.parametrize("page", ["docs/explanation/architecture.md", "CONTRIBUTING.md"])
 def test_source_paths_in_the_docs_exist(page: str) -> None:
-    """A contributor can open every file and folder that these pages name."""
     text = (ROOT / page).read_text(encoding="utf-8")
     paths = set(re.findall(r"`((?:paxos|node|orchestrator|proto|web|tests)/[\w/.-]*)`", text))
     assert len(paths) > 10

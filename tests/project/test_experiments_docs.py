@@ -37,7 +37,6 @@ def section(heading: str) -> str:
 
 @pytest.mark.parametrize("insight", INSIGHTS)
 def test_every_insight_is_an_experiment(insight: str) -> None:
-    """Each section has Predict, Run and See, and its scenarios exist."""
     text = section(insight)
     for word in ("*Predict*", "*Run*", "*See*"):
         assert word in text
@@ -46,15 +45,13 @@ def test_every_insight_is_an_experiment(insight: str) -> None:
     assert set(run) <= set(scenario_names())
 
 
-def test_every_scenario_is_run_for_some_insight() -> None:
-    """Every scenario appears in an experiment."""
+def test_every_scenario_appears_in_an_experiment() -> None:
     run = set(re.findall(r"`make scenario-([a-z-]+)`", DOCUMENT))
     assert run == set(scenario_names())
 
 
 @pytest.mark.parametrize("name", scenario_names())
 def test_the_table_names_each_scenario_with_what_breaks_it(name: str) -> None:
-    """The table matches each file's ``broken_by``."""
     row = re.search(rf"^\| `{name}` \|.*\| (.*) \|$", DOCUMENT, re.MULTILINE)
     assert row is not None
     assert (
@@ -82,7 +79,7 @@ def test_each_broken_by_variant_violates_its_rule(name: str, variant: str) -> No
 
 @pytest.mark.parametrize("name", broken_names())
 def test_every_broken_scenario_is_named_with_its_rule(name: str) -> None:
-    """So that a reader can look up the scenarios that violate a rule."""
+    """A reader must be able to look up the scenarios that violate a rule."""
     rule = read_scenario(BROKEN / f"{name}.yaml").breaks
     listed = re.search(rf"^\| (R[1-7]) .*`{name}`", DOCUMENT, re.MULTILINE)
     assert listed is not None

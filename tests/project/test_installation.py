@@ -56,7 +56,6 @@ def lab(python: Path, empty: Path, *words: str) -> subprocess.CompletedProcess[s
 
 
 def test_scenarios_run_and_report_where_their_logs_are(python: Path, tmp_path: Path) -> None:
-    """They run on processes and in the simulator, and leave nothing in the working directory."""
     for world in ("sim", "local"):
         done = lab(python, tmp_path, "scenario", "basic", "--world", world)
         assert done.returncode == 0, done.stderr
@@ -87,7 +86,6 @@ def test_a_skeleton_comes_from_the_package(python: Path, tmp_path: Path) -> None
 
 
 def test_user_modules_do_not_shadow_ours(python: Path, tmp_path: Path) -> None:
-    """Neither modules on ``PYTHONPATH`` nor modules in the working directory do."""
     for name in ("orchestrator", "paxos", "node"):
         (tmp_path / f"{name}.py").write_text("raise SystemExit('not the lab')\n", "utf-8")
     (command,) = entry_points(group="console_scripts", name="paxos-lab")
@@ -134,7 +132,6 @@ def test_unwritable_home_directory_works(python: Path, tmp_path: Path) -> None:
 
 
 def test_web_ui_and_broken_variants_are_included(python: Path, tmp_path: Path) -> None:
-    """This includes the sandbox's Python archive and a story for each variant."""
     done = lab(python, tmp_path, "site", "--out", "site")
     assert done.returncode == 0, done.stderr
     assert (tmp_path / "site" / "index.html").is_file()
@@ -176,7 +173,6 @@ def test_scripts_in_the_docs_print_their_documented_output(python: Path, tmp_pat
 def test_runs_go_to_the_clone_that_contains_the_working_directory(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Any subdirectory counts. Outside a clone, none is found."""
     monkeypatch.chdir(CODE / "docs")
     assert standing_in() == CODE
     monkeypatch.chdir(tmp_path)

@@ -71,7 +71,6 @@ def test_a_path_selects_tests_of_any_tier():
 
 
 def test_quick_tier_names_existing_unit_test_folders():
-    """It covers the protocol, the storage, the checker and the simulator."""
     folders = [ROOT / word for word in pytest_arguments("test-quick") if word.startswith("tests/")]
     assert {folder.name for folder in folders} == {"protocol", "storage", "checker", "simulator"}
     assert all(list(folder.glob("test_*.py")) for folder in folders)

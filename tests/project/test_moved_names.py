@@ -73,7 +73,6 @@ def test_no_source_file_imports_an_old_module():
     ["import node.driver", "from node import driver", "def f():\n  from node.driver import Driver"],
 )
 def test_an_old_import_is_detected(source):
-    """Each form of import is found."""
     assert old_imports(source) == {"node.driver"}
 
 

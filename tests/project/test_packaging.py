@@ -48,7 +48,7 @@ def targets(root: Path) -> set[str]:
 class TestLocks:
     @pytest.mark.parametrize("name", LOCKS)
     def test_every_package_is_pinned_and_hashed(self, root: Path, name: str) -> None:
-        """A lock with one package unhashed is refused by pip; here it is found first."""
+        """A lock in which one package has no hash would be refused by pip."""
         text = (root / name).read_text(encoding="utf-8")
         entries = re.findall(r"^[a-z0-9].*?(?=^[a-z0-9]|\Z)", text, re.MULTILINE | re.DOTALL)
         assert len(entries) > 4
@@ -219,7 +219,7 @@ class TestVirtualEnvironment:
         return done.returncode, asked, done.stdout
 
     def test_second_set_up_does_nothing(self, tree: Path) -> None:
-        """So a second `make demo` is instantaneous and needs no network."""
+        """A second `make demo` is instantaneous and needs no network."""
         code, asked, _ = self.set_up(tree)
         assert code == 0
         assert "--require-hashes --requirement requirements.txt" in asked
@@ -249,7 +249,6 @@ class TestVirtualEnvironment:
 
     @pytest.mark.parametrize("missing", ["orjson", "numpy", "numpy orjson"])
     def test_optional_package_without_a_wheel_is_skipped(self, tree: Path, missing: str) -> None:
-        """Nothing is compiled, and every other package is installed."""
         names = {"click", "numpy", "orjson", "rich"}
         self.lock(tree, *sorted(names))
         code, asked, said = self.set_up(tree, NO_WHEEL=missing)
@@ -260,7 +259,6 @@ class TestVirtualEnvironment:
         assert set(pins(tree / ".venv" / "requirements.txt")) == names - set(missing.split())
 
     def test_build_of_a_required_package_is_announced_and_shown(self, tree: Path) -> None:
-        """The optional packages are not built along with it."""
         self.lock(tree, "grpcio", "numpy", "orjson")
         code, asked, said = self.set_up(tree, NO_WHEEL="grpcio", PIP_SAYS="Building wheel")
         assert code == 0
@@ -320,7 +318,6 @@ class TestVirtualEnvironment:
         assert left == "click==1 \\\n    --hash=a\nrich==1 \\\n    --hash=d\n"
 
     def test_an_old_python_is_refused_in_one_sentence(self, tree: Path) -> None:
-        """It says what is needed and how to name another Python."""
         old = tree.parent / "bin"
         for name in ("python3", *(f"python3.{minor}" for minor in range(11, 16))):
             (old / name).write_text("#!/bin/sh\nexit 1\n", encoding="utf-8")
@@ -426,19 +423,17 @@ class TestImportContracts:
         return tmp_path
 
     def test_import_that_is_not_allowed_is_reported(self, contract: Any, shop: Path) -> None:
-        """This covers both first-party and third-party packages."""
         assert self.foreign(contract, shop, source="shop.till") == [
             ("shop.till", "click"),
             ("shop.till", "shop.shelf"),
         ]
 
     def test_allowed_import_is_not_reported(self, contract: Any, shop: Path) -> None:
-        """Neither is the standard library."""
         allowed = ["click", "shop.shelf"]
         assert self.foreign(contract, shop, source="shop.till", allowed=allowed) == []
 
     def test_exempt_module_is_left_to_its_own_contract(self, contract: Any, shop: Path) -> None:
-        """So one module may import what the rest of its package may not."""
+        """One module may then import what the rest of its package may not."""
         assert self.foreign(contract, shop, source="shop", apart_from=["shop.till"]) == []
         assert self.foreign(contract, shop, source="shop") == [("shop.till", "click")]
 
@@ -463,7 +458,6 @@ class TestImportContracts:
         assert order.index("paxos.protocol.ballot") < order.index("node.runtime.driver")
 
     def test_the_contracts_hold(self, root: Path) -> None:
-        """Every package imports only what its contract in pyproject.toml allows."""
         done = subprocess.run(
             ["make", "--no-print-directory", "imports"],
             cwd=root,
@@ -490,7 +484,7 @@ class TestMakefile:
         phony = set(re.findall(r"^\.PHONY: (\S+)$", text, re.MULTILINE))
         assert phony == {target for target in targets if "%" not in target}
 
-    def test_every_stage_of_ci_is_a_target_that_exists(self, root: Path, targets: set[str]) -> None:
+    def test_every_ci_stage_is_an_existing_target(self, root: Path, targets: set[str]) -> None:
         """A stage that was renamed away would fail only in CI."""
         text = (root / ".ci" / "run").read_text(encoding="utf-8")
         used = set(
@@ -585,7 +579,6 @@ class TestPackage:
         assert json.loads(text)
 
     def test_shell_scripts_are_well_formed(self, root: Path) -> None:
-        """And can be run as they are."""
         scripts = [
             path
             for path in (root / ".ci").iterdir()
@@ -609,7 +602,7 @@ class TestImages:
         text = (root / "Dockerfile").read_text(encoding="utf-8")
         assert re.findall(r"^FROM .* AS (\S+)$", text, re.MULTILINE)[-1] == "node"
 
-    def test_apt_sources_of_the_release_are_taken_and_others_left(self, tmp_path: Path) -> None:
+    def test_apt_sources_of_the_release_are_copied_and_others_are_not(self, tmp_path: Path) -> None:
         """A vendor's repository may be signed by a key that a new root lacks."""
         folder = tmp_path / "sources.list.d"
         folder.mkdir()

@@ -16,7 +16,7 @@ socket.socket(socket.AF_NETLINK, socket.SOCK_RAW)
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="only Linux tells of networks by a socket")
-def test_the_kernel_refuses_the_socket_that_tells_of_networks_and_no_other() -> None:
-    """Else a container that starts beside a page would fail what the page asks for."""
+def test_kernel_refuses_only_the_socket_that_reports_network_changes() -> None:
+    """Otherwise a container that starts at the same time would make the page's requests fail."""
     done = subprocess.run([sys.executable, "-c", ASK], capture_output=True, text=True, check=False)
     assert done.stderr.endswith("[Errno 97] Address family not supported by protocol\n")

@@ -17,7 +17,6 @@ EXAMPLES = re.findall(r"```yaml\n(.*?)```", HOW_TO, re.DOTALL)
 
 
 def test_every_step_and_failpoint_is_documented() -> None:
-    """The docs mention each one by name."""
     for word in (*VERBS, "repeat", *model.FAILPOINTS):
         assert f"`{word}" in HOW_TO + DOCUMENT, word
 
@@ -35,7 +34,6 @@ def test_full_example_is_the_template_of_new() -> None:
 
 
 def test_minimal_example_runs() -> None:
-    """It has only the required fields, and all of its steps complete."""
     data = YAML(typ="safe").load(EXAMPLES[0])
     assert list(data) == ["title", "steps"]
     assert play(parse("two", data), 5, seed=1).failure is None

@@ -28,7 +28,6 @@ def is_shown(printed, shown):
 
 
 def test_tutorial_commands_print_the_output_that_is_shown(tmp_path):
-    """The first tutorial uses single-decree Paxos."""
     with terminal_in(tmp_path) as terminal:
         for _, words, shown in commands_of("first-run.md"):
             printed = terminal.done(words, int(words.startswith(FAILING)))

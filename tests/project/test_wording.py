@@ -106,7 +106,6 @@ LOGGED = {
 
 @pytest.mark.parametrize("source", [pages, help_texts, shown_sentences, source_texts])
 def test_no_retired_word_is_used(source):
-    """A failure lists each word with its place and its replacement."""
     texts = list(source())
     assert len(texts) > 20
     assert [f"{place}: {word}" for place, text in texts for word in retired_words(text)] == []
@@ -119,7 +118,6 @@ def test_retired_words_are_found_in_prose_but_not_in_released_names():
 
 
 def test_the_readme_names_the_subject_and_has_no_placeholders():
-    """A newcomer learns what this is, and every file in a command exists."""
     readme = (ROOT / "README.md").read_text(encoding="utf-8")
     assert "consensus" in readme[:200]
     commands = " ".join(re.findall(r"```sh\n(.*?)```", readme, re.DOTALL))
