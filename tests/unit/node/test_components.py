@@ -40,7 +40,6 @@ def run(work: Awaitable[Result]) -> Result:
 
 class TestLog:
     def test_written_bytes_match_the_reference_encoder(self, tmp_path: Path) -> None:
-        """Nothing may be added or removed by structlog."""
         log, file = _log(tmp_path)
         log.write({"event": "link_up", "peer": "n2"})
         log.write({"reason": "täglich\n", "event": "node_stopped"})
@@ -108,7 +107,6 @@ class TestEnding:
 
 class TestGate:
     def test_cut_drops_one_direction_only(self) -> None:
-        """A rule from n1 to n2 does not affect n2 to n1."""
         gate, lines = _gate(Rule("one way", Action.CUT, source=1, to=2))
         assert not run(gate.admits(_passage(1, 2)))
         assert run(gate.admits(_passage(2, 1)))
@@ -116,7 +114,6 @@ class TestGate:
         assert (gate.unplugged(1, 2), gate.unplugged(2, 1)) == ("one way", None)
 
     def test_partial_cut_leaves_the_link_up(self) -> None:
-        """A link is up as long as any message gets through."""
         gate, _ = _gate(
             Rule("kind", Action.CUT, source=1, to=2, kinds=("accept",)),
             Rule("range", Action.CUT, source=1, to=2, first_instance=1, last_instance=5),
@@ -131,7 +128,6 @@ class TestGate:
         assert fitting == [5, 6]
 
     def test_drop_percentage_applies_per_message(self) -> None:
-        """About that share is dropped, and each drop is logged."""
         gate, lines = _gate(Rule("lossy", Action.DROP, percent=30))
 
         async def send_many() -> int:
@@ -142,7 +138,6 @@ class TestGate:
         assert len(lines) == 1 + 1000 - passed
 
     def test_held_messages_continue_in_release_order(self) -> None:
-        """The order of arrival does not matter."""
         gate, lines = _gate(Rule("hold", Action.HOLD))
 
         async def hold_and_release() -> list[int]:
@@ -171,7 +166,6 @@ class TestGate:
         assert gate.held() == ()
 
     def test_messages_beyond_the_held_limit_are_dropped(self) -> None:
-        """The drop is logged."""
         gate, lines = _gate(Rule("hold", Action.HOLD), limit=1)
 
         async def send_two() -> bool:
@@ -200,7 +194,6 @@ class TestGate:
         assert len(told) == 1
 
     def test_held_message_is_duplicated_after_release(self) -> None:
-        """Both rules apply: the message waits, then passes twice."""
         gate, _ = _gate(
             Rule("hold", Action.HOLD), Rule("echo", Action.DUPLICATE, percent=100, copies=1)
         )
@@ -248,7 +241,6 @@ class TestGate:
 
 class TestRefusals:
     def test_repeated_rejections_log_one_event_and_a_count(self, tmp_path: Path) -> None:
-        """The first of a kind is logged at once."""
         log, file = _log(tmp_path)
 
         async def flood() -> None:
@@ -265,7 +257,6 @@ class TestRefusals:
         assert [problems(line) for line in lines] == [[], [], []]
 
     def test_count_is_logged_when_the_interval_ends(self, tmp_path: Path) -> None:
-        """It does not wait for another rejection."""
         log, file = _log(tmp_path)
 
         async def two() -> None:
@@ -346,7 +337,6 @@ class TestDirectories:
         assert (told["cluster"], told["node"], told["incarnation"]) == ("lab", "n2", 0)
 
     def test_format_fails_and_names_a_lost_disk(self, tmp_path: Path) -> None:
-        """The empty directory stays empty."""
         format_all(tmp_path, "lab", MEMBERS)
         for path in (tmp_path / "n2").iterdir():
             path.unlink()
@@ -355,7 +345,6 @@ class TestDirectories:
         assert list((tmp_path / "n2").iterdir()) == []
 
     def test_format_rejects_directories_of_another_cluster(self, tmp_path: Path) -> None:
-        """Both the name and the members must match."""
         format_all(tmp_path, "lab", MEMBERS)
         with pytest.raises(ForeignDirectory, match="'lab'"):
             format_all(tmp_path, "other", MEMBERS)
@@ -369,14 +358,12 @@ class TestDirectories:
             format_one(tmp_path, "lab", 1, MEMBERS)
 
     def test_format_error_names_the_directory(self, tmp_path: Path) -> None:
-        """The directory cannot be created."""
         (tmp_path / "file").write_text("")
         with pytest.raises(StorageError, match="file/n1 cannot be created"):
             format_one(tmp_path / "file" / "n1", "lab", 1, MEMBERS)
 
 
 def test_consecutive_numbers_collapse_into_ranges() -> None:
-    """The result has as few ranges as possible."""
     assert ranges([]) == []
     assert ranges([1, 2, 3, 7, 9, 10]) == [(1, 3), (7, 7), (9, 10)]
 

@@ -59,7 +59,6 @@ BAD = [
 
 
 def test_valid_settings_are_read_from_the_environment() -> None:
-    """Omitted settings take their defaults."""
     config = read_config([], GOOD)
     assert (config.node, config.members, config.cluster) == (2, (1, 2, 3), "lab")
     assert [str(address) for address in config.listen] == ["10.0.0.2:7000", "10.1.0.2:7000"]
@@ -71,7 +70,6 @@ def test_valid_settings_are_read_from_the_environment() -> None:
 
 
 def test_flag_overrides_the_environment() -> None:
-    """Other variables still apply."""
     environment = {**GOOD, "PAXOS_PATIENCE_MS": "100", "PAXOS_NUMBER_SCHEME": "ranges"}
     config = read_config(["--patience-ms", "200"], environment)
     assert config.core().patience_ms == 200
@@ -82,7 +80,6 @@ def test_flag_overrides_the_environment() -> None:
 def test_invalid_setting_is_rejected_by_name(
     changed: dict[str, str], flags: list[str], sentence: str
 ) -> None:
-    """One line gives the setting, the allowed values and the actual value."""
     with pytest.raises(BadConfiguration) as caught:
         read_config(flags, {**GOOD, **changed})
     assert str(caught.value).startswith(sentence)
@@ -91,7 +88,6 @@ def test_invalid_setting_is_rejected_by_name(
 
 @pytest.mark.parametrize("missing", sorted(set(GOOD) - {"PAXOS_PEERS"}))
 def test_missing_setting_is_named(missing: str) -> None:
-    """The error gives the variable, the flag and the description."""
     environment = {name: value for name, value in GOOD.items() if name != missing}
     with pytest.raises(BadConfiguration, match=f"^{missing} \\(or --[a-z-]+\\) is required: "):
         read_config([], environment)
@@ -126,14 +122,12 @@ def test_usage_error_exits_2_with_one_line(
 
 
 def test_process_reports_the_exit_code_and_error() -> None:
-    """The same as above, in a real process."""
     done = run_node("sing", check=False)
     assert (done.returncode, done.stdout) == (2, "")
     assert done.stderr.startswith("error: unknown command 'sing'")
 
 
 def test_help_lists_every_setting() -> None:
-    """Each has its flag and its variable."""
     shown = re.sub(r"\s+", " ", run_node("serve", "--help").stdout)
     for doc in setting_docs():
         assert f"{doc.flag} …" in shown
@@ -141,7 +135,6 @@ def test_help_lists_every_setting() -> None:
 
 
 def test_documented_settings_match_the_code() -> None:
-    """docs/reference/settings.md contains the generated table."""
     rows = [
         f"| `{doc.flag}` | `{doc.variable}` | {doc.unit} | {doc.default} | {doc.about} |"
         for doc in setting_docs()
@@ -166,7 +159,6 @@ def test_logged_settings_omit_addresses_and_paths() -> None:
 
 
 def test_documented_exit_codes_match_the_code() -> None:
-    """docs/reference/settings.md lists each code of node/runtime/shutdown.py."""
     source = (ROOT / "node" / "runtime" / "shutdown.py").read_text(encoding="utf-8")
     codes = re.findall(r"^EXIT_[A-Z_]+: Final = ([0-9]+)", source, flags=re.MULTILINE)
     text = (ROOT / "docs/reference/settings.md").read_text(encoding="utf-8")

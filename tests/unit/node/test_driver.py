@@ -327,8 +327,6 @@ def test_learned_value_is_written_without_a_sync(tmp_path: Path) -> None:
 
 
 def test_input_that_changes_nothing_creates_no_instance(tmp_path: Path) -> None:
-    """A rejected or ignored input uses no memory."""
-
     async def play(bench: Bench) -> None:
         stray = Promise(1, Ballot(1, 1), None)
         bench.driver.put(Arrival(Received(2, stray)))
@@ -341,8 +339,6 @@ def test_input_that_changes_nothing_creates_no_instance(tmp_path: Path) -> None:
 
 
 def test_stop_finishes_the_batch_and_rejects_queued_requests(tmp_path: Path) -> None:
-    """The promise in progress is kept, and the other callers are notified."""
-
     async def play(bench: Bench) -> None:
         in_hand = bench.ask(prepare(3))
         await bench.disk.wait_until_asked()
@@ -362,8 +358,6 @@ def test_stop_finishes_the_batch_and_rejects_queued_requests(tmp_path: Path) -> 
 
 
 def test_client_receives_the_outcome(tmp_path: Path) -> None:
-    """A learned instance replies at once with the chosen value."""
-
     async def play(bench: Bench) -> None:
         await bench.ask(Learn(1, Ballot(3, GUEST), "apple", (2, 3)), source=2)
         answer = await bench.driver.propose(1, "pear", 1000, None)

@@ -51,7 +51,6 @@ def lines(draw):
 @example(line=READY | {"instance_count": 2**64})
 @example(line={"event": "node_stopped", "reason": "".join(map(chr, range(0x2030))) + "😀"})
 def test_buffered_event_matches_the_reference_encoder(log_class, line):
-    """Includes large integers, control characters and floats."""
     log = log_class(2, 3, writes := Writes(), now_ns=lambda: 7)
     log.gather(line)
     assert str(log.last) == "n2/3/1"
@@ -61,7 +60,6 @@ def test_buffered_event_matches_the_reference_encoder(log_class, line):
 
 
 def test_buffered_events_are_flushed_before_an_immediate_write():
-    """Events appear in sequence order, whichever write path they take."""
     log = Log(1, 1, writes := Writes())
     log.gather(READY)
     log.gather(READY)
@@ -75,6 +73,5 @@ def test_buffered_events_are_flushed_before_an_immediate_write():
     "line", [{"event": "none"}, READY | {"more": 1}, {"event": "node_stopped", "reason": "\ud800"}]
 )
 def test_invalid_event_is_not_buffered(log_class, line):
-    """An unknown type or field, or a lone surrogate."""
     with pytest.raises(LogFormatError):
         log_class(1, 1, Writes()).gather(line)

@@ -9,7 +9,6 @@ from tests.support.core.disks import disk_with, record
 
 @pytest.mark.parametrize("order", [1, -1])
 def test_start_loads_each_value_once(order):
-    """It does not matter whether the value was first accepted or learned."""
     accepted = record(1, 500)
     learned = LearnedRecord(1, accepted.promised, accepted.accepted.value, (1, 2, 3))
     stored = read_storage(disk_with(*[accepted, learned][::order])).instances[1]

@@ -95,7 +95,6 @@ INVALID = [
 
 @pytest.mark.parametrize(("message", "rule"), INVALID, ids=range(len(INVALID)))
 def test_invalid_message_is_rejected(message, rule):
-    """The error names the rule that the message breaks."""
     with pytest.raises(WireError) as refused:
         decode(message if isinstance(message, bytes) else encode(message))
     assert refused.value.rule == rule

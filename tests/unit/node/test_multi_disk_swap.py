@@ -88,7 +88,6 @@ def test_new_disk_continues_the_incarnations_and_keeps_the_old_one(root, state):
 
 
 def test_new_disk_is_refused_without_changing_anything(root):
-    """The reasons are a bad name, a running node, and too few healthy disks."""
     old = segments(root / "n1")
     for name in (ORIGINAL_DISK, "", "a/b", "x" * 33):
         with pytest.raises(NotReplaced, match="cannot be named"):
@@ -177,7 +176,6 @@ def test_disk_votes_once_its_own_checkpoint_names_it_and_until_it_is_replaced(ro
 
 
 def test_restoring_exchanges_two_disks_and_reuses_no_incarnation(root):
-    """A second restore brings back the disk that the first one took out."""
     with pytest.raises(NotReplaced, match="none was set aside"):
         restore_disk(root / "n1", above=0)
     new_disk(root, *LAB, 1, disk="b", epoch=0, above=0)

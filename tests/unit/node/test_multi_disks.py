@@ -160,14 +160,12 @@ def test_a_cluster_of_the_other_protocol_is_foreign(tmp_path, disks, other):
 
 
 def test_an_interrupted_format_is_finished(files, tmp_path):
-    """A prepared directory already names its protocol."""
     (tmp_path / "n1/segment-000001.jsonl").rename(tmp_path / "n1/prepared.jsonl")
     assert format_all(tmp_path, *LAB, protocol="multi")
     assert start(files)[1].disk == ORIGINAL_DISK
 
 
 def test_a_compacted_disk_is_printed(files, tmp_path):
-    """The output merges the checkpoint with the later records."""
     assert read_directory(tmp_path / "n1")["checkpoint"] is None
     storage, _ = start(files)
     storage.checkpoint(FIRST_CHECKPOINT)

@@ -113,8 +113,6 @@ def test_checkpoint_keeps_its_place_between_the_records():
 
 
 def test_waiting_commands_fill_slots_up_to_the_limits_and_leave_nothing_behind():
-    """A slot is limited both in commands and in bytes."""
-
     async def run(value, count):
         rig = Rig(members=(1,), batch_command_count=20)
         request = Command("", 0, "put", "k", value)

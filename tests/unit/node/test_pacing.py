@@ -166,8 +166,6 @@ def test_stream_is_stalled_from_an_unanswered_request_until_a_reply_or_a_limit()
 
 
 def test_restart_with_many_open_instances_serves_a_request_first(tmp_path):
-    """The other instances resume afterwards."""
-
     async def play(bench):
         bench.driver.recover({number: Stored(promised=BALLOT) for number in MANY})
         await bench.driver.ask(2, Learn(999, BALLOT, "a", (1, 2)), None)
@@ -193,8 +191,6 @@ def test_open_instances_ask_their_peers_in_portions(tmp_path, monkeypatch):
 
 @pytest.mark.parametrize("stops", [False, True])
 def test_request_overtakes_a_page_of_status_requests(tmp_path, stops):
-    """The page is answered afterwards, or refused if the node stops."""
-
     async def play(bench):
         page = [bench.ask(Status(number), 3) for number in MANY]
         await bench.ask(Learn(999, BALLOT, "a", (1, 2)), 2)

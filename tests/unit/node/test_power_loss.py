@@ -71,7 +71,6 @@ def test_power_loss_matches_the_virtual_disk(
 
 
 def test_loss_is_reported_before_it_is_applied(tmp_path: Path) -> None:
-    """The report counts written bytes and directory changes."""
     files = RealFiles(tmp_path)
     files.write("kept", 0, b"hello")
     files.sync("kept")

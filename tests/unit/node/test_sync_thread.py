@@ -53,7 +53,6 @@ def quick(monkeypatch):
 
 
 def test_idle_node_blocks_the_loop_on_a_fast_disk(quick):
-    """The records are just as durable."""
     assert quick.persist(round_=7) == [True]
     quick.power_loss()
     assert read_storage(quick).instances[1].round == 7
@@ -75,7 +74,6 @@ def test_slow_sync_blocks_the_loop_only_once(quick):
 
 
 def test_failed_sync_is_not_retried(quick):
-    """This holds whether or not the loop blocks."""
     quick.fail(Verb.SYNC)
     quick.sync = mock.Mock(wraps=quick.sync)
     for quick.is_calm in (True, False):
