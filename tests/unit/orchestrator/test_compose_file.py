@@ -88,7 +88,6 @@ def test_each_image_is_built_by_one_service_and_never_pulled(document: dict[str,
 
 
 def test_each_pair_of_nodes_has_its_own_network(layout: Layout, document: dict[str, Any]) -> None:
-    """No other node is on that network."""
     ends: dict[str, set[str]] = {}
     for service, body in document["services"].items():
         for network in body.get("networks", {}):
@@ -128,7 +127,6 @@ def test_no_two_nodes_of_all_clusters_share_a_port() -> None:
 
 
 def test_every_address_is_a_host_of_its_network(document: dict[str, Any]) -> None:
-    """The bridge keeps the first host, and no address is given twice."""
     subnets = {
         name: IPv4Network(body["ipam"]["config"][0]["subnet"])
         for name, body in document["networks"].items()
@@ -195,7 +193,6 @@ def test_state_is_on_named_volumes_only(document: dict[str, Any]) -> None:
 
 
 def test_ports_are_published_on_loopback_only(document: dict[str, Any]) -> None:
-    """No port is reachable from another machine."""
     ports = [port for body in document["services"].values() for port in body.get("ports", [])]
     assert len(ports) == 2 * (len(document["services"]) - 1)
     for port in ports:
@@ -203,13 +200,11 @@ def test_ports_are_published_on_loopback_only(document: dict[str, Any]) -> None:
 
 
 def test_five_nodes_have_the_default_ports() -> None:
-    """Node 3's control port is 7003 and its public port 7103."""
     ports = parse(compose_document(5))["services"]["n3"]["ports"]
     assert ports == ["127.0.0.1:7003:7000", "127.0.0.1:7103:7100"]
 
 
 def test_every_container_is_confined(document: dict[str, Any]) -> None:
-    """No root, no capability, no writable root, no restart, a limit on everything."""
     for name, body in document["services"].items():
         assert body["user"] == "10001:10001", name
         assert body["read_only"] is True, name
@@ -322,13 +317,11 @@ def test_settings_move_addresses_and_ports() -> None:
     ],
 )
 def test_invalid_setting_is_named(environment: dict[str, str], sentence: str) -> None:
-    """One sentence says which variable is wrong and what it must be."""
     with pytest.raises(ComposeError, match=sentence):
         ComposeSettings.from_environment(environment)
 
 
 def test_an_empty_environment_gives_the_defaults() -> None:
-    """An empty variable counts as unset."""
     assert ComposeSettings.from_environment({}) == DEFAULT_SETTINGS
     assert ComposeSettings.from_environment({"PAXOS_LAB_PORT_BASE": ""}) == DEFAULT_SETTINGS
 

@@ -69,7 +69,6 @@ def test_context_is_found_without_a_config_file(
 
 
 def test_certificates_of_a_context_are_used_and_verified(config: Path) -> None:
-    """A context without certificates uses no TLS."""
     add_context(config, "secure", "tcp://127.0.0.1:2376", is_current=True)
     assert not _address()["tls"]
     folder = config / "contexts" / "tls" / hashlib.sha256(b"secure").hexdigest() / "docker"
@@ -97,7 +96,6 @@ def test_the_environment_comes_first(
 
 
 def test_missing_context_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The error names the command that lists the contexts."""
     monkeypatch.setenv("DOCKER_CONTEXT", "gone")
     assert not engine_answers()
     with pytest.raises(LabError, match="context 'gone' does not exist: `docker context ls`"):
@@ -107,7 +105,6 @@ def test_missing_context_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
 # The SDK leaves its socket to the collector where nobody answers.
 @pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
 def test_an_engine_that_does_not_answer_is_named(config: Path) -> None:
-    """The error shows which of several engines was tried."""
     add_context(config, "stopped", "unix:///nowhere.sock", is_current=True)
     with pytest.raises(LabError, match=r"no Docker engine answers at unix:///nowhere\.sock"):
         connect()

@@ -69,7 +69,6 @@ def test_failed_pull_is_reported_with_the_docker_error(
 
 
 def test_a_missing_program_is_named(programs: Programs) -> None:
-    """The sentence says what to install, and no traceback is shown."""
     with pytest.raises(ImageError, match=r"mmdebstrap, which is not installed: set PAXOS"):
         images.make_base_image(print)
     with pytest.raises(
@@ -121,7 +120,6 @@ def test_a_python_without_pip_makes_one_for_the_wheels(
 def test_offline_build_uses_wheels_from_the_host(
     programs: Programs, tree: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The next build uses them at once."""
     stamp = tree / "wheelhouse" / ".filled-from"
     refusal = f"[ -e {stamp} ] || {{ echo 'RUN python -m pip install: code 1' >&2; exit 1; }}"
     programs.add("docker", f'case "$*" in build*) {refusal};; *) echo amd64;; esac')
@@ -135,7 +133,7 @@ def test_offline_build_uses_wheels_from_the_host(
     assert len(builds(programs)) == 3
 
 
-def test_a_build_that_fails_otherwise_is_not_repeated(programs: Programs, tree: Path) -> None:
+def test_build_that_fails_for_another_reason_is_not_retried(programs: Programs, tree: Path) -> None:
     """Wheels would not help it."""
     programs.add("docker", 'case "$*" in build*) echo "no space left" >&2; exit 1;; esac')
     with pytest.raises(ImageError, match="no space left"):
@@ -205,7 +203,6 @@ def test_image_that_compose_built_is_kept_while_its_checksums_match(
 def test_build_stores_an_image_without_attestations_on_each_builder(
     programs: Programs, tree: Path, engine: str, flags: str, variables: str, *, loads: bool
 ) -> None:
-    """The builders are the legacy one, buildx, and Podman's own."""
     seen = "buildkit=$DOCKER_BUILDKIT no-attestations=$BUILDX_NO_DEFAULT_ATTESTATIONS"
     programs.add(
         "docker",

@@ -87,12 +87,11 @@ LOGS = [
 ]
 
 
-class TestTwins:
+class TestPythonAndJavaScript:
     @pytest.mark.parametrize("lines", [*LOGS, pytest.param(odd(), id="odd")])
     def test_python_and_javascript_write_the_same_bytes(
         self, lines: list[Line], tmp_path: Path
     ) -> None:
-        """The result does not depend on how the log is split into chunks."""
         data = written(lines)
         ours = encode_columns(data, [], "events.jsonl")
         assert theirs(data, tmp_path) == ours
@@ -104,7 +103,7 @@ class TestTwins:
         data = b"".join(encode(line) for line in lines)
         assert theirs(data, tmp_path) == encode_columns(data, [], "events.jsonl")
 
-    def test_members_that_run_json_names_are_in_both(self, tmp_path: Path) -> None:
+    def test_both_indexers_include_the_members_from_run_json(self, tmp_path: Path) -> None:
         """A piece of a log may begin after its nodes have started."""
         data = written(recorded(FIXTURES[0])[40:])
         members = ["n1", "n2", "n3", "n4", "n5", "n6", "n7"]
@@ -112,7 +111,7 @@ class TestTwins:
         assert theirs(data, tmp_path, members=members) == ours
         assert ours != encode_columns(data, [], "events.jsonl")
 
-    def test_an_unfinished_last_line_is_left_out_by_both(self, tmp_path: Path) -> None:
+    def test_both_indexers_omit_an_unfinished_last_line(self, tmp_path: Path) -> None:
         """A log may be read while it is written; a whole line without its end counts."""
         data = written(recorded(FIXTURES[0]))
         whole = encode_columns(data, [], "events.jsonl")
@@ -135,7 +134,6 @@ class TestTwins:
         ],
     )
     def test_both_indexers_name_the_malformed_line(self, broken: bytes, tmp_path: Path) -> None:
-        """The error gives the line number."""
         data = written(recorded(FIXTURES[0])[:5]) + broken + b"\n"
         said = theirs(data, tmp_path)
         assert isinstance(said, str)
@@ -145,13 +143,11 @@ class TestTwins:
 
     @pytest.mark.parametrize("data", [b"", b"not a log", b"\x00\x01"])
     def test_non_log_file_is_rejected(self, data: bytes, tmp_path: Path) -> None:
-        """The result is an error, not an empty index or a crash."""
         assert isinstance(theirs(data, tmp_path), str)
         with pytest.raises(ColumnsError):
             encode_columns(data, [], "events.jsonl")
 
-    def test_both_check_each_line(self) -> None:
-        """Valid events pass, and any single defect fails."""
+    def test_both_indexers_validate_each_line(self) -> None:
         assert all(page("checks", lines=[*samples()]))
         assert not any(page("checks", lines=[*spoiled()]))
         for line in spoiled():
@@ -193,8 +189,8 @@ class TestColumns:
         place = events.index("state_persisted") if table == "lines" else 0
         assert page("differences", lines=lines, step=1_000, spoil=[table, column, place])
 
-    def test_an_index_begins_with_its_magic_and_a_text_that_names_its_columns(self) -> None:
-        """Every column lies at a multiple of eight, so that it can be used as it lies there."""
+    def test_index_begins_with_its_magic_and_a_header_that_names_its_columns(self) -> None:
+        """Every column is aligned to eight bytes, so that it can be used without copying."""
         index = encode_columns(written(walls()), [], "events.jsonl")
         assert index[:8] == b"PXLCOL01"
         (length,) = struct.unpack("<I", index[8:12])
@@ -248,7 +244,6 @@ class TestClocks:
     """Writers have clocks of their own."""
 
     def test_consistent_timestamps_are_unchanged(self) -> None:
-        """To the last bit."""
         lines = timed(STORY, {})
         begin = float(lines[0]["at_ns"])
         assert times(lines) == [(float(line["at_ns"]) - begin) / 1e6 for line in lines]
@@ -305,7 +300,6 @@ class TestClocks:
 
 class TestFiles:
     def test_an_index_is_written_beside_its_log_and_is_current(self, tmp_path: Path) -> None:
-        """Nothing else is left in the folder."""
         (tmp_path / "events.jsonl").write_bytes(written(walls()))
         assert not is_current(tmp_path)
         assert write_columns(tmp_path) == tmp_path / "columns.bin"
@@ -314,7 +308,6 @@ class TestFiles:
 
     @pytest.mark.parametrize("change", ["longer", "other bytes", "torn index", "other version"])
     def test_an_index_of_another_log_is_not_current(self, tmp_path: Path, change: str) -> None:
-        """A log that grew or was replaced, an index that was cut off or is older."""
         log = tmp_path / "events.jsonl"
         log.write_bytes(written(walls()))
         path = write_columns(tmp_path)
@@ -329,7 +322,6 @@ class TestFiles:
         assert not is_current(tmp_path)
 
     def test_directory_without_a_log_is_rejected(self, tmp_path: Path) -> None:
-        """An error is raised, and no file is written."""
         with pytest.raises(ColumnsError, match=r"events\.jsonl cannot be read"):
             write_columns(tmp_path)
         assert list(tmp_path.iterdir()) == []
@@ -337,14 +329,12 @@ class TestFiles:
 
 class TestLines:
     def test_old_events_of_a_growing_run_are_evicted_and_refetched(self) -> None:
-        """The newest events, and those that affect every instance, stay in memory."""
         found = page("memory", count=80_000)
         assert found["atHand"] == [None, 8, 80_000]
         assert found["back"] == 1
         assert found["text"] == list(range(1_021, 1_031))
 
     def test_events_of_a_long_log_are_fetched_in_chunks_on_demand(self, tmp_path: Path) -> None:
-        """Neighbouring events are fetched together, also with multi-byte characters."""
         lines = [*odd()[3:4] * 700, *log_lines(900)]
         rows = [json.dumps(line, ensure_ascii=False) for line in lines]
         path = tmp_path / "events.jsonl"

@@ -26,7 +26,6 @@ def test_bucket_counts_all_outcomes_and_measures_chosen_requests():
 
 
 def test_few_faults_are_listed_and_end_with_the_workload():
-    """Each keeps its nodes."""
     assert summarize([], [FaultSpan("kill", ("n1",), 1, 99)], 10)["faults"] == [
         {"kind": "kill", "count": 1, "spans": [{"start_s": 1, "end_s": 10, "nodes": ["n1"]}]}
     ]
@@ -43,7 +42,6 @@ def test_many_faults_give_the_share_of_each_bucket():
 
 @pytest.mark.parametrize("fault_count", [0, 5, 300, 50_000])
 def test_files_stay_small_and_count_everything(fault_count, tmp_path):
-    """The image has a summary, and units on its axes."""
     write_chart(tmp_path, fault_count, 86_400)
     assert max(path.stat().st_size for path in tmp_path.iterdir()) < 150_000
     assert len(json.loads((tmp_path / "latency.json").read_text())["buckets"]) == 150

@@ -82,7 +82,7 @@ def log(name: str) -> list[Line]:
     return recorded(name) if name.startswith("local-") else scripted(name)
 
 
-class TestJudgement:
+class TestVerdict:
     @pytest.mark.parametrize("name", [*LOGS, "legal-stays-down", "local-partition"])
     def test_live_verdict_always_matches_the_checker(self, name: str, tmp_path: Path) -> None:
         """The file grows piece by piece, and each result is compared with a full check."""
@@ -154,7 +154,6 @@ class TestJudgement:
 
 class TestProcess:
     def test_worker_answers_requests_in_sequence(self, tmp_path: Path) -> None:
-        """Each reply is a JSON header and the announced bytes. No verdict is sent twice."""
         lines = recorded("local-partition")
         path = tmp_path / "feed.jsonl"
         path.write_bytes(b"".join(map(encode, lines)))
@@ -180,7 +179,7 @@ class TestProcess:
         assert answers.read() == b""
 
 
-class TestJudge:
+class TestLiveChecker:
     @pytest.fixture
     def feed(self, tmp_path: Path) -> Iterator[Feed]:
         """A feed that is kept in ``events.jsonl``."""
@@ -188,7 +187,6 @@ class TestJudge:
             yield found
 
     def test_new_events_trigger_a_new_verdict(self, feed: Feed, tmp_path: Path) -> None:
-        """The verdict covers all consistent events. Closing leaves no process behind."""
         lines = recorded("local-partition")
         said: list[dict[str, Any]] = []
         heard = threading.Semaphore(0)
@@ -214,7 +212,6 @@ class TestJudge:
     def test_run_continues_if_the_worker_is_killed(
         self, feed: Feed, tmp_path: Path, capsys: pytest.CaptureFixture[str]
     ) -> None:
-        """The failure is reported once."""
         judge = Judge(tmp_path / "events.jsonl", lambda: feed.size, dict, lambda _found: None)
         with contextlib.closing(judge):
             os.kill(judge._process.pid, signal.SIGKILL)
@@ -249,10 +246,9 @@ class TestJudge:
         assert "the checker process exited in the middle of a reply" in capsys.readouterr().err
 
 
-class TestClosedPart:
+class TestConsistentCut:
     @pytest.mark.parametrize("seed", range(3))
     def test_cut_is_the_same_for_single_and_batched_events(self, seed: int) -> None:
-        """The cuts are compared after every event."""
         lines = shuffled(recorded("local-partition"), seed)
         members = ["n1", "n2", "n3", "n4", "n5"]
         growing = ConsistentCut(members)

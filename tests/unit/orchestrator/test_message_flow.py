@@ -46,7 +46,6 @@ def assert_in_order(rows, *patterns):
 
 
 def test_one_proposal_shows_both_phases_with_equal_messages_grouped():
-    """This is the diagram of a textbook."""
     rows = [row for row in rows_of(*run_of("basic")) if not row.startswith(">")]
     assert rows == [
         "Instance 1",
@@ -81,7 +80,6 @@ def test_every_scenario_shows_the_events_that_it_names_even_when_shortened(name)
 
 @pytest.mark.parametrize("name", [*scenario_names(), *broken_names()])
 def test_every_chosen_value_appears_under_its_own_instance(name):
-    """The values under each heading are exactly those that the checker finds chosen there."""
     scenario, events = run_of(name)
     verdict = check_lines(events)
     shown, instance = {}, None
@@ -113,7 +111,6 @@ def test_competing_shows_the_first_proposer_and_both_instances():
 
 
 def test_partition_shows_the_minority_waiting_and_the_healing():
-    """The minority's client gets its reply only after the partition has healed."""
     assert_in_order(
         rows_of(*run_of("partition"), NO_ROOM),
         r"n5 → all Prepare\(1.n5\) .* n1 n2 n3",

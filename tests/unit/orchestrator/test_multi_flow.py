@@ -54,7 +54,6 @@ def test_list_marks_multi_paxos_scenarios_with_their_protocol():
 
 
 def test_keys_and_values_cannot_imitate_the_output():
-    """Quotes and control characters are escaped in the flow and in the sentences."""
     key = "a' = 'b\n\x1b[2J"
     run = run_of(scenario_of({"put": {"key": key, "value": "x, y=z"}}, {"get": key}))
     sentences = [narrate(event) for event in events_of(run)]
@@ -105,13 +104,11 @@ def test_run_without_requests_has_no_table():
     ],
 )
 def test_result_of_a_cas_that_changed_nothing(result, text):
-    """The row gives the reason."""
     command = {"op": "cas", "key": "k", "value": "b", "compare": "value", "expected": "a"}
     assert labels.result_label(command, result) == f"cas k=b if a: {text}"
 
 
 def test_a_start_on_a_new_disk_is_not_called_a_restart_from_disk():
-    """The node that kept its own empty disk is described differently."""
     text = transcript_of(run_of(read_scenario(find_scenario("new-disk-votes"))))
     assert_transcript("multi-flow/new-disk-votes", text)
 

@@ -48,20 +48,19 @@ def story(*lines: Line, detail: int = 0, console: Console | None = None) -> str:
 
 
 def test_cause_is_printed_before_its_effect_in_any_arrival_order() -> None:
-    """n2's line was read before n1's; both carry the time at which they were written."""
+    """n2's event is read before n1's. Each has the time at which it was written."""
     told = story(promise("n2", 1, after_ms=5), prepare(1, "n2", after_ms=1))
     assert told.index("sends Prepare(1.n1) to n2") < told.index("n2 sends Promise")
 
 
 def test_broadcast_is_one_sentence_despite_events_of_other_nodes() -> None:
-    """Three Prepares and an answer between them: the node's own order is kept."""
+    """A reply arrives between the three Prepares."""
     told = story(prepare(1, "n1", 1), prepare(2, "n2", 3), promise("n4", 1, 2), prepare(3, "n3", 4))
     assert told.count("sends Prepare") == 1
     assert "n1 sends Prepare(1.n1) to n1, n2 and n3." in told
 
 
 def test_broadcast_interrupted_by_its_own_node_is_two_sentences() -> None:
-    """What a node did in between is told in between."""
     told = story(
         prepare(1, "n2", 1), line("n1", 2, "node_stopped", 2, reason="x"), prepare(3, "n3", 3)
     )
@@ -70,7 +69,7 @@ def test_broadcast_interrupted_by_its_own_node_is_two_sentences() -> None:
 
 
 def test_other_instances_and_details_are_not_printed() -> None:
-    """A measured proposal, what is ignored, and the lab's probes belong to the details."""
+    """Benchmark proposals, ignored messages and probes count as details."""
     other = {**promise("n2", 1), "instance": 8}
     ignored = line(
         "n1",
@@ -90,7 +89,6 @@ def test_other_instances_and_details_are_not_printed() -> None:
 
 
 def test_no_row_is_wider_than_80_columns() -> None:
-    """Long sentences are broken, and indented under their beginning."""
     told = story(
         line("orchestrator", 1, "step_started", step=1, say="word " * 60), promise("n2", 1)
     )
@@ -99,8 +97,8 @@ def test_no_row_is_wider_than_80_columns() -> None:
     assert rows[2].startswith("  word")
 
 
-def test_a_value_cannot_pass_for_a_sentence_of_the_lab() -> None:
-    """Strangers choose values: no escape of theirs reaches the terminal."""
+def test_value_cannot_imitate_the_narration() -> None:
+    """Clients choose the values, so their escape sequences must not reach the terminal."""
     evil = "x\x1b[2J\n     1 ms n1 learns"
     told = story(line("n1", 1, "propose_received", instance=7, request=1, value=evil, timeout_ms=1))
     assert ESCAPE not in told
@@ -109,10 +107,9 @@ def test_a_value_cannot_pass_for_a_sentence_of_the_lab() -> None:
 
 
 @pytest.mark.parametrize("variable", ["NO_COLOR", None])
-def test_colour_is_for_terminals_that_want_it(
+def test_colour_is_used_on_a_terminal_unless_no_color_is_set(
     monkeypatch: pytest.MonkeyPatch, variable: str | None
 ) -> None:
-    """With NO_COLOR no colour on a terminal; without, a refusal is red."""
     monkeypatch.delenv("NO_COLOR", raising=False)
     monkeypatch.setenv("TERM", "xterm-256color")
     if variable is not None:
@@ -131,7 +128,6 @@ def test_colour_is_for_terminals_that_want_it(
 
 
 def test_a_pipe_gets_80_columns_and_no_escape(capsys: pytest.CaptureFixture[str]) -> None:
-    """Standard output that is no terminal is read by a program or a pager."""
     console = make_console()
     assert not console.is_terminal
     assert console.width == 80
@@ -139,8 +135,8 @@ def test_a_pipe_gets_80_columns_and_no_escape(capsys: pytest.CaptureFixture[str]
     assert ESCAPE not in capsys.readouterr().out
 
 
-def test_the_watch_leaves_out_what_came_before_the_run_and_what_comes_twice() -> None:
-    """A log stream may begin early and repeat itself; the run's piece begins where it was named."""
+def test_watch_omits_repeated_events_and_those_before_the_run() -> None:
+    """A log stream may begin early and repeat events."""
     watch = Watch({"fruit": 7})
     watch.put([promise("n1", 3), promise("n1", 4)])
     watch.begin({"n1": Start(1, 4)})
@@ -150,7 +146,6 @@ def test_the_watch_leaves_out_what_came_before_the_run_and_what_comes_twice() ->
 
 
 def test_wait_returns_as_soon_as_the_event_arrives() -> None:
-    """A limit is a limit; and when it is reached nothing was found."""
     watch = Watch({"fruit": 7})
     watch.begin({"n1": Start(1, 1)})
     watch.put([promise("n1", 1)])
@@ -162,8 +157,8 @@ def test_wait_returns_as_soon_as_the_event_arrives() -> None:
     assert not watch.wait_until_at("n1", 2, 1, 0.01)
 
 
-def test_the_journal_numbers_without_a_gap_and_shortens_long_values() -> None:
-    """A value of more than 256 bytes stands as its length and digest, as in a node's log."""
+def test_journal_numbers_events_without_gaps_and_shortens_long_values() -> None:
+    """A value of more than 256 bytes is logged as its length and digest, as in a node's log."""
     lines: list[Line] = []
     journal = Journal(lines.extend)
     journal.write("propose_invoked", instance=7, operation=1, to="n1", value="x" * 300)
@@ -173,7 +168,7 @@ def test_the_journal_numbers_without_a_gap_and_shortens_long_values() -> None:
 
 
 def test_interrupt_is_deferred_until_a_protected_block_ends() -> None:
-    """Ctrl-C twice must not leave half of the faults behind."""
+    """A second Ctrl-C must not leave some of the faults active."""
     import os  # noqa: PLC0415 - only here
     import signal  # noqa: PLC0415
 
@@ -191,7 +186,7 @@ def test_interrupt_is_deferred_until_a_protected_block_ends() -> None:
 
 
 def test_nested_protected_block_defers_the_interrupt_to_the_outer_one() -> None:
-    """The rest of the outer one must be finished, too."""
+    """The rest of the outer block must finish too."""
     import os  # noqa: PLC0415 - only here
     import signal  # noqa: PLC0415
 
@@ -211,7 +206,6 @@ def test_nested_protected_block_defers_the_interrupt_to_the_outer_one() -> None:
 
 
 def test_protected_block_in_interruptible_code_raises_at_its_end() -> None:
-    """Whatever is around: work that may be broken off is."""
     import os  # noqa: PLC0415 - only here
     import signal  # noqa: PLC0415
 
@@ -230,7 +224,7 @@ def test_protected_block_in_interruptible_code_raises_at_its_end() -> None:
 
 
 def test_cleanup_after_the_first_interrupt_is_not_interrupted() -> None:
-    """The second one comes where the first one is on its way out."""
+    """The second interrupt arrives while the first is being handled."""
     import os  # noqa: PLC0415 - only here
     import signal  # noqa: PLC0415
 
@@ -262,7 +256,7 @@ class FakeOperation:
 
 
 def test_figures_count_successes_windows_messages_and_syncs() -> None:
-    """Two of three decided, in two of five windows of 100 ms."""
+    """Two of three requests succeed, in two of five windows of 100 ms."""
     operations: Any = [
         FakeOperation(1, 0, 10, "ok"),
         FakeOperation(2, 100, 420, "failed"),
@@ -294,10 +288,10 @@ def test_figures_count_successes_windows_messages_and_syncs() -> None:
         ("unknown", False, False, 1),
     ],
 )
-def test_exit_codes_say_what_became_of_a_run(
+def test_exit_code_reflects_the_result_of_a_run(
     verdict: str, met: bool, departed: bool, code: int
 ) -> None:
-    """0 ok; 1 violated, not as expected or not the core; 3 unknown, every expectation met."""
+    """0 is ok. 1 is a violation, a failed expectation or a deviation from the core. 3 is unknown."""
     finding = type("Finding", (), {"met": met})()
     made: Any = type("Verdict", (), {"verdict": verdict, "violations": (), "departed": departed})()
     result = Result("x", 5, None, made, (finding,), {}, None, None, 0.0)  # type: ignore[arg-type]
@@ -308,7 +302,7 @@ def test_exit_codes_say_what_became_of_a_run(
 def test_a_broken_variant_that_breaks_nothing_is_not_as_expected(
     breaks: str | None, code: int
 ) -> None:
-    """Its scenario says which rule it breaks: "NOT caught" must not end as a success."""
+    """Its scenario names the rule that it violates, so "NOT caught" must not count as a success."""
     made: Any = type("Verdict", (), {"verdict": "ok", "violations": (), "departed": False})()
     result = Result("x", 5, None, made, (), {}, breaks, None, 0.0)  # type: ignore[arg-type]
     assert not result.caught

@@ -117,8 +117,9 @@ def test_outdated_containers_are_removed_before_compose_1_runs(
 
 
 @pytest.mark.usefixtures("sound_disks")
-def test_compose_2_replaces_by_itself(tmp_path: Path, engine: Engine, programs: Programs) -> None:
-    """No container is removed in advance."""
+def test_compose_2_replaces_outdated_containers_itself(
+    tmp_path: Path, engine: Engine, programs: Programs
+) -> None:
     add_compose(programs, "exit 1", "v2.24.5")
     engine.add("containers", f"{NAME}_n1", labels("old"))
     refusal(tmp_path)
@@ -126,7 +127,6 @@ def test_compose_2_replaces_by_itself(tmp_path: Path, engine: Engine, programs: 
 
 
 def test_renamed_container_is_taken_down(tmp_path: Path, engine: Engine) -> None:
-    """It is recognised by its labels. A container of another cluster is left alone."""
     engine.add("containers", f"0123456789ab_{NAME}_n2", labels())
     engine.add(
         "containers", "0123456789ab_other-3_n2", {**labels(), "com.docker.compose.project": ""}
@@ -139,7 +139,6 @@ def test_renamed_container_is_taken_down(tmp_path: Path, engine: Engine) -> None
 def test_down_and_clean_on_the_host_remove_the_lab_service(
     tmp_path: Path, engine: Engine, monkeypatch: pytest.MonkeyPatch, command: str
 ) -> None:
-    """The service of another cluster is left alone."""
     for project in (NAME, "other-3"):
         for kind in ("containers", "networks"):
             engine.add(kind, f"{project}_lab", {"lab.paxos.lab": project})
@@ -156,7 +155,6 @@ def test_down_and_clean_on_the_host_remove_the_lab_service(
 def test_hung_engine_times_out_quickly(
     engine: Engine, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    """Its address is shown meanwhile. Later calls get a longer timeout."""
     monkeypatch.setattr("orchestrator.backends.docker.engine._FIRST_LIMIT_S", 0.2)
     answer = engine.answer
 
@@ -215,7 +213,6 @@ def test_limits_that_the_engine_lacks_are_left_out(
 def test_compose_error_gets_a_hint_if_one_is_known(
     tmp_path: Path, programs: Programs, said: str, hint: str
 ) -> None:
-    """An unknown error gets none."""
     add_compose(programs, f"echo '{said}' >&2; exit 1")
     told = refusal(tmp_path)
     assert hint in told
@@ -223,7 +220,6 @@ def test_compose_error_gets_a_hint_if_one_is_known(
 
 
 def test_old_compose_is_rejected(tmp_path: Path, engine: Engine, programs: Programs) -> None:
-    """This happens before Compose fails to parse the file."""
     add_compose(programs, "exit 1", "1.25.0")
     assert "version 1.25.0, but 1.29 or newer is needed" in refusal(tmp_path)
     assert engine.changes == []
@@ -361,7 +357,6 @@ def strangers(tmp_path: Path, engine: Engine, programs: Programs) -> Places:
 def test_cluster_of_another_lab_directory_is_left_alone(
     tmp_path: Path, engine: Engine, strangers: Places
 ) -> None:
-    """The error names the owner and the ways to continue."""
     ours = Places(tmp_path / "ours")
     ways = rf"lab in {strangers.home} on .*WORLD=local.* PAXOS_LAB_PROJECT.* PAXOS_LAB_TAKE_OVER=1"
     with pytest.raises(LabError, match=ways):
@@ -380,7 +375,6 @@ def test_cluster_of_another_lab_directory_is_left_alone(
 def test_failed_compose_start_of_a_new_cluster_leaves_nothing(
     tmp_path: Path, engine: Engine, programs: Programs, monkeypatch: pytest.MonkeyPatch, disks: int
 ) -> None:
-    """No owner record remains. A disk that existed before is kept."""
     for name in NAMES[1 : 1 + disks]:
         engine.add("volumes", f"{NAME}_{name}", labels())
     before = set(engine.things["volumes"])
@@ -403,7 +397,6 @@ def test_failed_compose_start_of_a_new_cluster_leaves_nothing(
 def test_moved_lab_directory_keeps_its_cluster(
     tmp_path: Path, engine: Engine, strangers: Places
 ) -> None:
-    """So does one whose state was deleted. The owner record goes with the last disk."""
     moved = Places(strangers.home.rename(tmp_path / "moved"))
     assert len(everything(moved, [3], engine=True, images=False).containers) == 4
     assert len(everything(strangers, [3], engine=True, images=False).containers) == 4

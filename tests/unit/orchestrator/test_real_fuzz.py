@@ -37,7 +37,6 @@ def plan(seed, seconds, members=NODES, rate=5):
 
 
 def test_plan_has_replacements_only_on_request():
-    """Each replacement has one node."""
     members = ("n1", "n2", "n3")
     assert "replace" not in {one.kind for one in islice(plan_faults(1, members, 5), 100)}
     faults = islice(plan_faults(1, members, 5, replaces=True), 100)
@@ -114,7 +113,6 @@ def test_clients_compete_for_instances_with_unique_values():
 
 
 def test_workload_is_finished_only_when_every_node_has_learned_every_instance():
-    """The amount that is left falls at each stage."""
     nodes = FakeNodes(ClientAnswer("unknown", reason="UNAVAILABLE: refused"))
     workload = Proposals(("n1", "n2"), nodes, Journal(lambda _: None))
     assert [workload.request_decision("n1") for _ in range(2)] == ["unavailable"] * 2
@@ -176,7 +174,6 @@ def test_log_starts_at_the_marker_and_keeps_no_events_in_memory(tmp_path):
     ],
 )
 def test_unsuitable_option_is_refused(words, error, tmp_path):
-    """Nothing is started or written."""
     result = CliRunner().invoke(app, f"fuzz {words}", env={"PAXOS_LAB_HOME": str(tmp_path)})
     assert isinstance(result.exception, LabError)
     assert error in str(result.exception)

@@ -42,7 +42,6 @@ class TestLongRun:
     def test_parallel_and_serial_writing_give_the_same_files(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """They are equal byte for byte, apart from the added index."""
         told: list[str] = []
         short = collected(tmp_path / "short", told.append).folder
         monkeypatch.setattr(collecting, "LONG_COUNT", 1)
@@ -68,7 +67,6 @@ class TestLongRun:
         }
 
     def test_single_read_gives_the_same_verdict_and_explanations(self, tmp_path: Path) -> None:
-        """The results equal those of reading the directory separately for each."""
         folder = collected(tmp_path).folder
         verdict, whys = judge_and_explain(folder, is_long=False)
         assert verdict.as_json() == judge_path(folder).as_json()
@@ -95,7 +93,6 @@ class TestLongRun:
             assert work.result() is not None
 
     def test_job_stops_when_its_context_exits(self, tmp_path: Path) -> None:
-        """An abandoned job is not awaited, and a failed job has no result."""
         with begun(CONFORMANCE, tmp_path) as work:
             assert work.result() is None
         with pytest.raises(RuntimeError), begun(COLUMNS, collected(tmp_path).folder) as work:
@@ -122,7 +119,6 @@ class TestLeftovers:
         assert (logs / RUN / "events.jsonl").exists()
 
     def test_directories_in_use_or_not_ours_are_kept(self, logs: Path, gone: int) -> None:
-        """This covers a running process, a held lock, another name and a symbolic link."""
         elsewhere = logs / "elsewhere"
         elsewhere.mkdir()
         (elsewhere / "kept").touch()
@@ -153,7 +149,6 @@ class TestLeftovers:
         assert not locked.exists()
 
     def test_lock_survives_the_rename(self, logs: Path) -> None:
-        """It is renamed while its writer still holds it."""
         (logs / "a").mkdir()
         with held(logs / "a"):
             (logs / "a").rename(logs / "b")
@@ -199,7 +194,6 @@ class TestLeftovers:
             assert (logs / "part").is_dir()
 
     def test_writing_a_run_clears_leftovers_first(self, tmp_path: Path, gone: int) -> None:
-        """A logs directory that does not exist yet has none."""
         clear_leftovers(tmp_path / "nowhere")
         left = tmp_path / "logs" / f".{RUN}-9.lab-part.{gone}"
         left.mkdir(parents=True)

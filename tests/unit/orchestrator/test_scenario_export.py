@@ -40,8 +40,7 @@ class TestWaits:
         )
         assert steps == [{"await": "fig"}, {"await": "pear", "limit_s": 60}]
 
-    def test_new_learners_are_waited_for(self) -> None:
-        """They are listed in node order, or as ``all``."""
+    def test_export_waits_for_new_learners(self) -> None:
         two = Seen(learned={"live-1": frozenset({"n3", "n1"})})
         every = Seen(learned={"live-1": frozenset(FIVE)})
         assert waits(({"kill": ["n4"]}, two), ({"kill": ["n5"]}, two), (None, every)) == [
@@ -74,7 +73,6 @@ class TestWaits:
         assert waits((WISH, Seen()), ({"pause": ["n5"]}, Seen()), (None, alone)) == []
 
     def test_held_messages_are_waited_for(self) -> None:
-        """For a rule's first message, or for all of them before a partial release."""
         held = Seen(held={"slow": 4})
         first = {"release": {"name": "slow", "first": 2}}
         assert waits(({"kill": ["n5"]}, held), (None, held)) == [
@@ -85,7 +83,6 @@ class TestWaits:
 
 class TestCutOff:
     def test_minority_side_reaches_no_majority(self) -> None:
-        """A node that reaches both sides does."""
         wall = do.Cut("partition", "partition", (("n1", "n2"), ("n3", "n4", "n5")))
         bridge = do.Cut("partition", "partition", (("n1", "n2", "n3"), ("n3", "n4", "n5")))
         assert cut_off(FIVE, UP, [wall]) == {"n1", "n2"}
@@ -124,8 +121,7 @@ def test_progress_is_read_from_the_log() -> None:
 
 
 class TestTitle:
-    def test_it_names_the_first_commands(self) -> None:
-        """As they were given, even if the file needs several steps for one."""
+    def test_export_names_the_first_commands(self) -> None:
         notes = Notes(FIVE)
         assert notes.title == "A live run"
         for command in (

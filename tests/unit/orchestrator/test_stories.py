@@ -40,7 +40,6 @@ def lines_of(name: str) -> list[dict[str, Any]]:
 
 
 def test_every_scenario_is_a_story(stories: dict[str, dict[str, Any]]) -> None:
-    """None is missing, and every name is valid in a URL."""
     assert stories.keys() >= {*scenario_names(), *(f"broken--{name}" for name in broken_names())}
     assert all(_NAME.fullmatch(name) for name in stories)
 
@@ -60,7 +59,6 @@ def test_list_matches_the_story_files(stories: dict[str, dict[str, Any]]) -> Non
 def test_story_of_the_correct_protocol_meets_its_expectations(
     stories: dict[str, dict[str, Any]],
 ) -> None:
-    """With this very seed: nothing is violated, and every expectation is met."""
     for name in scenario_names():
         verdict = json.loads(story_files(name)["verdict.json"])
         assert stories[name]["verdict"] == "ok", name
@@ -70,7 +68,6 @@ def test_story_of_the_correct_protocol_meets_its_expectations(
 
 
 def test_multi_paxos_stories_meet_their_expectations(stories: dict[str, dict[str, Any]]) -> None:
-    """Every scenario and every broken variant has a story, which is marked with its protocol."""
     names = [*multi_paths(), *(f"broken-multi--{name}" for name in sorted(MULTI_VARIANTS))]
     assert [name for name, entry in stories.items() if entry["protocol"] == "multi"] == names
     for name in names:
@@ -92,7 +89,6 @@ def test_broken_story_first_violates_its_declared_rule(stories: dict[str, dict[s
 
 
 def test_story_is_reproducible() -> None:
-    """The cached files equal those of a fresh run."""
     for name in ("lossy", "broken--number-reused"):
         assert _played.__wrapped__(name) == story_files(name)
 
@@ -107,13 +103,11 @@ def test_a_story_can_be_played_from_its_scenario(stories: dict[str, dict[str, An
 
 @pytest.mark.parametrize("name", ["", "nothing", "../basic", "basic/../basic", "broken/ignore"])
 def test_unknown_story_is_rejected(name: str) -> None:
-    """No file is read for it."""
     with pytest.raises(UnknownStory, match=r"^there is no story '"):
         story_files(name)
 
 
 def test_scenarios_as_plain_data_are_those_of_the_files() -> None:
-    """Both ways of reading the YAML give the same scenario."""
     plain = scenarios_json()["scenarios"]
     paths = {name: FOLDER / f"{name}.yaml" for name in scenario_names()}
     paths |= {f"broken/{name}": BROKEN / f"{name}.yaml" for name in broken_names()}
@@ -127,7 +121,6 @@ def test_scenarios_as_plain_data_are_those_of_the_files() -> None:
 
 class TestVariants:
     def test_every_variant_is_listed(self) -> None:
-        """In teaching order, as JSON."""
         found = variants_json()
         assert [one["name"] for one in found["variants"]] == list(VARIANTS)
         assert json.loads(json.dumps(found)) == found
@@ -135,7 +128,6 @@ class TestVariants:
     def test_multi_paxos_variants_are_listed_separately(
         self, stories: dict[str, dict[str, Any]]
     ) -> None:
-        """Each has a diff, and a story that runs it and violates the listed rule."""
         found = variants_json()["multi_variants"]
         assert [one["name"] for one in found] == list(MULTI_VARIANTS)
         for one in found:
@@ -144,7 +136,6 @@ class TestVariants:
             assert any(kind != "same" for kind, _ in one["diff"]), one["name"]
 
     def test_diff_matches_the_command_line(self) -> None:
-        """Line by line."""
         signs = {"add": "+", "del": "-", "same": " "}
         for one in variants_json()["variants"]:
             rows = [signs[kind] + text for kind, text in one["diff"]]
@@ -152,7 +143,6 @@ class TestVariants:
             assert any(kind != "same" for kind, _ in one["diff"]), one["name"]
 
     def test_handlers_are_in_the_named_files(self) -> None:
-        """Both broken and correct handlers, ignoring indentation."""
         for one in variants_json()["variants"]:
             assert one["handler"], one["name"]
             for handler in one["handlers"]:
@@ -166,19 +156,18 @@ class TestVariants:
                         assert re.search(rf"^class {side['class']}\b", source, re.MULTILINE)
 
     def test_a_broken_handler_is_valid_source(self) -> None:
-        """So the editor can start with it."""
+        """The editor starts with this source."""
         for one in variants_json()["variants"]:
             for handler in one["handlers"]:
                 compile(handler["source"], handler["where"], "exec")
 
     def test_stories_of_a_variant_run_it(self, stories: dict[str, dict[str, Any]]) -> None:
-        """Or they use the same settings as the variant."""
         for one in variants_json()["variants"]:
             for name in one["stories"]:
                 shown = stories[name]
                 assert shown["variant"] == one["name"] or one["settings"], (one["name"], name)
 
-    def test_all_but_one_have_a_story(self) -> None:
+    def test_all_variants_but_one_have_a_story(self) -> None:
         """Acting on a stale Nack shows only with rare seeds."""
         without = [one["name"] for one in variants_json()["variants"] if not one["stories"]]
         assert without == ["stale-nack"]

@@ -68,8 +68,7 @@ def test_scenario_prints_its_question_its_flow_and_then_the_verdict(
     assert rows[-1] == f"Again: make scenario-{name} WORLD=sim SEED=7"
 
 
-def test_quiet_is_the_verdict_alone(tmp_path: Path) -> None:
-    """For who wants to know nothing else, and reads no exit codes."""
+def test_quiet_prints_only_the_verdict(tmp_path: Path) -> None:
     runner = CliRunner(env={HOME_VARIABLE: str(tmp_path)})
     words = ["scenario", "basic", "--world", "sim", "--seed", "7", "--quiet"]
     (row,) = runner.invoke(app, words).output.splitlines()
@@ -88,7 +87,6 @@ def rows_of(lines: list[Line], room: int) -> list[str]:
 
 
 def test_summary_reports_both_majorities_once() -> None:
-    """Of promises and of disks; the first is what the question of `basic` asks for."""
     rows = rows_of(story("basic"), 10)
     told = (
         "n1 proposes 'apple'. It sends Prepare(1.n1) to every acceptor.",
@@ -101,7 +99,7 @@ def test_summary_reports_both_majorities_once() -> None:
 
 
 def test_preemption_is_reported_before_the_proposer_gives_up() -> None:
-    """Else the number that it must exceed comes from nowhere."""
+    """Otherwise the ballot that it must exceed would be unexplained."""
     rows = rows_of(story("competing"), 10)
     outbid = rows.index("n5 has Promise(1.n5) from three of five. They now reject 1.n1.")
     assert outbid < next(
@@ -110,14 +108,14 @@ def test_preemption_is_reported_before_the_proposer_gives_up() -> None:
 
 
 def test_proposal_is_listed_under_the_step_that_made_it() -> None:
-    """A node hears of it when the lab has gone on to the next step."""
+    """The node receives the request after the orchestrator has moved on to the next step."""
     rows = rows_of(recorded("local-partition"), 40)
     step = next(at for at, row in enumerate(rows) if "smaller side n5 wants pear" in row)
     assert rows[step + 1].startswith("n5 proposes 'pear'. It sends Prepare")
 
 
-def test_a_disk_that_forgot_does_not_count() -> None:
-    """Three have accepted, one of them before it lost its disk."""
+def test_acceptance_on_a_lost_disk_does_not_count() -> None:
+    """Three nodes accept, but one of them then loses its disk."""
     lines = story("basic")
     (third,) = (name for name, turn in turns(lines).items() if "on disk" in turn.text)
     first = next(at for at, line in enumerate(lines, 1) if line.get("accepted"))
@@ -126,28 +124,25 @@ def test_a_disk_that_forgot_does_not_count() -> None:
 
 
 def test_each_learned_value_is_reported_once() -> None:
-    """What other learners learn turns nothing, unless it is another value."""
     found = told(learned("n1", 1, "apple"), learned("n2", 1, "apple"), learned("n3", 1, "pear"))
     assert found.count("'apple' is chosen") == 1
     assert found.count("'pear' is chosen") == 1
 
 
 def test_chosen_value_has_priority_over_repeated_nacks() -> None:
-    """A duel does not push its end off the screen."""
+    """Competing proposers must not push the result off the screen."""
     found = told(*(gives_up(seq) for seq in range(1, 100)), learned("n1", 100, "apple"), room=5)
     assert "'apple' is chosen" in found
     assert found.count("abandons") == 2
 
 
 def test_one_fault_of_several_nodes_is_one_sentence() -> None:
-    """Three kills in a row are one turning point."""
     assert told(*(killed(f"n{seq}", seq) for seq in (1, 2, 3))).strip() == (
         "n1, n2 and n3 killed: exit code 137 (SIGKILL)."
     )
 
 
-def test_what_is_left_out_is_counted() -> None:
-    """Nothing is withheld in silence."""
+def test_omitted_events_are_counted() -> None:
     lines = [gives_up(seq) for seq in range(1, 8)]
     assert digest(lines, [1], 20, 80).left_out == 3
     assert digest(lines, [2], 20, 80).rows == ()

@@ -81,7 +81,6 @@ def test_old_prepare_is_ballot_reuse_only_after_a_restart():
 
 
 def test_reply_of_a_killed_process_is_dropped_after_restart():
-    """The reply must not be forwarded."""
     recording = acceptor("")
     witness, ballot = recording.witness, Ballot(1, 101)
     entered = witness.delivered(witness.sent("g1", "n1", Prepare(1, ballot)))
@@ -91,7 +90,6 @@ def test_reply_of_a_killed_process_is_dropped_after_restart():
 
 
 def test_concurrent_threads_write_one_complete_log():
-    """No event is lost, and no sequence number is used twice."""
     instances, ballot = {f"i{number}": number for number in range(1, 301)}, Ballot(1, 101)
     recording = Recording("try", "", instances, acceptors_only=True)
 
@@ -123,7 +121,6 @@ def test_run_directory_and_merged_log_give_the_trials_verdict(tmp_path, last, li
 
 
 def test_recorded_log_with_a_missing_event_has_unknown_verdict():
-    """The same applies to any other log."""
     lines = [one for one in acceptor("a1 p2:1").lines() if one["event"] != "accepted_sent"]
     assert check_lines(lines).verdict == "unknown"
 
