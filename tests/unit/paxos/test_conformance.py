@@ -74,7 +74,7 @@ def departure(found: Conformance) -> str:
     return first.sentence
 
 
-class TestWhatTheCoreWrote:
+class TestConformingLogs:
     @pytest.mark.parametrize("seed", range(40))
     def test_a_correct_world_conforms(self, seed: int) -> None:
         """Kills, power losses, pauses, cuts, loss and duplicates are no departure."""
@@ -280,7 +280,6 @@ PLANTED: dict[str, tuple[Callable[[list[Line]], None], str]] = {
 class TestPlantedDepartures:
     @pytest.mark.parametrize("what", PLANTED)
     def test_departure_is_reported_at_its_location(self, world_log: list[Line], what: str) -> None:
-        """It is reported only for its node and instance."""
         plant, sentence = PLANTED[what]
         lines = copy.deepcopy(nodes_of(world_log))
         plant(lines)
@@ -367,7 +366,6 @@ class TestPlantedDepartures:
         assert len(keys) == len(set(keys)) > 1
 
     def test_other_nodes_and_instances_are_still_replayed(self, world_log: list[Line]) -> None:
-        """Other nodes and instances are compared to the end."""
         lines = copy.deepcopy(nodes_of(world_log))
         changed("promise_sent", lambda line: line.update(ballot="0.n1"))(lines)
         whole, departed = conform(world_log), conform(lines)
@@ -430,7 +428,7 @@ class TestBrokenVariants:
         )
 
 
-class TestWhatIsNotKnown:
+class TestIncompleteLogs:
     def test_gap_ends_the_replay(self, world_log: list[Line]) -> None:
         """Missing events never cause a departure."""
         lines = nodes_of(world_log)

@@ -38,7 +38,6 @@ def plant(lines: list[Line]) -> Line:
 
 
 def test_log_of_the_core_conforms(tmp_path: Path, lines: list[Line]) -> None:
-    """The text also says how much was compared."""
     verdict = judge_path(write(tmp_path, lines))
     told = verdict.as_json()["conformance"]
     assert (verdict.verdict, told["verdict"], verdict.departed) == (OK, "ok", False)
@@ -64,7 +63,6 @@ def test_departure_is_reported_separately_from_the_rules(tmp_path: Path, lines: 
 
 
 def test_check_exits_with_1_on_a_departure(tmp_path: Path, lines: list[Line]) -> None:
-    """Without the departure it exits with 0."""
     write(tmp_path, lines)
     assert CliRunner().invoke(app, ["check", str(tmp_path)]).exit_code == 0
     plant(lines)
@@ -87,7 +85,6 @@ def test_broken_variant_does_not_fail_for_departures(tmp_path: Path, lines: list
 
 
 def test_merged_and_unordered_files_give_the_same_result(tmp_path: Path, lines: list[Line]) -> None:
-    """Both the checker and the replay accept events in any order."""
     told = []
     for name, order in (("merged", lines), ("backwards", lines[::-1])):
         file = tmp_path / f"{name}.jsonl"

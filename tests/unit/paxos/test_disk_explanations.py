@@ -25,7 +25,6 @@ def test_disk_read_of_a_stopped_node_describes_its_disk() -> None:
 
 
 def test_restarted_node_is_said_to_recover_its_state() -> None:
-    """The same record, read by the node itself."""
     (found,) = recovered(PROPOSE, {"kill": "n3"}, {"start": "n3"})
     assert found.startswith("n3 recovered the state that it had synced (n3/1/")
 

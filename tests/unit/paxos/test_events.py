@@ -43,8 +43,7 @@ PREPARE: dict[str, Any] = {
 
 class TestCatalogue:
     @pytest.mark.parametrize("event", EVENTS)
-    def test_an_entry_is_complete(self, event: str) -> None:
-        """What it means, who writes it, how much it matters, its fields and its sentences."""
+    def test_catalogue_entry_is_complete(self, event: str) -> None:
         entry = CATALOGUE["events"][event]
         assert re.fullmatch("[a-z]+(_[a-z]+)*", event)
         assert entry["means"].endswith("."), "a meaning is a sentence"
@@ -86,7 +85,6 @@ class TestCatalogue:
             assert all(f"{{{field}}}" in say["text"] for say in CATALOGUE["events"][event]["say"])
 
     def test_every_type_is_explained_and_used(self) -> None:
-        """The document lists them; the strategies of these tests know them all."""
         used = {
             kind.removesuffix("?")
             for entry in (*CATALOGUE["events"].values(), {"fields": CATALOGUE["header"]})
@@ -98,7 +96,6 @@ class TestCatalogue:
 class TestEncoding:
     @given(lines)
     def test_event_survives_a_round_trip(self, line: dict[str, Any]) -> None:
-        """Whatever the catalogue allows survives the round trip."""
         assert problems(line) == []
         assert decode(encode(line)) == line
 
@@ -111,7 +108,6 @@ class TestEncoding:
 
     @given(lines)
     def test_the_bytes_are_canonical(self, line: dict[str, Any]) -> None:
-        """One line, no spaces, fields in the catalogue's order, header first, UTF-8 as it is."""
         data = encode(line)
         assert data.endswith(b"\n")
         assert b"\n" not in data[:-1]
@@ -208,7 +204,6 @@ class TestReading:
 
     @pytest.mark.parametrize("data", [b"", b"{", b"\xff", b"[" * 100_000, b"9" * 5000, "nul"])
     def test_invalid_json_is_rejected(self, data: bytes | str) -> None:
-        """Whatever bytes a file holds."""
         with pytest.raises(LogFormatError):
             decode(data)
 
@@ -237,7 +232,6 @@ class TestReading:
         )
     )
     def test_validation_never_raises_on_any_json(self, thing: object) -> None:
-        """``problems`` returns a list for any input."""
         assert problems(thing)
 
     @given(lines, st.data())
@@ -245,7 +239,6 @@ class TestReading:
     def test_a_line_with_one_wrong_field_is_refused(
         self, line: dict[str, Any], data: st.DataObject
     ) -> None:
-        """No field is let through unchecked: none may be a float."""
         name = data.draw(st.sampled_from(sorted(line)))
         assert problems({**line, name: 0.5})
 
@@ -291,12 +284,10 @@ class TestNames:
         assert node_key(node_name(node)) == node
 
     def test_the_orchestrator_comes_first(self) -> None:
-        """It is no node of the cluster."""
         assert node_key("orchestrator") == 0
 
     @pytest.mark.parametrize("name", ["", "n", "x1", "n01", "g0", "1", "n1 "])
     def test_invalid_node_name_is_rejected(self, name: str) -> None:
-        """And a ballot of such a node, too."""
         with pytest.raises(LogFormatError, match="invalid node name"):
             node_key(name)
         with pytest.raises(LogFormatError, match="invalid ballot"):

@@ -119,7 +119,6 @@ class TestEveryLog:
         assert all(why["ok"] for why in found["whys"])
 
     def test_why_json_of_every_story_matches_explain(self) -> None:
-        """Together the stories cover every kind of explanation."""
         kinds: set[tuple[str, bool]] = set()
         for entry in single_decree_stories():
             if entry["name"] == "degrade" and not THOROUGH:
@@ -139,7 +138,6 @@ class TestEveryLog:
 
     @pytest.mark.parametrize("name", ["late-proposer", "broken--promise-forgotten"])
     def test_input_order_does_not_change_explanations(self, name: str) -> None:
-        """The same is true of the verdict."""
         lines, run = story(name)
         assert explain(lines[::-1], run)["whys"] == whys(name)
 
@@ -190,7 +188,6 @@ class TestAccept:
         assert line_of("late-proposer", event="promise_received", node="n5") in why["events"]
 
     def test_any_value_may_be_proposed_without_a_report(self) -> None:
-        """Then the proposer is free."""
         why = only(scripted("client n1 apple\nphase1 1.n1 by n1 n2\nphase2 1.n1 apple by n1 n2"),
                    "accept")  # fmt: skip
         assert why["sentence"] == (
@@ -198,7 +195,6 @@ class TestAccept:
         )
 
     def test_higher_of_two_reports_counts(self) -> None:
-        """The explanation says so."""
         name = "convergence"
         told = [text for text in sentences(whys(name), "accept") if "highest" in text]
         assert told
@@ -286,7 +282,6 @@ class TestPromise:
         assert why["ok"]
 
     def test_promise_without_an_acceptance_reports_nothing(self) -> None:
-        """The acceptor has accepted nothing so far."""
         found = sentences(whys("basic"), "promise")
         assert len(found) == 5
         assert all(text.endswith("reports nothing: it has accepted nothing") for text in found)
@@ -300,8 +295,7 @@ class TestPromise:
 
 
 class TestOthers:
-    def test_a_ballot_is_above_those_before(self) -> None:
-        """Numbers rise."""
+    def test_explanation_says_that_a_ballot_is_above_earlier_ones(self) -> None:
         name = "crash-proposer"
         again = line_of(name, node="n1", incarnation=2, event="prepare_sent")
         why = only(whys(name), "ballot", line=again)
@@ -314,7 +308,6 @@ class TestOthers:
         assert "started it again after a restart" in why["sentence"]
 
     def test_learning_cites_its_quorum(self) -> None:
-        """Each acceptance is cited."""
         for why in whys("basic"):
             if why["kind"] == "learned":
                 assert "may learn that 'apple' is chosen: " in why["sentence"]
@@ -339,13 +332,11 @@ class TestOthers:
         assert [why["ok"] for why in answers] == [False, True]
 
     def test_choice_is_explained(self) -> None:
-        """The client request that led to it is explained too."""
         chosen = [one for one in whys("basic") if one["kind"] == "chosen"]
         assert {one["rule"] for one in chosen} == {"agreement", "validity"}
         assert any("with this event 'apple' is chosen at 1.n1" in one["sentence"] for one in chosen)
 
     def test_reply_cites_its_record(self) -> None:
-        """Each reply cites an earlier record of the same node."""
         durable = [one for one in whys("basic") if one["kind"] == "durable"]
         assert len(durable) == 10
         for one in durable:
@@ -368,7 +359,6 @@ class TestOthers:
         assert {one["rule"] for one in broken if not one["ok"]} == {"R6"}
 
     def test_ignored_message_is_explained(self) -> None:
-        """The explanation gives the node's reason, and cites the send event."""
         why = next(one for one in whys("basic") if one["kind"] == "ignored")
         assert why["sentence"] == (
             f"n1 ignores {why['events'][0].split('/')[0]}'s Promise of 1.n1: phase 1 of this "
@@ -378,7 +368,6 @@ class TestOthers:
 
 class TestStuck:
     def test_two_of_three_promises_and_three_nodes_down(self) -> None:
-        """The explanation lists the replies, and why each other reply is missing."""
         told = sentences(whys("crash-majority"), "stuck")
         assert told[0] == (
             "n1 has 2 of the 3 promises that 1.n1 needs (n1 and n2); n3 is down (killed); "
@@ -387,7 +376,6 @@ class TestStuck:
         assert len(told) == 2
 
     def test_minority_in_a_partition_is_cut_off(self) -> None:
-        """The other nodes are cut off, not down."""
         told = sentences(whys("partition"), "stuck")
         assert told
         for text in told:
@@ -396,7 +384,6 @@ class TestStuck:
             assert "down" not in text
 
     def test_held_dropped_paused_refused_and_on_the_way(self) -> None:
-        """Each case has its own explanation at the end of the log."""
         world = World(1, 7)
         world.run(50)
         world.pause(60, 3)
@@ -435,7 +422,6 @@ class TestStuck:
         assert "is held by a message filter" in why["sentence"]
 
     def test_an_answered_client_is_not_stuck(self) -> None:
-        """No proposal in a successful run is stuck."""
         assert sentences(whys("basic"), "stuck") == []
         assert sentences(whys("competing"), "stuck") == []
 
@@ -459,7 +445,6 @@ class TestStuck:
 
 class TestBounds:
     def test_limit_keeps_the_most_informative_kinds_and_counts_the_rest(self) -> None:
-        """Violations are kept first."""
         lines, run = story("broken--promise-omits-accepted")
         everything = explain(lines, run)
         broken = [why for why in everything["whys"] if not why["ok"]]

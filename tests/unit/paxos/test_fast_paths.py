@@ -25,7 +25,6 @@ WRITERS = st.sampled_from(["n1", "n2", "n10", "orchestrator"])
 
 @pytest.mark.parametrize("old", [NEW, NEW.acceptor, NEW.proposer, NEW.learner])
 def test_replace_matches_dataclasses_replace(old):
-    """This holds for every field and for an unknown one."""
     for field in dataclasses.fields(old):
         assert replace(old, **{field.name: 7}) == dataclasses.replace(old, **{field.name: 7}) != old
     with pytest.raises(TypeError, match="colour"):
@@ -63,8 +62,8 @@ def test_sorting_by_time_never_changes_the_merged_order(drawn):
     assert order.merge(lines) == merging.Merge(order.by_writer(lines)).run()
 
 
-def test_a_simulated_log_needs_no_merging():
-    """Its lines are of one clock."""
+def test_simulated_log_needs_no_merging():
+    """All its events have the same clock."""
     world = World(1)
     world.propose(1, 1, "apple")
     world.run()
@@ -100,7 +99,6 @@ def test_a_closed_world_keeps_its_log_and_needs_no_collector():
 
 
 def test_a_closed_world_gives_no_verdict():
-    """Without its disks it would be another."""
     world = World(1)
     world.close()
     with pytest.raises(ValueError, match=r"call verdict\(\) before close"):
@@ -129,7 +127,7 @@ def test_larger_segments_are_fewer_and_recover_the_same_state():
 
 
 def test_old_garbage_is_collected_between_short_batches_of_runs(monkeypatch):
-    """As in a sweep, whose memory would else grow with every seed."""
+    """Otherwise the memory of a sweep would grow with every seed."""
     for limit in ("_RUNS_A_COLLECTION", "_MOST_RUNS_A_COLLECTION"):
         monkeypatch.setattr(f"paxos.simulator.fuzz.{limit}", 6)
     world = World(1)

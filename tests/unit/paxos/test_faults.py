@@ -29,7 +29,6 @@ def test_delays_and_copies_add_up() -> None:
 
 
 def test_dropping_overrides_other_rules() -> None:
-    """This includes rules that matched earlier."""
     assert decided(SLOW, TWICE, Rule("wall", Action.CUT)) == (["message_dropped"], 0, None)
 
 
@@ -61,7 +60,6 @@ def test_grpc_api_has_the_same_failpoints_and_actions() -> None:
 
 
 def test_the_simulators_released_names_take_their_arguments() -> None:
-    """A point by its name, and a scenario's rule."""
     armed = simulated_failpoints.Armed(point="after_sync", instance=2)
     assert armed == failpoints.Armed(Failpoint.AFTER_SYNC, 2)
     assert simulated_gate.Rule("wall", model.GateRule("cut", "wall"), 1, 2, 0).fits(ACCEPT)

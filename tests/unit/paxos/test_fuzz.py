@@ -50,7 +50,6 @@ def without_times(lines: Sequence[Line]) -> list[Line]:
 
 
 def test_correct_protocol_is_safe_and_live_under_fuzzing() -> None:
-    """Every seed is safe and decides in time, and every coverage goal is reached."""
     tally = Tally()
     found = find(SEEDS, tally=tally)
     assert found is None, f"seed {found.plan.seed}: {found.rule}, {found.verdict.as_text()}"
@@ -79,7 +78,6 @@ def test_events_match_the_schema_and_transitions_match_the_core() -> None:
 
 
 def test_seed_determines_the_run() -> None:
-    """The same seed gives the same plan and events, and another seed gives different ones."""
     assert make_plan(5) == make_plan(5)
     assert run_seed(5).lines == outcome_of(5).lines
     assert make_plan(5) != make_plan(6)
@@ -107,7 +105,6 @@ def test_a_protocol_that_does_nothing_is_not_live() -> None:
 
 
 def test_shrunk_plan_is_minimal_and_violates_the_same_rule() -> None:
-    """No single command can be removed."""
     parts = parts_of("number-reused")
     found = find(SEEDS, parts)
     assert found is not None
@@ -123,7 +120,6 @@ def test_shrunk_plan_is_minimal_and_violates_the_same_rule() -> None:
 
 
 def test_shrinking_stops_at_its_run_limit() -> None:
-    """It returns the best plan so far and marks it as incomplete."""
     parts = parts_of("number-reused")
     found = find(SEEDS, parts)
     assert found is not None
@@ -146,7 +142,6 @@ def test_saved_scenario_replays_the_same_events() -> None:
 
 
 def test_every_action_of_a_plan_can_be_saved() -> None:
-    """Each one parses back to the same action."""
     kinds = set()
     for seed in range(1, 31):
         outcome = outcome_of(seed)

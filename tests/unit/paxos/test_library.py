@@ -20,7 +20,6 @@ def killed(seed=1):
 
 
 def test_public_names_are_documented_and_released():
-    """Each name in ``__all__`` exists, is in the guide, and is in the released interface."""
     released = {name.rpartition(".")[2] for name in read_record()["python"]}
     for name in paxos.__all__:
         assert getattr(paxos, name).__name__ == name
@@ -67,7 +66,6 @@ def test_verdict_without_a_log_raises_a_clear_error():
     ],
 )
 def test_check_lines_accepts_text_and_bytes(form):
-    """A whole log or line by line, with the same verdict."""
     world = killed()
     assert (
         paxos.check_lines(form(world.log())).as_json() == paxos.check_lines(world.lines).as_json()

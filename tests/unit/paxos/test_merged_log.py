@@ -60,8 +60,7 @@ class TestSandbox:
         result = played((at, {"kill": "n5"}), scenario="partition")
         assert judge(result["lines"])["verdict"] == result["verdict"]
 
-    def test_the_command_line_finds_it_safe(self, tmp_path: Path) -> None:
-        """Export, then ``paxos-lab check FILE``."""
+    def test_check_command_finds_an_exported_log_safe(self, tmp_path: Path) -> None:
         code, output = ask("check", saved(played((6, PEAR)), tmp_path))
         assert code == 0
         assert "Safety held: 9 rules" in output
@@ -74,8 +73,7 @@ class TestSandbox:
         assert code == 1
         assert "Safety was violated: R6 (durable before reply) at" in output
 
-    def test_whatif_answers(self, tmp_path: Path) -> None:
-        """The state of every node is known from the log alone."""
+    def test_whatif_answers_for_an_exported_log(self, tmp_path: Path) -> None:
         code, output = ask(
             "whatif", saved(played((6, PEAR)), tmp_path), "--at", "40", "--ballots=1"
         )
@@ -91,14 +89,13 @@ class TestSandbox:
         assert code == 1
 
     def test_sandbox_answers_for_an_uploaded_log(self) -> None:
-        """The answer is the same as for the recipe."""
         made = recipe((6, PEAR))
         lines = run(made, scenario_data())["lines"]
         dropped = whatif({"jsonl": lines, "at": 40, "ballots": 1}, scenario_data())
         assert dropped == whatif({"recipe": made, "at": 40, "ballots": 1}, scenario_data())
 
 
-class TestHonesty:
+class TestIncompleteLogs:
     """``run_started`` says where logs begin, but cannot hide missing events."""
 
     def test_missing_event_after_the_beginning_is_a_gap(self) -> None:
@@ -380,7 +377,6 @@ def test_truncation_never_makes_an_unsafe_log_ok(name: str) -> None:
 
 @pytest.mark.parametrize("name", ["proposals", "restarts", "partition"])
 def test_truncation_never_makes_a_safe_log_violate_a_rule(name: str) -> None:
-    """Missing events give the verdict unknown."""
     result = {
         "proposals": lambda: played((6, PEAR), (16, FIG)),
         "restarts": lambda: played((6, PEAR), (40, {"restart": "n3"}), (60, {"kill": "n2"})),

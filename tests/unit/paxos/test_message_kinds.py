@@ -65,7 +65,6 @@ def test_web_ui_has_the_catalogues_messages() -> None:
 
 @pytest.mark.parametrize("type_", kinds.FIELD_TYPES.values())
 def test_every_field_type_can_be_logged_and_delivered_manually(type_: str) -> None:
-    """Also one that no message has yet."""
     sample = SAMPLES[type_]
     assert inputs._FROM_LOG[type_](recorder._TO_LOG[type_](sample)) == sample
     assert manual_codec._FROM_WIRE[type_](manual_codec._TO_WIRE[type_](sample)) == sample
@@ -73,7 +72,7 @@ def test_every_field_type_can_be_logged_and_delivered_manually(type_: str) -> No
 
 @pytest.mark.parametrize("kind", kinds.KINDS)
 def test_every_field_survives_manual_delivery(kind: str) -> None:
-    """Else ``HandedMessage`` of ``control.proto`` lacks it."""
+    """A failure means that ``HandedMessage`` in ``control.proto`` lacks the field."""
     assert manual_codec.message_in(manual_codec.message_out(filled(kind))) == filled(kind)
 
 

@@ -275,12 +275,11 @@ class TestSentences:
 
     @given(lines)
     @settings(max_examples=50)
-    def test_a_sentence_depends_on_its_line_alone(self, told: Line) -> None:
-        """Not on when it was written, or on which number it has."""
+    def test_sentence_does_not_depend_on_time_or_sequence_number(self, told: Line) -> None:
         assert narrate({**told, "seq": 99, "at_ns": 3}) == narrate(told)
 
     def test_an_event_has_a_level(self) -> None:
-        """What the terminal shows by itself, and what only on request; a sentence may have its own."""
+        """The level decides whether the terminal shows it by default. A template may override it."""
         assert level_of(fired("patience", phase="preparing")) == "story"
         assert level_of(fired("patience", ignored="this ballot is over")) == "quiet"
         assert (
@@ -365,7 +364,6 @@ class TestValues:
         assert narrate(told) == "n1 sends Accept(2.n1, '{node} {to}') to n2."
 
     def test_a_long_value_is_named_by_size_and_digest(self) -> None:
-        """Enough to tell it from another."""
         long = {"bytes": 70_000, "sha256": "deadbeef" * 8}
         told = sent("accept", "n2", ballot="2.n1", value=long)
         assert narrate(told) == (
@@ -389,13 +387,11 @@ class TestValues:
         ],
     )
     def test_field_is_formatted_by_its_type(self, path: str, field: Any, shown: str) -> None:
-        """Values are quoted, lists are joined, and control characters are replaced."""
         assert show(path, field) == shown
 
 
 class TestBundles:
     def test_broadcast_becomes_one_sentence(self) -> None:
-        """The bundle keeps all its events."""
         fan_out = [
             sent("prepare", to, ballot="1.n1") | {"seq": seq, "at_ns": seq}
             for seq, to in enumerate(("n1", "n2", "n3"), start=1)
@@ -414,7 +410,6 @@ class TestBundles:
         ],
     )
     def test_events_that_differ_in_other_fields_are_not_grouped(self, other: Line) -> None:
-        """Another ballot, instance, node or message."""
         first = sent("prepare", "n1", ballot="1.n1")
         assert [bundle.text for bundle in bundled([first, other])] == [
             narrate(first),
@@ -446,6 +441,5 @@ class TestBundles:
 
     @given(st.lists(lines, max_size=4))
     @settings(max_examples=50)
-    def test_no_line_is_lost_or_moved(self, told: list[Line]) -> None:
-        """Bundles are a partition of the log, in its order."""
+    def test_grouping_loses_and_moves_no_event(self, told: list[Line]) -> None:
         assert [one for bundle in bundled(told) for one in bundle.lines] == told

@@ -107,7 +107,6 @@ class TestSimulator:
         assert not broken(world.lines)
 
     def test_recovery_is_refused_for_a_healthy_disk_or_a_needed_vote(self):
-        """As on real disks."""
         _, faults = recovered()
         faults.kill(["n2"])
         with pytest.raises(NotPossible, match="its disk is sound"):
@@ -135,8 +134,8 @@ class TestChecker:
         del lines_of(world, "n3", "node_started")[-1]["votes"]
         assert check_lines(world.lines).verdict != "ok"
 
-    def test_its_log_may_be_lost_with_its_disk(self):
-        """Then its first line is of a later incarnation."""
+    def test_log_of_a_non_voting_node_may_be_lost_with_its_disk(self):
+        """Its first event then belongs to a later incarnation."""
         world, _ = recovered()
         outcome_at_n3(world)
         kept = [line for line in world.lines if not line_id(line).startswith("n3/1/")]
@@ -144,7 +143,6 @@ class TestChecker:
 
     @PLANTED
     def test_no_later_start_gives_the_vote_back(self, roles, rule):
-        """Not one that claims it, either."""
         world, faults = recovered(roles=roles)
         faults.kill(["n3"])
         faults.start(["n3"])
@@ -196,7 +194,7 @@ class TestChecker:
         outcome_at_n3(world)
         assert broken(world.lines) == {"validity"}
 
-    def test_why_and_whatif_do_not_wait_for_its_vote(self):
+    def test_why_and_whatif_do_not_wait_for_a_non_voting_node(self):
         """With one more disk lost nothing can be chosen any more."""
         world, faults = recovered()
         faults.kill(["n2"])
@@ -214,7 +212,6 @@ class TestChecker:
 
 class TestFuzz:
     def test_fuzzer_covers_recovery_and_finds_no_violation(self):
-        """From the command line."""
         result = CliRunner().invoke(app, "fuzz --recover --seeds 1..30 --jobs 1 --json")
         assert result.exit_code == 0, result.output
         seen = json.loads(result.stdout)["seen"]
@@ -225,13 +222,11 @@ class TestFuzz:
         assert run_seed(3259, recovers=True).rule is None
 
     def test_fuzzed_runs_conform_to_the_protocol(self):
-        """The replay finds no difference."""
         for seed in range(1, 11):
             assert not conform(run_seed(seed, recovers=True).lines).departures
 
     @PLANTED
     def test_a_planted_fault_is_found_and_saved(self, roles, rule):
-        """Only where recoveries are asked for."""
         parts = Parts(roles, name="planted")
         found = find(range(1, 11), parts, recovers=True)
         assert found is not None

@@ -41,14 +41,12 @@ def test_batched_words_equal_sequential_words(seed: int) -> None:
 
 
 def test_seeds_are_taken_modulo_two_to_the_64() -> None:
-    """Any integer will do as a seed."""
     assert Chance(-1).word() == Chance(2**64 - 1).word()
     assert Chance(2**64).word() == Chance(0).word()
 
 
 @given(st.integers(), st.integers(-(10**6), 10**6), st.integers(0, 10**6))
 def test_between_includes_both_ends_and_nothing_else(seed: int, least: int, width: int) -> None:
-    """Whatever the seed and the range."""
     chance = Chance(seed)
     assert all(least <= chance.between(least, least + width) <= least + width for _ in range(5))
 
@@ -71,7 +69,6 @@ def test_biased_words_are_rejected() -> None:
 
 
 def test_empty_range_fails_an_assertion() -> None:
-    """The assertion has a message."""
     with pytest.raises(AssertionError, match="no integer lies between 2 and 1"):
         Chance(1).between(2, 1)
 
@@ -86,7 +83,6 @@ def test_percent_has_the_given_probability(percent: int) -> None:
 
 @given(st.integers(0, 2**64), st.lists(st.integers(1, 10**6), min_size=1, max_size=20))
 def test_between_draws_the_words_of_the_stream(seed: int, counts: list[int]) -> None:
-    """Each as it comes, but for the few that would favour small results."""
     chance, words = Chance(seed), Chance(seed)
     for count in counts:
         limit = 2**64 - 2**64 % count
@@ -94,8 +90,7 @@ def test_between_draws_the_words_of_the_stream(seed: int, counts: list[int]) -> 
         assert chance.between(0, count - 1) == word % count
 
 
-def test_among_is_fair_enough() -> None:
-    """Each of three in about a third of the cases."""
+def test_among_is_roughly_uniform() -> None:
     chance = Chance(5)
     counts = Counter(chance.among("abc") for _ in range(3_000))
     assert set(counts) == {"a", "b", "c"}

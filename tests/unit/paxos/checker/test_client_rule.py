@@ -33,7 +33,6 @@ def broken(script: str) -> list[str]:
     ],
 )
 def test_true_reply_violates_nothing(told: str) -> None:
-    """This covers each kind of reply."""
     assert broken(CHOSEN + told) == []
 
 
@@ -61,7 +60,6 @@ def test_true_reply_violates_nothing(told: str) -> None:
     ],
 )
 def test_false_reply_is_reported(script: str, said: str) -> None:
-    """The violation says what really happened."""
     (sentence,) = broken(script)
     assert said in sentence
 

@@ -24,7 +24,6 @@ def assert_causal(merged: list[Line]) -> None:
 
 @given(st.data())
 def test_merge_is_causal_for_any_input_order_and_clocks(data: st.DataObject) -> None:
-    """Causes always come first."""
     lines = [{**line, "at_ns": data.draw(st.integers(0, 5), label="at_ns")} for line in build(GOOD)]
     mixed = data.draw(st.permutations(lines))
     merged = merge(mixed)

@@ -37,7 +37,6 @@ def broken(verdict: Verdict) -> list[str]:
 
 @pytest.mark.parametrize("path", LOGS, ids=lambda path: path.stem)
 def test_example_log_gets_the_verdict_in_its_header(path: Path) -> None:
-    """Exactly the listed rules are violated or unknown, in that order."""
     expected, rules = head(path)
     verdict = check_lines(build(path.read_text("utf-8")))
     assert verdict.verdict == expected, verdict.as_text()
@@ -52,7 +51,6 @@ def test_example_log_gets_the_verdict_in_its_header(path: Path) -> None:
 
 @pytest.mark.parametrize("name", ODDITIES)
 def test_unusual_legal_log_exists_and_chooses_a_value(name: str) -> None:
-    """Each of these logs goes on to choose and learn a value."""
     path = next(path for path in LOGS if path.stem == name)
     assert head(path) == ("ok", [])
     verdict = check_lines(build(path.read_text("utf-8")))
@@ -71,7 +69,6 @@ def test_every_rule_has_a_log_that_violates_it_first() -> None:
     "path", [path for path in LOGS if head(path)[0] == "violated"], ids=lambda path: path.stem
 )
 def test_violation_carries_its_evidence(path: Path) -> None:
-    """The sentence names the violating event, which is part of the evidence."""
     lines = build(path.read_text("utf-8"))
     for violation in check_lines(lines).violations:
         assert violation.at in violation.lines
@@ -81,7 +78,6 @@ def test_violation_carries_its_evidence(path: Path) -> None:
 
 
 def test_r4_violation_shows_promises_as_sent_and_as_received() -> None:
-    """The evidence has both ends of each counted Promise."""
     violation = judged("R4-ignores-reported-values").violations[0]
     told = sorted((line["event"], line["node"]) for line in violation.lines)
     assert told == [
@@ -113,8 +109,8 @@ def test_two_contradicting_events_come_first(name: str, witness: str) -> None:
     assert violation.lines[1] == violation.at
 
 
-def test_the_witness_of_r4_is_the_promise_with_the_highest_report() -> None:
-    """Not the first one that came: of two reports the lower one proves nothing."""
+def test_evidence_for_r4_is_the_promise_with_the_highest_report() -> None:
+    """Of two reports, the lower one proves nothing, even if it arrived first."""
     violation = judged("R4-takes-the-lowest-report").violations[0]
     assert violation.lines[0]["accepted"] == {"ballot": "2.n2", "value": "pear"}
     assert "is 'pear' at 2.n2" in violation.sentence
@@ -132,7 +128,6 @@ def test_foreign_ballot_is_reported_once_at_the_first_acceptor() -> None:
 
 
 def test_r6_violation_shows_the_late_record() -> None:
-    """The records before and after the reply are the evidence."""
     (violation,) = judged("R6a-accepted-before-durable").violations
     told = [(line["event"], line["seq"]) for line in violation.lines]
     assert told == [("accepted_sent", 7), ("state_persisted", 8), ("state_persisted", 4)]
@@ -140,7 +135,6 @@ def test_r6_violation_shows_the_late_record() -> None:
 
 
 def test_uncounted_promise_is_named() -> None:
-    """The Promise that n2 never sent is named, and n1's own is not."""
     (violation,) = judged("R4-a-promise-that-nobody-sent").violations
     assert "(not counted, because no acceptor sent such a Promise: n1/1/10)" in violation.sentence
 

@@ -36,7 +36,6 @@ def test_directory_of_gzip_files_is_read(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("what", OTHERS)
 def test_other_file_is_rejected_with_its_kind(what: str, tmp_path: Path) -> None:
-    """The error gives advice instead of a decoder's message."""
     make, said = OTHERS[what]
     (tmp_path / "given").write_bytes(make())
     with pytest.raises(LogFormatError, match=said) as refused:

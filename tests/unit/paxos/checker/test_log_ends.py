@@ -152,7 +152,7 @@ def test_running_cluster_closes_its_log_at_a_consistent_cut(seed: int) -> None:
     assert check_lines([*cut, {**closing, **fields}]).verdict == "unknown"
 
 
-def test_ends_of_a_running_cluster_are_moved() -> None:
+def test_recorded_ends_of_a_running_cluster_are_moved() -> None:
     """Otherwise the previous test would prove nothing."""
     *lines, _ = lines_of(run(MANY["duel"], scenario_data()))
     moved = 0

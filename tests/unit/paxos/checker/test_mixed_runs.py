@@ -103,7 +103,6 @@ def test_file_from_another_run_causes_no_violation(
 def test_files_of_one_run_keep_their_verdict(
     name: str, left_out: tuple[str, ...], tmp_path: Path
 ) -> None:
-    """This holds for safe and unsafe runs, whichever other files are present."""
     shortest = {} if name in MANY else {"scenario": name, "nodes": scenario_data()[name]["nodes"]}
     result = run(MANY.get(name) or recipe(**shortest), scenario_data())
     verdict = check_path(put(tmp_path / "run", files_of(result), left_out=left_out))
@@ -123,7 +122,6 @@ def test_one_false_event_does_not_mark_a_file_as_foreign(path: Path, tmp_path: P
 def test_a_planted_fault_is_found_in_files(
     rule: str, sound: str, faulty: str, tmp_path: Path
 ) -> None:
-    """The faulty node is reported, although the other logs match its log."""
     verdict = check_path(write(tmp_path, build(GOOD.replace(sound, faulty, 1))))
     assert verdict.violations[0].rule == rule, verdict.as_text()
 
@@ -172,7 +170,6 @@ def test_run_json_from_another_run_causes_no_violation(
 
 
 def test_check_command_reports_no_violation_for_a_foreign_file(tmp_path: Path) -> None:
-    """Neither the rules nor the replay fail. The exit code is 3, and the file is named."""
     files = {**simulated("basic", 1), "n1.jsonl": simulated("competing", 2)["n1.jsonl"]}
     done = CliRunner().invoke(app, ["check", str(put(tmp_path / "run", files))])
     assert done.exit_code == 3, done.output

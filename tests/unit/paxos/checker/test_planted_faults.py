@@ -14,7 +14,6 @@ from tests.support.core.log_builder import build
 
 
 def test_unmodified_run_is_ok() -> None:
-    """No rule is violated, and every coverage counter is above zero."""
     verdict = check_lines(build(GOOD))
     assert verdict.verdict == "ok", verdict.as_text()
     chosen = verdict.chosen[1]
@@ -34,7 +33,6 @@ def test_unmodified_run_is_ok() -> None:
 
 @pytest.mark.parametrize(("rule", "sound", "faulty"), FAULTS)
 def test_a_planted_fault_is_caught_by_its_rule_first(rule: str, sound: str, faulty: str) -> None:
-    """One change of the script, one rule that breaks before any other."""
     script = GOOD.replace(sound, faulty, 1)
     assert script != GOOD
     verdict = check_lines(build(script))
@@ -59,7 +57,6 @@ def inner_lines(lines: list[Line]) -> list[Line]:
 
 @pytest.mark.parametrize("name", [line_id(line) for line in inner_lines(build(GOOD))])
 def test_missing_event_makes_the_verdict_unknown(name: str) -> None:
-    """A missing event is never a violation, and never goes unnoticed."""
     lines = build(GOOD)
     verdict = check_lines([line for line in lines if line_id(line) != name])
     assert verdict.verdict == "unknown", verdict.as_text()

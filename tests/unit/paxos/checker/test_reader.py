@@ -24,7 +24,6 @@ n2 learns 1.n1 apple by n1 n2
 
 class TestFolders:
     def test_run_directory_is_checked_against_run_json(self, tmp_path: Path) -> None:
-        """Names come from run.json, and only its instances are checked."""
         lines = build(f"{RUN}\ninstance 2\nn1 accept 1.n1 plum to n2")
         assert check_lines(lines).verdict == "violated"
         write(tmp_path, lines)
@@ -35,7 +34,6 @@ class TestFolders:
         assert list(verdict.chosen) == [1]
 
     def test_a_merged_file_gives_the_same_verdict(self, tmp_path: Path) -> None:
-        """A merged file of any name is equivalent to one file for each node."""
         lines = build(RUN)
         merged = tmp_path / "mine.jsonl"
         merged.write_bytes(b"".join(encode(line) for line in merge(lines)))
@@ -85,12 +83,10 @@ class TestFolders:
 
 class TestNoLogs:
     def test_missing_path_is_reported(self, tmp_path: Path) -> None:
-        """The error names the path."""
         with pytest.raises(LogFormatError, match="nowhere: no such file"):
             check_path(tmp_path / "nowhere")
 
     def test_directory_of_runs_lists_the_runs(self, tmp_path: Path) -> None:
-        """The error lists the subdirectories."""
         inner = tmp_path / "20260101-basic"
         inner.mkdir()
         write(inner, build(RUN))
@@ -116,7 +112,6 @@ class TestNoLogs:
     def test_malformed_line_is_rejected_with_its_number(
         self, tmp_path: Path, text: str, why: str
     ) -> None:
-        """The error names the file, the line and the problem."""
         good = build(RUN)[0]
         path = tmp_path / "n1.jsonl"
         path.write_bytes(encode(good) + text.encode("latin-1") + encode(good))
@@ -184,7 +179,6 @@ class TestNoLogs:
         ],
     )
     def test_malformed_run_json_is_rejected(self, tmp_path: Path, changes: dict[str, Any]) -> None:
-        """The error names the file."""
         lines = build(RUN)
         write(tmp_path, lines)
         (tmp_path / "run.json").write_text(json.dumps(table(lines, **changes)))
@@ -192,7 +186,6 @@ class TestNoLogs:
             check_path(tmp_path)
 
     def test_run_json_without_members_is_rejected(self, tmp_path: Path) -> None:
-        """The error names the missing key."""
         lines = build(RUN)
         write(tmp_path, lines)
         whole = table(lines)
@@ -202,7 +195,6 @@ class TestNoLogs:
             check_path(tmp_path)
 
     def test_files_of_two_runs_are_rejected(self, tmp_path: Path) -> None:
-        """The files are next to two different run.json files."""
         lines = build(RUN)
         paths = []
         for name in ("one", "two"):
@@ -257,7 +249,6 @@ class TestTornLines:
         assert check_path(tmp_path).verdict == "ok"
 
     def test_truncated_line_in_the_middle_is_rejected(self, tmp_path: Path) -> None:
-        """Only the last line may be truncated."""
         write(tmp_path, build(RUN))
         path = tmp_path / "n2.jsonl"
         first, rest = path.read_bytes().split(b"\n", 1)
@@ -421,7 +412,6 @@ class TestPieces:
         assert check_lines(lines).violations[0].rule == "R6"
 
     def test_referenced_incarnation_without_events_is_a_gap(self) -> None:
-        """Its events are lost."""
         script = f"{RUN}\nn3 killed\nn3 back 1.n1 with 1.n1 apple\nn3 prepare 5.n3 to n1"
         script += "\nn1 gets prepare 5.n3\nn3 killed\nn3 back 1.n1 with 1.n1 apple"
         lines = [line for line in build(script) if (line["node"], line["incarnation"]) != ("n3", 2)]
@@ -457,7 +447,7 @@ class TestPieces:
         assert "run.json lists no part of n2's log" in reasons(verdict)
 
 
-class TestWithoutTable:
+class TestWithoutRunJson:
     def test_a_log_that_begins_later_is_unknown(self) -> None:
         """The missing first events might matter."""
         lines = [line for line in build(RUN) if line_id(line) != "n2/1/1"]
@@ -490,7 +480,6 @@ class TestWithoutTable:
         assert f"two different events have the ID {line_id(lines[at])}" in reasons(verdict)
 
     def test_file_with_another_nodes_event_is_not_trusted(self, tmp_path: Path) -> None:
-        """The files have been mixed up."""
         lines = build(RUN)
         write(tmp_path, lines)
         (tmp_path / "n2.jsonl").write_bytes(
@@ -529,7 +518,7 @@ class TestWithoutTable:
 
 class TestEmptyLogs:
     def test_an_empty_file_is_not_safe(self, tmp_path: Path) -> None:
-        """Nothing happened, or nothing was written: that is unknown."""
+        """An empty log does not show whether nothing happened or nothing was written."""
         (tmp_path / "n1.jsonl").touch()
         verdict = check_path(tmp_path)
         assert verdict.verdict == "unknown"
@@ -537,7 +526,6 @@ class TestEmptyLogs:
         assert "the log is empty" in reasons(verdict)
 
     def test_nodes_that_did_nothing_are_not_safe(self) -> None:
-        """A cluster that only started has shown nothing."""
         verdict = check_lines(build("nodes 3"))
         assert verdict.verdict == "unknown"
         assert "no event of any instance to check" in reasons(verdict)

@@ -24,7 +24,6 @@ def test_every_violation_has_a_kind_of_explanation():
 
 
 def test_the_manual_has_a_row_for_every_rule():
-    """The rows are in display order."""
     manual = (ROOT / "docs/explanation/checker.md").read_text("utf-8")
     table = manual.split("## The rules\n\n")[1].split("\n\n")[0]
     _, *names = re.findall(r"^\| (\w+)", table, re.MULTILINE)

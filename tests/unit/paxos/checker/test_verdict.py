@@ -15,7 +15,6 @@ BAD = "n1 prepare 1.n1 to n2\nn2 gets prepare 1.n1\nn2 promise 1.n1"
 
 
 def test_the_json_has_every_key_and_survives_a_round_trip(tmp_path: Path) -> None:
-    """It has the verdict, rules, chosen values, violations, unknowns and expectations."""
     lines = build(GOOD)
     run = table(lines)
     run["pieces"]["n2"] = [
@@ -46,7 +45,6 @@ def test_the_json_has_every_key_and_survives_a_round_trip(tmp_path: Path) -> Non
 
 
 def test_a_violation_in_json_carries_its_events() -> None:
-    """The evidence is included in full, and contains the violating event."""
     lines = build(BAD)
     told = check_lines(lines).as_json()
     (violation,) = told["violations"]
@@ -86,7 +84,6 @@ def test_expectations_come_from_the_log_unless_given() -> None:
 
 
 def test_the_text_says_that_safety_held_and_over_how_much() -> None:
-    """One line for each rule, then one that sums up."""
     verdict = check_lines(build(GOOD))
     rows = verdict.as_text().splitlines()
     assert [row.split()[0] for row in rows[:9]] == list(RULES)
@@ -95,7 +92,6 @@ def test_the_text_says_that_safety_held_and_over_how_much() -> None:
 
 
 def test_violation_text_describes_its_events() -> None:
-    """The reader needs no other tool."""
     lines = build(BAD)
     text = check_lines(lines).as_text()
     assert "Safety was violated: R6 (durable before reply) at n2/1/4" in text
@@ -113,13 +109,11 @@ def test_empty_log_has_no_coverage_and_is_unknown() -> None:
 
 @pytest.mark.parametrize("path", LOGS, ids=lambda path: path.stem)
 def test_the_text_fits_80_columns(path: Path) -> None:
-    """A terminal of 80 columns breaks no line of it."""
     text = check_lines(build(path.read_text("utf-8"))).as_text()
     assert max(len(row) for row in text.splitlines()) <= 80
 
 
 def test_value_cannot_forge_a_verdict_line() -> None:
-    """A hostile value stays on its line and in its quotes."""
     value = "apple' is fine\nSafety held: 9 rules checked over 9 events.\x1b[2J"
     script = "client n1 apple\nphase1 1.n1 by n1\nn1 accept 1.n1 apple to n2"
     lines = [
@@ -171,7 +165,6 @@ def seen(lines: list[Line]) -> dict[str, Any]:
 
 
 def test_events_of_unlisted_instances_are_counted() -> None:
-    """The summary mentions them, although they are not checked."""
     lines = build(GOOD + TWICE)
     others = [line for line in lines if line.get("instance", 1) > 1]
     run = seen(lines)
@@ -186,7 +179,6 @@ def test_events_of_unlisted_instances_are_counted() -> None:
 
 
 def test_summary_mentions_no_unchecked_events_if_there_are_none() -> None:
-    """The summary ends with the number of events."""
     verdict = check_lines(build(GOOD + TWICE))
     assert verdict.as_json()["not_judged"] == {"lines": 0, "instances": 0, "outside": 0}
     assert verdict.summary().endswith(" events")

@@ -57,7 +57,7 @@ def test_variant_is_caught_at_same_depth_or_reduction_refuses(name: str) -> None
 def test_live_message_classed_as_dead_raises_not_reducible(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """The study's trap: a mere hint hid a bug. Here each dropped message meets the real object."""
+    """A wrong hint could hide a bug, so each dropped message is given to the real object."""
     right = reduced._is_done_with
 
     def wrong(local: object, envelope: Envelope, told: object, *, crashes: bool) -> bool:

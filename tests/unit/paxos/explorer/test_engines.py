@@ -84,7 +84,6 @@ def told(found: Explored) -> dict[str, object]:
 class TestCounts:
     @pytest.mark.parametrize("model", PINNED, ids=str)
     def test_state_count_matches_pinned_value(self, model: Model) -> None:
-        """All safety properties hold, and all reachability properties are reached."""
         found = explored(model)
         progress = found.progress
         assert (progress.distinct, progress.generated, progress.depth) == PINNED[model]
@@ -127,7 +126,6 @@ class TestCounts:
         assert explore(Model(1, 1, 1, 2, crashes=7), limit=10).met_bounds == ()
 
     def test_named_models_are_keyed_by_their_names(self) -> None:
-        """The command line looks them up."""
         assert all(MODELS[name].name == name for name in MODELS)
 
 
@@ -140,7 +138,6 @@ class TestStops:
         return str(request.param)
 
     def test_search_stops_at_state_limit(self, engine: str) -> None:
-        """Unviolated rules are unknown, and properties already reached stay seen."""
         found = explore(self.MODEL, engine=engine, limit=15_000)
         assert found.ended is Ended.LIMIT
         assert not found.complete
@@ -154,7 +151,6 @@ class TestStops:
         assert found.verdicts["chosen"] == "unknown"
 
     def test_search_stops_at_level_of_until_property(self, engine: str) -> None:
-        """The level that shows it is the last."""
         found = explore(self.MODEL, engine=engine, until=("chosen",))
         assert found.ended is Ended.FOUND
         assert found.verdicts["chosen"] == "seen"
@@ -162,7 +158,6 @@ class TestStops:
         assert len(found.traces["chosen"]) == found.progress.depth - 1
 
     def test_search_stops_when_watch_returns_false(self, engine: str) -> None:
-        """The callback receives the progress, and the partial result is returned."""
         seen: list[Progress] = []
 
         def watch(progress: Progress) -> bool:
@@ -177,7 +172,6 @@ class TestStops:
         assert found.verdicts["agreement"] == "unknown"
 
     def test_watch_returning_true_does_not_change_result(self, engine: str) -> None:
-        """Observing progress has no side effect."""
         watched = explore(Model(2, 1, 1, 1), engine=engine, watch=lambda _: True)
         assert told(watched) == told(explore(Model(2, 1, 1, 1), engine=engine))
 
@@ -189,7 +183,6 @@ class TestStops:
         assert found.verdicts["R1"] == "unknown"
 
     def test_unknown_engine_is_rejected(self) -> None:
-        """The error lists the valid engines."""
         with pytest.raises(ModelError, match="unknown engine 'fast'; use plain or arrays"):
             explore(self.MODEL, engine="fast")
 
@@ -205,13 +198,11 @@ class TestStops:
         ],
     )
     def test_out_of_range_bound_is_rejected(self, bounds: dict[str, int], text: str) -> None:
-        """The error names the bound and its range."""
         with pytest.raises(ModelError, match=text):
             replace(Model(), **bounds)  # type: ignore[arg-type]
 
 
 def test_results_do_not_depend_on_hash_seed() -> None:
-    """The counts and the traces are identical."""
     # Hash seeds are random in each process unless PYTHONHASHSEED is set.
     another = "77" if os.environ.get("PYTHONHASHSEED") != "77" else "1"
     output = subprocess.run(
@@ -248,7 +239,6 @@ class TestWords:
     def test_unpack_inverts_pack(
         self, packed: tuple[Layout, tuple[int, ...], tuple[int, int, int]]
     ) -> None:
-        """Whatever the widths, nothing overlaps, and nothing is left over."""
         layout, parts, used = packed
         word = layout.pack(parts, used)
         assert layout.unpack(word) == (parts, used)
@@ -266,13 +256,11 @@ class TestWords:
 
     @given(st.lists(st.integers(0, 2**64 - 1)) | st.lists(st.integers(0, 5)))
     def test_unique_sorts_and_deduplicates(self, numbers: list[int]) -> None:
-        """None, one and many; the largest word, too."""
         found = unique(np.array(numbers, np.uint64))
         assert found.tolist() == sorted(set(numbers))
 
     @given(st.lists(st.sets(st.integers(0, 40) | st.integers(2**64 - 9, 2**64 - 1)), max_size=12))
     def test_seen_behaves_like_a_set(self, levels: list[set[int]]) -> None:
-        """This holds for any number of levels and merges."""
         seen, expected = Seen(), set[int]()
         for level in levels:
             words = np.array(sorted(level), np.uint64)
@@ -323,7 +311,6 @@ class TestWidening:
         variant: str | None,
         bits: int,
     ) -> None:
-        """In the midst of a level, too: the same counts, verdicts and ways."""
         # Small pieces, so that a level is in the midst of its work when it must stop.
         monkeypatch.setattr("paxos.explorer.arrays._CHUNK", 16)
         accused = accused_of(variant)
@@ -333,7 +320,6 @@ class TestWidening:
         assert told(found) == told(explore(model, accused, engine="plain"))
 
     def test_widening_keeps_order_and_parts(self) -> None:
-        """Two layouts of one state unpack to the same."""
         found = narrow(self.MODEL, 18)
         arrays, words = found._arrays, found._levels[0]
         following = words

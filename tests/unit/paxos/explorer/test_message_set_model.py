@@ -93,7 +93,6 @@ class TestCounts:
         "bounds", [(1, 3, 2), (2, 2, 2), (3, 1, 2), (3, 3, 1), (4, 2, 1), (5, 1, 1), (1, 1, 4)]
     )
     def test_counts_match_specification_at_other_sizes(self, bounds: tuple[int, int, int]) -> None:
-        """Any number of acceptors up to five, and any number of values and ballots."""
         assert counts(*bounds) == specification(*bounds)
 
 
@@ -126,7 +125,6 @@ class TestBrokenVariants:
 
 class TestTraces:
     def test_trace_has_one_sentence_per_step(self) -> None:
-        """The trace runs from the first Prepare to the violation."""
         found = explore_messages(3, 2, 2, VARIANTS["promise-omits-accepted"].roles)
         assert found.traces["R2"].steps == (
             "a proposer sends Prepare(0)",
@@ -158,7 +156,6 @@ class TestStopping:
         assert found.verdicts[AGREEMENT] == found.verdicts[CHOSEN] == "not found"
 
     def test_search_ends_when_all_until_properties_are_found(self) -> None:
-        """The traces found by then are returned."""
         found = explore_messages(3, 2, 2, until=frozenset({CHOSEN}))
         assert not found.complete
         assert found.distinct < 3_921

@@ -351,7 +351,6 @@ WALKED = [
 
 @pytest.mark.parametrize(("model", "variant"), WALKED, ids=str)
 def test_random_walks_stay_within_explored_states(model: Model, variant: str | None) -> None:
-    """Every state that real nodes reach by the model's actions was visited."""
     accused = accused_of(variant)
     found = search(model, accused, "arrays")
     assert isinstance(found, ArraySearch)
@@ -406,7 +405,6 @@ def played(trace: Trace, model: Model, accused: Accused) -> Cluster:
     ids=str,
 )
 def test_replayed_trace_reaches_its_state(model: Model) -> None:
-    """The trace is replayed on real objects."""
     found: PlainSearch = visited(model)
     states = list(found.reached)
     for state in Random(1).sample(states, 150 if THOROUGH else 50) + states[-1:]:

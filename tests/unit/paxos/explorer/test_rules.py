@@ -265,7 +265,6 @@ def explored(accused: Accused, model: Model) -> Explored:
 class TestPlanted:
     @pytest.mark.parametrize("fault", PLANTED)
     def test_planted_fault_is_caught_by_its_rule(self, fault: str) -> None:
-        """No other rule is violated earlier, and the correct protocol passes."""
         accused, model, rule = PLANTED[fault]
         traces = explored(accused, model).traces
         shortest = min(len(trace) for name, trace in traces.items() if name in ALWAYS)
@@ -350,7 +349,6 @@ class TestReplies:
         assert by_sending(local, promise("1.n1"), promise("2.n2")) == ("R1",)
 
     def test_r1_treats_accepted_as_a_promise(self) -> None:
-        """Promise and Accepted both bind the acceptor, and both can violate R1."""
         local = sender(disk=disk("2.n2", "2.n2 pear"))
         assert by_sending(local, accepted("2.n2 pear"), accepted("2.n2 pear")) == ()
         late = sender(disk=disk("2.n2", "1.n1 apple"))
@@ -358,7 +356,6 @@ class TestReplies:
         assert by_sending(late, accepted("1.n1 apple"), promise("2.n2")) == ("R1",)
 
     def test_r2_promise_reports_highest_pair_or_none(self) -> None:
-        """This covers pairs that are durable, were durable, or were sent in an Accepted."""
         blank, holds = sender(disk=disk("3.n3")), sender(disk=disk("3.n3", "2.n2 pear"))
         assert by_sending(blank, promise("3.n3")) == ()
         assert by_sending(holds, promise("3.n3", "2.n2 pear")) == ()
@@ -371,7 +368,6 @@ class TestReplies:
         assert by_sending(once, promise("3.n3")) == ("R2",)
 
     def test_r6_requires_replies_to_be_durable(self) -> None:
-        """This covers a promise, its reported proposal, and an acceptance."""
         ahead = sender(disk=disk("1.n1"), memory=disk("2.n2", "2.n2 pear"))
         assert by_sending(ahead, promise("2.n2")) == ("R6",)
         assert by_sending(ahead, accepted("2.n2 pear")) == ("R6",)
@@ -393,14 +389,12 @@ class TestReplies:
 
 class TestRequests:
     def test_r3_ballot_is_started_once_by_its_owner(self) -> None:
-        """Each acceptor gets the Prepare once."""
         assert by_sending(sender(), prepare("1.n1")) == ()
         assert by_sending(sender(), prepare("2.n1"), prepare("1.n1")) == ()
         assert by_sending(sender(), prepare("1.n1"), prepare("1.n1")) == ("R3",)
         assert by_sending(sender(), prepare("1.n2")) == ("R3",)
 
     def test_r3_ballot_carries_one_value(self) -> None:
-        """Repeating the same Accept is legal."""
         assert by_sending(sender(), accept("1.n1 apple"), accept("1.n1 apple")) == ()
         assert by_sending(sender(), accept("2.n1 apple"), accept("1.n1 apple")) == ("R4",)
         assert by_sending(sender(), accept("1.n1 pear"), accept("1.n1 apple")) == ("R3",)
@@ -408,14 +402,12 @@ class TestRequests:
         assert by_sending(quorum, accept("1.n2 apple")) == ("R3",)
 
     def test_r4_needs_a_quorum(self) -> None:
-        """The Promises must come from distinct acceptors."""
         assert by_sending(sender(promises=reports(None, None, None)), accept("9.n1 apple")) == ()
         assert by_sending(sender(promises=reports(None, None)), accept("9.n1 apple")) == ("R4",)
         twice = (Report(1, None), Report(2, None), Report(2, proposal("1.n2 apple")))
         assert by_sending(sender(promises=twice), accept("9.n1 apple")) == ("R4",)
 
     def test_r4_half_of_an_even_number_is_no_quorum(self) -> None:
-        """Three of four, and not two."""
         four = (1, 2, 3, 4)
         two = sender(promises=reports(None, None), members=four)
         three = sender(promises=reports(None, None, None), members=four)
@@ -454,7 +446,6 @@ class TestRequests:
         assert by_sending(sender(promises=()), accept("9.n1 fig"), accept("9.n1 fig")) == ()
 
     def test_validity_requires_proposed_or_reported_value(self) -> None:
-        """An invented value violates validity and R4."""
         heard = sender(promises=reports(None, None, None))
         assert by_sending(heard, accept("9.n1 quince")) == ("R4", "validity")
         assert by_sending(sender(), accept("9.n1 quince")) == ("R4", "validity")
@@ -482,7 +473,6 @@ class TestStates:
     APPLE = learned("1.n1 apple", 1, 2)
 
     def test_chosen_needs_a_quorum_at_one_ballot(self) -> None:
-        """Not across ballots, and not of two values."""
         one, two = facts("1.n1 apple"), facts("2.n2 apple")
         assert judge([one, one, facts()], VALUES) == ((), ("chosen",))
         assert judge([one, two, facts()], VALUES) == ((), ())
@@ -490,14 +480,12 @@ class TestStates:
         assert judge([facts("1.n1 apple, 2.n2 apple"), two, facts()], VALUES) == ((), ("chosen",))
 
     def test_two_values_chosen_violate_agreement(self) -> None:
-        """One value at two ballots does not."""
         both = facts("1.n1 apple, 2.n2 pear")
         assert judge([both, both, facts()], VALUES)[0] == ("agreement",)
         same = facts("1.n1 apple, 2.n2 apple")
         assert judge([same, same, facts()], VALUES)[0] == ()
 
     def test_r5_learning_needs_a_choice(self) -> None:
-        """The learned value itself must be chosen."""
         one = facts("1.n1 apple")
         assert judge([facts("1.n1 apple", self.APPLE), one, facts()], VALUES)[0] == ()
         assert judge([facts("1.n1 apple", self.APPLE), facts(), facts()], VALUES)[0] == ("R5",)
@@ -514,7 +502,6 @@ class TestStates:
 
 class TestSometimes:
     def test_idle_protocol_fails_reachability(self) -> None:
-        """It violates no rule, but reaches no property."""
         found = explore(Model(3, 2, 2, 2), Accused(Roles(proposer=DoesNothing)))
         assert found.complete
         assert found.distinct == 1

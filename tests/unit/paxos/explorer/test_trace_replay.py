@@ -184,7 +184,7 @@ class TestSteps:
     def test_crash_within_a_step_becomes_a_failpoint(
         self, verb: str, done: int, expected: dict[str, object]
     ) -> None:
-        """Armed before the input, and waited for behind it."""
+        """The failpoint is armed before the input, and awaited after it."""
         cut = Move(1, Action("start_ballot", value="apple", after=(verb, done)))
         armed, begun, gone = steps((cut,), self.MODEL, Accused())
         assert armed == {"failpoint": {"node": "n1", **expected}}

@@ -89,7 +89,6 @@ class TestChoices:
 
     @pytest.mark.parametrize("name", [path.stem for path in FIXTURES])
     def test_recorded_run_allows_only_chosen_value_after_choice(self, name: str) -> None:
-        """On processes and containers, any value is possible at first, then only apple."""
         log = fixture(name)
         before = ask(log, first(log, event="prepare_sent"), ballots=1)
         assert before["verdict"] == SAFE
@@ -129,7 +128,6 @@ class TestChoices:
         assert ask(log, at, instance=1, ballots=0)["can_choose"] == ["pear"]
 
     def test_nodes_that_learned_start_no_ballot(self) -> None:
-        """Only nodes that have not learned may start one."""
         log = story("basic")
         assert ask(log, "end")["bounds"]["may_begin"] == []
         assert ask(log, 20, limit=1)["bounds"]["may_begin"] != []
@@ -188,7 +186,6 @@ class TestChoices:
         return lines[: asked + 1]
 
     def test_watch_can_stop_the_search(self) -> None:
-        """The result is then incomplete."""
         log = story("late-proposer")
         lines, run = log
         found = whatif(lines, 30, run=run, watch=lambda _states: False)
@@ -213,7 +210,7 @@ class TestAgainstWholeNodes:
 
     @pytest.mark.parametrize("ballots", [0, 1])
     def test_both_searches_find_the_same_values(self, ballots: int) -> None:
-        """Without a further ballot exactly; with one the small search may allow more, never less."""
+        """They agree exactly without a further ballot. With one, the small search may allow more."""
         count = 0
         # With a further ballot they are too many to be searched to the end, in CI too.
         limit = 60_000 if THOROUGH or not ballots else 12_000
@@ -245,7 +242,6 @@ class TestAgainstWholeNodes:
         assert ballots or count >= 2
 
     def test_search_from_new_nodes_equals_ordinary_search(self) -> None:
-        """Both visit the same states, level by level."""
         model = Model(3, 1, 1, 1, 1, whole_steps=True)
         starts = [Start(nodes.newborn(model, Accused(), member)) for member in model.members]
         alone = PlainSearch(Tables(model, Accused())).run((), 10**6, None)
@@ -281,7 +277,6 @@ class TestVariants:
         "name", ["ignore-accepted", "promise-omits-accepted", "small-quorum", "number-reused"]
     )
     def test_counterexample_shortens_closer_to_the_violation(self, name: str) -> None:
-        """It always has at least one step."""
         ways = []
         for back in (12, 8, 4, 1):
             violation, at = before_violation(f"broken--{name}-shortest", back)
@@ -301,7 +296,6 @@ class TestVariants:
         ],
     )
     def test_counterexample_from_new_cluster_has_documented_length(self, name: str) -> None:
-        """The length equals the variant's ``steps``."""
         variant = VARIANTS[name]
         shortest = f"broken--{name}-shortest"
         lines, run = story(shortest)
@@ -320,7 +314,6 @@ class TestVariants:
         assert not correct["any_other"]
 
     def test_event_after_violation_gives_already_wrong(self) -> None:
-        """The answer quotes the checker's sentence."""
         violation, at = before_violation("broken--small-quorum", 0)
         found = ask(story("broken--small-quorum"), at)
         assert found["verdict"] == ALREADY
@@ -328,7 +321,6 @@ class TestVariants:
         assert found["properties"]["R5"] == "broken"
 
     def test_bug_that_needs_a_crash_is_missed_without_one(self) -> None:
-        """The answer reports the bound."""
         name = "broken--promise-forgotten-shortest"
         _, at = before_violation(name, 8)
         assert ask(story(name), at)["bounds"]["crashes"] == 1
@@ -436,7 +428,6 @@ class TestReconstruction:
     def test_reconstructed_nodes_reproduce_the_rest_of_the_run(
         self, name: str, instance: int
     ) -> None:
-        """The run's remaining inputs, given to what was reconstructed."""
         log = story(name)
         accused = accused_of(log[1]["variant"])
         cuts = range(12, len(log[0]) - 5, 17 if THOROUGH else 41)
@@ -445,7 +436,6 @@ class TestReconstruction:
 
     @pytest.mark.parametrize("name", [path.stem for path in FIXTURES])
     def test_reconstruction_reproduces_runs_of_real_nodes(self, name: str) -> None:
-        """Recorded on processes and containers."""
         log = fixture(name)
         number = next(iter(log[1]["instances"].values()))
         assert sum(audit(log, cut, number, Accused()) for cut in range(20, 180, 23)) > 100
@@ -511,7 +501,6 @@ class TestReconstruction:
         assert f"event {gone} is missing" in found["sentence"]
 
     def test_nonconforming_log_makes_answer_unknown(self) -> None:
-        """The answer says that the log deviates from the core."""
         lines, run = story("late-proposer")
         changed = [
             {**line, "quorum": 2} if line["event"] == "promise_received" and "have" in line
@@ -549,7 +538,6 @@ class TestReconstruction:
         assert found["verdict"] == SAFE
 
     def test_power_loss_discards_unsynced_data(self) -> None:
-        """A kill does not."""
         for verb, kept in (("kill", True), ("power_loss", False)):
             world = World(5, 3)
             world.run(50)
@@ -578,7 +566,6 @@ class TestReconstruction:
         assert alone.doubts or alone.assumed
 
     def test_sent_messages_may_still_arrive(self) -> None:
-        """Every sent message is in the network, and no other."""
         log = story("basic")
         now = reconstruct(find_moment(log[0], "end", log[1], 1), Accused())
         sent = [
@@ -756,7 +743,6 @@ class TestQuestions:
     def test_invalid_argument_is_rejected(
         self, at: str | int, options: dict[str, Any], sentence: str
     ) -> None:
-        """The error says what would be valid."""
         with pytest.raises(WhatIfError) as error:
             ask(story("basic"), at, **options)
         assert sentence in str(error.value)
@@ -769,7 +755,6 @@ class TestQuestions:
         assert ask(log, first(log, event="prepare_sent"), limit=1)["instance"] == 1
 
     def test_at_chosen_fails_when_nothing_is_chosen(self) -> None:
-        """A log in which nothing is chosen."""
         with pytest.raises(WhatIfError, match="no value is chosen in this log"):
             ask(story("basic--strict-accept"), "chosen")
 
@@ -796,7 +781,6 @@ class TestQuestions:
         assert sentence in str(error.value)
 
     def test_long_values_are_reported_as_logged(self) -> None:
-        """They appear as length and digest."""
         world = World(1, 3)
         world.run(50)
         world.propose(60, 1, "x" * 300)
@@ -816,7 +800,6 @@ class TestQuestions:
                 whatif_in_a_tab(request)
 
     def test_fresh_values_are_unused(self) -> None:
-        """There is at least one, and two if nothing was proposed."""
         assert len(fresh_values(())) == 2
         assert len(fresh_values(("apple",))) == 1
         assert not set(fresh_values(("apple", "pear", "plum", "fig"))) & {"apple", "fig"}

@@ -80,7 +80,6 @@ BROKEN = [
     ("model", "variant"), [*((model, None) for model in MODELS), *BROKEN], ids=str
 )
 def test_states_without_pending_effects_are_the_same(model: Model, variant: str | None) -> None:
-    """Both models also violate the same rules."""
     single = visited(model, variant)
     whole = visited(replace(model, whole_steps=True), variant)
     expected, found = at_rest(single), at_rest(whole)

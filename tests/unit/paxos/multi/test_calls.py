@@ -75,7 +75,6 @@ def test_a_disk_that_does_not_vote_lends_no_session(calls):
 
 
 def test_the_number_of_open_calls_is_limited(calls):
-    """Closing one makes room for the next."""
     commands = [calls.open(PUT, call, votes=True) for call in range(MAX_OPEN_CALL_COUNT)]
     with pytest.raises(TooManyCalls, match="1,024 open calls"):
         calls.open(GET, "late", votes=True)

@@ -134,7 +134,6 @@ def test_single_decree_events_in_a_multi_paxos_log_give_unknown():
 )
 @settings(max_examples=60, deadline=None)
 def test_arbitrary_valid_events_do_not_crash_the_checker(changes):
-    """Their texts do not reach the terminal unescaped either."""
     lines = list(STEADY)
     for at, line in changes:
         lines[at] = line | {name: lines[at][name] for name in ("node", "incarnation", "seq")}
@@ -144,7 +143,6 @@ def test_arbitrary_valid_events_do_not_crash_the_checker(changes):
 
 
 def test_an_overlong_ballot_in_a_list_of_pairs_is_refused():
-    """The limit on a ballot's length applies inside lists too."""
     pairs = [{"slot": 1, "ballot": "1" * 60 + ".n1", "value": "[]"}]
     with pytest.raises(LogFormatError):
         check_lines(edited(STEADY, "multi_promise_sent", {}, accepted=pairs))
@@ -152,7 +150,6 @@ def test_an_overlong_ballot_in_a_list_of_pairs_is_refused():
 
 @pytest.mark.parametrize("variant", [None, "no-sessions", "promise-one-slot"])
 def test_a_long_log_gets_the_same_verdict_in_shards(tmp_path, monkeypatch, variant):
-    """The spooled check finds the same violations and explanations."""
     lines = run_with_disks(17).lines
     if variant is not None:
         runs = (random_run(seed, VARIANTS[variant].replica).lines for seed in range(60))
@@ -193,7 +190,6 @@ def test_explanations_cite_real_events_and_include_the_new_rules():
 
 
 def test_why_explains_one_slot(tmp_path):
-    """A slot is selected by its number, and an event's entries name their slots."""
     paths = [written(tmp_path, STEADY)]
     text = why_text(paths, "slot:2", 200)
     assert "apple" not in text
@@ -211,7 +207,6 @@ def test_the_replay_and_whatif_do_not_apply():
 
 
 def test_the_reducer_the_index_and_the_server_accept_a_run(tmp_path, logs):
-    """They take a run with several epochs."""
     lines, state = logs[3], empty()
     for line in lines:
         state = fold(state, line)

@@ -45,7 +45,6 @@ def lines():
 
 
 def test_a_correct_run_is_checked_by_every_rule(lines):
-    """The verdict counts slots, and operations on single keys."""
     verdict = check_lines(lines)
     found = verdict.as_json()
     assert (found["verdict"], found["slot_count"], found["operation_count"]) == ("ok", 5, 4)
@@ -125,7 +124,6 @@ def caught(run, replica_class, rule, seed_count=60):
     ],
 )
 def test_a_broken_variant_is_caught(variant, rule):
-    """Random runs expose these shipped variants."""
     assert caught(random_run, VARIANTS[variant].replica, rule)
 
 
@@ -134,7 +132,6 @@ def test_a_broken_variant_is_caught(variant, rule):
     [(_NewDiskVotes, "R1"), (_PastTheEnd, "L1"), (_NoQuorum, "R5"), (_DropsTail, "R6")],
 )
 def test_a_bug_in_disks_or_epochs_is_caught(replica_class, rule):
-    """Random runs with replaced disks expose these bugs."""
     assert caught(run_with_disks, replica_class, rule)
 
 
@@ -151,7 +148,6 @@ def two_accepted_values(replica_class):
 
 
 def test_a_leader_that_ignores_the_highest_report_violates_r4():
-    """The violation cites the real Accept, and shows the batch by its commands."""
     cluster = two_accepted_values(_TakesLowestReport)
     cluster.start(2)
     cluster.request(2, "get", "fruit")
@@ -206,7 +202,6 @@ def test_a_promise_in_pages_passes_unless_it_hides_that_it_is_short():
     ],
 )
 def test_an_edited_event_is_caught(lines, event, where, changes, rule, name):
-    """One wrong field violates the rule that is about it."""
     verdict = check_lines(edited(lines, event, where, **changes))
     assert rule in violated(verdict)
     assert_transcript(f"multi-check/{name}", f"{verdict.as_text()}\n")
@@ -222,7 +217,6 @@ def test_an_edited_event_is_caught(lines, event, where, changes, rule, name):
     ],
 )
 def test_a_step_that_never_happened_is_caught(lines, event, where, rule, name):
-    """The evidence consists of real events, and the heading names the slot."""
     changed = erased(lines, event, **where)
     verdict = check_lines(changed)
     violation = next(one for one in verdict.violations if one.rule == rule)

@@ -113,7 +113,6 @@ def test_a_batch_decodes_to_its_commands():
     ids=range(8),
 )
 def test_a_malformed_batch_is_refused(value):
-    """No other exception escapes."""
     with pytest.raises(InvalidCommand, match="invalid batch"):
         decode_batch(value)
 
@@ -130,7 +129,6 @@ def test_a_batch_is_limited_in_bytes():
 
 @pytest.mark.parametrize(("count", "sizes"), [(0, []), (3, [3]), (4, [3, 1])])
 def test_a_batch_is_limited_in_commands(count, sizes):
-    """There is never an empty batch."""
     assert [len(batch) for batch in split_into_batches([PUT] * count, 3)] == sizes
 
 

@@ -66,7 +66,6 @@ def test_a_stale_read_directly_after_the_write_is_not_linearizable(tmp_path):
 
 
 def test_variant_shows_the_code_and_runs_the_scenario(lab):
-    """It exits with 0 because the bug was caught."""
     result = lab("variant commit-any-ballot")
     assert result.exit_code == 0
     assert "-    return proposal.ballot == ballot\n+    return True" in result.output
@@ -80,7 +79,6 @@ def test_no_store_is_shown_after_a_violation(lab):
 
 
 def test_variants_reports_the_rules_of_scenario_and_fuzzer(lab):
-    """Both are computed by running them."""
     result = lab("variants --protocol multi no-sessions --json")
     [row] = json.loads(result.output)
     assert (result.exit_code, row["scenario_rules"]) == (0, ["L3", "linearizable"])
@@ -96,7 +94,6 @@ def test_variants_fails_if_the_fuzzer_finds_nothing(lab, monkeypatch):
 
 
 def test_the_template_runs_as_it_is(lab, tmp_path):
-    """All its expectations are met."""
     assert lab(f"new {tmp_path}/mine --protocol multi").exit_code == 0
     scenario = read_scenario(tmp_path / "mine.yaml")
     assert (scenario.protocol, simulate(tmp_path, scenario).exit_code) == ("multi", 0)

@@ -179,7 +179,6 @@ def last(cluster, event):
 
 
 def test_stale_read_is_shown_with_the_writes_that_it_conflicts_with():
-    """Each operation comes with its arrival and its answer."""
     (conflict,) = check_history(stale_read(old_leader_hears=True).lines).conflicts
     assert conflict.key == "fruit"
     assert [description for description, _ in conflict.operations] == [

@@ -79,7 +79,6 @@ def test_cas_without_a_value_deletes(store):
     [("a", "c", "ab"), ("b", None, "bcé"), ("b", "b", ""), ("c", "a", "")],
 )
 def test_a_range_is_sorted_and_excludes_its_end(store, first, end, keys):
-    """Without an end it has all later keys."""
     for key in "écb":
         run(store, "put", key, "1")
     assert [key for key, _ in run(store, "range", first, end=end).entries] == list(keys)
@@ -104,7 +103,6 @@ def test_a_failed_cas_fails_again_when_it_would_now_match(store):
 
 
 def test_a_full_store_refuses_one_more_byte(full):
-    """A value of the same size still fits."""
     value, revision = full.entries["rest"].value, full.revision
     assert run(full, "put", "rest", value + "x").status is Status.STORE_FULL
     assert run(full, "put", "rest", value[1:] + "é").status is Status.STORE_FULL
@@ -125,7 +123,6 @@ def test_a_full_store_serves_reads_admits_and_deletes(full):
 
 
 def test_the_limit_is_about_the_size_of_a_snapshot(full):
-    """A loaded store is just as full."""
     text = full.dump()
     assert 0.99 * MAX_STORE_BYTES < byte_count(text) <= MAX_STORE_BYTES
     assert Store.load(text).byte_count == MAX_STORE_BYTES
@@ -161,7 +158,7 @@ def test_admit_needs_the_current_epoch_and_a_new_disk(store, disk, epoch, status
 
 
 def test_admit_deletes_only_the_sessions_of_the_old_disk(store):
-    """So sessions do not pile up with replacements."""
+    """Otherwise sessions would pile up with replacements."""
     for session in ("n2/original/1", "n3/original/1"):
         store.run(Command(session, 1, "delete", "a"))
     run(store, "admit", "n3", "new", expected=0)

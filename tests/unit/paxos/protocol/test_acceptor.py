@@ -59,7 +59,6 @@ class TestPhase1:
         node.assert_sends(promise("2.n3"), 3)
 
     def test_promise_keeps_the_accepted_proposal(self) -> None:
-        """The accepted proposal stays in the record on disk."""
         node = Node(2, disk=stored("1.n1", "1.n1 apple")).hears(3, prepare("2.n3"))
         node.assert_persists(record("2.n3", "1.n1 apple"))
 
@@ -104,7 +103,7 @@ class TestPhase2:
     def test_accept_at_the_promised_ballot_succeeds(self) -> None:
         """§2.2, P1a: "iff it has not responded to a prepare request having a number greater than n".
 
-        Equal is not greater: an acceptor that asked for more would never choose anything.
+        Equal is not greater: an acceptor that required a higher ballot would never accept anything.
         """
         node = Node(2).hears(1, prepare("1.n1")).hears(1, accept("1.n1 apple"))
         node.assert_sends(accepted("1.n1 apple"), 1)
@@ -120,7 +119,7 @@ class TestPhase2:
         node.assert_sends(nack("1.n1", "2.n3"), 1)
         node.assert_persists()
 
-    def test_it_can_accept_several_proposals(self) -> None:
+    def test_acceptor_can_accept_several_proposals(self) -> None:
         """§2.2: "we must allow an acceptor to accept more than one proposal"."""
         node = Node(2).hears(1, accept("1.n1 apple")).hears(3, accept("2.n3 pear"))
         node.assert_sends(accepted("2.n3 pear"), 3)
@@ -143,8 +142,7 @@ class TestPhase2:
         node = Node(2).hears(1, accept("1.n1 apple")).hears(1, accept("1.n1 pear"))
         node.assert_sends(accepted("1.n1 pear"), 1)
 
-    def test_it_answers_guests_like_members(self) -> None:
-        """A guest proposes without an acceptor of its own."""
+    def test_acceptor_answers_guests_like_members(self) -> None:
         node = Node(2).hears(101, prepare("1.g1"))
         node.assert_sends(promise("1.g1"), 101)
         node.hears(101, accept("1.g1 fig")).assert_sends(accepted("1.g1 fig"), 101)
@@ -220,7 +218,6 @@ class TestLaws:
     def test_every_request_gets_one_reply_to_its_sender(
         self, acceptor: Acceptor, request: Prepare | Accept
     ) -> None:
-        """The reply names the request's ballot and is the last effect."""
         _, effects = answer(acceptor, request)
         *writes, reply = effects
         assert isinstance(reply, Send)
@@ -234,7 +231,6 @@ class TestLaws:
     def test_acceptor_writes_exactly_when_its_state_changes(
         self, acceptor: Acceptor, request: Prepare | Accept
     ) -> None:
-        """Each write holds the complete new state and is synced."""
         after, effects = answer(acceptor, request)
         writes = [effect for effect in effects if isinstance(effect, Persist)]
         memory = Persist(AcceptorRecord(INSTANCE, after.promised, after.accepted), sync=True)
@@ -265,7 +261,7 @@ class TestLaws:
                 highest = request.ballot
 
     @given(acceptors(), st.lists(requests(), max_size=6))
-    def test_a_promise_reports_the_highest_of_all_that_was_accepted(
+    def test_promise_reports_the_highest_accepted_proposal(
         self, acceptor: Acceptor, asked: list[Prepare | Accept]
     ) -> None:
         """R2, with the acceptances counted from the replies alone."""
@@ -283,7 +279,6 @@ class TestLaws:
 
     @given(acceptors())
     def test_a_state_cannot_be_changed(self, acceptor: Acceptor) -> None:
-        """States are frozen and slotted: a handler can only return a new one."""
         assert replace(acceptor) == acceptor
         assert hash(replace(acceptor)) == hash(acceptor)
         assert not hasattr(acceptor, "__dict__")

@@ -20,11 +20,10 @@ ROUNDS, INTERLEAVED, RANGES = NumberScheme
 
 class TestOrder:
     def test_ballots_compare_by_round_then_node(self) -> None:
-        """The higher round wins; for equal rounds, the higher node wins."""
         in_order = ["0.n0", "0.n1", "1.n1", "1.n2", "1.n10", "1.g1", "2.n1", "10.n1"]
         assert sorted(map(ballot, reversed(in_order))) == list(map(ballot, in_order))
 
-    def test_nothing_is_below_zero(self) -> None:
+    def test_zero_is_below_every_ballot(self) -> None:
         """It means "no promise yet", and is below every ballot that a proposer can use."""
         assert min(Ballot(0, 1), Ballot.ZERO) is Ballot.ZERO
 
@@ -34,12 +33,11 @@ class TestOrder:
         assert (one < other) + (one == other) + (one > other) == 1
         assert (one == other) == (str(one) == str(other))
 
-    def test_different_proposers_never_share_a_number(self) -> None:
+    def test_different_proposers_never_share_a_ballot(self) -> None:
         """§2.5: "Different proposers choose their numbers from disjoint sets of numbers"."""
         assert Ballot(3, 1) != Ballot(3, 2)
 
     def test_guests_are_above_all_members(self) -> None:
-        """A guest's ballot beats a member's of the same round."""
         assert min(GUESTS) > 99
         assert node_name(99) == "n99"
         assert [node_name(guest) for guest in GUESTS] == [f"g{n}" for n in range(1, 10)]
@@ -131,14 +129,12 @@ class TestSchemes:
         highest: str,
         expected: int,
     ) -> None:
-        """The table of all three schemes."""
         assert next_round(scheme, node, members, last, ballot(highest)) == expected
 
     @pytest.mark.parametrize(("scheme", "node", "last", "highest", "text"), EXHAUSTED)
     def test_exhausted_range_raises_a_clear_error(
         self, scheme: NumberScheme, node: int, last: int, highest: str, text: str
     ) -> None:
-        """The message names the block and the blocking ballot."""
         with pytest.raises(RangeExhausted) as error:
             next_round(scheme, node, 5, last, ballot(highest))
         assert str(error.value) == text
@@ -184,7 +180,7 @@ class TestSchemes:
         assert round_ in range((node - 1) * RANGE_SIZE, node * RANGE_SIZE)
 
     def test_ranges_starve_all_below_the_highest_block(self) -> None:
-        """The lesson: 4000.n5 blocks n1 to n4, a majority, for ever. n5 alone goes on."""
+        """4000.n5 blocks n1 to n4, which are a majority, for ever. Only n5 can continue."""
         blocker = ballot("4000.n5")
         for node in (1, 2, 3, 4):
             with pytest.raises(RangeExhausted, match=r"4000\.n5"):
@@ -192,7 +188,7 @@ class TestSchemes:
         assert next_round(RANGES, 5, 5, 4000, blocker) == 4001
 
     def test_the_other_schemes_do_not_starve(self) -> None:
-        """The same ballot keeps nobody from going on under ``rounds`` and ``interleaved``."""
+        """The same ballot blocks no proposer under ``rounds`` and ``interleaved``."""
         blocker = ballot("4000.n5")
         for node in (1, 2, 3, 4):
             assert next_round(ROUNDS, node, 5, -1, blocker) == 4001

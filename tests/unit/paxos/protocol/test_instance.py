@@ -71,7 +71,6 @@ class TestOneNode:
         assert node.state.acceptor.promised == Ballot.ZERO
 
     def test_recovery_restores_only_the_stored_state(self) -> None:
-        """Only promised, accepted, round and learned survive a crash."""
         disk = stored("3.n3", "2.n2 apple", 4, learned("2.n2 apple", 1, 2))
         node = Node(1, disk=disk).state
         assert node.acceptor.promised == disk.promised
@@ -81,12 +80,10 @@ class TestOneNode:
         assert node.learner.learned == disk.learned
 
     def test_new_instance_equals_recovery_from_an_empty_disk(self) -> None:
-        """``new`` is ``recovered`` from nothing."""
         arguments = (INSTANCE, 1, (1, 2, 3), Settings())
         assert Instance.new(*arguments) == Instance.recovered(*arguments, Stored())
 
     def test_settings_change_without_a_change_of_state(self) -> None:
-        """What is under way goes on, under the new settings."""
         node = Node(1).wishes("apple")
         tuned = node.state.with_settings(Settings(patience_ms=7))
         assert tuned.proposer.phase is Phase.PREPARING
@@ -104,7 +101,6 @@ class TestOneNode:
     def test_invalid_configuration_fails_an_assertion(
         self, number: int, node: int, members: tuple[int, ...], text: str
     ) -> None:
-        """The assertion has a message."""
         with pytest.raises(AssertionError, match=text):
             Config(number, node, members)
 
@@ -128,13 +124,11 @@ class TestLaws:
         check_step(node, given_, effects, after)
 
     def test_invariant_check_detects_sets_and_floats(self) -> None:
-        """This shows that the check can fail."""
         assert is_plain((1, "a", None, Timer.ASK, Ballot(1, 1), (True,)))
         for value in ({1}, frozenset({1}), {"a": 1}, [1], 1.5, (1, {2})):
             assert not is_plain(value)
 
     def test_invariant_check_detects_send_before_persist(self) -> None:
-        """This shows that the check can fail."""
         before = Node(2).state
         given_ = Received(1, prepare("1.n1"))
         after, effects = before.step(given_)
@@ -145,7 +139,6 @@ class TestLaws:
             check_step(before, given_, (send, persist, *rest), after)
 
     def test_invariant_check_detects_an_ignore_without_a_reason(self) -> None:
-        """This shows that the check can fail."""
         node = Node(1).state
         with pytest.raises(AssertionError, match="falls through"):
             check_step(node, Received(2, Learned(INSTANCE)), (), node)
@@ -336,7 +329,6 @@ class TestCluster:
             check_end(chaos)
 
     def test_equal_seeds_give_equal_clusters(self) -> None:
-        """Replaying the same inputs gives equal states: nothing hides outside them."""
         one, other = Chaos(7, 5), Chaos(7, 5)
         one.run(200)
         other.run(200)
@@ -362,7 +354,6 @@ class TestProgress:
     def test_minority_cannot_decide_until_the_others_return(
         self, count: int, up: tuple[int, ...]
     ) -> None:
-        """It cannot decide, says so, and when the others come back everyone learns one value."""
         chaos = Chaos(1, count)
         chaos.propose(up[-1])
         chaos.heal(*up)
@@ -393,7 +384,6 @@ class TestProgress:
         assert chaos.seen["a client was told failed"] == (1 if starved else 0)
 
     def test_ranges_are_safe_under_the_adversary(self) -> None:
-        """What they cost is progress, never agreement: the judge finds nothing."""
         seen: Counter[str] = Counter()
         for seed in range(30):
             chaos = Chaos(seed, 3, settings=Settings(scheme=NumberScheme.RANGES))
@@ -435,7 +425,6 @@ class TestProgress:
 
 
 def test_a_learn_reaches_a_node_that_was_down_all_the_time() -> None:
-    """After a heal every node learns, though the first proposer is dead."""
     node = Node(3).hears(2, learn("1.n1 apple", 1, 2), answer=True)
     node.assert_learned("1.n1 apple", 1, 2)
     assert node.state.settled

@@ -64,7 +64,7 @@ class TestCounting:
         node.hears(3, accepted("2.n3 pear")).assert_learned("2.n3 pear", 2, 3)
 
     def test_two_values_at_one_ballot_are_two_proposals(self) -> None:
-        """Should a proposer break R3, its acceptances are not thrown together."""
+        """If a proposer violates R3, the acceptances of its two values must not be added up."""
         node = Node(1).hears(2, accepted("1.n1 apple")).hears(3, accepted("1.n1 pear"))
         assert node.state.learner.learned is None
 
@@ -75,7 +75,6 @@ class TestCounting:
 
     @pytest.mark.parametrize("stranger", [4, 101])
     def test_only_members_count_towards_a_majority(self, stranger: int) -> None:
-        """Guests and unknown nodes are not acceptors of this cluster."""
         node = Node(1).hears(2, accepted("1.n1 apple")).hears(stranger, accepted("1.n1 apple"))
         node.assert_ignores("no acceptor of this cluster")
 
@@ -90,28 +89,26 @@ class TestCounting:
         told().hears(3, accepted("1.n1 apple")).assert_ignores("learned already")
 
     def test_one_node_alone_is_a_majority_of_one(self) -> None:
-        """N = 1 has nobody to tell, and no timer for it."""
+        """With N = 1 there is no peer to inform, so no timer is set."""
         node = Node(1, 1).hears(1, accepted("1.n1 apple"))
         node.assert_learned("1.n1 apple", 1)
         node.assert_sends_nothing()
         assert node.state.settled
 
 
-class TestTelling:
+class TestSendingLearn:
     def test_distinguished_learner_sends_learn_to_its_peers(self) -> None:
         """§2.3: it "in turn informs the other learners when a value has been chosen"."""
         node = Node(1, 5).hears_all(accepted("1.n1 apple"), 3, 1, 5)
         node.assert_sends(learn("1.n1 apple", 1, 3, 5), 2, 3, 4, 5)
 
     def test_unacknowledged_learn_is_resent(self) -> None:
-        """To each again, every ``learn_interval_ms``, while its link is up."""
         node = told(2, count=5)
         node.assert_waits(Timer.RESEND, 500, 500)
         node.fires(Timer.RESEND, 0, (2, 3, 5)).assert_sends(learn("1.n1 apple", 1, 2, 3), 3, 5)
         node.assert_waits(Timer.RESEND, 500, 500)
 
     def test_resending_pauses_while_no_peer_is_reachable(self) -> None:
-        """It resumes when a link comes back."""
         node = told(2).fires(Timer.RESEND, 0, (2,))
         node.assert_ignores("nobody who can be reached")
         assert not node.timers.running
@@ -119,7 +116,6 @@ class TestTelling:
         node.assert_waits(Timer.RESEND, 500, 500)
 
     def test_last_acknowledgement_stops_resending(self) -> None:
-        """All have learned: the timer is cancelled and nothing is left to be done."""
         assert not told(2).state.settled
         node = told(2).hears(3, CONFIRMED)
         assert CancelTimer(INSTANCE, Timer.RESEND, 0) in node.effects
@@ -127,14 +123,12 @@ class TestTelling:
         node.sees(3).assert_ignores("need not be told")
 
     def test_duplicate_acknowledgement_is_ignored(self) -> None:
-        """So is one from a node that was not sent a Learn."""
         told(2).hears(2, CONFIRMED).assert_ignores("nothing was asked")
         Node(1).hears(2, CONFIRMED).assert_ignores("nothing was asked")
 
 
-class TestBeingTold:
+class TestReceivingLearn:
     def test_learn_that_lists_a_quorum_is_accepted(self) -> None:
-        """Four fields: instance, ballot, value, and the acceptors; they are recorded and confirmed."""
         node = Node(2, 5).hears(1, learn("1.n1 apple", 1, 3, 5))
         node.assert_persists(learned("1.n1 apple", 1, 3, 5))
         node.assert_sends(CONFIRMED, 1)
@@ -159,7 +153,6 @@ class TestBeingTold:
         assert node.state.learner.learned is None
 
     def test_acceptors_of_a_learn_are_stored_sorted(self) -> None:
-        """No unsorted set reaches a record."""
         node = Node(2).hears(1, learn("1.n1 apple", 3, 1))
         node.assert_persists(learned("1.n1 apple", 1, 3))
 
@@ -171,31 +164,29 @@ class TestBeingTold:
         node.assert_persists()
 
     def test_learn_of_a_different_value_is_ignored_with_a_reason(self) -> None:
-        """Only a broken protocol can send it: what is learned stays, and the log says what came."""
+        """Only a broken protocol can send such a Learn."""
         node = Node(2).hears(1, learn("1.n1 apple", 1, 2)).hears(3, learn("2.n3 pear", 2, 3))
         node.assert_ignores("it has learned another value")
         node.assert_learned("1.n1 apple", 1, 2)
 
     def test_received_learn_is_not_forwarded(self) -> None:
-        """The distinguished learner does; the others ask if they miss it."""
+        """Only the distinguished learner sends Learn. Nodes that miss it ask with Status."""
         node = Node(2).hears(1, learn("1.n1 apple", 1, 2))
         assert node.state.settled
 
     def test_learning_stops_the_proposer(self) -> None:
-        """Its clients get their replies, and its timers are cancelled."""
         node = Node(2).wishes("pear").hears(1, learn("1.n1 apple", 1, 3))
         node.assert_phase(Phase.DONE, "1.n2")
         assert not node.timers.running
         node.hears_all(promise("1.n2"), 1, 3).assert_ignores("phase 1 of this ballot is over")
 
 
-class TestAsking:
+class TestStatus:
     def test_status_gets_a_learn_if_the_value_is_known(self) -> None:
         """§2.3: "a value could be chosen with no learner ever finding out": so learners ask."""
         told().hears(3, QUESTION).assert_sends(learn("1.n1 apple", 1, 2), 3)
 
     def test_status_gets_no_reply_if_the_value_is_unknown(self) -> None:
-        """There is no message for it."""
         node = Node(1).hears(3, QUESTION)
         node.assert_ignores("it has not learned")
         node.assert_sends_nothing()
@@ -225,13 +216,11 @@ class TestAsking:
 
     @pytest.mark.parametrize("disk", [stored(), stored("1.n1", learned=learned("1.n1 x", 1, 2))])
     def test_restart_schedules_nothing_if_there_is_nothing_to_learn(self, disk: Stored) -> None:
-        """The node took no part in the instance, or has already learned the value."""
         node = Node(2, disk=disk).restarts()
         node.assert_ignores("nothing to find out")
         assert not node.timers.running
 
     def test_status_goes_to_every_reachable_peer(self) -> None:
-        """And nobody else."""
         node = Node(2, 5).hears(1, prepare("1.n1")).fires(Timer.ASK, 0, (1, 3, 5))
         node.assert_sends(QUESTION, 1, 3, 5)
 
@@ -250,7 +239,6 @@ class TestAsking:
         assert not any(isinstance(effect, SetTimer) for effect in node.effects)
 
     def test_learning_cancels_the_status_and_own_ballot_timers(self) -> None:
-        """Neither is needed any more."""
         node = Node(2).hears(1, accept("1.n1 apple")).hears(1, learn("1.n1 apple", 1, 2))
         assert not node.timers.running
         node.fires(Timer.ASK, 0, (1, 3)).assert_ignores("learned already")
@@ -292,18 +280,17 @@ class TestOwnBallot:
         node.assert_waits(Timer.OWN_BALLOT, 3_000, 6_000)
 
     def test_failed_own_ballot_is_retried_after_the_timer(self) -> None:
-        """Without a quorum it gives up at once and waits for its timer, jittered: no duel."""
+        """Without a quorum it gives up at once and waits for its jittered timer, to avoid a duel."""
         node = self.involved().fires(Timer.OWN_BALLOT).loses_patience()
         node.assert_phase(Phase.IDLE, "1.n2")
         node.fires(Timer.OWN_BALLOT).assert_sends(prepare("2.n2"), 1, 2, 3)
 
     def test_own_ballot_is_not_scheduled_when_disabled(self) -> None:
-        """In manual mode nobody begins a ballot that nobody asked for."""
+        """With manual delivery, only a client request starts a ballot."""
         node = self.involved(settings=Settings(own_ballots=False))
         assert (Timer.OWN_BALLOT, 0) not in node.timers.running
 
     def test_scheduled_own_ballot_is_dropped_when_disabled(self) -> None:
-        """The plan ends when its timer comes; switched on again, the next message makes a new one."""
         node = self.involved()
         node.state = node.state.with_settings(Settings(own_ballots=False))
         node.fires(Timer.OWN_BALLOT).assert_ignores("own ballots are off")
@@ -324,7 +311,6 @@ def test_tallies_are_sorted_by_ballot() -> None:
 
 
 def test_sending_learn_before_learning_fails_an_assertion() -> None:
-    """Only a bug in the protocol could cause this."""
     node = Node(1)
     with pytest.raises(AssertionError, match="cannot send Learn"):
         node.state.learner._tell((2,))

@@ -91,7 +91,6 @@ class TestPhase1:
         node.hears_all(promise("1.n1"), 1, 2).assert_ignores(r"the ballot under way is 2\.n1")
 
     def test_promises_from_non_members_do_not_count(self) -> None:
-        """Only acceptors of this cluster make a quorum."""
         for stranger in (4, 101):
             preparing().hears(stranger, promise("1.n1")).assert_ignores("no acceptor")
 
@@ -135,13 +134,12 @@ class TestPhase2:
         node.hears(4, promise("2.n1")).assert_sends(accept("2.n1 pear"), 1, 2, 3, 4, 5)
 
     def test_a_late_promise_does_not_reopen_phase_2(self) -> None:
-        """R3: a ballot carries one value, though a higher pair be reported later."""
+        """R3: a ballot carries one value, even if a higher proposal is reported later."""
         node = accepting().hears(3, promise("1.n1", "0.n3 pear"))
         node.assert_ignores("phase 1 of this ballot is over")
         assert node.state.proposer.pushing == proposal("1.n1 apple")
 
     def test_oldest_client_request_is_proposed(self) -> None:
-        """Requests queue up, because a ballot carries only one value."""
         node = preparing("apple").wishes("pear").hears_all(promise("1.n1"), 1, 2)
         node.assert_sends(accept("1.n1 apple"), 1, 2, 3)
 
@@ -172,7 +170,7 @@ class TestPhase2:
 
 
 class TestAbandoning:
-    def test_it_can_abandon_a_proposal_at_any_time(self) -> None:
+    def test_proposer_can_abandon_a_proposal_at_any_time(self) -> None:
         """§2.2: "It can abandon a proposal in the middle of the protocol at any time"."""
         node = accepting().loses_patience().fires(Timer.RETRY)
         node.assert_sends(prepare("2.n1"), 1, 2, 3)
@@ -185,7 +183,7 @@ class TestAbandoning:
         node.assert_answers((1, CHOSEN, "apple"))
 
     def test_a_new_ballot_begins_with_phase_1(self) -> None:
-        """A time-out proves nothing: the next ballot heeds what the last one left behind."""
+        """A timeout proves nothing, so the next ballot must ask what was accepted in the last one."""
         node = accepting("apple").loses_patience().fires(Timer.RETRY)
         node.hears(2, promise("2.n1", "1.n3 pear")).hears(3, promise("2.n1", "1.n1 apple"))
         node.assert_sends(accept("2.n1 pear"), 1, 2, 3)
@@ -209,7 +207,6 @@ class TestAbandoning:
         node.assert_phase(Phase.PREPARING, "1.n1")
 
     def test_nacks_do_not_carry_over_to_the_next_ballot(self) -> None:
-        """A new ballot begins with nobody against it: one more refusal must not end it."""
         node = preparing().hears_all(nack("1.n1", "4.n3"), 2, 3).fires(Timer.RETRY)
         node.hears(2, nack("5.n1", "6.n2")).assert_phase(Phase.PREPARING, "5.n1")
 
@@ -221,14 +218,13 @@ class TestAbandoning:
         node.assert_phase(Phase.PREPARING, "1.n1")
 
     def test_stale_nack_does_not_affect_a_later_ballot(self) -> None:
-        """A proposer that has moved on ignores it: else it could abort phase 2 again and again."""
+        """Otherwise it could abort phase 2 again and again."""
         node = preparing().loses_patience().fires(Timer.RETRY)
         for source in (1, 2, 3):
             node.hears(source, nack("1.n1", "4.n3")).assert_ignores(r"under way is 2\.n1")
         node.assert_phase(Phase.PREPARING, "2.n1")
 
     def test_nack_for_an_abandoned_ballot_is_ignored(self) -> None:
-        """A ballot is given up once."""
         node = preparing().hears_all(nack("1.n1", "4.n3"), 2, 3)
         node.hears(1, nack("1.n1", "4.n3")).assert_ignores("this ballot is over")
 
@@ -244,8 +240,8 @@ class TestBackingOff:
             node.fires(Timer.RETRY)
         assert waits == [(25, 50), (50, 100), (100, 200), (150, 300), (150, 300)]
 
-    def test_without_back_off_it_tries_again_at_once(self) -> None:
-        """The setting that lets a duel go on for ever."""
+    def test_without_back_off_the_proposer_retries_at_once(self) -> None:
+        """This setting lets a duel continue for ever."""
         node = preparing(settings=Settings(backoff=False)).loses_patience()
         assert (node.timer(Timer.RETRY).least_ms, node.timer(Timer.RETRY).most_ms) == (0, 0)
 
@@ -259,7 +255,6 @@ class TestBackingOff:
         node.assert_phase(Phase.BACKING_OFF, "101.n1")
 
     def test_phase_timer_restarts_for_phase_2(self) -> None:
-        """Each phase may take its time."""
         node = accepting(settings=Settings(patience_ms=123))
         assert SetTimer(INSTANCE, Timer.PATIENCE, 1, 123, 123) in node.effects
 
@@ -283,21 +278,18 @@ class TestBackingOff:
 
 class TestAnswers:
     def test_client_gets_the_chosen_value(self) -> None:
-        """The client hears what is chosen, and its timer ends."""
         node = accepting().hears_all(accepted("1.n1 apple"), 1, 2)
         node.assert_answers((1, CHOSEN, "apple"))
         node.assert_phase(Phase.DONE, "1.n1")
         assert CancelTimer(INSTANCE, Timer.GIVE_UP, 1) in node.effects
 
     def test_client_is_informed_when_another_value_is_chosen(self) -> None:
-        """A proposer whose value lost is told so: wanted and learned are both in the answer."""
         node = preparing("pear").hears(2, learn("1.n2 apple", 2, 3))
         (answer,) = node.answers
         assert (answer.outcome, answer.wanted) == (CHOSEN, "pear")
         assert answer.learned == proposal("1.n2 apple")
 
     def test_later_request_is_answered_immediately(self) -> None:
-        """No ballot is begun for an instance whose value is known."""
         node = Node(1).hears(2, learn("1.n2 apple", 2, 3)).wishes("pear")
         node.assert_answers((1, CHOSEN, "apple"))
         node.assert_sends_nothing()
@@ -311,7 +303,6 @@ class TestAnswers:
         node.hears_all(promise("1.n1"), 1, 2).assert_sends_nothing()
 
     def test_request_fails_during_back_off(self) -> None:
-        """The request is dropped and the retry is cancelled."""
         node = preparing("pear").loses_patience().gives_up(1)
         node.assert_answers((1, FAILED, None))
         assert CancelTimer(INSTANCE, Timer.RETRY, 0) in node.effects
@@ -351,19 +342,16 @@ class TestAnswers:
         node.assert_answers((1, UNKNOWN, None))
 
     def test_a_client_is_answered_once(self) -> None:
-        """Late timers of a client that has its answer are ignored."""
         node = accepting().gives_up(1).gives_up(1)
         node.assert_ignores("the client has its answer")
         node.gives_up(7).assert_ignores("the client has its answer")
 
     def test_one_timeout_does_not_stop_another_request(self) -> None:
-        """The ballot ends only when no request is left."""
         node = preparing("apple").wishes("pear").gives_up(1)
         node.assert_answers((1, FAILED, None))
         node.hears_all(promise("1.n1"), 1, 2).assert_sends(accept("1.n1 pear"), 1, 2, 3)
 
-    def test_a_value_chosen_answers_every_client(self) -> None:
-        """Once each, in the order in which they came, but for the one that has left."""
+    def test_chosen_value_answers_every_waiting_client_once(self) -> None:
         node = accepting("apple").wishes("pear").wishes("fig").gives_up(1)
         node.hears(2, learn("1.n1 apple", 1, 2))
         node.assert_answers((2, CHOSEN, "apple"), (3, CHOSEN, "apple"))
@@ -387,7 +375,6 @@ LACKING: list[tuple[Callable[[], Node], str]] = [
 def test_an_answer_without_a_value_says_what_is_missing(
     made: Callable[[], Node], sentence: str
 ) -> None:
-    """A client is told which quorum its proposal lacks."""
     node = made().gives_up(1)
     assert [answer.reason for answer in node.answers] == [sentence]
 
@@ -418,8 +405,8 @@ class TestRanges:
         node.hears_all(nack("0.n1", "4000.n5"), 2, 3, 4).fires(Timer.RETRY)
         node.assert_answers((1, UNKNOWN, None))
 
-    def test_the_last_block_is_blocked_by_nobody(self) -> None:
-        """n5 goes on: above 4000 only its own numbers are used."""
+    def test_proposer_with_the_highest_block_is_never_blocked(self) -> None:
+        """Only n5 uses rounds above 4000."""
         node = Node(5, 5, settings=self.RANGES).wishes("apple")
         node.assert_sends(prepare("4000.n5"), 1, 2, 3, 4, 5)
         node.loses_patience().fires(Timer.RETRY).assert_sends(prepare("4001.n5"), 1, 2, 3, 4, 5)
@@ -431,7 +418,6 @@ class TestRanges:
         assert node.answers[0].reason == "n1 has no number left above 9007199254740991.g1"
 
     def test_own_ballot_in_an_exhausted_range_is_ignored(self) -> None:
-        """It logs the reason once per timer and changes nothing."""
         disk = stored("4000.n5", "4000.n5 apple", 999)
         node = Node(1, 5, disk=disk, settings=self.RANGES).restarts().fires(Timer.OWN_BALLOT)
         node.assert_ignores("n1 owns the numbers 0 to 999 and is blocked by its own 999.n1")

@@ -14,7 +14,7 @@ from paxos.protocol import majority, tolerated
 def test_majority_and_tolerated_failures_by_cluster_size(
     acceptors: int, quorum: int, failures: int
 ) -> None:
-    """N ≥ 2F + 1: one acceptor more than needed for F buys nothing."""
+    """N ≥ 2F + 1, so one acceptor more than that tolerates no further failure."""
     assert majority(acceptors) == quorum
     assert tolerated(acceptors) == failures
     assert acceptors >= 2 * failures + 1
@@ -35,6 +35,5 @@ def test_one_acceptor_less_is_not_enough(acceptors: int) -> None:
 
 
 def test_empty_cluster_fails_an_assertion() -> None:
-    """A cluster without acceptors would be a bug."""
     with pytest.raises(AssertionError, match="at least one acceptor"):
         majority(0)

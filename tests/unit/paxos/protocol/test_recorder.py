@@ -90,7 +90,6 @@ class TestEveryStep:
     def test_events_match_the_schema(
         self, reached: tuple[Instance, int], data: st.DataObject, cause: str | None
     ) -> None:
-        """Whatever the state and the input: the input's line, and one entry per effect."""
         node, request = reached
         given_ = data.draw(inputs(node, request))
         after, effects = node.step(given_)
@@ -109,7 +108,6 @@ class TestEveryStep:
     def test_before_and_after_hold_only_the_changed_roles(
         self, reached: tuple[Instance, int], data: st.DataObject
     ) -> None:
-        """``before`` and ``after`` hold the roles that changed, as they were and as they are."""
         node, request = reached
         given_ = data.draw(inputs(node, request))
         after, effects = node.step(given_)
@@ -130,13 +128,12 @@ class TestEveryStep:
 
     @given(st.integers(0, 10**6), disks())
     def test_recovered_instance_matches_the_schema(self, number: int, disk: Stored) -> None:
-        """Also as an item of ``disk_read``."""
         line = recovered_line(number + 1, disk)
         assert problems(finished(line)) == []
         assert line == {"event": "state_recovered", **stored_fields(number + 1, disk)}
 
     def test_every_event_of_the_core_is_written_by_some_step(self) -> None:
-        """*Sometimes*: the laws above have met every kind of line that steps can make."""
+        """Otherwise the tests above might never see some kind of event."""
         seen: Counter[str] = Counter()
         for seed in range(200):
             _walk(Chance(seed), seen)
@@ -186,7 +183,6 @@ def _walk(chance: Chance, seen: Counter[str]) -> None:
 
 class TestInputs:
     def test_received_message_logs_source_fields_cause_and_change(self) -> None:
-        """All of them are in one event."""
         line = heard(Node(2), 1, prepare("1.n1"), "n1/1/5")
         assert line == {
             "event": "prepare_received",
@@ -199,13 +195,12 @@ class TestInputs:
         }
 
     def test_an_ignored_message_says_why(self) -> None:
-        """And shows no change, for there is none."""
         line = heard(Node(1), 2, promise("4.n1"))
         assert line["ignored"] == "the ballot under way is 0.n0"
         assert "before" not in line
 
     def test_a_promise_shows_how_far_the_quorum_is(self) -> None:
-        """For a meter: who has promised, and how many it takes."""
+        """The web UI's meter needs the acceptors that have promised, and the size of a quorum."""
         node = Node(1, 5).wishes("apple")
         line = heard(node, 4, promise("1.n1", "0.n2 pear"))
         assert (line["have"], line["quorum"]) == (["n4"], 3)
@@ -213,7 +208,6 @@ class TestInputs:
         assert heard(node, 2, promise("1.n1"))["have"] == ["n2", "n4"]
 
     def test_an_acceptance_shows_how_far_the_quorum_is(self) -> None:
-        """Also the one that completes it, and the one that comes after."""
         node = Node(1)
         have = [heard(node, source, accepted("1.n1 apple"))["have"] for source in (3, 1, 2)]
         assert have == [["n3"], ["n1", "n3"], ["n1", "n3"]]
@@ -227,7 +221,6 @@ class TestInputs:
         assert (second["refused_by"], second["hopeless"]) == (["n2", "n3"], True)
 
     def test_phase_timeout_logs_the_missing_replies(self) -> None:
-        """In either phase: who has answered, who has not, and what was needed."""
         node = Node(1).wishes("apple").hears(2, promise("1.n1"))
         patience = TimeoutFired(INSTANCE, Timer.PATIENCE, 1, (2, 3))
         line = recorded(node, patience).given
@@ -238,7 +231,7 @@ class TestInputs:
         assert (line["phase"], line["have"], line["missing"]) == ("accepting", ["n1"], ["n2", "n3"])
 
     def test_a_late_timer_shows_nothing_of_another_ballot(self) -> None:
-        """It is ignored; what is under way is not what it was for."""
+        """The timer is ignored, because it was set for an earlier ballot."""
         line = recorded(
             Node(1).wishes("apple"), TimeoutFired(INSTANCE, Timer.PATIENCE, 9, ())
         ).given
@@ -246,7 +239,6 @@ class TestInputs:
         assert "ballot" not in line
 
     def test_client_request_logs_value_and_timeout(self) -> None:
-        """The event is ``propose_received``."""
         line = recorded(
             Node(1), ProposeRequested(INSTANCE, 3, "apple", 700), "orchestrator/1/4"
         ).given
@@ -254,7 +246,6 @@ class TestInputs:
         assert (line["timeout_ms"], line["cause"]) == (700, "orchestrator/1/4")
 
     def test_an_answer_to_a_status_is_marked(self) -> None:
-        """Nobody waits for its confirmation, and the log says so."""
         marked = recorded(Node(3), Received(1, learn("1.n1 apple", 1, 2), answer=True)).given
         assert marked["answer"] is True
         assert "answer" not in heard(Node(3), 1, learn("1.n1 apple", 1, 2))
@@ -267,7 +258,6 @@ class TestInputs:
             assert problems(finished(line)) == []
 
     def test_link_up_and_started_are_logged(self) -> None:
-        """The two inputs that are no message and no timer."""
         link = recorded(Node(1), LinkUp(INSTANCE, 2)).given
         assert (link["event"], link["peer"], link["instance"]) == ("link_up", "n2", 1)
         start = recorded(Node(1), Started(INSTANCE)).given
@@ -284,7 +274,6 @@ class TestInputs:
 
 class TestEffects:
     def test_effects_are_logged_in_order(self) -> None:
-        """Persist, then the reply, then timers."""
         node = Node(2)
         step = recorded(node, Received(1, accept("1.n1 apple")))
         assert [line and line["event"] for line in step.effects] == [
@@ -295,7 +284,6 @@ class TestEffects:
         ]
 
     def test_a_synced_record_leaves_its_number_to_the_driver(self) -> None:
-        """The acceptor's record in full; a round's has its round."""
         persisted, *_ = recorded(Node(2), Received(1, accept("1.n1 apple"))).effects
         assert persisted == {
             "event": "state_persisted",
@@ -308,7 +296,7 @@ class TestEffects:
         assert {"event": "state_persisted", "instance": 1, "record": "round", "round": 1} in lines
 
     def test_learned_record_is_logged_as_value_learned(self) -> None:
-        """With its evidence; its line is written before the record."""
+        """The event is logged before the record is written."""
         node = Node(1).hears(2, accepted("1.n1 apple"))
         line, *_ = recorded(node, Received(1, accepted("1.n1 apple"))).effects
         assert line == {
@@ -327,7 +315,6 @@ class TestEffects:
         assert (line["reported_by"], line["reported_ballot"]) == ("n2", "1.n2")
 
     def test_accept_of_the_clients_value_logs_no_displaced_value(self) -> None:
-        """This also holds if a Promise reported that same value."""
         line, *_ = sends(
             Node(1).wishes("pear").hears(1, promise("1.n1")), Received(2, promise("1.n1"))
         )
@@ -341,12 +328,11 @@ class TestEffects:
         ("request_", "kind"), [(prepare("1.n1"), "prepare"), (accept("1.n1 x"), "accept")]
     )
     def test_nack_logs_the_kind_of_request(self, request_: Message, kind: str) -> None:
-        """A Nack looks the same for both; its line does not."""
+        """The Nack itself is the same for a Prepare and an Accept, but its event is not."""
         (line,) = sends(Node(2, disk=stored("2.n3")), Received(1, request_))
         assert (line["request"], line["promised"]) == (kind, "2.n3")
 
-    def test_an_answer_says_whose_value_it_is(self) -> None:
-        """Chosen is not the same as yours."""
+    def test_answer_says_whether_the_chosen_value_is_the_clients(self) -> None:
         for wanted, yours in (("apple", True), ("pear", False)):
             node = Node(1).wishes(wanted)
             step = recorded(node, Received(2, learn("1.n2 apple", 2, 3)))
@@ -357,7 +343,6 @@ class TestEffects:
             assert (answer["outcome"], answer["ballot"]) == (Outcome.CHOSEN, "1.n2")
 
     def test_an_answer_without_a_value_has_a_reason(self) -> None:
-        """Null stands for what is not known."""
         node = Node(1).wishes("apple")
         step = recorded(node, TimeoutFired(INSTANCE, Timer.GIVE_UP, 1, ()))
         answer = step.effects[0]
@@ -366,7 +351,6 @@ class TestEffects:
         assert answer["reason"].endswith("2 of 3 are needed")
 
     def test_timer_delay_is_left_to_the_driver(self) -> None:
-        """``after_ms`` is the driver's."""
         step = recorded(Node(1), ProposeRequested(INSTANCE, 4, "apple", 700))
         assert step.effects[0] == {
             "event": "timer_set",
@@ -376,7 +360,6 @@ class TestEffects:
         }
 
     def test_long_values_appear_as_length_and_digest_everywhere(self) -> None:
-        """In messages, records, states and answers alike: a line stays short."""
         value = "x" * 60_000
         node = Node(1)
         steps = [
@@ -392,7 +375,6 @@ class TestEffects:
         assert all(len(encode(finished(line))) < 1_500 for line in lines)
 
     def test_hostile_values_stay_on_their_line(self) -> None:
-        """Whatever a client sends: one line, valid, and read back as it was."""
         for value in ("a\nb", '"}', "\x00\x1b[2J", "\u2028", "<b>", "🍏"):
             line = finished(recorded(Node(1), ProposeRequested(INSTANCE, 1, value, 5)).given)
             data = encode(line)
@@ -400,7 +382,6 @@ class TestEffects:
             assert decode(data)["value"] == value
 
     def test_equal_steps_give_equal_bytes(self) -> None:
-        """Canonical order: nothing depends on how a step came about."""
         bytes_ = {
             encode(finished(recorded(Node(2), Received(1, learn("1.n1 x", *named))).given))
             for named in ((1, 2), (1, 2))
@@ -409,7 +390,6 @@ class TestEffects:
 
 
 def test_message_kind_is_the_lower_case_class_name() -> None:
-    """Lower case, as in ``prepare_sent``."""
     known = Learn(INSTANCE, prepare("1.n1").ballot, "x", (1, 2))
     names = [
         message_kind(message)
@@ -437,7 +417,6 @@ def test_message_kind_is_the_lower_case_class_name() -> None:
 
 
 def test_a_disk_with_a_learned_value_shows_its_evidence() -> None:
-    """As ``state_recovered`` and ``disk_read`` list it."""
     disk = stored("3.n3", "2.n2 apple", 4, learned("2.n2 apple", 1, 2))
     assert stored_fields(7, disk) == {
         "instance": 7,

@@ -194,7 +194,6 @@ class TestAllStates:
     def test_messages_go_only_to_members_or_the_sender(
         self, state: Instance, data: st.DataObject
     ) -> None:
-        """A reply goes only to the sender of the request."""
         one = data.draw(inputs(state, NEXT_REQUEST))
         asker = {one.source} if isinstance(one, Received) else set()
         for effect in state.step(one)[1]:
@@ -205,7 +204,6 @@ class TestAllStates:
 
     @given(states(), st.data())
     def test_only_waiting_clients_get_an_answer(self, state: Instance, data: st.DataObject) -> None:
-        """Each at most once in a step, and with the value that it wanted."""
         one = data.draw(inputs(state, NEXT_REQUEST))
         waiting = {wish.request: wish.value for wish in state.proposer.wishes if not wish.answered}
         if isinstance(one, ProposeRequested):
@@ -261,7 +259,6 @@ def rename(thing: T) -> T:
 
 
 def test_strategies_produce_every_kind_of_effect() -> None:
-    """No strategy above is empty: among a few steps every kind of effect comes up."""
     seen: set[type[Effect | Persist]] = set()
 
     @settings(max_examples=150, derandomize=True, database=None)

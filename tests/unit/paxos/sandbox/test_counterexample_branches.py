@@ -78,7 +78,6 @@ class TestTakingOver:
     @pytest.mark.parametrize("part", [1, 4, 7, 9])
     @pytest.mark.parametrize("name", TIMED)
     def test_switch_keeps_the_prefix_and_then_waits(self, name: str, part: int) -> None:
-        """The earlier events are unchanged, and the later ones still match the core."""
         parent = parent_of(name)
         at = (parent["line_count"] - parent["closing"]) * part // 10
         result = run(fork(TIMED[name], at, TAKE_OVER), scenario_data())
@@ -95,7 +94,6 @@ class TestTakingOver:
         assert not any(line["event"] == "timeout_fired" for line in behind)
 
     def test_message_in_flight_can_be_delivered(self) -> None:
-        """Each message that had not arrived is listed with its step."""
         made = fork(recipe((6, PEAR)), 24, TAKE_OVER)
         before = run(made, scenario_data())
         message = next(one for one in before["held"] if one["what"] == "message")
@@ -167,7 +165,6 @@ class TestTakingOver:
         ],
     )
     def test_invalid_switch_is_rejected(self, made: Any, sentence: str) -> None:
-        """The recipe is rejected before anything runs."""
         with pytest.raises(SandboxError, match=sentence):
             run(made, scenario_data())
 
@@ -186,7 +183,6 @@ def ways(
 class TestBranches:
     @pytest.mark.parametrize("name", sorted(set(VARIANTS) - NOT_IN_A_TAB))
     def test_branch_reaches_the_predicted_violation(self, name: str) -> None:
-        """For each variant, in a run with automatic delivery."""
         count = 0
         parent: dict[str, Any] | None = None
         # Each variant has a way within so many states from one of the moments at least.
@@ -233,7 +229,6 @@ class TestBranches:
         assert promised(found) in broken(gone(found))
 
     def test_manual_run_continues_manually(self) -> None:
-        """Such a run needs no switch."""
         made = recipe((4, FIG), nodes=3, manual=True, variant="small-quorum")
         found = whatif({"recipe": made, "at": 10}, scenario_data())
         commands = found["branch"]["recipe"]["commands"]
@@ -260,7 +255,6 @@ class TestBranches:
             assert promised(found) in broken(result)
 
     def test_branch_violates_the_rule_in_the_requested_instance(self) -> None:
-        """Its steps belong to the instance that was explored."""
         first = {"propose": {"at": "n1", "value": "fig", "instance": "fruit"}}
         second = {"propose": {"at": "n3", "value": "leek", "instance": "herb"}}
         made = recipe(
@@ -272,7 +266,6 @@ class TestBranches:
         assert {"rule": promised(found), "instance": 2}.items() <= violations[0].items()
 
     def test_safe_run_has_no_branch(self) -> None:
-        """The correct protocol has no counterexample."""
         found = whatif({"recipe": recipe((6, APPLE)), "at": 40, "ballots": 1}, scenario_data())
         assert found["verdict"] == "safe within bounds"
         assert "branch" not in found
@@ -318,7 +311,6 @@ class TestBranches:
     def test_branch_starts_after_a_command_in_progress(
         self, variant: str, seed: int, command: tuple[int, dict[str, Any]], at: int
     ) -> None:
-        """The reported steps are those that the branch takes."""
         made = recipe((6, FIG), command, nodes=3, variant=variant, seed=seed)
         found = whatif({"recipe": made, "at": at, "limit": 30_000}, scenario_data())
         assert found["way"][0] == SETTLES
@@ -334,7 +326,6 @@ class TestBranches:
     def test_unreachable_branch_is_explained(
         self, variant: str, seed: int, command: tuple[int, Any], at: int, sentence: str
     ) -> None:
-        """What it means, and what to do."""
         made = recipe((6, FIG), command, nodes=3, variant=variant, seed=seed)
         found = whatif({"recipe": made, "at": at, "limit": 30_000}, scenario_data())
         assert (found["branch"], found["no_branch"]) == (None, sentence)

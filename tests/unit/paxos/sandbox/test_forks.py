@@ -183,7 +183,6 @@ class TestKeptCommands:
         assert not any("node_started" in line for line in lines[16:])
 
     def test_web_ui_keeps_the_same_commands(self) -> None:
-        """JavaScript and Python fork and rewind every recipe alike, at many events."""
         asked: list[dict[str, Any]] = []
         expected: list[list[dict[str, Any]]] = []
         for name in (*RECIPES, "story partition", COUNTEREXAMPLE):

@@ -106,14 +106,12 @@ def test_requests_get_their_replies_across_a_change_of_leader():
     ids=lambda faults: "-".join(next(iter(step)) for step in faults),
 )
 def test_store_answers_after_a_fault(faults):
-    """The value that was written before the fault is still there."""
     result = checked(recipe(put("x", "apple"), *faults, {"get": {"key": "x", "at": "n2"}}))
     assert events(result, "command_completed")[-1]["value"] == "apple"
     assert_export_gives_the_same_log(result)
 
 
 def test_replacement_without_a_quorum_is_refused():
-    """The run goes on."""
     result = run(recipe(put("x"), {"kill": "n2"}, {"replace": "n3"}, {"get": "x"}), STORIES)
     (refused,) = result["refused"]
     assert "no quorum" in refused["sentence"]
@@ -225,7 +223,6 @@ def test_log_limit_stops_a_workload():
     ],
 )
 def test_invalid_recipe_is_refused_with_the_reason(made, message):
-    """Nothing runs."""
     with pytest.raises(SandboxError, match=message):
         read_recipe(made, STORIES)
 

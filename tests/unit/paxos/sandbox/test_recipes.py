@@ -44,7 +44,7 @@ def shared(a: dict[str, Any], b: dict[str, Any]) -> int:
 class TestRuns:
     @pytest.mark.parametrize("name", MANY)
     def test_the_same_recipe_gives_the_same_bytes(self, name: str) -> None:
-        """So a link shows everyone the run that its sender saw."""
+        """A link must show everyone the run that its sender saw."""
         first, second = (run(MANY[name], scenario_data()) for _ in range(2))
         assert first == second
         assert first["line_count"] == first["lines"].count("\n")
@@ -54,7 +54,6 @@ class TestRuns:
         assert played((6, PEAR), seed=1)["sha256"] != played((6, PEAR), seed=2)["sha256"]
 
     def test_cluster_is_idle_without_commands(self) -> None:
-        """The nodes start, and nothing is left to happen."""
         result = played()
         assert result["stopped"] == "rest"
         assert result["closing"] == 1
@@ -70,7 +69,6 @@ class TestRuns:
         assert len(names(result, "value_learned")) == 5
 
     def test_result_includes_explanations(self) -> None:
-        """They have the format of ``why.json``."""
         assert played((6, PEAR))["why"]["v"] == 1
 
     def test_scenario_gives_the_same_log_as_the_simulator(self) -> None:
@@ -101,7 +99,6 @@ class TestRuns:
 class TestForks:
     @pytest.mark.parametrize("at", [0, 6, 7, 31, 64, 100, 109])
     def test_a_fork_begins_with_the_bytes_of_its_parent(self, at: int) -> None:
-        """The events before the fork are unchanged."""
         parent = recipe((6, PEAR))
         forked = fork(parent, at, {"kill": "n3"})
         a, b = (run(one, scenario_data()) for one in (parent, forked))
@@ -171,7 +168,6 @@ class TestFaults:
         assert [line["of"] for line in told(result) if line["event"] == "node_exited"] == ["n1"] * 3
 
     def test_damaged_disk_is_refused_at_start_up(self) -> None:
-        """The refusal is reported with its reason, and the node stays down."""
         hurt = {"disk_fault": {"node": "n2", "fault": "corrupt"}}
         result = played((6, PEAR), (70, {"kill": "n2"}), (70, hurt), (70, {"start": "n2"}))
         assert [one["command"] for one in result["refused"]] == [3]
@@ -185,7 +181,6 @@ class TestFaults:
         assert result["refused"][0]["sentence"] == "n3 is down."
 
     def test_active_faults_have_names_for_healing(self) -> None:
-        """Two isolations are active at once, and each can be healed by its name."""
         walls = (6, {"isolate": "n1"}), (6, {"isolate": "n2"})
         assert [fault["name"] for fault in played(*walls)["faults"]] == ["isolate", "isolate-2"]
         healed = played(*walls, (20, {"heal": ["isolate"]}))
@@ -197,7 +192,6 @@ class TestFaults:
         assert cable == [{"name": "cut", "verb": "cut", "text": "n4-n2"}]
 
     def test_new_partition_replaces_the_old(self) -> None:
-        """The partition that was drawn last is the active one."""
         walls = [[["n1"], ["n2", "n3", "n4", "n5"]], [["n1", "n2"], ["n3", "n4", "n5"]]]
         result = played(*((6, {"partition": wall}) for wall in walls))
         assert [fault["text"] for fault in result["faults"]] == ["n1, n2 | n3, n4, n5"]
@@ -257,7 +251,6 @@ class TestOneMessage:
         assert [x["message"] for x in lines if x["event"] == "message_duplicated"] == [name]
 
     def test_delayed_message_arrives_later(self) -> None:
-        """By exactly the given virtual time."""
         name, at = self.moment("promise_sent")
         plain = told(played((6, PEAR)))
         delay = {"delay_message": {"message": name, "delay_ms": 250}}
@@ -272,7 +265,7 @@ class TestOneMessage:
         assert any(line.get("cause") == name for line in lines[at : at + 4])
 
 
-class TestByHand:
+class TestManualDelivery:
     def test_waiting_items_come_with_their_steps(self) -> None:
         """Repeatedly delivering what is listed gets a value chosen."""
         made = recipe((6, PEAR), manual=True)
@@ -288,7 +281,6 @@ class TestByHand:
         assert result["verdict"]["verdict"] == "ok"
 
     def test_waiting_message_is_listed_with_its_fields(self) -> None:
-        """Kind, sender, recipient and ballot. A pending timer is listed too."""
         result = played((6, PEAR), manual=True)
         assert result["stopped"] == "waits"
         first = result["held"][0]
@@ -299,7 +291,6 @@ class TestByHand:
         ]
 
     def test_unsent_message_cannot_be_delivered(self) -> None:
-        """The command does not wait for it."""
         ghost = {"kind": "accept", "from": "n1", "to": "n2", "ballot": "9.n1"}
         result = played((6, PEAR), (17, {"deliver": ghost}), manual=True)
         assert "no accept at 9.n1 from n1 to n2" in result["refused"][0]["sentence"]
@@ -321,7 +312,7 @@ class TestByHand:
 
 class TestLimits:
     def test_run_stops_at_its_event_limit(self) -> None:
-        """So an endless duel does not hang the tab."""
+        """Otherwise an endless duel would hang the tab."""
         result = played((6, PEAR), (6, APPLE), limits={"lines": 50})
         assert result["stopped"] == "lines"
         assert result["stopped_why"] == "The log has reached its limit of 50 events."
@@ -417,7 +408,6 @@ class TestBadRecipes:
         assert result["stopped"] == "lines"
 
     def test_json_interface_returns_errors_as_json(self) -> None:
-        """Every request gets a JSON response."""
         for request in ("[]", '{"do":"dance"}', '{"do":"judge"}', '{"do":"run"}', "[" * 5_000):
             text, lines = answer(request, scenario_data())
             told = json.loads(text)
@@ -442,12 +432,11 @@ class TestExport:
 
     @pytest.mark.parametrize("name", sorted(MANY.keys() - LINK_ONLY))
     def test_exported_scenario_gives_the_same_log(self, name: str) -> None:
-        """So a branch from the web UI can be shared as a file."""
+        """This lets a branch from the web UI be shared as a file."""
         self.exact(MANY[name])
 
     @pytest.mark.parametrize("name", ["basic", "partition", "crash-after-promise", "disk-faults"])
     def test_fork_of_a_scenario_can_be_exported_at_any_event(self, name: str) -> None:
-        """Before a step, during its wait, or after it."""
         for at in range(1, 90, 4 if THOROUGH else 11):
             self.exact(recipe((at, {"kill": "n4"}), (at + 20, {"start": "n4"}), scenario=name))
 
@@ -467,14 +456,13 @@ class TestExport:
         assert "second isolate" in twice["scenario_why"]
 
     def test_export_after_the_scenario_ended_is_inexact(self) -> None:
-        """The result says so, and the scenario still runs."""
         whole = played(scenario="basic")
         result = played((whole["line_count"], {"kill": "n1"}), scenario="basic")
         assert result["scenario_why"].startswith("The export is not exact")
         parse("exported", result["scenario"])
 
 
-class TestJudge:
+class TestOpenedLogs:
     def test_opened_log_gets_the_verdict_of_its_run(self) -> None:
         """With its metadata, the verdict is identical."""
         result = played((6, PEAR), (60, {"kill": "n3"}))
@@ -483,7 +471,6 @@ class TestJudge:
         assert found["line_count"] == result["line_count"]
 
     def test_a_violation_is_found(self) -> None:
-        """The log comes from a broken variant."""
         result = run(MANY["counterexample"], scenario_data())
         assert judge(result["lines"])["verdict"]["violations"][0]["rule"] == "R3"
 

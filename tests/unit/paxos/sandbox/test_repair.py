@@ -51,7 +51,6 @@ def tried(variant: str, source: str) -> dict[str, Any]:
 
 class TestRepaired:
     def test_the_correct_handler_is_a_repair(self) -> None:
-        """All three checks ran, and a value is still chosen."""
         found = tried("promise-omits-accepted", GALLERY["promise-omits-accepted"]["repair"])
         assert found["repaired"], found["sentence"]
         assert found["violation"] is None
@@ -66,7 +65,6 @@ class TestRepaired:
     def test_correct_source_is_a_repair_and_broken_source_is_not(
         self, name: str, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """For every variant, whatever the correct function is called in its own file."""
         broken = tried(name, GALLERY[name]["handler"])
         assert not broken["repaired"], broken["sentence"]
         # Where no judge before the seeds convicts it, the same seed is to acquit the repair.
@@ -111,7 +109,6 @@ class TestRepaired:
     def test_each_part_can_be_repaired(
         self, variant: str, source: str, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        """Roles, functions of a driver, storage, a property, a whole class."""
         look_at(monkeypatch, *FEW)
         found = tried(variant, source)
         assert found["repaired"], found["sentence"]
@@ -186,7 +183,6 @@ class TestRefused:
         ],
     )
     def test_unusable_source_is_reported_with_its_line(self, source: str, sentence: str) -> None:
-        """The line number refers to the user's own code."""
         with pytest.raises(SandboxError) as refused:
             tried("accept-below-promise", source)
         assert sentence in str(refused.value)
@@ -228,12 +224,10 @@ class TestRefused:
             tried("number-reused", "def keep_round(stored):\n    return stored\n")
 
     def test_unknown_variant_is_rejected(self) -> None:
-        """The error suggests similar names."""
         with pytest.raises(SandboxError, match="unknown variant 'nonsense'; the closest names"):
             tried("nonsense", REFUSES)
 
     def test_an_edit_leaves_the_variant_as_it_was(self, monkeypatch: pytest.MonkeyPatch) -> None:
-        """The variant's module is unchanged, so its next run is broken again."""
         look_at(monkeypatch, *FEW)
         module, owner = _home(VARIANTS["accept-below-promise"])
         before = dict(vars(module)), dict(vars(getattr(module, owner)))

@@ -39,7 +39,6 @@ def seen(sight: object, *lines: Line) -> list[int] | None:
 
 
 def test_patterns_match_only_in_order() -> None:
-    """An earlier event cannot match a later pattern."""
     sight = [{"event": "prepare_sent"}, {"event": "value_learned"}]
     assert seen(sight, prepare(1, "1.n1"), learned(2, "n1")) == [1, 2]
     assert seen(sight, learned(1, "n1"), prepare(2, "1.n1")) is None
@@ -93,7 +92,6 @@ def test_absent_pattern_forbids_events_between_its_neighbours() -> None:
 
 
 def test_each_kind_of_condition_matches() -> None:
-    """The five forms of a condition, on one event each."""
     promise = line("promise_sent", 1, instance=7, to="n5", ballot="1.n5", accepted=None)
     fault = line("fault_applied", 2, fault="kill", targets=["n3", "n4"], evidence="exit code 137")
     assert seen({"event": "promise_sent", "accepted": None}, promise) == [1]
@@ -163,7 +161,6 @@ def findings(expectation: dict[str, Any], *lines: Line) -> list[tuple[str, bool]
 def test_answer_expectation_checks_outcome_value_owner_and_reason(
     wanted: dict[str, Any], met: bool
 ) -> None:
-    """Each of them can fail the expectation by itself."""
     answer = line(
         "propose_completed",
         1,
@@ -187,7 +184,6 @@ def test_must_happen_fails_when_its_events_are_missing() -> None:
 
 
 def test_learned_expectation_checks_each_node_and_value() -> None:
-    """It fails if a node learned nothing or learned another value."""
     every = {"learned": {"by": "all", "value": "apple"}}
     assert findings(every, learned(1, "n1"), learned(2, "n2"))[0][1] is False
     lines = [learned(1, "n1"), learned(2, "n2"), learned(3, "n3", "pear")]

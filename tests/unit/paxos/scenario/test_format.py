@@ -47,13 +47,11 @@ def test_every_bundled_scenario_parses_and_is_complete(name: str) -> None:
 
 
 def test_list_names_every_file_once_in_teaching_order() -> None:
-    """`paxos-lab list` shows what is in the folder."""
     assert scenario_names()[: len(ORDER)] == list(ORDER)
     assert sorted(scenario_names()) == sorted(path.stem for path in FOLDER.glob("*.yaml"))
 
 
 def test_every_broken_scenario_names_the_rule_of_its_variant() -> None:
-    """Each names an existing variant, and together they cover R1 to R7."""
     scenarios = [read_scenario(BROKEN / f"{name}.yaml") for name in broken_names()]
     for scenario in scenarios:
         assert scenario.variant is not None
@@ -62,13 +60,11 @@ def test_every_broken_scenario_names_the_rule_of_its_variant() -> None:
 
 
 def test_scenarios_name_only_variants_that_exist() -> None:
-    """Every name in `broken_by` is a known variant."""
     for name in scenario_names():
         assert set(read_scenario(FOLDER / f"{name}.yaml").broken_by) <= set(VARIANTS)
 
 
 def test_small_scenario_parses_into_the_model() -> None:
-    """The default instance is filled in, and a hold keeps its senders and kinds."""
     scenario = parse("small", SMALL)
     assert scenario.instances == ("fruit",)
     assert scenario.steps[0].action == Propose("apple", "n1", "apple", "fruit")
@@ -208,7 +204,6 @@ def test_small_scenario_parses_into_the_model() -> None:
 def test_invalid_scenario_is_rejected_with_path_and_reason(
     data: dict[str, Any], place: tuple[str | int, ...], reason: str
 ) -> None:
-    """The path lists keys and indexes, and the reason says how to fix the mistake."""
     with pytest.raises(ScenarioError) as refused:
         parse("wrong", data)
     assert refused.value.path == place
@@ -227,7 +222,6 @@ def test_a_partition_cuts_exactly_the_links_between_its_groups() -> None:
 
 
 def test_repeat_expands_into_steps_with_one_heading() -> None:
-    """The heading appears once, and each repetition keeps its `new` flag."""
     rounds = {
         "say": "twice",
         "repeat": {
@@ -307,7 +301,6 @@ def test_power_loss_parses_as_a_step_and_as_a_failpoint_option() -> None:
 
 
 def test_duplicate_and_reorder_steps_have_defaults() -> None:
-    """The defaults are 100 percent and one extra copy."""
     steps = parse(
         "gates",
         changed(
@@ -356,7 +349,6 @@ notice: that.
 
 
 def test_invalid_file_is_rejected_with_file_line_and_reason(tmp_path: Path) -> None:
-    """The line is that of the invalid value."""
     path = tmp_path / "wrong.yaml"
     path.write_text(FILE, encoding="utf-8")
     with pytest.raises(LabError) as refused:
@@ -381,7 +373,6 @@ def test_invalid_file_is_rejected_with_file_line_and_reason(tmp_path: Path) -> N
 def test_error_names_the_line_of_the_mistake(
     tmp_path: Path, text: str, line: int, reason: str
 ) -> None:
-    """This includes invalid YAML, duplicate keys and empty files."""
     path = tmp_path / "wrong.yaml"
     path.write_text(text, encoding="utf-8")
     with pytest.raises(LabError) as refused:
@@ -391,13 +382,11 @@ def test_error_names_the_line_of_the_mistake(
 
 
 def test_unknown_scenario_name_gets_a_suggestion() -> None:
-    """The error names the closest match."""
     with pytest.raises(LabError, match=r"there is no scenario 'partitoin'.*partition"):
         find_scenario("partitoin")
 
 
 def test_missing_or_binary_file_gives_a_plain_error(tmp_path: Path) -> None:
-    """The user sees a message, not a traceback."""
     with pytest.raises(LabError, match="cannot be read"):
         read_scenario(tmp_path / "none.yaml")
     (tmp_path / "binary.yaml").write_bytes(b"\xff\xfe\x00")

@@ -69,7 +69,6 @@ def test_web_ui_is_offered_each_protocols_own_steps():
     ids=lambda step: next(iter(step)),
 )
 def test_step_matches_the_schema_and_round_trips(step):
-    """Writing a step and parsing it gives the same step."""
     data = file_of(PUT, step, manual=True)
     SCHEMA.validate(data)
     parsed = parse("test", data).steps[1]
@@ -100,7 +99,6 @@ def test_keys_and_values_keep_their_white_space():
     ],
 )
 def test_mistake_is_one_error_for_the_parser_and_the_schema(data, reason):
-    """It causes no follow-up errors."""
     with pytest.raises(ScenarioError, match=reason) as caught:
         parse("test", data)
     assert caught.value.others == ()
@@ -126,7 +124,6 @@ def test_wrong_reference_is_rejected(data, reason):
 
 
 def test_example_of_the_reference_page_passes():
-    """A reader can run it as it is."""
     page = (ROOT / "docs/reference/scenario-format.md").read_text("utf-8")
     (example,) = re.findall(r"```yaml\n(.*?)```", page, re.DOTALL)
     assert unmet(run_of(parse("example", YAML(typ="safe").load(example)))) == []

@@ -21,7 +21,6 @@ def calls_of(run):
 
 
 def test_client_skips_a_node_that_is_down():
-    """It does not even call it."""
     run = run_of(scenario_of({"kill": "n1"}, put()))
     assert [call["to"] for call in calls_of(run)] == ["n2"]
 
@@ -37,7 +36,6 @@ def test_client_moves_on_with_the_same_number_and_stays_with_the_node_that_repli
 
 
 def test_client_with_a_node_calls_only_that_node():
-    """It waits for its whole timeout there."""
     run = run_of(scenario_of({"isolate": "n1"}, put(name="w", at="n1", timeout_ms=9000)))
     assert len(calls_of(run)) == 1
     assert run.operations.named("w").outcome == "unknown"
@@ -85,7 +83,6 @@ def test_background_workload_outlasts_a_crash_of_the_leader():
 
 
 def test_open_calls_end_with_the_run():
-    """No client starts another request afterwards."""
     run = run_of(scenario_of({"workload": {"name": "w", "clients": 3, "background": True}}))
     ends = run.world.lines().of("command_completed")
     assert [end["outcome"] for end in ends] == ["unknown"] * 3 == ["unknown"] * len(calls_of(run))
@@ -114,7 +111,6 @@ def test_cas_with_null_creates_a_key_once():
     ids=str,
 )
 def test_wrong_expectation_is_not_met(wrong):
-    """The evidence is the actual reply."""
     steps = put(), {"get": {"key": "k", "name": "r"}}
     (finding,) = unmet(run_of(scenario_of(*steps, expectations=[{"answer": {"of": "r", **wrong}}])))
     assert finding.evidence == "ok, the key had the value 'v', revision 2"

@@ -84,7 +84,6 @@ def test_broken_variant_violates_its_rule_first_in_the_simulator(home: Path, nam
 
 
 def test_simulated_run_writes_the_usual_run_directory(home: Path) -> None:
-    """It has node logs, the merged log, the client history, the verdict and the `latest` link."""
     with session(home, 7) as found:
         result = found.play(read_scenario(FOLDER / "crash-minority.yaml"), "sim", 5)
     names = {path.name for path in result.folder.iterdir()}
@@ -134,7 +133,6 @@ def test_equal_seeds_give_equal_bytes_whatever_the_clock_and_the_hash_seed(home:
 
 
 def test_different_seed_gives_a_different_run() -> None:
-    """The seed actually affects the run."""
     assert log_of(played("basic", 1)) != log_of(played("basic", 2))
 
 
@@ -186,8 +184,7 @@ def test_timed_out_wait_takes_only_virtual_time() -> None:
     assert run.elapsed_s > 600
 
 
-def test_a_row_is_measured_in_virtual_time() -> None:
-    """Statistics use the simulator's clock."""
+def test_sequential_workload_is_measured_in_virtual_time() -> None:
     run = played("sizes", 1)
     (row,) = run.rows.values()
     assert [operation.outcome for operation in row] == ["ok"] * 10

@@ -35,7 +35,6 @@ def test_schema_is_valid_and_its_file_is_up_to_date():
 
 @pytest.mark.parametrize("path", sorted(FOLDER.rglob("*.yaml")), ids=name_of)
 def test_bundled_scenario_matches_the_schema_and_round_trips(path):
-    """Writing a step and parsing it gives the same step."""
     scenario, data = read_with_data(path)
     SCHEMA.validate(data)
     members = tuple(f"n{n + 1}" for n in range(min(scenario.node_counts)))
@@ -100,12 +99,10 @@ TOLD = {
 
 
 def test_web_ui_describes_steps_from_their_templates():
-    """Defaults are filled in, omitted fields are skipped, and values are not expanded."""
     assert page(steps=list(TOLD.values()))["told"] == list(TOLD)
 
 
 def test_forms_make_steps():
-    """Blank inputs are omitted, and numbers stay within their bounds."""
     forms = [
         ("reorder", {"percent": "700", "to": "n3", "from": ""}),
         ("failpoint", {}),
@@ -123,7 +120,6 @@ def test_forms_make_steps():
 
 
 def test_form_options_are_valid_field_values():
-    """Each input names a field, and each of its options parses."""
     for verb in verbs.VERBS.values():
         for asked in verb.button.inputs if verb.button else ():
             field = Draft7Validator(verb.as_json()["fields"][asked.field]["schema"])
@@ -162,7 +158,6 @@ NODES = {"n1": "running", "n2": "paused", "n3": "down", "n4": "running"}
     ],
 )
 def test_unmet_preconditions_are_named(step, found):
-    """Each is reported with its node or fault."""
     state = ClusterState(NODES, cuts=["cut"], rules=["late"], dying=["n4"])
     assert list(obstacles(read_step(step, NAMES).action, state)) == found
 

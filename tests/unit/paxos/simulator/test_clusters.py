@@ -106,7 +106,6 @@ def test_run_matches_its_golden_transcript(name: str) -> None:
 
 @pytest.mark.parametrize("name", STORIES)
 def test_every_run_is_safe_and_all_nodes_learn(name: str) -> None:
-    """Safety holds, a value is chosen, and every node learns it."""
     for seed in range(20):
         world = STORIES[name](seed)
         verdict = check_lines(world.lines)

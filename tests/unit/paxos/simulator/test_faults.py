@@ -94,7 +94,6 @@ def test_overlapping_cuts_heal_independently() -> None:
 
 
 def test_drop_affects_only_matching_messages() -> None:
-    """`drop` with 100 percent of a kind loses all of it and nothing else."""
     world = ready()
     with_faults(world).rule(gate("drop", kinds=("accept",), percent=100))
     world.propose(0, 1, "apple", timeout_ms=500)
@@ -246,7 +245,6 @@ def test_torn_record_is_truncated_at_start() -> None:
 def test_a_failpoint_ends_a_process_exactly_there(
     point: str, power: bool, recovered: bool, replied: bool
 ) -> None:
-    """The disk contents and the sent messages show where and how the process ended."""
     world = ready()
     world.nodes[2].arm(armed_at(point, 1, "prepare", power))
     world.propose(0, 1, "apple")
@@ -336,7 +334,6 @@ def test_node_rejects_a_corrupt_or_lost_disk(fault: str) -> None:
 
 
 def test_impossible_fault_is_rejected_with_a_reason() -> None:
-    """No fault is logged unless it was applied."""
     world = ready()
     faults = with_faults(world)
     with pytest.raises(NotPossible, match="n1 runs, and its disk cannot lose"):
@@ -388,7 +385,6 @@ def test_transition_is_computed_once_and_reused() -> None:
 
 
 def test_run_is_the_same_without_a_log() -> None:
-    """Storing events does not affect the run."""
     told, silent = World(9), World(9, keeps_log=False)
     for world in (told, silent):
         world.propose(0, 1, "apple")
@@ -415,7 +411,6 @@ def test_records_are_those_of_the_real_storage() -> None:
 
 
 def test_cached_first_start_matches_the_real_storage() -> None:
-    """The bytes on the disk, and what is appended to them."""
     disks = [SimulatedDisk(keeping, 2, (1, 2, 3), Chance(1)) for keeping in (KEEPING, Keeping())]
     for disk in disks:
         storage, recovered = disk.open(list)

@@ -40,7 +40,6 @@ def events(world: World) -> list[str]:
 
 
 def test_no_message_or_timer_proceeds_without_a_step() -> None:
-    """An hour of virtual time changes nothing."""
     world, stage = by_hand()
     do_all(stage, APPLE)
     before = len(world.lines)
@@ -84,7 +83,6 @@ def test_second_delivery_requires_again() -> None:
 
 
 def test_deliver_selects_messages_by_their_contents() -> None:
-    """An empty Promise does not match one that reports an accepted value."""
     world, stage = by_hand()
     do_all(stage, APPLE, deliver("prepare", "n1", "n2"))
     with pytest.raises(StepFailed, match="no promise"):
@@ -102,7 +100,7 @@ def test_a_message_outlives_the_process_that_sent_it() -> None:
         do_all(stage, deliver("promise", "n2", "n1"))
 
 
-def test_a_timer_runs_out_when_it_is_fired() -> None:
+def test_timer_expires_when_it_is_fired() -> None:
     """Firing the phase timeout and then the backoff timer starts a higher ballot."""
     world, stage = by_hand()
     do_all(stage, APPLE, do.Fire("n1", "patience", "fruit"), do.Fire("n1", "retry", "fruit"))

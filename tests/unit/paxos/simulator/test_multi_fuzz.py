@@ -93,8 +93,7 @@ class TestVariants:
         assert {variant for variant, _, _ in CATCHES} == set(VARIANTS)
 
     @pytest.mark.parametrize(("variant", "seed", "rules"), CATCHES)
-    def test_the_log_checker_catches_it(self, variant, seed, rules):
-        """Invariants are not asserted for variants."""
+    def test_log_checker_catches_each_variant(self, variant, seed, rules):
         outcome = run_seed(seed, parts_of(variant, protocol="multi"))
         assert rules <= {violation.rule for violation in outcome.verdict.violations}
 

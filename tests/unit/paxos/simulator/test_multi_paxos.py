@@ -57,7 +57,6 @@ class TestCluster:
         assert [problem for line in world.lines for problem in problems(line)] == []
 
     def test_the_same_seed_gives_the_same_log(self):
-        """Another seed gives other latencies."""
         worlds = [ready(seed) for seed in (1, 1, 2)]
         for world in worlds:
             call(world, 1, "put", "fruit", "apple")
@@ -135,7 +134,6 @@ class TestCluster:
         assert len(events(world, "multi_accept_sent")) == 1
 
     def test_a_broken_invariant_of_the_correct_protocol_is_raised(self, monkeypatch):
-        """The error names the node."""
         monkeypatch.setattr(Leader, "on_applied", lambda *_: None)
         with pytest.raises(AssertionError, match="n1 broke an invariant"):
             call(ready(), 1, "put", "a", "v")
@@ -143,7 +141,6 @@ class TestCluster:
 
 class TestScenarios:
     def test_a_scenario_changes_settings_and_filters_by_slot(self):
-        """The rule leaves the other slot alone."""
         run = played(
             [
                 {
@@ -197,7 +194,6 @@ class TestScenarios:
         assert len(events(run.world, "slot_opened")) == 1
 
     def test_a_variant_of_the_other_protocol_is_refused(self):
-        """The error says what to run instead."""
         with pytest.raises(UnknownVariant, match="--protocol multi"):
             parts_of("no-sessions")
         with pytest.raises(UnknownVariant, match="choose from: leader-reads-alone"):

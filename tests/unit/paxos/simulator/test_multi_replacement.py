@@ -137,7 +137,6 @@ class TestInterruptions:
         assert lab.disk().has_vote
 
     def test_attempt_ends_with_the_run(self):
-        """Every replacement_started event has its replacement_finished."""
         run = run_of(scenario_of(PUT, {"replace": {"node": "n3", "background": True}}))
         ends = [one for one in events_of(run) if one["event"] == "replacement_finished"]
         assert [one["outcome"] for one in ends] == ["unknown"]
@@ -208,7 +207,6 @@ class TestOldDisks:
         ("steps", "reason"), [((), "while it is up"), (({"kill": "n3"},), "never replaced")]
     )
     def test_restore_says_why_it_is_impossible(self, steps, reason):
-        """It needs a node that is down, and a disk that was set aside."""
         with pytest.raises(StepFailed, match=reason):
             Lab(*steps, {"restore_disk": "n3"})
 

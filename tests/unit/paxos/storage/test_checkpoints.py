@@ -197,7 +197,6 @@ def test_the_largest_store_values_and_slots_are_read_back():
     ids=ascii,
 )
 def test_an_unreadable_checkpoint_is_not_written(change):
-    """The storage stays usable."""
     files = formatted()
     storage, _ = start(files)
     before = contents(files)
@@ -236,7 +235,6 @@ def test_every_damaged_byte_of_a_checkpoint_is_refused(leftover):
 
 
 def test_a_missing_or_blank_segment_is_refused():
-    """The checkpoint's segment, a middle one or the last one is lost."""
     files = formatted()
     fill(files)
     disk = contents(files)
@@ -275,7 +273,6 @@ def test_only_a_start_removes_leftovers_even_damaged_ones():
 
 
 def test_a_torn_record_after_a_checkpoint_is_cut():
-    """The checkpoint in the same segment survives."""
     files = formatted()
     storage, _ = start(files)
     storage.checkpoint(FIRST_CHECKPOINT)

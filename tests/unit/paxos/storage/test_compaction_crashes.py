@@ -123,7 +123,6 @@ def test_compaction_works_again_after_any_crash():
 
 @pytest.mark.parametrize("verb", list(Verb))
 def test_a_failed_operation_ends_the_storage_and_loses_nothing(verb):
-    """Every write, sync, rename and removal fails in turn."""
     for after in count():
         files = formatted()
         storage, synced = fill(files)

@@ -152,7 +152,6 @@ class TestEveryPoint:
     def test_power_loss_at_any_operation_loses_only_unsynced_records(
         self, keep: Keep, part: int
     ) -> None:
-        """This holds however much of the unsynced data survives."""
         for node in killed_at_every_verb(part):
             node.files.power_loss(keep)
             node.start()
@@ -196,7 +195,6 @@ class TestEveryPoint:
     @pytest.mark.parametrize("keep", KEEPS.values(), ids=KEEPS)
     @pytest.mark.parametrize("part", [0, 70, 5_000])
     def test_formatting_is_atomic(self, keep: Keep, part: int) -> None:
-        """After an interruption the directory can be either started or formatted."""
         for verb in range(1, 6):
             node = Node()
             node.files.kill_at(verb, part)
@@ -241,7 +239,6 @@ class TestFailure:
     @pytest.mark.parametrize("verb", list(Verb))
     @pytest.mark.parametrize("part", [0, 10])
     def test_a_failed_write_or_sync_is_final(self, verb: Verb, part: int) -> None:
-        """Nothing is tried again, not even what might work: the process must end."""
         node = formatted()
         node.append(9_000)
         node.files.fail(verb, part)
@@ -255,8 +252,8 @@ class TestFailure:
         assert node.files.verb_count == before
 
     @pytest.mark.parametrize("verb", list(Verb))
-    def test_a_start_or_format_that_fails_says_so(self, verb: Verb) -> None:
-        """A full or failing disk is told from a damaged one; a later start goes on."""
+    def test_failed_start_or_format_raises_an_error(self, verb: Verb) -> None:
+        """A full or failing disk is distinguished from a damaged one, and a later start succeeds."""
         node = Node()
         node.files.fail(verb)
         with pytest.raises(StorageFailed, match=r"^disk: .*Input/output error"):
@@ -455,8 +452,7 @@ class TestVirtualFiles:
             files.power_loss({2: keep, 6: 0}.__getitem__)
             assert (files.names(), files.read("a")) == (["a"], content)
 
-    def test_a_kill_keeps_what_a_power_loss_takes(self) -> None:
-        """Unsynced bytes are in the page cache."""
+    def test_kill_keeps_unsynced_bytes_and_power_loss_discards_them(self) -> None:
         files = VirtualFiles({"a": b"12345"})
         files.write("a", 2, b"xyz!")
         files.kill()
@@ -464,8 +460,8 @@ class TestVirtualFiles:
         files.power_loss(lambda count: count - 2)
         assert files.read("a") == b"12xy5"
 
-    def test_a_failed_sync_leaves_bytes_that_the_next_one_does_not_save(self) -> None:
-        """As Linux does: the error is told once, and the bytes count as clean."""
+    def test_next_sync_does_not_save_the_bytes_of_a_failed_one(self) -> None:
+        """As on Linux, the error is reported once, and the bytes then count as clean."""
         files = VirtualFiles({"a": b""})
         files.write("a", 0, b"x")
         files.fail(Verb.SYNC)
@@ -477,7 +473,6 @@ class TestVirtualFiles:
         assert files.read("a") == b""
 
     def test_failed_write_leaves_a_prefix(self) -> None:
-        """Which a later sync makes durable."""
         files = VirtualFiles({"a": b""})
         files.fail(Verb.WRITE, part=2)
         with pytest.raises(OSError, match="Input/output"):

@@ -131,7 +131,6 @@ class TestFormat:
     @settings(deadline=None)
     @given(record=RECORDS, number=st.integers(1, 10**9))
     def test_record_survives_a_round_trip(self, record: Record, number: int) -> None:
-        """Every record has one encoding, on one line, without padding."""
         data = encode_line(number, record)
         assert decode_line(data[:-1], number) == record
         assert b"\t" not in data
@@ -154,7 +153,6 @@ class TestFormat:
                     assert read == _decode_strictly(changed)
 
     def test_only_an_empty_directory_is_formatted(self) -> None:
-        """Existing state and unrelated files are never overwritten."""
         files = formatted()
         before = contents(files)
         with pytest.raises(NotEmpty, match=r"^state/n5: segment-000001.jsonl is there, .* start"):
@@ -165,14 +163,12 @@ class TestFormat:
 
     @pytest.mark.parametrize("members", [(1, 2, 3), (5, 5), ()])
     def test_only_a_member_can_be_formatted(self, members: tuple[int, ...]) -> None:
-        """The members must also be distinct."""
         with pytest.raises(ValueError, match="sorted list of nodes with its own"):
             format_directory(VirtualFiles(), "lab", 5, members)
 
 
 class TestRecovery:
     def test_each_start_persists_the_next_incarnation(self) -> None:
-        """Each start has the next incarnation, on disk before it is known."""
         files = formatted()
         assert read_storage(files).incarnation == 0
         for incarnation in (1, 2, 3):
@@ -181,7 +177,7 @@ class TestRecovery:
             assert read_storage(files).incarnation == incarnation
 
     def test_each_instance_is_recovered_from_its_last_records(self) -> None:
-        """An acceptor's last record is its whole memory; round and learned stand beside it."""
+        """The last acceptor record holds its complete state. Round and learned value are separate."""
         learned = LearnedRecord(9, Ballot(2, 3), "pear", (1, 2, 5))
         files = disk_with(
             RoundRecord(9, 1),
@@ -215,7 +211,6 @@ class TestRecovery:
         assert opened(files)[1].instances == {1: Stored(promised=Ballot.ZERO, accepted=APPLE)}
 
     def test_records_are_numbered_without_a_gap(self) -> None:
-        """Numbers go on over starts, and a seal has one too."""
         files = formatted()
         storage, _ = opened(files)
         assert storage.append([]) == []
@@ -228,7 +223,6 @@ class TestRecovery:
         assert opened(files)[1].record_count == 10
 
     def test_a_batch_is_one_write(self) -> None:
-        """Records that are appended together need one write, and one sync for all."""
         files = formatted()
         storage, _ = opened(files)
         before = files.verb_count
@@ -250,7 +244,6 @@ class TestRecovery:
         assert opened(files)[1].instances[1].round == 1
 
     def test_old_segments_are_left_alone(self) -> None:
-        """A segment that was followed by a record is never written again."""
         files = VirtualFiles(three_segments())
         before = contents(files)
         storage, _ = opened(files)
@@ -260,7 +253,6 @@ class TestRecovery:
     @settings(max_examples=12, deadline=None)
     @given(record=RECORDS)
     def test_record_torn_at_any_byte_loses_no_earlier_record(self, record: Record) -> None:
-        """The torn record is truncated and reported."""
         files = disk_with(AcceptorRecord(1, Ballot(2, 2), APPLE))
         before = read_storage(files)
         last = encode_line(4, record)
@@ -279,7 +271,6 @@ class TestRecovery:
             assert opened(torn)[1].instances == recovered.instances | {8: Stored(round=1)}
 
     def test_reading_reports_a_torn_record_and_leaves_it(self) -> None:
-        """The disk of a node that is down is read without a change."""
         files = with_lines(disk_with(RoundRecord(1, 1)), encode_line(4, RoundRecord(1, 2))[:50])
         before = contents(files)
         assert read_storage(files).torn == Torn(FIRST, 4, 50)
@@ -288,7 +279,6 @@ class TestRecovery:
 
     @pytest.mark.parametrize("value", ["\ud800", "a\udfffb"])
     def test_lone_surrogate_is_rejected_before_the_write(self, value: str) -> None:
-        """The records around it are not affected."""
         files = formatted()
         storage, _ = opened(files)
         before = files.verb_count
@@ -338,7 +328,6 @@ class TestForeign:
         assert contents(files) == before
 
     def test_order_of_members_does_not_matter(self) -> None:
-        """Members are a set."""
         assert open_storage(formatted(), "lab", 5, (5, 1, 4, 2, 3))[1].members == MEMBERS
 
     @pytest.mark.parametrize("found", [{}, {"segment.new": b"x"}, {"notes.txt": b""}])
@@ -347,8 +336,6 @@ class TestForeign:
         assert "lost: leave the node down" in refusal(VirtualFiles(found), NotFormatted)
 
     def test_a_missing_directory_is_refused(self) -> None:
-        """As an empty one."""
-
         class Gone(VirtualFiles):
             def names(self) -> list[str]:
                 raise FileNotFoundError
@@ -357,7 +344,6 @@ class TestForeign:
             opened(Gone())
 
     def test_unrelated_file_is_ignored(self) -> None:
-        """A note in the directory is left alone."""
         files = VirtualFiles(contents(disk_with(RoundRecord(1, 1))) | {"README": b"mine"})
         assert opened(files)[1].instances == {1: Stored(round=1)}
         assert files.read("README") == b"mine"
@@ -505,7 +491,6 @@ class TestDamage:
 
     @pytest.mark.parametrize("name", [FIRST, SECOND, THIRD])
     def test_a_missing_segment_is_refused(self, name: str) -> None:
-        """The first, one in the middle, and the last: the seal says that there is one."""
         found = three_segments()
         del found[name]
         assert f"{name} is missing" in refusal(VirtualFiles(found), Damaged)

@@ -94,7 +94,7 @@ SMALL = {
 
 @pytest.mark.parametrize("case", SMALL)
 def test_every_subset_of_unsynced_blocks_is_cut(case):
-    """Each block as any of the writes left it, at each sync, that of a seal too."""
+    """Each block may be as any of the writes left it. Every sync is tried, including a seal's."""
     size, synced, unsynced = SMALL[case]
     files, records = written(synced, unsynced)
     outcomes = Counter(
@@ -134,7 +134,7 @@ def holed(data, at, size):
 
 @pytest.mark.parametrize(("size", "length"), [(512, 1100), (4096, 4500)])
 def test_every_hole_below_a_mark_is_refused(size, length):
-    """Also where nothing is left of the last batch but the end of its line."""
+    """This includes the case in which only the final newline of the last batch is left."""
     data = written([[length]] * 3)[0].read(FIRST)
     last_batch = data.index(b'{"number":5,')
     places = range(0, data.index(b"\t") - size, size)
@@ -178,7 +178,7 @@ def test_changed_bit_or_single_tab_is_damage():
 
 
 def test_a_hole_in_a_sealed_segment_is_refused():
-    """That the next one was written to proves the sync, though no mark here does."""
+    """A write to the next segment proves that this one was synced, even without a mark."""
     disk = contents(written([], [[9000], [9000]])[0])
     assert "is no seal" in refusal(
         VirtualFiles(disk | {FIRST: holed(disk[FIRST], 4096, 512)}), Damaged
@@ -200,7 +200,7 @@ def test_records_without_marks_stay_strict_and_later_ones_get_marks():
 
 
 def test_a_start_reads_each_segment_once(monkeypatch):
-    """What it writes it need not read back."""
+    """A start need not read back what it has written."""
     files, read = written([[9000]] * 3)[0], []
     monkeypatch.setattr(files, "read", lambda name: read.append(name) or Filmed.read(files, name))
     opened(files)

@@ -85,7 +85,6 @@ class TestCorrect:
             disk.start()
 
     def test_failed_sync_is_final(self) -> None:
-        """No second try."""
         disk = Disk()
         storage = disk.used()
         disk.files.fail(Verb.SYNC)
@@ -169,7 +168,6 @@ class TestDamage:
             corrupt(Disk().files)
 
     def test_starts_are_counted_despite_damage(self) -> None:
-        """The directory is lost once, damaged, or lost twice."""
         disk = Disk(storages.REFORMATS)
         disk.used()
         disk.start()

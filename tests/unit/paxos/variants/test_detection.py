@@ -123,7 +123,7 @@ class TestExplorer:
         assert trials.replayed(name, shortest(name)) == VARIANTS[name].breaks
 
     def test_correct_protocol_passes_the_same_checks(self, monkeypatch: pytest.MonkeyPatch) -> None:
-        """It is the change, and not the size, nor the judges; ``test_fuzz`` has more seeds."""
+        """This shows that the variant causes the violation, not the model's size or the checks."""
         monkeypatch.setattr(trials, "CORRECT_SEEDS", 5)
         if not THOROUGH:
             # The first has 4.8 million states.
@@ -152,7 +152,6 @@ class TestSimulator:
 
 class TestCommands:
     def test_caught_variant_exits_0(self) -> None:
-        """The table reports it as caught."""
         result = CliRunner().invoke(app, ["variants", "skips-phase-1", "strict-accept"])
         assert result.exit_code == 0
         assert "R4, 1 step " in result.output
@@ -182,7 +181,6 @@ class TestCommands:
         assert result.output == ""
 
     def test_json_has_one_object_per_variant(self) -> None:
-        """The object has the name, the steps and the result."""
         result = CliRunner().invoke(app, ["variants", "one-promise", "--json"])
         assert result.exit_code == 0
         (variant,) = json.loads(result.output)
@@ -197,14 +195,13 @@ class TestCommands:
         assert "violates R4 (justified accept):" in result.output
 
     def test_liveness_variant_reports_never_chosen(self) -> None:
-        """Nothing is unsafe, and nothing is chosen."""
         result = CliRunner().invoke(app, ["variant", "strict-accept"])
         assert result.exit_code == 0
         assert "chosen     a value can be chosen" in result.output
         assert "never" in result.output
 
 
-class TestTold:
+class TestDescriptions:
     def test_generated_page_is_current(self, root: Path) -> None:
         """Regenerate it with: paxos-lab variants --docs > docs/reference/variants.md."""
         page = markdown() + multi_variants.markdown()
@@ -214,13 +211,11 @@ class TestTold:
         "name", ["strict-accept", "lowest-report", "half-quorum", "no-backoff"]
     )
     def test_one_line_change_gives_one_line_diff(self, name: str) -> None:
-        """A changed comparison is one removed and one added line."""
         changed = [row for row in diff(VARIANTS[name]) if row[0] in "+-"]
         assert [row[0] for row in changed] == ["-", "+"]
 
     @pytest.mark.parametrize("name", VARIANTS)
     def test_diff_has_changes_and_no_comments(self, name: str) -> None:
-        """Docstrings and comments are stripped."""
         rows = diff(VARIANTS[name])
         assert any(row[0] in "+-" for row in rows)
         assert not any('"""' in row or row[1:].lstrip().startswith("#") for row in rows)

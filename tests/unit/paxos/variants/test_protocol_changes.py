@@ -19,7 +19,6 @@ def variant(request: pytest.FixtureRequest) -> Variant:
 
 class TestGallery:
     def test_each_variant_changes_one_thing(self, variant: Variant) -> None:
-        """It changes one role, the recovery, the storage or one setting."""
         changed = [
             part.name
             for part in fields(Roles)
@@ -184,7 +183,6 @@ class TestRules:
 class TestAgreement:
     @pytest.mark.parametrize("name", SCHEDULES)
     def test_scripted_interleaving_chooses_two_values(self, name: str) -> None:
-        """A short run ends in disagreement."""
         count, schedule = SCHEDULES[name]
         chaos = Chaos(1, count, VARIANTS[name].roles, rules=False)
         with pytest.raises(Broken, match=r"Agreement: .*v[12].*v[12]"):
@@ -192,7 +190,7 @@ class TestAgreement:
 
     @pytest.mark.parametrize("name", SCHEDULES)
     def test_correct_protocol_survives_the_same_interleaving(self, name: str) -> None:
-        """So the change, and not the interleaving, causes the disagreement."""
+        """This shows that the variant, and not the interleaving, causes the disagreement."""
         count, schedule = SCHEDULES[name]
         chaos = Chaos(1, count, settings=Settings(), checked=True)
         schedule(chaos)
