@@ -151,7 +151,6 @@ def test_there_is_one_report_per_counted_promise(stories: dict[str, Any]) -> Non
 
 
 def test_no_placeholder_is_left_unfilled(stories: dict[str, Any]) -> None:
-    """Check every event of every story."""
     for name, story in stories.items():
         for shown in story["events"]:
             if shown["rule"] is not None:

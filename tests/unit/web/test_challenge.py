@@ -29,8 +29,7 @@ def recipe_of(challenge: str) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize("challenge", ["intro", "tour", *EXHIBITS, *MULTI_LESSONS])
-def test_a_challenge_is_shown_beside_its_run_and_whatever_becomes_of_it(challenge: str) -> None:
-    """While the run is made, when it is there, and after commands at its end or in its past."""
+def test_challenge_is_shown_beside_its_run_and_its_branches(challenge: str) -> None:
     recipe = recipe_of(challenge)
     moved = [{**command, "after": command["after"] // 2} for command in recipe["commands"]]
     grown = {**recipe, "commands": [*moved, PEAR]}
@@ -46,7 +45,7 @@ def test_a_challenge_is_shown_beside_its_run_and_whatever_becomes_of_it(challeng
 
 
 def test_a_challenge_is_not_shown_beside_another_run() -> None:
-    """It would ask for what cannot be tried there."""
+    """It would ask for something that cannot be tried there."""
     recipe = recipe_of("binding")
     other = {**recipe, "variant": None}
     found = ask(

@@ -48,22 +48,20 @@ class TestMatching:
         a=st.lists(st.sampled_from("abcdefgh"), max_size=30),
         b=st.lists(st.sampled_from("abcdefgh"), max_size=30),
     )
-    def test_every_line_has_its_row_in_order(self, a: list[str], b: list[str]) -> None:
-        """Whatever the two logs are like, no line is lost and none is told twice."""
+    def test_every_event_has_one_row_in_order(self, a: list[str], b: list[str]) -> None:
         rows = ask("matched", a=a, b=b)
         assert is_alignment(a, b, rows)
         same = sum(one >= 0 and other >= 0 and a[one] == b[other] for one, other in rows)
         assert same <= longest_common(a, b)
         assert same > 0 or longest_common(a, b) == 0
 
-    def test_the_check_of_rows_notices_a_lost_line(self) -> None:
-        """And two that changed places."""
+    def test_row_check_detects_lost_and_swapped_events(self) -> None:
         assert is_alignment(["a", "b"], ["a"], [[0, 0], [1, -1]])
         assert not is_alignment(["a", "b"], ["a"], [[0, 0]])
         assert not is_alignment(["a", "b"], ["a"], [[1, 0], [0, -1]])
 
-    def test_a_line_that_is_gone_is_one_difference(self) -> None:
-        """By matching lines; by order everything behind it differs, too."""
+    def test_missing_event_is_one_difference(self) -> None:
+        """If events are compared by position instead, all later ones differ too."""
         lines = simulated(3)
         gone = next(at for at, line in enumerate(lines) if line["event"] == "promise_sent")
         short = lines[:gone] + lines[gone + 1 :]
@@ -75,22 +73,21 @@ class TestMatching:
         assert by_order["hunks"][-1]["to"] == len(lines) - 1
         assert sum(not same for *_, same in by_order["pairs"]) > len(lines) - gone - 10
 
-    def test_what_matches_stands_at_one_place_in_both_views(self) -> None:
-        """And places never go back."""
+    def test_matching_events_have_the_same_position_in_both_views(self) -> None:
         told = ask("compare", a=forked(3), b=forked(4))
         assert told["apart"] == 0
         assert told["back"] is False
 
-    def test_times_are_aside_unless_bytes_are_asked_for(self) -> None:
-        """The same run on another day is the same run."""
+    def test_times_are_ignored_unless_bytes_are_compared(self) -> None:
+        """The same run on another day must compare equal."""
         lines = simulated(4)
         assert ask("compare", a=lines, b=later(lines))["hunks"] == []
         assert ask("compare", a=lines, b=later(lines), by="order")["hunks"] == []
         exact = ask("compare", a=lines, b=later(lines), by="order", exact=True)
         assert [(hunk["from"], hunk["to"]) for hunk in exact["hunks"]] == [(0, len(lines) - 1)]
 
-    def test_how_far_the_lab_had_read_is_aside_with_the_times(self) -> None:
-        """It tells when a line was written; of a message the same field says what overtook it."""
+    def test_orchestrators_read_position_is_ignored_with_the_times(self) -> None:
+        """The field only shows when an event was logged. In a message, it shows what overtook it."""
         way = {"message": "n1/1/1", "source": "n1", "to": "n2", "kind": "learn", "rule": "late"}
         about = {**simulated(4)[0], "node": "n1", "event": "message_reordered", **way}
         lines = [*simulated(4), {**about, "behind": "n1/1/5"}]
@@ -104,8 +101,8 @@ class TestMatching:
         other = [*lines[:-1], {**about, "behind": "n1/1/6"}]
         assert ask("compare", a=lines, b=other, by="order")["hunks"] != []
 
-    def test_which_run_a_line_is_of_is_aside(self) -> None:
-        """The runner gives each run a name by chance, and each node's log begins with it."""
+    def test_run_name_is_ignored(self) -> None:
+        """Each run gets a random name, and each node's log begins with it."""
         first, *rest = simulated(4)
         gate = {**first, "node": "n1", "event": "gate_changed", "rules": []}
         start = {**first, "node": "orchestrator", "event": "run_started"}
@@ -119,8 +116,7 @@ class TestMatching:
             assert ask("compare", a=old, b=other, by=by)["hunks"] == []
         assert ask("compare", a=one, b=other, by="order", exact=True)["hunks"] != []
 
-    def test_a_value_is_never_aside(self) -> None:
-        """One other value is a difference in every notion."""
+    def test_value_is_never_ignored(self) -> None:
         lines = simulated(4)
         at = next(at for at, line in enumerate(lines) if line["event"] == "accept_sent")
         other = [
@@ -129,8 +125,8 @@ class TestMatching:
         for by in ("lines", "order"):
             assert ask("compare", a=lines, b=other, by=by)["hunks"][0]["from"] == at
 
-    def test_counts_are_aside_where_lines_are_matched(self) -> None:
-        """Another number of the first line, another start, another instance: the same story."""
+    def test_counters_are_ignored_when_events_are_matched(self) -> None:
+        """The first sequence number, the incarnation and the instance may differ."""
         lines = recorded("local-partition")
         moved = [
             {
@@ -147,15 +143,15 @@ class TestMatching:
         assert kinds <= {"settings_changed", "run_started", "node_started", "gate_changed"}
 
     def test_two_forks_differ_first_at_the_fault(self) -> None:
-        """By either way of putting lines beside each other: the first byte that differs."""
+        """Both ways of aligning the events find the first byte that differs."""
         one, other = forked(3), forked(4)
         first = first_apart(one, other)
         assert one[first]["event"] == "fault_applied"
         for by in ("lines", "order"):
             assert ask("compare", a=one, b=other, by=by)["hunks"][0]["from"] == first
 
-    def test_lines_that_only_stand_elsewhere_are_told_apart(self) -> None:
-        """A line that another run has, too, at another place, is a matter of order."""
+    def test_moved_events_are_reported_as_moved(self) -> None:
+        """An event that the other run has at another position differs only in order."""
         lines = simulated(5)
         at = next(
             at
@@ -171,8 +167,8 @@ class TestMatching:
             hunk["moved"] for hunk in ask("compare", a=forked(3), b=forked(4))["hunks"][:1]
         )
 
-    def test_lines_that_say_the_same_are_told_apart_by_what_they_keep(self) -> None:
-        """The sentence of a promise that came in does not say what its proposer will push."""
+    def test_events_with_the_same_sentence_are_distinguished_by_their_state(self) -> None:
+        """The sentence for a received Promise does not say which value will be proposed."""
         (a, b) = (story(name) for name in ("tour", "tour--ignore-accepted"))
         first = ask("compare", a=a, b=b)["hunks"][0]["from"]
         assert narrate(a[first]) == narrate(b[first])
@@ -185,8 +181,8 @@ class TestMatching:
         exact = ask("differing", a=a[first], b=moved, exact=True)
         assert [one["name"] for one in exact] == ["seq", "at_ns", "ballot"]
 
-    def test_what_is_shown_of_the_sandbox_goes_by_its_branch(self) -> None:
-        """All branches have one title: two of them side by side would be called the same."""
+    def test_sandbox_run_is_named_after_its_branch(self) -> None:
+        """All branches have the same title, so two of them would otherwise have the same name."""
         branches = [{"id": 4, "name": "as it ran"}, {"id": 6, "name": "branch 1"}]
         about = {"lines": forked(3), "branches": branches, "current": 6}
         source = {"kind": "sandbox", "name": "branch 1"}
@@ -195,14 +191,12 @@ class TestMatching:
         run = ask("shown_side", source={"kind": "run", "name": "one"}, **about)
         assert (run["kind"], run["name"]) == ("run", "one")
 
-    def test_next_leads_from_each_difference_to_the_one_behind_it(self) -> None:
-        """And from the last to none."""
+    def test_next_moves_from_each_difference_to_the_following_one(self) -> None:
         told = ask("compare", a=forked(3), b=forked(4))
         begins = [hunk["from"] for hunk in told["hunks"]]
         assert told["next"] == [*begins[1:], None]
 
     def test_figures_count_what_the_log_holds(self) -> None:
-        """Messages by kind, what was lost, what was chosen, and how long that took."""
         lines = recorded("local-partition")
         figures = dict(ask("figures", lines=lines))
         assert figures["Events"] == str(len(lines))
@@ -217,7 +211,7 @@ class TestMatching:
 
 
 def test_the_helper_makes_runs_that_agree_at_first() -> None:
-    """The forks that these tests compare differ neither at once nor never."""
+    """Otherwise these tests might compare forks that differ at once, or never."""
     one, other = forked(3), forked(4)
     assert 20 < first_apart(one, other) < min(len(one), len(other)) - 20
     assert json.dumps(one[0]) == json.dumps(other[0])

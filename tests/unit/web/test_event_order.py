@@ -16,19 +16,18 @@ from tests.support.web.event_order import PATIENCE_MS, STORY, line, mixed, named
 from tests.support.web.nodejs import ask_node
 
 
-class TestTwins:
+class TestPythonAndJavaScript:
     """Python's order and the page's."""
 
     @pytest.mark.parametrize("seed", [3, 11, 25])
     def test_simulated_logs_are_merged_alike(self, seed: int) -> None:
-        """In virtual time, where many lines share one."""
+        """In virtual time, many events have the same timestamp."""
         lines = list(run_seed(seed).lines)
         assert page_merged(mixed(lines)) == [line_id(one) for one in merge(lines)]
 
     @settings(max_examples=150, deadline=None)
     @given(st.data())
-    def test_whatever_lines_say_of_each_other_they_are_merged_alike(self, data: Any) -> None:
-        """Circles, too, and what is not there."""
+    def test_events_with_cyclic_or_missing_causes_are_merged_alike(self, data: Any) -> None:
         nodes = [LAB, "n1", "n2"]
         names = st.builds("{}/{}/{}".format, *map(st.sampled_from, (nodes, (1, 2), range(1, 7))))
         few = st.integers(1, 2)
@@ -56,8 +55,8 @@ class TestTwins:
         assert [line_id(lines[at]) for at in places] == [line_id(one) for one in merge(lines)]
 
 
-def test_what_arrives_node_after_node_is_shown_as_the_merged_log_has_it() -> None:
-    """All at once, as for a page that opens late; of lines of one time any may be the first."""
+def test_events_that_arrive_node_by_node_are_shown_in_merged_order() -> None:
+    """A page that opens late gets them all at once. Events with equal times may be in any order."""
     by_node = sorted(STORY, key=lambda line: line["node"])
     times = [line["at_ns"] for line in merge(STORY)]
     assert [line["at_ns"] for line in by_node] != times
@@ -66,10 +65,9 @@ def test_what_arrives_node_after_node_is_shown_as_the_merged_log_has_it() -> Non
 
 @settings(max_examples=10, deadline=None)
 @given(st.lists(st.integers(0, len(STORY)), max_size=12), st.permutations(range(6)))
-def test_however_it_arrives_each_line_is_shown_once_and_causes_first(
+def test_each_event_is_shown_once_and_after_its_cause_in_any_arrival_order(
     cuts: list[int], ranks: list[int]
 ) -> None:
-    """In pieces, and in each of them one node after the other."""
     ends = [0, *sorted(cuts), len(STORY)]
     nodes = sorted({line["node"] for line in STORY})
     rank = dict(zip(nodes, ranks, strict=False))
@@ -86,16 +84,16 @@ def test_however_it_arrives_each_line_is_shown_once_and_causes_first(
         seen.add(f"{one['node']}/{one['incarnation']}/{one['seq']}")
 
 
-def test_a_receipt_waits_for_what_was_sent_and_not_for_ever() -> None:
-    """Its sender may have been killed before the line left it."""
+def test_receive_event_waits_a_limited_time_for_its_send_event() -> None:
+    """The sender may have been killed before it logged the event."""
     receipt = line("n2", 1, 5, cause="n1/1/1")
     assert [named(part) for part in shown([receipt], [line("n1", 1, 4)])] == [[], ["n1/1", "n2/1"]]
     waited: list[list[Line]] = [[receipt], *([[]] * (PATIENCE_MS + 1))]
     assert [named(part) for part in shown(*waited)][-2:] == [[], ["n2/1"]]
 
 
-def test_where_a_node_s_lines_are_lost_for_good_others_are_shown_in_turn() -> None:
-    """Late by as much each, and not gone through anew for every frame."""
+def test_other_events_are_shown_in_order_when_a_nodes_events_are_lost() -> None:
+    """Each is delayed equally, and the queue is not scanned again for every frame."""
     lines = [line("n2", seq, seq, cause=f"n1/1/{seq}") for seq in range(1, 5_001)]
     found = shown(*[lines[at : at + 5] for at in range(0, 5_000, 5)], *[[]] * 1_000)
     assert [one["seq"] for lines in found for one in lines] == list(range(1, 5_001))
@@ -104,8 +102,7 @@ def test_where_a_node_s_lines_are_lost_for_good_others_are_shown_in_turn() -> No
     assert sum(lines != [] for lines in found[:1_000]) <= 2
 
 
-def test_at_the_end_nothing_is_waited_for() -> None:
-    """What a line waits for will never come."""
+def test_no_event_waits_after_the_run_ends() -> None:
     lines = [line("n2", 1, 5, cause="n1/1/1"), line("n2", 2, 6)]
     assert [named(part) for part in shown(lines[:1], lines[1:], ends=True)] == [
         [],
@@ -113,8 +110,8 @@ def test_at_the_end_nothing_is_waited_for() -> None:
     ]
 
 
-def test_what_the_lab_read_later_is_shown_later() -> None:
-    """Its line waits for a receipt that it had read, and that for what was sent."""
+def test_orchestrator_event_is_shown_after_the_events_that_it_had_read() -> None:
+    """It waits for a receive event that it had read, which in turn waits for its send event."""
     receipt = line("n2", 1, 5, cause="n1/1/1")
     step = line(LAB, 1, 7, behind=["n2/1/1"])
     later = line("n3", 1, 1)
@@ -122,8 +119,7 @@ def test_what_the_lab_read_later_is_shown_later() -> None:
     assert found == [[], [], ["n1/1", "n2/1", f"{LAB}/1", "n3/1"]]
 
 
-def test_a_client_s_answer_is_shown_behind_its_node_s() -> None:
-    """Though it arrives first."""
+def test_clients_answer_is_shown_after_its_nodes_even_if_it_arrives_first() -> None:
     lines = [
         line(LAB, 1, 1, event="propose_invoked", operation=1, behind=[]),
         line("n1", 1, 2, event="propose_received", request=1, cause=f"{LAB}/1/1"),
@@ -136,8 +132,8 @@ def test_a_client_s_answer_is_shown_behind_its_node_s() -> None:
     ]
 
 
-def test_a_request_may_arrive_before_the_line_of_its_client() -> None:
-    """The answer is known for that client's all the same, and holds nothing up."""
+def test_request_may_arrive_before_the_event_of_its_client() -> None:
+    """The answer is still matched with that client, and delays nothing."""
     moments = [
         [
             line(LAB, 1, 1, event="run_started", behind=[]),
@@ -155,7 +151,7 @@ def test_a_request_may_arrive_before_the_line_of_its_client() -> None:
     ]
 
 
-def test_a_clock_that_is_set_back_does_not_turn_a_node_s_lines_round() -> None:
-    """Its own order is the surer one."""
+def test_clock_that_is_set_back_does_not_reorder_a_nodes_events() -> None:
+    """Sequence numbers are more reliable than timestamps."""
     lines = [line("n1", 1, 10), line("n1", 2, 3), line("n2", 1, 5), line("n1", 3, 12)]
     assert [named(part) for part in shown(lines)] == [["n2/1", "n1/1", "n1/2", "n1/3"]]

@@ -55,8 +55,7 @@ def stories() -> dict[str, list[Line]]:
 class TestShiViz:
     @settings(max_examples=6)
     @given(seed=st.integers(0, 10_000))
-    def test_clocks_tell_what_happened_before_what(self, seed: int) -> None:
-        """For every two lines: clocks are ordered if, and only if, the lines are."""
+    def test_vector_clocks_are_ordered_exactly_as_the_events_are(self, seed: int) -> None:
         lines = simulated(seed)[:260]
         (text,) = ask("shiviz", runs=[lines])
         events = shiviz_events(text)
@@ -64,8 +63,7 @@ class TestShiViz:
         assert clocks_tell(lines, [clock for _, clock, _ in events])
         assert shiviz_faults(events) == []
 
-    def test_every_story_is_one_that_it_takes(self, stories: dict[str, list[Line]]) -> None:
-        """All its lines, one event each, with clocks that ShiViz has nothing against."""
+    def test_every_story_is_valid_for_shiviz(self, stories: dict[str, list[Line]]) -> None:
         texts = ask("shiviz", runs=list(stories.values()))
         assert len(texts) > 60
         for (name, lines), text in zip(stories.items(), texts, strict=True):
@@ -76,8 +74,7 @@ class TestShiViz:
             assert causes_are_below(lines, [clock for _, clock, _ in events]), name
 
     @pytest.mark.parametrize("run", ["local-partition", "local-crash-after-promise"])
-    def test_a_recorded_run_is_one_that_it_takes(self, run: str) -> None:
-        """Of real processes, nodes that come back among them."""
+    def test_recorded_run_is_valid_for_shiviz(self, run: str) -> None:
         lines = recorded(run)
         (text,) = ask("shiviz", runs=[lines])
         events = shiviz_events(text)
@@ -85,8 +82,7 @@ class TestShiViz:
         assert shiviz_faults(events) == []
         assert causes_are_below(lines, [clock for _, clock, _ in events])
 
-    def test_the_check_notices_a_clock_that_forgot_its_cause(self) -> None:
-        """And one that knows of the future, skips a number, or names nobody."""
+    def test_check_detects_wrong_vector_clocks(self) -> None:
         lines = recorded("local-partition")
         (text,) = ask("shiviz", runs=[lines])
         events = shiviz_events(text)
@@ -112,16 +108,16 @@ class TestShiViz:
             spoiled_events = [*events[:at], (host, spoiled, told), *events[at + 1 :]]
             assert shiviz_faults(spoiled_events) != []
 
-    def test_a_run_for_which_it_would_take_minutes_is_refused(self) -> None:
-        """The time that it takes grows with the square of the length."""
+    def test_run_that_would_take_minutes_to_load_is_refused(self) -> None:
+        """The time to load it grows with the square of its length."""
         line = recorded("local-partition")[0]
         assert ask("shivizRefusal", line=line, count=5_000) is None
         said = ask("shivizRefusal", line=line, count=5_001)
         assert "5,001 events" in said
         assert "takes minutes" in said
 
-    def test_a_separator_of_a_stranger_does_not_cut_an_event(self) -> None:
-        """A dot of the expression takes neither of them."""
+    def test_line_separator_in_a_value_does_not_split_an_event(self) -> None:
+        """A dot in ShiViz's regular expression does not match a line separator."""
         lines = [
             {**line, "value": "a\u2028n1 {}\rb"} if line.get("value") == "pear" else line
             for line in recorded("local-partition")
@@ -141,10 +137,8 @@ def trace_of(lines: list[Line]) -> dict[str, Any]:
 
 
 class TestTrace:
-    def test_every_story_keeps_the_rules_of_the_format(
-        self, stories: dict[str, list[Line]]
-    ) -> None:
-        """In virtual time, where many lines share an instant."""
+    def test_every_story_follows_the_trace_format(self, stories: dict[str, list[Line]]) -> None:
+        """In virtual time, many events have the same timestamp."""
         traces = ask("traces", runs=list(stories.values()))
         for (name, lines), trace in zip(stories.items(), traces, strict=True):
             assert trace_faults(trace) == [], name
@@ -152,7 +146,6 @@ class TestTrace:
             assert sorted(told) == sorted(map(line_id, lines)), name
 
     def test_there_is_an_arrow_for_each_message_that_arrived(self) -> None:
-        """And an instant for each that did not; for what was chosen, and what was learned."""
         lines = recorded("local-partition")
         events = trace_of(lines)["traceEvents"]
         assert trace_faults({"traceEvents": events}) == []
@@ -166,7 +159,6 @@ class TestTrace:
         assert instants["learned"] == sum(line["event"] == "value_learned" for line in lines)
 
     def test_a_node_is_a_process_and_a_role_a_track(self) -> None:
-        """Named, so that a reader finds them; the node's own comes first."""
         events = trace_of(recorded("local-partition"))["traceEvents"]
         names = [event["args"]["name"] for event in events if event["name"] == "process_name"]
         assert names == ["orchestrator", "n1", "n2", "n3", "n4", "n5"]
@@ -176,8 +168,7 @@ class TestTrace:
         assert {"proposer", "acceptor", "learner", "process"} <= {name for _, name in threads}
         assert all(tid == pid for (pid, name), tid in threads.items() if name == "process")
 
-    def test_a_node_s_lines_keep_their_order(self) -> None:
-        """Also where the clock of the machine says otherwise."""
+    def test_events_of_a_node_keep_their_order_despite_its_clock(self) -> None:
         lines = recorded("local-partition")
         back = [
             {**line, "at_ns": line["at_ns"] - 40_000_000 * (at % 3)}
@@ -207,7 +198,6 @@ class TestTrace:
         ],
     )
     def test_the_check_notices_a_planted_fault(self, fault: str) -> None:
-        """Arrows, slices, names, numbers and times: one of each is made wrong."""
         trace = trace_of(recorded("local-partition"))
         events = trace["traceEvents"]
         slices = [event for event in events if event["ph"] == "X" and event["pid"] == 20]
@@ -243,8 +233,7 @@ NO_PLAIN_TEXTS = [
 
 
 class TestYaml:
-    def test_every_scenario_comes_back_as_it_was(self, tmp_path: Path) -> None:
-        """Read by the lab's own reader: the same scenario."""
+    def test_every_scenario_survives_a_round_trip(self, tmp_path: Path) -> None:
         files = sorted(FOLDER.glob("*.yaml")) + sorted(BROKEN_FOLDER.glob("*.yaml"))
         found = [read_with_data(path) for path in files]
         texts = ask("yaml", scenarios=[data for _, data in found])
@@ -266,7 +255,6 @@ class TestYaml:
         )
     )
     def test_any_text_stays_text(self, texts: list[str]) -> None:
-        """As a value, in a list, and as a key."""
         data = {
             "list": texts,
             "keys": dict.fromkeys(texts, 1),
@@ -275,8 +263,7 @@ class TestYaml:
         (text,) = ask("yaml", scenarios=[data])
         assert YAML(typ="safe", pure=True).load(text) == data
 
-    def test_what_is_no_text_stays_what_it_is(self) -> None:
-        """Numbers, booleans, nothing, and what is empty."""
+    def test_other_types_survive_a_round_trip(self) -> None:
         data: dict[str, Any] = {
             "a": 1,
             "b": True,
@@ -292,8 +279,7 @@ class TestYaml:
 
 
 class TestScenario:
-    def test_a_run_of_the_sandbox_is_a_scenario(self, tmp_path: Path) -> None:
-        """What was commanded there, as a file that the lab reads."""
+    def test_sandbox_run_is_exported_as_a_scenario(self, tmp_path: Path) -> None:
         commands = [{"after": 0, "do": {"propose": {"name": "a", "at": "n1", "value": "apple"}}}]
         recipe = {"v": 1, "seed": 7, "nodes": 3, "variant": None, "manual": False}
         made = play({**recipe, "scenario": None, "settings": {}, "commands": commands})
@@ -314,8 +300,7 @@ class TestScenario:
         told = ask("scenario", source=source, sandbox=sandbox)
         assert told["error"].endswith("it drops one message")
 
-    def test_a_run_s_scenario_is_found_by_its_name(self) -> None:
-        """In the table that is served; a name that is no scenario's finds nothing."""
+    def test_scenario_of_a_run_is_found_by_its_name(self) -> None:
         lines = recorded("local-partition")
         source = {"kind": "run", "name": "r"}
         table = {"scenarios.json": {"scenarios": {"partition": {"version": 1}}}}
@@ -330,15 +315,14 @@ class TestScenario:
 
 
 class TestLog:
-    def test_a_log_that_was_judged_in_the_tab_is_still_itself(self) -> None:
-        """Another verdict makes another timeline, and the rows stay as they were read."""
+    def test_log_is_unchanged_after_a_check_in_the_browser(self) -> None:
+        """A new verdict creates a new timeline, which must keep the original rows."""
         lines = on_a_real_day(simulated(3)[:300])
         text = text_of(lines)
         told = ask("exported", files={"mine.jsonl": text}, verdict=judged(lines))
         assert told == text
 
     def test_logs_of_nodes_are_merged_with_their_own_rows(self) -> None:
-        """Each node's order kept, causes before what they caused, each row as it was."""
         lines = on_a_real_day(simulated(4)[:300])
         files = {
             f"{node}.jsonl": text_of(line for line in lines if line["node"] == node)
@@ -354,15 +338,13 @@ class TestLog:
             if line.get("cause") in places
         )
 
-    def test_whatever_a_row_looks_like_it_is_not_written_anew(self) -> None:
-        """White space, an escape that need not be one, a number with an exponent."""
+    def test_rows_are_exported_byte_for_byte(self) -> None:
         rows = text_of(on_a_real_day(simulated(5)[:40])).splitlines()
         rows[3] = rows[3].replace('"v":1', '"v" : 1e0').replace('"n', '"\\u006e', 1)
         text = "\n".join(rows) + "\n"
         assert ask("exported", files={"events.jsonl": text}, verdict=None) == text
 
-    def test_a_run_that_grew_is_the_rows_that_came(self) -> None:
-        """Also those that lie on the shelf meanwhile, and what is made of them."""
+    def test_growing_run_exports_the_rows_that_arrived(self) -> None:
         lines = on_a_real_day(long_log())
         rows = text_of(lines).splitlines()
         told = [f"{narrate(line)} [{line_id(line)}]" for line in lines]

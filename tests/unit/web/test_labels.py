@@ -34,13 +34,12 @@ def chosen(drawing: Drawing) -> list[str]:
 
 
 class TestChosen:
-    def test_each_of_two_values_is_told_in_full_where_there_is_room(self) -> None:
-        """Both, with the ballot."""
+    def test_two_values_get_full_labels_if_there_is_space(self) -> None:
         drawing = drawn(build(TWO_CHOSEN), scale=40, width=2400)
         assert chosen(drawing) == ["chosen: apple at 1.n1", "chosen: pear at 1.n3"]
 
-    def test_the_first_makes_room_for_the_second(self) -> None:
-        """Its words stand on the left of its line where they would cover the next one's."""
+    def test_first_label_moves_left_to_make_space_for_the_second(self) -> None:
+        """On the right of its line, it would cover the second label."""
         lines = build(TWO_CHOSEN)
         drawing = drawn(lines, scale=10)
         first, second = (
@@ -55,8 +54,7 @@ class TestChosen:
         assert apple + len("chosen: apple at 1.n1") * 6 < first
         assert second < pear
 
-    def test_at_the_edge_it_is_told_in_fewer_words_or_covers_the_next_line(self) -> None:
-        """On its left there is no room."""
+    def test_label_at_the_edge_is_shortened_or_covers_the_next_line(self) -> None:
         lines = build(TWO_CHOSEN)
         whole = drawn(lines)
         choice = folded(lines)["instances"]["1"]["chosen"][0]
@@ -69,8 +67,8 @@ class TestChosen:
         ("room", "told"),
         [(115, "chosen: pear"), (60, "pear"), (30, None)],
     )
-    def test_with_less_room_fewer_words_tell_it(self, room: int, told: str | None) -> None:
-        """The value at least, before only its letter is left; never on another's words, nor cut off."""
+    def test_label_is_shorter_when_there_is_less_space(self, room: int, told: str | None) -> None:
+        """The value is dropped last. A label never overlaps another, and is never cut off."""
         lines = build(TWO_CHOSEN)
         first, second = (
             place_of(lines, one["line"]) for one in folded(lines)["instances"]["1"]["chosen"]
@@ -93,7 +91,7 @@ ANSWERED = """
 """
 
 
-class TestWishes:
+class TestRequests:
     @staticmethod
     def told(lines: list[Line]) -> tuple[float, float]:
         """How high above its lane a wish is told, and how high the sign of an answer reaches."""
@@ -101,8 +99,8 @@ class TestWishes:
         (wish,) = [one for one in drawing.items if one.get("text") == "request: apple"]
         return drawing.lanes["n1"] - wish["y"], 15
 
-    def test_a_wish_is_told_above_an_answer_that_follows_at_once(self) -> None:
-        """Its words would lie on the answer's triangle; without one they stand beside their own."""
+    def test_request_label_is_raised_above_an_immediate_reply(self) -> None:
+        """It would otherwise cover the reply's triangle."""
         high, sign = self.told(build(ANSWERED))
         assert high > sign
         high, sign = self.told(build("client n1 apple"))

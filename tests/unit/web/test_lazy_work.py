@@ -24,36 +24,32 @@ def panels(*frames: dict[str, Any]) -> list[str]:
 
 
 class TestPanels:
-    def test_panning_and_zooming_draw_the_canvases_alone(self) -> None:
-        """Only what is in sight has changed."""
+    def test_panning_and_zooming_redraw_only_the_canvases(self) -> None:
         assert panels({"ms": 20, "left": 3}, {"ms": 200, "scale": 2}) == ["not", "not"]
 
     def test_anything_else_that_changes_is_drawn_at_once(self) -> None:
-        """A step, a line under the pointer, and a redrawing that was asked for."""
         frames = [{"ms": 1, "left": 5, "cursor": 7}, {"ms": 1, "hover": 3}, {"ms": 1}]
         assert panels(*frames) == ["drawn"] * 3
 
-    def test_lines_that_have_come_from_the_disk_are_drawn_while_one_pans(self) -> None:
-        """Whoever has something new to show says so."""
+    def test_events_loaded_from_disk_are_drawn_during_panning(self) -> None:
         assert panels({"ms": 1, "left": 5, "spoil": True}, {"ms": 1, "left": 6}) == ["drawn", "not"]
 
-    def test_panels_rest_while_lines_rush_in_and_show_the_last_of_them(self) -> None:
-        """Within 100 ms of a drawing they wait, and another frame is asked for."""
+    def test_panels_are_throttled_during_a_burst_and_show_its_last_event(self) -> None:
+        """Within 100 ms of a drawing they wait, and another frame is requested."""
         frames = [{"ms": 16, "lines": 80, "cursor": 80}, {"ms": 100, "lines": 80, "cursor": 160}]
         assert panels(*frames) == ["later", "drawn"]
 
-    def test_a_line_after_a_quiet_moment_is_shown_at_once(self) -> None:
-        """An ordinary live run has none of these rests."""
+    def test_event_after_a_quiet_moment_is_shown_at_once(self) -> None:
+        """An ordinary live run is never throttled."""
         assert panels({"ms": 150, "lines": 1, "cursor": 1}) == ["drawn"]
 
     @pytest.mark.parametrize("part", [{"following": False}, {"feed": "lost"}])
-    def test_what_a_person_must_know_does_not_rest(self, part: dict[str, Any]) -> None:
-        """Looking back, and a connection that is lost."""
+    def test_rewinding_and_a_lost_connection_are_not_throttled(self, part: dict[str, Any]) -> None:
         assert panels({"ms": 16, "lines": 80, "live": part}) == ["drawn"]
 
 
-def test_an_instance_that_has_just_begun_costs_its_own_lines() -> None:
-    """What concerns every instance is folded once for all of them."""
+def test_new_instance_costs_only_its_own_events() -> None:
+    """Events that affect every instance are folded only once."""
     found = page("asked", lines=list(log_lines(30_000 if THOROUGH else 8_000)))
     assert found["own"] > 0
     assert found["first"] == found["own"] + found["meanwhile"]
@@ -62,7 +58,7 @@ def test_an_instance_that_has_just_begun_costs_its_own_lines() -> None:
 
 
 def test_small_answers_are_sent_at_once() -> None:
-    """A page is a hundred modules: none waits for the one before it to be acknowledged."""
+    """The page loads a hundred modules, and none may wait for the previous one's TCP ACK."""
 
     async def accepted(listener: socket.socket) -> int:
         told: asyncio.Future[int] = asyncio.get_running_loop().create_future()

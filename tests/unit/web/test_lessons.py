@@ -39,14 +39,14 @@ def missing(room: dict[str, Any]) -> list[str]:
     ]
 
 
-def test_every_moment_of_tour_and_exhibits_is_found(room: dict[str, Any]) -> None:
-    """By what happens at it: so a story may be recorded anew."""
+def test_every_moment_of_the_tour_and_the_lessons_is_found(room: dict[str, Any]) -> None:
+    """Moments are found by their events, not by position, so a story can be recorded again."""
     assert missing(room) == []
     assert all(place["scene"]["lane"] for place in room["places"])
 
 
-def test_a_moment_that_is_gone_is_noticed(stories: Path, tmp_path: Path) -> None:
-    """The test above can fail: the promise that makes n5's quorum comes from another node."""
+def test_missing_moment_is_detected(stories: Path, tmp_path: Path) -> None:
+    """The test above can fail: here another node sends the Promise that completes n5's quorum."""
     shutil.copytree(stories, tmp_path / "stories")
     log = tmp_path / "stories" / "tour" / "events.jsonl"
     lines = [json.loads(row) for row in log.read_text("utf-8").splitlines()]
@@ -58,13 +58,11 @@ def test_a_moment_that_is_gone_is_noticed(stories: Path, tmp_path: Path) -> None
 
 
 def test_the_tour_has_six_steps_and_asks_at_the_third_and_the_fifth(room: dict[str, Any]) -> None:
-    """Predict, then reveal."""
     assert len(room["tour"]) == 6
     assert [step["questions"] for step in room["tour"]] == [0, 0, 1, 0, 1, 0]
 
 
-def test_there_is_an_exhibit_for_each_insight(room: dict[str, Any]) -> None:
-    """Each asks first, says why and where it is written, and sends one to the sandbox."""
+def test_there_is_a_lesson_for_each_insight(room: dict[str, Any]) -> None:
     assert tuple(one["id"] for one in room["exhibits"]) == EXHIBITS
     for one in room["exhibits"]:
         assert one["questions"] == 1, one["id"]
@@ -75,8 +73,7 @@ def test_there_is_an_exhibit_for_each_insight(room: dict[str, Any]) -> None:
     assert len(ends) == len(EXHIBITS) + len(TOURS)
 
 
-def test_every_step_has_its_words(room: dict[str, Any]) -> None:
-    """A caption for each beat, an answer to each answer."""
+def test_every_step_has_its_texts(room: dict[str, Any]) -> None:
     for step in room["intro"] + room["tour"] + room["exhibits"]:
         assert step["title"], step["id"]
         assert step["captions"] == step["beats"], step["id"]
@@ -93,8 +90,7 @@ def test_every_step_has_its_words(room: dict[str, Any]) -> None:
             assert place["then"]["at"] > place["scene"]["at"], place["key"]
 
 
-def test_every_recipe_is_carried_out_as_it_stands(room: dict[str, Any]) -> None:
-    """No sandbox that is opened from here begins with a refusal."""
+def test_every_recipe_runs_without_a_refusal(room: dict[str, Any]) -> None:
     for place in room["places"]:
         if place["open"] is not None:
             result = run(place["open"]["recipe"], scenario_data())
@@ -158,30 +154,28 @@ def learned(lines: list[dict[str, Any]]) -> set[str]:
 
 
 @pytest.mark.parametrize("exhibit", EXHIBITS)
-def test_your_turn_reaches_what_its_text_promises(room: dict[str, Any], exhibit: str) -> None:
-    """Where two values are to be chosen, two are learned; one command less is not enough."""
+def test_challenge_reaches_what_its_text_promises(room: dict[str, Any], exhibit: str) -> None:
+    """The challenge's commands make two values learned, and one command fewer does not."""
     steps, values = TURNS[exhibit]
     assert learned(turned(room, exhibit)) == values
     if values:
         assert learned(turned(room, exhibit, len(steps) - 1)) < values
 
 
-def test_your_turn_with_numbers_makes_one_carry_two_values(room: dict[str, Any]) -> None:
-    """n1 begins 1.n1 once more after its restart, with another value."""
+def test_challenge_on_numbers_makes_one_ballot_carry_two_values(room: dict[str, Any]) -> None:
+    """n1 starts 1.n1 again after its restart, with another value."""
     lines = turned(room, "numbers")
     asked = {(line["ballot"], line["value"]) for line in lines if line["event"] == "accept_sent"}
     assert asked == {("1.n1", "apple"), ("1.n1", "pear")}
 
 
-def test_your_turn_with_schemes_is_blocked_for_all_four(room: dict[str, Any]) -> None:
-    """Each client is told that its value failed, and which number blocks it."""
+def test_challenge_on_schemes_blocks_all_four_clients(room: dict[str, Any]) -> None:
     answers = [line for line in turned(room, "schemes") if line["event"] == "propose_answered"]
     assert [line["node"] for line in answers] == ["n1", "n2", "n3", "n4"]
     assert all("is blocked by 4000.n5" in line["reason"] for line in answers)
 
 
-def test_your_turn_with_retries_outbids_three_times_each(room: dict[str, Any]) -> None:
-    """Six ballots are given up, in turn."""
+def test_challenge_on_retries_preempts_each_proposer_three_times(room: dict[str, Any]) -> None:
     hopeless = [line for line in turned(room, "retries") if line.get("hopeless")]
     given_up = [line["node"] for line in hopeless if line["event"] == "nack_received"]
     assert given_up == ["n1", "n5"] * 3
@@ -189,7 +183,7 @@ def test_your_turn_with_retries_outbids_three_times_each(room: dict[str, Any]) -
 
 @pytest.mark.parametrize("tour", TOURS)
 def test_the_tours_run_breaks_when_one_line_is_changed(room: dict[str, Any], tour: str) -> None:
-    """The sandbox shows what the last step shows: R4 broken, agreement, and two clients told two values."""
+    """The sandbox shows what the last step shows: R4 and agreement are violated."""
     (recipe,) = [
         place["open"]["recipe"]
         for place in room["places"]
@@ -201,8 +195,10 @@ def test_the_tours_run_breaks_when_one_line_is_changed(room: dict[str, Any], tou
     assert whole["verdict"] == "ok"
 
 
-def test_in_the_exhibit_of_retries_both_wait(room: dict[str, Any], stories: Path) -> None:
-    """Its second part says so: n1's wait is over, n5's is not, and apple is chosen meanwhile."""
+def test_both_proposers_back_off_in_the_lesson_on_retries(
+    room: dict[str, Any], stories: Path
+) -> None:
+    """The caption says that the back-off of n1 is over and that of n5 is not."""
     log = (stories / "duel" / "events.jsonl").read_text("utf-8").splitlines()
     lines = [json.loads(row) for row in log]
     scene = places_of(room, "exhibit/retries")[1]["scene"]
@@ -223,8 +219,9 @@ def test_in_the_exhibit_of_retries_both_wait(room: dict[str, Any], stories: Path
 HARMLESS = {"schemes", "retries", "degradation"}
 
 
-def test_what_is_broken_is_shown_with_its_harm(room: dict[str, Any], stories: Path) -> None:
-    """An exhibit that ends in a broken run ends where two values each had acceptances."""
+def test_lesson_with_a_broken_run_ends_with_two_accepted_values(
+    room: dict[str, Any], stories: Path
+) -> None:
     for exhibit in set(EXHIBITS) - HARMLESS:
         end = places_of(room, f"exhibit/{exhibit}")[-1]
         log = (stories / end["scene"]["story"] / "events.jsonl").read_text("utf-8").splitlines()

@@ -14,8 +14,7 @@ def notices(*logs: list[Row]) -> list[str | None]:
     return found
 
 
-def test_a_whole_log_is_said_nothing_about() -> None:
-    """Also one whose nodes were killed, restarted, or never began at their first line."""
+def test_complete_log_gets_no_notice() -> None:
     names = [one["name"] for one in single_decree_stories()]
     if not THOROUGH:
         # A third of all lines; its nodes are killed and restarted as others are.
@@ -24,8 +23,7 @@ def test_a_whole_log_is_said_nothing_about() -> None:
     assert notices(*map(story, names)) == [None] * len(names)
 
 
-def test_lines_that_were_cut_out_are_counted_and_the_first_is_named() -> None:
-    """Of one node or of several, in the middle or at an end that the log itself tells."""
+def test_missing_events_are_counted_and_the_first_is_named() -> None:
     rows = story("partition")
     own = [named(row) for row in rows if row["node"] == "n3"]
     other = [named(row) for row in rows if row["node"] == "n5"]
@@ -49,8 +47,8 @@ def test_lines_that_were_cut_out_are_counted_and_the_first_is_named() -> None:
     assert whole.startswith(f"{len(own)} events of n3 {about}; the first is {own[0]}.")
 
 
-def test_the_runner_numbers_its_lines_from_the_first() -> None:
-    """No line tells where its part begins: a run does not begin in its middle."""
+def test_orchestrator_events_are_numbered_from_one() -> None:
+    """No event records where the orchestrator's part begins, because it is always complete."""
     rows = story("partition")
     own = [named(row) for row in rows if row["node"] == "orchestrator"]
     (notice,) = notices(without(rows, *own[:2]))
@@ -60,8 +58,8 @@ def test_the_runner_numbers_its_lines_from_the_first() -> None:
     )
 
 
-def test_a_log_that_has_no_end_yet_lacks_only_what_its_numbers_skip() -> None:
-    """Nobody says where a node's part ends: what follows may be still to come."""
+def test_unfinished_log_lacks_only_skipped_sequence_numbers() -> None:
+    """The end of a node's part is not recorded yet, so later events may still arrive."""
     rows = story("partition")[:120]
     own = [named(row) for row in rows if row["node"] == "n3"]
     tail, hole = notices(without(rows, own[-1]), without(rows, own[-2]))
@@ -70,8 +68,8 @@ def test_a_log_that_has_no_end_yet_lacks_only_what_its_numbers_skip() -> None:
     assert own[-2] in hole
 
 
-def test_a_line_that_stands_twice_is_named_and_hides_no_hole() -> None:
-    """Counted alone, one line more and one less would make a whole."""
+def test_duplicate_event_is_named_and_hides_no_gap() -> None:
+    """In a plain count, one duplicate and one missing event would cancel out."""
     rows = story("partition")
     own = [named(row) for row in rows if row["node"] == "n3"]
     at = next(place for place, row in enumerate(rows) if named(row) == own[9])
@@ -85,8 +83,7 @@ def test_a_line_that_stands_twice_is_named_and_hides_no_hole() -> None:
     assert two.startswith("2 events appear twice in this log; the first is ")
 
 
-def test_a_strangers_closing_line_may_say_anything() -> None:
-    """It is read as far as it makes sense."""
+def test_malformed_log_closed_event_is_tolerated() -> None:
     rows = story("partition")
     close = next(at for at, row in enumerate(rows) if row["event"] == "log_closed")
     strange: list[Any] = [

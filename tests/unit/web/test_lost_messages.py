@@ -46,8 +46,8 @@ TO_THE_DEAD = """
 
 
 class TestToADeadNode:
-    def test_it_is_lost_at_once_though_no_line_says_so(self) -> None:
-        """On the ring it does not fly for ever; one to a node that lives does fly."""
+    def test_message_is_lost_at_once_although_no_event_says_so(self) -> None:
+        """Otherwise it would stay in flight on the ring for ever."""
         lines = build(TO_THE_DEAD)
         sent = [at for at, line in enumerate(lines) if line["event"] == "prepare_sent"]
         moments = flying(lines)
@@ -58,27 +58,25 @@ class TestToADeadNode:
         assert {one["lost"] for one in alive} == {0}
         assert alive[-1]["flying"] == ["prepare to n2", "promise to n1"]
 
-    def test_its_cross_stands_at_the_dead_lane(self) -> None:
-        """Where nobody is; and it has no head."""
+    def test_cross_is_drawn_at_the_lane_of_the_dead_node(self) -> None:
         drawing = drawn(build(TO_THE_DEAD))
         _, _, cross = of(drawing, "n2")
         one, two = drawing.lanes["n1"], drawing.lanes["n2"]
         assert is_cross(cross)
         assert two - (two - one) * 0.05 < middle(cross)[1] <= two
 
-    def test_what_arrives_after_all_is_not_counted(self) -> None:
-        """Sent to a node that is starting, it is taken for lost by its start; then it comes."""
+    def test_message_that_arrives_after_all_is_not_counted_as_lost(self) -> None:
+        """It is sent to a node that is starting, so it first seems lost."""
         lines = build(f"{TO_THE_DEAD}\nn1 prepare 1.n1 to n2\nn2 back\nn2 gets prepare 1.n1")
         assert folded(lines)["lost_count"] == 2
         assert flying(lines)[-1]["lost"] == 1
 
-    def test_what_arrives_twice_was_not_lost(self) -> None:
-        """The network has doubled it."""
+    def test_message_that_arrives_twice_was_not_lost(self) -> None:
         twice = "client n1 apple\nn1 prepare 1.n1 to n2\nn2 gets prepare 1.n1\nn2 gets prepare 1.n1"
         assert flying(build(twice))[-1] == {"flying": [], "lost": 0}
 
-    def test_what_a_gate_holds_back_is_not_lost_yet(self) -> None:
-        """It has not left; it is lost when it is let go while its addressee is down."""
+    def test_held_message_is_not_lost_yet(self) -> None:
+        """It is lost only if it is released while its receiver is down."""
         builder = LogBuilder()
         for sentence in ("client n1 apple", "n2 killed", "n1 prepare 1.n1 to n2"):
             builder.say(*sentence.split())
@@ -110,8 +108,7 @@ def lost_late() -> tuple[list[Line], int]:
 
 
 class TestLostLater:
-    def test_no_cross_is_drawn_before_it_is_lost(self) -> None:
-        """Until then it is under way, with a head, as the ring has it."""
+    def test_no_cross_is_drawn_before_the_message_is_lost(self) -> None:
         lines, at = lost_late()
         before = of(drawn(lines, cursor=at - 1), "n3")
         assert crosses(before) == []
@@ -122,8 +119,7 @@ class TestLostLater:
         assert not any(is_head(one) for one in after)
         assert flying(lines)[at]["flying"] == []
 
-    def test_its_cross_is_faint_where_what_is_to_come_is_shown(self) -> None:
-        """The cross, and nothing else, tells of the end."""
+    def test_cross_is_faint_when_future_events_are_shown(self) -> None:
         lines, at = lost_late()
         items = of(drawn(lines, cursor=at - 1, future=True), "n3")
         assert {one["alpha"] < 0.5 for one in crosses(items)} == {True}
@@ -133,8 +129,8 @@ class TestLostLater:
 class TestUnderWay:
     SCRIPT = "client n1 apple\nn1 prepare 1.n1 to n2 n3\nn2 gets prepare 1.n1\nn2 disk 1.n1"
 
-    def test_what_never_arrives_does_not_run_ahead_of_the_cursor(self) -> None:
-        """It is cut there as any other; at the end of the log all that is known is drawn."""
+    def test_message_that_never_arrives_is_not_drawn_beyond_the_cursor(self) -> None:
+        """It is cut off at the cursor like any other. At the end of the log, all of it is drawn."""
         lines = build(self.SCRIPT)
 
         def seen(drawing: Drawing) -> float:
@@ -174,8 +170,8 @@ def bridged() -> list[Line]:
 
 
 @pytest.mark.parametrize("kind", ["prepare", "promise"])
-def test_nothing_is_lost_on_the_lane_of_a_third_node(kind: str) -> None:
-    """There it would tell of something at that node: a cross stands between lanes, or at its addressee's."""
+def test_no_cross_is_drawn_on_the_lane_of_a_third_node(kind: str) -> None:
+    """A cross there would suggest an event at that node."""
     if kind == "prepare":
         drawing = drawn(bridged())
         assert {one["fate"] for one in drawing.flights} == {"walled"}
@@ -206,8 +202,8 @@ REFUSED = """
 """
 
 
-def test_what_a_message_carries_is_told_once_it_has_got_so_far() -> None:
-    """Beyond the cursor a ballot would tell where it is to arrive; faint, if that is shown."""
+def test_payload_is_labelled_only_once_the_message_reaches_the_label() -> None:
+    """A label beyond the cursor would reveal where the message will arrive."""
     lines = build(REFUSED)
     drawing = drawn(lines)
     assert "Nack 1.n3" in drawing.texts()

@@ -20,24 +20,23 @@ def ask(what: str, **more: Any) -> Any:
     return ask_node("odd.mjs", {"ask": what, **more})
 
 
-class TestProposersOfOthers:
+class TestOtherImplementations:
     @pytest.mark.parametrize("odd", ODD)
-    def test_whatever_a_proposer_remembers_is_told(self, odd: dict[str, Any]) -> None:
-        """The format leaves it to the program that wrote the log."""
+    def test_any_proposer_state_is_displayed(self, odd: dict[str, Any]) -> None:
+        """The log format leaves that state to the program that wrote the log."""
         lines, at = with_proposer(odd)
         for told in ask("happening", text=text_of(lines), at=at):
             assert "Changes in memory" in told
             assert "undefined" not in told
             assert "[object" not in told
 
-    def test_a_foreign_field_is_told_by_its_names(self) -> None:
-        """What it holds, to a depth at which a person still reads it."""
+    def test_unknown_field_is_displayed_with_its_keys(self) -> None:
         lines, at = with_proposer(ODD[0])
         assert "name: waiting" in ask("happening", text=text_of(lines), at=at)[0]
 
 
-def test_what_nobody_foresaw_becomes_a_sentence_and_the_page_waits_no_more() -> None:
-    """“Loading …” for ever would say that something is still to come."""
+def test_unexpected_error_is_reported_and_ends_the_loading() -> None:
+    """An endless “Loading …” would suggest that something is still to come."""
     said = ask("thrown", message="this.odd is not a function")
     assert said["busy"] is None
     assert said["trouble"].startswith("mine.jsonl could not be opened: this.odd is not a function.")
@@ -46,8 +45,7 @@ def test_what_nobody_foresaw_becomes_a_sentence_and_the_page_waits_no_more() -> 
 @pytest.mark.parametrize(
     "members", [[1, {"a": 2}, None], ["n1", "x", "constructor", "__proto__"], [[["n1"]]], ["n0"]]
 )
-def test_a_garbled_table_of_the_run_is_blamed_itself(members: list[Any]) -> None:
-    """The log beside it is a right one."""
+def test_malformed_run_description_is_reported_instead_of_the_log(members: list[Any]) -> None:
     files = {"events.jsonl": text_of(LINES)}
     assert ask("files", files=files) is None
     assert ask("files", files={**files, "run.json": '{"members": ["n1", "n2"]}'}) is None
@@ -104,7 +102,6 @@ class TestLimits:
         assert said.startswith("b.jsonl, line 1, exceeds a limit")
 
     def test_deep_run_description_is_refused(self) -> None:
-        """The error names run.json, not the log."""
         said = dropped("a.jsonl", PLAIN, **{"run.json": b"[" * 300 + b"]" * 300})["said"]
         assert said.startswith("run.json exceeds a limit")
 
@@ -115,27 +112,25 @@ class TestLimits:
         assert "5,000 gzip files" in dropped("a.jsonl.gz", gzip.compress(b"") * 6000)["said"]
 
 
-class TestForms:
+class TestFormats:
     """The page reads what `paxos-lab check` reads; tests/unit/paxos/checker/test_input_formats.py has the forms."""
 
     @pytest.mark.parametrize("form", sorted(FORMS))
     @pytest.mark.parametrize("name", ["given.log", "given.jsonl.gz"])
-    def test_a_log_is_read_in_the_form_in_which_it_comes(self, form: str, name: str) -> None:
-        """Whatever the file is called: the same lines."""
+    def test_each_accepted_format_gives_the_same_events(self, form: str, name: str) -> None:
         found = dropped(name, FORMS[form])
         assert "said" not in found, found
         assert found["text"].replace("\r", "").encode() == PLAIN
 
     @pytest.mark.parametrize("what", sorted(OTHERS))
-    def test_another_kind_of_file_is_called_what_it_is(self, what: str) -> None:
-        """And no word of a decoder."""
+    def test_other_file_is_rejected_with_its_kind(self, what: str) -> None:
         said = dropped("given.jsonl", OTHERS[what][0]())["said"]
         assert said.startswith("given.jsonl")
         assert "threw" not in said
         assert "not JSON" not in said
 
     def test_lines_of_several_nodes_are_put_in_order(self) -> None:
-        """As a machine prints them that reads one container after another."""
+        """A tool that reads one container after another prints them node by node."""
         rows = PLAIN.splitlines(keepends=True)
         by_node = sorted(rows, key=lambda row: str(decode(row)["node"]))
         assert by_node != rows
@@ -144,7 +139,6 @@ class TestForms:
         )
 
     def test_each_container_may_be_saved_in_a_file_of_its_own(self) -> None:
-        """And called as people call what `docker logs` prints."""
         files: dict[str, bytes] = {}
         for row in PLAIN.splitlines(keepends=True):
             name = f"{decode(row)['node']}.log"
@@ -154,7 +148,7 @@ class TestForms:
         assert dropped(first, files.pop(first), **files) == dropped("given.log", PLAIN)
 
     def test_a_long_log_may_have_blank_lines(self, log: bytes) -> None:
-        """Its index leads to the lines, and a broken one is told by its place in the file."""
+        """The index still finds the lines, and an error gives the line number in the file."""
         rows = log.splitlines(keepends=True)
         loose = b"".join([*rows[:700], b"\n \r\n", *rows[700:], b"\n"])
         assert dropped("given.jsonl", loose) == {"text": log.decode(), "count": len(rows)}
@@ -201,10 +195,9 @@ class TestDamagedIndexes:
             (b'"nodes":[', b'"modes":['),
         ],
     )
-    def test_the_log_is_read_instead(
+    def test_log_is_read_instead_of_a_damaged_index(
         self, log: bytes, right: bytes, wanted: Any, part: bytes, other: bytes
     ) -> None:
-        """It says all that the index says."""
         assert wanted["count"] == log.count(b"\n")
         assert wanted["chosen"] > 0
         assert wanted["same"]
@@ -213,10 +206,10 @@ class TestDamagedIndexes:
         assert len(damaged) == len(right)
         assert served(log, damaged) == {**wanted, "whole": ["columns.bin", "events.jsonl"]}
 
-    def test_a_number_that_leads_out_of_its_table_is_damage_too(
+    def test_number_outside_its_table_counts_as_damage(
         self, log: bytes, right: bytes, wanted: Any
     ) -> None:
-        """Else the page would break at that line, at whatever moment somebody steps there."""
+        """Otherwise the web UI would fail whenever the user reached that event."""
         begin = 16 + int.from_bytes(right[8:12], "little")
         columns = json.loads(right[16:begin])["columns"]
         offset = next(place for name, _, _, place in columns if name == "lines.event")
@@ -225,16 +218,16 @@ class TestDamagedIndexes:
 
 
 @pytest.mark.parametrize("part", [0.3, 1.5])
-def test_an_index_that_a_host_packs_is_read(
+def test_index_that_the_host_compresses_is_read(
     log: bytes, right: bytes, wanted: Any, part: float
 ) -> None:
-    """Such a host tells how long the packed one is."""
+    """Such a host reports the compressed length."""
     assert wanted["whole"] == ["columns.bin"]
     assert served(log, right, told=int(len(right) * part)) == wanted
 
 
 def test_the_odd_logs_are_within_the_format() -> None:
-    """Else the page would rightly refuse them."""
+    """Otherwise the web UI would be right to refuse them."""
     for odd in ODD:
         lines, at = with_proposer(odd)
         assert decode(encode(lines[at]))["after"]["proposer"].items() >= odd.items()

@@ -12,8 +12,7 @@ from tests.support.web.reducer import page
 __all__ = ["world"]
 
 
-def test_python_and_the_page_make_the_same_of_it(world, tmp_path):
-    """No line is refused; state and index are equal."""
+def test_python_and_the_web_ui_give_the_same_state_and_index(world, tmp_path):
     state = reduce(fold, world.lines, empty())
     assert not any(page("problem", world.lines))
     assert page("fold", world.lines)[-1] == json.loads(json.dumps(state))

@@ -39,9 +39,9 @@ DUEL: Final = """
 """Three ballots: one refused in phase 2, one that never gets so far, one with a choice."""
 
 
-class TestFarOut:
+class TestZoomedOut:
     def test_ballots_are_bars_where_arrows_would_stand_upright(self) -> None:
-        """Phase 1 thin, phase 2 hollow, filled where it got a value chosen, crossed where it was refused."""
+        """Phase 1 is thin and phase 2 hollow. A bar is filled if chosen, and crossed if rejected."""
         lines = build(DUEL)
         near, far = drawn(lines), drawn(lines, scale=3.5)
         assert all(near.about(one) for one in near.flights)
@@ -69,8 +69,8 @@ class TestFarOut:
         )
         assert {"1.n1", "2.n3"} <= set(far.texts())
 
-    def test_the_arms_of_a_broadcast_become_a_fan(self) -> None:
-        """Where they lie close; nearer they are arrows alone, and two arms are no fan."""
+    def test_arrows_of_a_broadcast_become_a_fan(self) -> None:
+        """This happens only if they are close together, and there are more than two."""
         wide = build("nodes 5\nclient n3 apple\nphase1 1.n3 by n1 n2 n3 n4 n5")
         few = build(
             "nodes 5\nclient n3 apple\nn3 prepare 1.n3 to n1 n2\nn1 gets prepare 1.n3\nn2 gets prepare 1.n3"
@@ -91,8 +91,7 @@ class TestFarOut:
             thin, full = drawing.about(one)[0]["width"], near.about(other)[0]["width"]
             assert (thin < full) == (one["kind"] == "prepare")
 
-    def test_density_shows_where_how_much_of_which_kind_happened(self) -> None:
-        """A bar at each place and lane with messages and nowhere else; kinds by width, refusals as dots."""
+    def test_density_shows_the_amount_and_kind_of_messages_at_each_place(self) -> None:
         lines = long_run(16_000)
         drawing = drawn(lines, scale=0.1, flights=False)
         groups = {
@@ -135,7 +134,6 @@ class TestFarOut:
 
 class TestStrip:
     def test_each_turning_point_has_its_sign_at_its_place(self) -> None:
-        """All that Python finds, and nothing that is still to come."""
         lines = recorded("local-crash-after-promise")
         state = folded(lines)
         wanted = [(place_of(lines, one["line"]), one["kind"]) for one in state["turning_points"]]
@@ -147,7 +145,7 @@ class TestStrip:
             assert pictured(strip["items"], signs) == told
 
     def test_no_two_kinds_share_a_shape(self) -> None:
-        """Whoever sees no colour tells them apart, too; and every kind has its words and its sign."""
+        """The kinds must be distinguishable without colour."""
         signs = ask_node(SCRIPT, {"ask": "turnSigns"})
         assert set(signs) == set(ask_node(SCRIPT, {"ask": "kinds"}))
         for one, other in combinations(signs, 2):

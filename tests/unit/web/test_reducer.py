@@ -54,18 +54,16 @@ LOGS = [
 ]
 
 
-class TestTwins:
+class TestPythonAndJavaScript:
     @pytest.mark.parametrize("lines", LOGS)
     def test_python_and_the_page_fold_every_line_to_the_same_state(self, lines: list[Line]) -> None:
-        """After each line of a log, both have the same JSON."""
         assert [problem for line in lines for problem in problems(line)] == []
         state = empty()
         for line, theirs in zip(lines, page("fold", lines), strict=True):
             state = fold(state, line)
             assert json.loads(json.dumps(state)) == theirs, line
 
-    def test_they_agree_about_every_hand_made_log_of_the_checker(self) -> None:
-        """Broken protocols and legal oddities fold to the same last states, too."""
+    def test_both_fold_every_example_log_of_the_checker_alike(self) -> None:
         lines = [build(path.read_text("utf-8")) for path in SCRIPTS]
         assert len(lines) > 20
         together = [line for log in lines for line in log]
@@ -82,13 +80,11 @@ class TestTwins:
 
     @pytest.mark.parametrize("lines", LOGS)
     def test_both_bundle_the_same_lines_to_the_same_sentences(self, lines: list[Line]) -> None:
-        """A fan-out is one sentence, in the terminal and on the page."""
         ours = [[len(bundle.lines), bundle.text] for bundle in bundled(lines)]
         assert ours == page("bundled", lines)
         assert any(len(bundle.lines) > 1 for bundle in bundled(lines))
 
     def test_every_sentence_of_the_catalogue_is_the_same_in_both(self) -> None:
-        """Each event is narrated with each of its sentences, odd values included."""
         lines = list(samples())
         assert {line["event"] for line in lines} == set(CATALOGUE["events"])
         ours = [[level_of(line), narrate(line)] for line in lines]
@@ -96,8 +92,7 @@ class TestTwins:
         used = [_choice(line) for line in lines]
         assert used == [choice for entry in CATALOGUE["events"].values() for choice in entry["say"]]
 
-    def test_both_find_fault_with_the_same_lines(self) -> None:
-        """A line that one refuses is refused by the other: missing, extra and ill-typed fields."""
+    def test_both_reject_the_same_lines(self) -> None:
         lines = list(spoiled())
         assert all(problems(line) for line in lines)
         assert all(page("problem", lines))
@@ -106,7 +101,7 @@ class TestTwins:
 
 class TestFold:
     def test_a_state_is_never_changed_by_a_later_line(self) -> None:
-        """The page keeps states and goes back to them."""
+        """The web UI caches states and returns to them."""
         states, texts = [empty()], []
         for line in walls():
             texts.append(json.dumps(states[-1]))
@@ -125,7 +120,7 @@ class TestFold:
         assert (choice["acceptors"], choice["line"]) == (["n1", "n2"], line_id(lines[-1]))
 
     def test_a_reply_that_runs_ahead_of_the_disk_makes_the_choice(self) -> None:
-        """An acceptor that has said so has accepted: nobody can take it back."""
+        """An acceptor that has sent Accepted has accepted, because a reply cannot be taken back."""
         lines = build(
             "phase1 1.n1 by n1 n2\nn1 accept 1.n1 apple to n1 n2\n"
             "n1 gets accept 1.n1 apple\nn1 accepted 1.n1 apple\n"
@@ -134,7 +129,7 @@ class TestFold:
         (choice,) = after(lines)["instances"]["1"]["chosen"]
         assert choice["line"] == line_id(lines[-1])
 
-    def test_a_kill_takes_the_memory_and_leaves_the_disk(self) -> None:
+    def test_kill_clears_the_memory_and_keeps_the_disk(self) -> None:
         """Until the node is back, its memory is lost; then it is what the disk says."""
         script = "phase1 1.n1 by n1 n2\nn2 killed\n"
         down = after(build(script))
@@ -152,7 +147,6 @@ class TestFold:
         assert acceptor["disk"] == acceptor["memory"] == {"promised": "0.n0", "accepted": None}
 
     def test_a_pause_is_no_crash(self) -> None:
-        """A paused node keeps its memory."""
         builder = LogBuilder()
         builder.say("phase1", "1.n1", "by", "n1", "n2")
         fault(builder, "fault_applied", "pause", ["n2"])
@@ -160,8 +154,7 @@ class TestFold:
         assert state["nodes"]["n2"]["status"] == "paused"
         assert state["instances"]["1"]["acceptors"]["n2"]["memory"] is not None
 
-    def test_what_is_sent_over_a_wall_is_lost(self) -> None:
-        """Nothing crosses a cut cable, and everything does once it is healed."""
+    def test_message_sent_across_a_partition_is_lost(self) -> None:
         builder = LogBuilder()
         builder.start(5)
         fault(builder, "fault_applied", "isolate", ["n5"])
@@ -183,7 +176,6 @@ class TestFold:
         assert not any("n3" in cut for cut in cuts)
 
     def test_a_cut_one_way_stops_one_direction(self) -> None:
-        """n2 is heard by n1, and does not hear it."""
         builder = LogBuilder()
         builder.start(3)
         way = {"from": ["n1"], "to": ["n2"]}
@@ -191,14 +183,13 @@ class TestFold:
         assert after(builder.lines)["cuts"] == ["n1>n2"]
 
     def test_a_second_chosen_value_is_a_violation(self) -> None:
-        """The fold shows what the log says, also what must not be."""
+        """The state shows what the log says, even if that is unsafe."""
         state = after(walls())
         values = [choice["value"] for choice in state["instances"]["3"]["chosen"]]
         assert values == ["apple", "pear"]
         assert kinds(state).count("violation") == 2
 
-    def test_the_turning_points_of_one_decision_stand_in_their_order(self) -> None:
-        """A proposal, a quorum of promises, the choice, the first to learn, the last."""
+    def test_turning_points_of_one_decision_are_in_order(self) -> None:
         lines = build(
             "client n1 apple\nphase1 1.n1 by n1 n2\nphase2 1.n1 apple by n1 n2\n"
             "n1 learns 1.n1 apple by n1 n2\nn2 learns 1.n1 apple by n1 n2\n"
@@ -207,7 +198,7 @@ class TestFold:
         expected = ["propose", "quorum", "chosen", "learned", "all_learned"]
         assert kinds(after(lines)) == expected
 
-    def test_members_can_be_named_by_something_else_than_the_log(self) -> None:
+    def test_members_can_come_from_outside_the_log(self) -> None:
         """A piece of a log may begin after its nodes have started."""
         assert quorum(empty(FIVE)) == 3
         assert empty(FIVE)["nodes"]["n5"]["status"] == "unseen"

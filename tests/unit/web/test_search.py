@@ -74,8 +74,7 @@ queries = st.lists(shapes, min_size=1, max_size=3).flatmap(
 class TestLanguage:
     @settings(max_examples=15)
     @given(texts=st.lists(queries, min_size=10, max_size=20))
-    def test_a_query_written_down_is_read_as_the_same(self, texts: list[str]) -> None:
-        """So the form and the text are one thing."""
+    def test_formatted_query_parses_to_the_same_query(self, texts: list[str]) -> None:
         first = ask("queries", texts=texts)
         assert [one["error"] for one in first] == [None] * len(texts)
         again = ask("queries", texts=[one["text"] for one in first])
@@ -84,8 +83,7 @@ class TestLanguage:
 
     @settings(max_examples=10)
     @given(texts=st.lists(st.text(max_size=40), min_size=30))
-    def test_no_text_breaks_the_reader(self, texts: list[str]) -> None:
-        """It is a query, nothing, or an error that lies within the text."""
+    def test_no_text_crashes_the_parser(self, texts: list[str]) -> None:
         for text, one in zip(texts, ask("queries", texts=texts), strict=True):
             if one["error"] is not None:
                 assert one["query"] is None
@@ -117,13 +115,11 @@ class TestLanguage:
         ],
     )
     def test_an_error_says_what_and_where(self, text: str, at: int, says: str) -> None:
-        """The place is that of the part that is wrong."""
         (one,) = ask("queries", texts=[text])
         assert one["error"]["at"] == at
         assert says in one["error"]["text"]
 
-    def test_the_patterns_that_are_offered_can_be_read(self) -> None:
-        """Each with a name, and a word on what it teaches."""
+    def test_suggested_patterns_can_be_parsed(self) -> None:
         patterns = ask("patterns")
         assert len(patterns) >= 10
         told = ask("queries", texts=[pattern["query"] for pattern in patterns])
@@ -134,12 +130,10 @@ class TestLanguage:
 class TestShapes:
     @pytest.mark.parametrize("kind", KINDS)
     def test_a_kind_finds_all_of_its_messages(self, kind: str) -> None:
-        """As many as the log has lines that send one."""
         lines = simulated(11)
         assert singles(lines, kind) == names(sends(lines, kind))
 
     def test_groups_and_flags_are_short_for_terms(self) -> None:
-        """Requests and replies; lost is fate:lost."""
         lines = simulated(11)
         assert singles(lines, "request") == names(
             sends(lines, "prepare", "accept", "learn", "status")
@@ -150,7 +144,6 @@ class TestShapes:
         )
 
     def test_ends_ballots_and_values_are_compared(self) -> None:
-        """Each against a plain search over the lines."""
         lines = simulated(12)
         accepts = sends(lines, "accept")
         assert singles(lines, "accept from:n1 to:n3,n4") == names(
@@ -183,7 +176,7 @@ class TestShapes:
         )
 
     def test_ballots_are_ordered_by_round_first(self) -> None:
-        """Round 10 is above round 9, whatever the letters say."""
+        """Round 10 is above round 9, although it sorts lower as text."""
         assert number("10.n1") > number("9.n5")
         lines = [
             {**line, "ballot": "10.n1" if line["ballot"] == "1.n1" else line["ballot"]}
@@ -195,8 +188,7 @@ class TestShapes:
             [one for one in sends(lines, "prepare") if one["ballot"] == "10.n1"]
         )
 
-    def test_reports_tells_promises_with_a_value_from_those_without(self) -> None:
-        """Of promises only."""
+    def test_reports_distinguishes_promises_with_and_without_a_value(self) -> None:
         lines = recorded("local-late-proposer")
         promises = sends(lines, "promise")
         with_value = [one for one in promises if one["accepted"] is not None]
@@ -208,8 +200,7 @@ class TestShapes:
         assert singles(lines, "promise reports!=apple") == []
         assert len(with_value) > 0
 
-    def test_fates_are_told_apart(self) -> None:
-        """Every message has one; what is lost is neither received nor open."""
+    def test_each_message_has_exactly_one_fate(self) -> None:
         lines = simulated(13)
         everything = singles(lines, "message")
         fates = ["received", "wall", "dropped", "failed", "died", "open"]
@@ -222,7 +213,7 @@ class TestShapes:
         assert lost
 
     def test_answers_follow_the_log(self) -> None:
-        """Refused: its Nack came back. Unanswered: nothing did."""
+        """A request is refused if its Nack came back, and unanswered if nothing did."""
         lines = recorded("local-crash-after-promise")
         refused = found(lines, "accept answered-by nack")
         index = {line_id(line): line for line in lines}
@@ -244,8 +235,7 @@ class TestShapes:
             singles(lines, "accept answered")
         )
 
-    def test_what_broke_a_rule_is_found_by_the_rule(self) -> None:
-        """The messages that the verdict quotes."""
+    def test_violating_messages_are_found_by_their_rule(self) -> None:
         lines = scripted("R4-ignores-reported-values")
         verdict = judged(lines)
         quoted = {line_id(event) for one in verdict["violations"] for event in one["events"]}
@@ -256,8 +246,7 @@ class TestShapes:
         assert hits <= {sent[name] for name in quoted}
         assert singles(lines, "rule:R1", verdict=verdict) == []
 
-    def test_what_is_explained_is_found_by_why(self) -> None:
-        """By the kind of the answer, by a word of it, and where it says wrong."""
+    def test_explained_messages_are_found_by_why(self) -> None:
         lines = scripted("R4-ignores-reported-values")
         accept = next(one for one in sends(lines, "accept") if one["value"] == "pear")
         why = {"line": line_id(accept), "kind": "accept", "rule": "R4", "instance": 1, "events": []}
@@ -268,8 +257,7 @@ class TestShapes:
 
 
 class TestMotifs:
-    def test_another_value_than_was_reported_is_found_where_the_rule_is_broken(self) -> None:
-        """And not where a proposer does as it should."""
+    def test_accept_that_ignores_a_report_is_found_only_in_the_broken_run(self) -> None:
         query = "promise reports:$v ballot:$b then accept ballot:$b value!=$v"
         broken = scripted("R4-ignores-reported-values")
         ((promise, accept),) = found(broken, query)
@@ -279,7 +267,6 @@ class TestMotifs:
         assert found(recorded("local-late-proposer"), query) == []
 
     def test_a_variable_is_the_same_in_all_its_places(self) -> None:
-        """A ballot, a node and a value that the first message fixes."""
         lines = simulated(14)
         index = {line_id(line): line for line in lines}
         hits = found(lines, "prepare from:$p ballot:$b then accept from:$p ballot:$b")
@@ -288,8 +275,8 @@ class TestMotifs:
             assert index[prepare]["node"] == index[accept]["node"]
             assert index[prepare]["ballot"] == index[accept]["ballot"]
 
-    def test_leads_to_is_sent_by_whom_it_reached_after_it_got_there(self) -> None:
-        """Then is only later."""
+    def test_leads_to_requires_a_later_send_by_the_receiver(self) -> None:
+        """``then`` only requires a later message."""
         lines = simulated(15)
         index = {line_id(line): line for line in lines}
         place = {line_id(line): at for at, line in enumerate(lines)}
@@ -313,7 +300,6 @@ class TestMotifs:
             assert number(index[two]["ballot"]) > number(index[one]["ballot"])
 
     def test_the_mask_marks_both_ends(self) -> None:
-        """Of what was found, and of nothing else."""
         lines = recorded("local-late-proposer")
         (answer,) = ask("find", lines=lines, texts=["promise reports:any"])
         promised = {name for (name,) in answer["hits"]}

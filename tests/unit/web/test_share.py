@@ -58,8 +58,7 @@ def arrows(picture: str) -> Counter[str]:
 
 class TestPicture:
     @pytest.mark.parametrize("name", ["local-partition", "local-late-proposer"])
-    def test_it_has_an_arrow_for_each_message(self, name: str) -> None:
-        """Told by colour, weight and dash of their strokes."""
+    def test_picture_has_an_arrow_for_each_message(self, name: str) -> None:
         lines = recorded(name)
         sent = Counter(line["event"][:-5] for line in lines if line["event"].endswith("_sent"))
         wanted = {kind: sent[kind] for kind in STROKES if sent[kind]}
@@ -71,8 +70,8 @@ class TestPicture:
             != wanted
         )
 
-    def test_text_stays_text_and_a_halo_is_no_second_one(self) -> None:
-        """Whoever searches the picture finds a word once."""
+    def test_text_stays_text_and_a_halo_does_not_duplicate_it(self) -> None:
+        """A text search of the picture must find each word once."""
         root = ET.fromstring(ask("picture", lines=recorded("local-partition")))  # noqa: S314
         texts = [element.text for element in root.iter(f"{SVG}text")]
         assert texts.count("request: pear") == 1
@@ -81,8 +80,7 @@ class TestPicture:
         assert label.get("paint-order") == "stroke"
         assert label.get("stroke") is not None
 
-    def test_each_message_says_what_it_is(self) -> None:
-        """Its shapes are a group with its line's name, and its sentence as title."""
+    def test_each_message_has_its_event_id_and_title(self) -> None:
         lines = recorded("local-late-proposer")
         root = ET.fromstring(ask("picture", lines=lines))  # noqa: S314
         titles = {
@@ -93,16 +91,15 @@ class TestPicture:
         sent = [line for line in lines if line["event"].endswith("_sent")]
         assert titles == {line_id(line): narrate(line) for line in sent}
 
-    def test_what_is_to_come_is_faint_as_on_the_screen(self) -> None:
-        """And is left out where the screen leaves it out."""
+    def test_future_events_are_faint_as_on_the_screen(self) -> None:
         lines = recorded("local-partition")
         now = arrows(ask("picture", lines=lines, change={"cursor": 120, "future": False}))
         faint = ask("picture", lines=lines, change={"cursor": 120, "future": True})
         assert sum(now.values()) < sum(arrows(faint).values())
         assert 'stroke-opacity="' in faint
 
-    def test_in_sight_is_as_wide_as_the_screen_and_the_whole_has_a_limit(self) -> None:
-        """A run of thousands of lines is drawn closer together."""
+    def test_visible_part_is_as_wide_as_the_screen_and_the_whole_run_has_a_limit(self) -> None:
+        """A run of thousands of events is drawn more densely."""
         lines = recorded("local-partition")
         seen = ET.fromstring(ask("picture", lines=lines, whole=False))  # noqa: S314
         assert seen.get("width") == "1000"
@@ -110,7 +107,6 @@ class TestPicture:
         assert float(whole.get("width", "0")) <= 6000
 
     def test_clips_are_known_and_names_are_safe(self) -> None:
-        """Every clip that is used is defined; what strangers wrote is text."""
         lines = recorded("local-partition")
         evil = [
             {**line, "value": MARKUP} if line.get("value") == "pear" else line for line in lines
@@ -122,8 +118,8 @@ class TestPicture:
         assert "<img" not in picture
         ET.fromstring(picture)  # noqa: S314
 
-    def test_a_control_character_of_a_stranger_does_not_break_the_file(self) -> None:
-        """XML has no way to write them, so a sign stands in their place."""
+    def test_control_character_in_a_value_does_not_break_the_file(self) -> None:
+        """XML cannot represent it, so a replacement character is written."""
         lines = [
             {**line, "value": "a\x00b\ud800"} if line.get("value") == "pear" else line
             for line in recorded("local-partition")
@@ -139,8 +135,7 @@ class TestCanvas:
         root: ET.Element = ET.fromstring(ask("drawn", calls=calls))  # noqa: S314
         return root
 
-    def test_what_was_saved_comes_back(self) -> None:
-        """Colours, dashes and clips are put back by restore."""
+    def test_restore_brings_back_the_saved_state(self) -> None:
         root = self.drawn(
             ["strokeStyle", "#111111"],
             ["save"],
@@ -162,8 +157,7 @@ class TestCanvas:
         assert group.get("clip-path") == "url(#clip1)"
         assert second not in list(group)
 
-    def test_a_clip_in_a_clip_is_what_both_show(self) -> None:
-        """Rectangles meet in one rectangle."""
+    def test_nested_clips_intersect(self) -> None:
         root = self.drawn(
             ["beginPath"], ["rect", 0, 0, 50, 50], ["clip"],
             ["beginPath"], ["rect", 30, 10, 50, 20], ["clip"],
@@ -174,15 +168,13 @@ class TestCanvas:
         assert box == ["30", "10", "20", "20"]
 
     def test_fill_and_stroke_of_one_path_are_one_shape(self) -> None:
-        """And a stroke before its fill stays below it."""
         root = self.drawn(["beginPath"], ["rect", 0, 0, 5, 5], ["fill"], ["stroke"])
         (path,) = root.iter(f"{SVG}path")
         assert path.get("fill") == path.get("stroke") == "#000"
         root = self.drawn(["beginPath"], ["rect", 0, 0, 5, 5], ["stroke"], ["fill"])
         assert len(list(root.iter(f"{SVG}path"))) == 2
 
-    def test_alpha_belongs_to_what_is_drawn_with_it(self) -> None:
-        """What is drawn with none at all is not drawn."""
+    def test_alpha_applies_only_to_shapes_drawn_with_it(self) -> None:
         root = self.drawn(
             ["globalAlpha", 0.25], ["fillRect", 0, 0, 1, 1],
             ["globalAlpha", 0], ["fillRect", 0, 0, 1, 1],
@@ -191,7 +183,7 @@ class TestCanvas:
         assert path.get("fill-opacity") == "0.25"
 
     def test_a_whole_circle_is_drawn_in_two_halves(self) -> None:
-        """One arc that ends where it begins would be nothing."""
+        """An arc that ends where it begins would not be drawn."""
         root = self.drawn(["beginPath"], ["arc", 10, 10, 5, 0, 6.283185307179586], ["fill"])
         (path,) = root.iter(f"{SVG}path")
         assert re.findall(r"A5 5 0 0 1 (\S+) (\S+?)(?=A|$)", path.get("d", "")) == [
@@ -199,15 +191,13 @@ class TestCanvas:
             ("15", "10"),
         ]
 
-    def test_moved_and_scaled_is_where_it_is_seen(self) -> None:
-        """Transforms go into the numbers; so does the width of a line."""
+    def test_transforms_apply_to_coordinates_and_line_widths(self) -> None:
         root = self.drawn(["translate", 10, 20], ["scale", 2, 2], ["strokeRect", 1, 1, 3, 3])
         (path,) = root.iter(f"{SVG}path")
         assert path.get("d") == "M12 22L18 22L18 28L12 28Z"
         assert path.get("stroke-width") == "2"
 
-    def test_fonts_are_taken_apart(self) -> None:
-        """Style, weight, size and family."""
+    def test_fonts_are_parsed(self) -> None:
         root = self.drawn(
             ["font", "italic 600 12.5px system-ui, sans-serif"],
             ["textAlign", "center"],
@@ -220,8 +210,7 @@ class TestCanvas:
         ]  # fmt: skip
         assert text.text == "a < b"
 
-    def test_a_message_says_what_it_is(self) -> None:
-        """What is drawn about one stands in a group with its sentence as title."""
+    def test_shapes_of_a_message_are_grouped_under_its_title(self) -> None:
         root = self.drawn(
             ["about", "n1/1/2"], ["fillRect", 0, 0, 1, 1], ["about", None], ["fillRect", 1, 1, 1, 1]
         )
@@ -232,8 +221,8 @@ class TestCanvas:
 
 
 class TestReport:
-    def test_it_has_no_script_and_asks_for_nothing(self) -> None:
-        """Its own policy would refuse both, and allows the very style that is in it."""
+    def test_report_has_no_script_and_makes_no_request(self) -> None:
+        """Its content security policy forbids both, and allows only its own style."""
         lines = scripted("R4-ignores-reported-values")
         report = ask("report", lines=lines, verdict=judged(lines))
         assert "<script" not in report
@@ -244,8 +233,8 @@ class TestReport:
         digest = base64.b64encode(hashlib.sha256(style.encode()).digest()).decode()
         assert f"sha256-{digest}" in policy
 
-    def test_its_pictures_wear_the_colours_of_the_page(self) -> None:
-        """By name, so that they change with the theme; the names say what they say on the page."""
+    def test_report_pictures_use_the_colours_of_the_web_ui(self) -> None:
+        """They are referenced by name, so that they change with the theme."""
         report = ask("report", lines=recorded("local-partition"))
         sheet = (FOLDER.parent / "web" / "style.css").read_text("utf-8")
 
@@ -262,8 +251,8 @@ class TestReport:
         paper = colours(report[report.index("@media print") :], ':root[data-theme="dark"] {')
         assert paper == colours(report, ":root {")
 
-    def test_its_picture_goes_on_from_row_to_row(self) -> None:
-        """Each message is in it, each row as wide as the text; a longer run has more of them, to a limit."""
+    def test_report_picture_continues_from_row_to_row(self) -> None:
+        """Each row is as wide as the text. A longer run has more rows, up to a limit."""
         lines = recorded("local-partition")
         report = ask("report", lines=lines)
         rows = [ET.fromstring(row) for row in re.findall(r"<svg .*?</svg>", report, re.DOTALL)]  # noqa: S314
@@ -283,8 +272,7 @@ class TestReport:
         long = ask("report", lines=list(log_lines(20_000)))
         assert 2 <= long.count("<svg ") <= 9
 
-    def test_it_quotes_what_broke_a_rule_and_tells_the_story(self) -> None:
-        """With the sentences that every reader of the log uses."""
+    def test_report_quotes_violations_and_narrates_the_run(self) -> None:
         lines = scripted("R4-ignores-reported-values")
         verdict = judged(lines)
         report = ask("report", lines=lines, verdict=verdict)
@@ -297,8 +285,7 @@ class TestReport:
         assert escape(narrate(accept)) in report
         assert report.count("<svg ") == 1
 
-    def test_it_holds_the_whys_of_what_it_quotes(self) -> None:
-        """As why.json tells them."""
+    def test_report_includes_the_explanations_of_quoted_events(self) -> None:
         lines = scripted("R4-ignores-reported-values")
         verdict = judged(lines)
         named = line_id(verdict["violations"][0]["events"][-1])
@@ -315,8 +302,7 @@ class TestReport:
         assert "n3 had to push apple &amp; said pear" in report
         assert "n3 had to push" not in ask("report", lines=lines, verdict=verdict)
 
-    def test_what_strangers_wrote_is_text(self) -> None:
-        """In the title, in values, in the run's name: the file has the elements that it always has."""
+    def test_untrusted_text_is_escaped(self) -> None:
         lines = recorded("local-partition")
         evil = [
             {**line, "value": MARKUP} if line.get("value") == "pear" else line for line in lines
@@ -330,8 +316,7 @@ class TestReport:
         assert not {"img", "script"} & set(elements)
         assert elements == Elements.of(ask("report", lines=lines))
 
-    def test_the_acceptors_stand_there_as_they_were_and_as_they_ended(self) -> None:
-        """Of the moment that is shown, and of the end where that is another one."""
+    def test_acceptors_are_shown_at_the_cursor_and_at_the_end(self) -> None:
         lines = recorded("local-partition")
         early = ask("report", lines=lines, cursor=6)
         assert f"Acceptors at event 7 of {len(lines)}" in early
@@ -344,8 +329,7 @@ class TestReport:
         two = recorded("local-crash-after-promise")
         assert ask("report", lines=two, cursor=6).count(f"Acceptors at event {len(two)}") == 2
 
-    def test_memory_stands_beside_disk(self) -> None:
-        """Of a node that is down the memory is lost, and the disk stays."""
+    def test_memory_is_shown_beside_the_disk(self) -> None:
         lines = recorded("local-crash-after-promise")
         at = next(i for i, line in enumerate(lines) if line["event"] == "failpoint_hit")
         report = ask("report", lines=lines, cursor=at)
@@ -372,15 +356,13 @@ class TestClosingLines:
         assert lines[-2]["at_ns"] > 100 * lines[-3]["at_ns"]
         return lines
 
-    def test_they_do_not_count_as_time(self, lines: list[Line]) -> None:
-        """Neither in a report nor beside another run."""
+    def test_closing_events_do_not_count_towards_the_duration(self, lines: list[Line]) -> None:
         lasted = re.search(r"<dt>Duration</dt><dd>(.*?)</dd>", ask("report", lines=lines))
         assert lasted is not None
         assert lasted[1] == dict(ask("figures", lines=lines))["Duration"]
         assert lasted[1] == f"{(lines[-3]['at_ns'] - lines[0]['at_ns']) / 1e6:.1f} ms"
 
-    def test_by_time_they_leave_the_room_to_the_run(self, lines: list[Line]) -> None:
-        """They stand behind its last line, and all others by their times."""
+    def test_closing_events_take_little_space_on_the_time_axis(self, lines: list[Line]) -> None:
         places = ask("axis", lines=lines)
         assert places == sorted(places)
         assert places[-3] < places[-2] <= places[-1] < 1.1 * places[-3]

@@ -58,7 +58,6 @@ ALL_KINDS: Final = """
 class TestMessages:
     @pytest.mark.parametrize("kind", ARROWS)
     def test_each_kind_has_its_colour_weight_dash_and_head(self, kind: str) -> None:
-        """A request solid with a filled head, a reply dashed with a hollow one."""
         colour, weight, dashed, filled = ARROWS[kind]
         drawing = drawn(build(ALL_KINDS))
         colour = drawing.colours.get(colour, colour)
@@ -73,8 +72,7 @@ class TestMessages:
             [("fill", colour)] if filled else [("fill", "card"), ("stroke", colour)]
         )
 
-    def test_a_nack_is_dotted_and_wears_the_higher_ballot(self) -> None:
-        """Without a Nack no ballot is told in its colour; too small to be read, neither."""
+    def test_nack_is_dotted_and_labelled_with_the_higher_ballot(self) -> None:
         lines = build(ALL_KINDS)
         drawing = drawn(lines)
         (nack,) = [one for one in drawing.flights if one["kind"] == "nack"]
@@ -89,8 +87,7 @@ class TestMessages:
         assert drawn(lines, cursor=before).of("text", "nack") == []
         assert drawn(lines, scale=6).of("text", "nack") == []
 
-    def test_a_promise_that_reports_wears_the_value_biggest_of_all(self) -> None:
-        """A square between the lanes, in the value's colour, with its letter; a bare Promise has none."""
+    def test_promise_with_a_report_has_the_largest_value_marker(self) -> None:
         lines = build(ALL_KINDS)
         drawing = drawn(lines)
         colour = drawing.colours[APPLE]
@@ -190,14 +187,12 @@ class TestLost:
         return middle(cross)
 
     def test_a_message_that_arrives_has_no_cross(self) -> None:
-        """And one under way at the end of the log has neither cross nor loss."""
         drawing = drawn(build("client n1 apple\nn1 prepare 1.n1 to n2 n3\nn2 gets prepare 1.n1"))
         for flight in drawing.flights:
             assert not any(is_cross(one) for one in drawing.about(flight))
         assert {one["fate"] for one in drawing.flights} == {"received", "open"}
 
     def test_a_request_that_a_gate_drops_ends_at_its_sender(self) -> None:
-        """And a reply at its addressee: before the lane in both cases."""
         drawing = drawn(gated("message_dropped", "prepare"))
         _, y = self.end(drawing, "prepare", "n3")
         one, three = drawing.lanes["n1"], drawing.lanes["n3"]
@@ -206,14 +201,12 @@ class TestLost:
         _, y = self.end(drawing, "promise", "n1")
         assert one < y < one + (three - one) * 0.3
 
-    def test_a_message_ends_at_the_wall(self) -> None:
-        """Which stands between the lanes of its sides."""
+    def test_message_ends_at_the_partition(self) -> None:
         drawing = drawn(parted(wall=True))
         _, y = self.end(drawing, "prepare", "n3")
         assert y == pytest.approx((drawing.lanes["n2"] + drawing.lanes["n3"]) / 2)
 
     def test_a_message_ends_at_a_dead_lane(self) -> None:
-        """It gets all the way, and nobody is there."""
         lines = build("client n1 apple\nn2 killed\nn1 prepare 1.n1 to n2 n3\nn2 back")
         drawing = drawn(lines)
         _, y = self.end(drawing, "prepare", "n2")
@@ -236,7 +229,6 @@ def lane_strokes(drawing: Drawing, node: str) -> list[tuple[list[float], float, 
 
 class TestLanes:
     def test_a_killed_nodes_lane_is_dotted_from_its_cross_to_its_restart(self) -> None:
-        """Others' stay solid."""
         lines = build(
             "client n1 apple\nn2 killed\nn1 prepare 1.n1 to n3\nn3 gets prepare 1.n1\nn2 back"
         )
@@ -257,7 +249,6 @@ class TestLanes:
             } == {()}
 
     def test_a_paused_nodes_lane_turns_to_dashes_and_messages_wait_on_it(self) -> None:
-        """Until it goes on; a node that runs receives at once."""
         lines = paused()
         drawing = drawn(lines)
         begin, end = (
@@ -280,7 +271,6 @@ class TestLanes:
         assert [one for one in lane_strokes(drawing, "n2") if one[0] and one[0] != [2, 6]] == []
 
     def test_a_lane_fills_only_when_its_node_learns(self) -> None:
-        """Before, it does not, however much is chosen; one that never learns stays empty."""
         lines = build(ALL_KINDS)
         drawing = drawn(lines)
         colour = drawing.colours[APPLE]
@@ -326,7 +316,7 @@ class TestMemoryAndDisk:
     def test_a_sign_is_hollow_in_memory_and_filled_once_on_disk(
         self, request_: str, corners: str
     ) -> None:
-        """◇ for a promise, □ for an acceptance; and it is on disk before the reply leaves."""
+        """◇ is a promise and □ an acceptance. Each is on disk before the reply is sent."""
         lines = recorded("local-partition")
         at = changing(lines, request_)
         node = lines[at]["node"]
@@ -361,7 +351,7 @@ class TestMemoryAndDisk:
 
 class TestTheCluster:
     def test_the_moment_of_choice_is_a_dashed_line(self) -> None:
-        """Where a quorum has it on disk, as Python folds it; a minority's acceptance draws none."""
+        """A value is chosen when a quorum has it on disk. A minority's acceptance draws no line."""
         lines = build(ALL_KINDS)
         (choice,) = folded(lines)["instances"]["1"]["chosen"]
         drawing = drawn(lines)
@@ -379,8 +369,7 @@ class TestTheCluster:
         assert uprights(drawn(few)) == []
         assert uprights(drawn(lines, cursor=place_of(lines, choice["line"]) - 1)) == []
 
-    def test_a_wall_is_hatched_between_its_sides_as_long_as_it_lasts(self) -> None:
-        """Slanted strokes within its band, and its name; without a wall nothing of its colour."""
+    def test_partition_is_hatched_between_its_sides_while_it_lasts(self) -> None:
         lines = parted(wall=True)
         drawing = drawn(lines)
         begin, end = (
@@ -399,7 +388,6 @@ class TestTheCluster:
         assert [one for one in without.items if one["colour"] == "wall"] == []
 
     def test_a_violation_is_a_red_band_with_its_name(self) -> None:
-        """At the last event that proves it; the same log unjudged has none."""
         lines = scripted("R1-accepts-below-its-promise")
         verdict = judged(lines)
         ends = [

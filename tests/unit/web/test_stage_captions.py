@@ -44,8 +44,7 @@ def said_number(text: str) -> int:
     return int(NUMBERS.index(text.split(maxsplit=1)[0].lower()))
 
 
-def test_every_story_is_told_in_order(stories: list[dict[str, Any]]) -> None:
-    """One looks at each turning point before the next one happens."""
+def test_turning_points_of_every_story_are_in_order(stories: list[dict[str, Any]]) -> None:
     for story in stories:
         turns = story["turns"]
         assert turns[0]["kind"] == "start"
@@ -55,12 +54,11 @@ def test_every_story_is_told_in_order(stories: list[dict[str, Any]]) -> None:
 
 
 def test_a_live_run_has_the_same_turning_points(stories: list[dict[str, Any]]) -> None:
-    """They are found as it grows, and not all anew with each line."""
+    """They are found incrementally as the run grows."""
     assert [story["name"] for story in stories if not story["grows"]] == []
 
 
-def test_sentences_are_whole_and_short(stories: list[dict[str, Any]]) -> None:
-    """No hole is left open, and whoever sits far away can read each one."""
+def test_sentences_are_complete_and_short(stories: list[dict[str, Any]]) -> None:
     for name, turn in all_turns(stories):
         for text in (turn["text"], turn["label"], turn["why"]):
             assert not re.search(r"undefined|null|\{|\}|…|NaN", text), (name, turn)
@@ -69,21 +67,20 @@ def test_sentences_are_whole_and_short(stories: list[dict[str, Any]]) -> None:
             assert len(turn["text"]) <= LONGEST, (name, turn["text"])
 
 
-def test_every_kind_of_turn_is_seen_somewhere(stories: list[dict[str, Any]]) -> None:
-    """A sentence that no story tells would be tested by nobody."""
+def test_every_kind_of_turning_point_occurs_in_some_story(stories: list[dict[str, Any]]) -> None:
+    """A caption that no story uses would be untested."""
     seen = {turn["kind"] for _, turn in all_turns(stories)}
     assert set(CATALOGUE["turns"]["kinds"]) - seen == set()
 
 
 def test_as_many_disks_are_filled_as_the_sentence_says(stories: list[dict[str, Any]]) -> None:
-    """Where it says that three have a value on disk, the picture shows three."""
     for name, turn in all_turns(stories, "chosen"):
         if " on disk" in turn["text"]:
             assert said_number(turn["text"]) == turn["disks"], (name, turn)
 
 
 def test_as_many_have_promised_as_the_sentence_says(stories: list[dict[str, Any]]) -> None:
-    """A proposer may not have heard of every promise that stands on a disk."""
+    """A proposer may not have heard of every promise that is on a disk."""
     for name, turn in all_turns(stories, "quorum"):
         if name.startswith("broken--") or "--" in name:
             continue
@@ -94,7 +91,7 @@ def test_as_many_have_promised_as_the_sentence_says(stories: list[dict[str, Any]
 
 
 def test_a_question_is_not_answered_before_it_is_asked(stories: list[dict[str, Any]]) -> None:
-    """What a proposer must ask for is told when it asks, and not with the promises that make it."""
+    """The value that a proposer must propose is shown with its Accept, not with the Promises."""
     followed = [
         (one, following)
         for story in stories
@@ -108,7 +105,6 @@ def test_a_question_is_not_answered_before_it_is_asked(stories: list[dict[str, A
 
 
 def test_messages_fly_long_enough_to_be_seen(stories: list[dict[str, Any]]) -> None:
-    """And time goes forwards, in the order of the log."""
     for story in stories:
         assert story["forwards"], story["name"]
         assert story["rests"], story["name"]
@@ -116,7 +112,6 @@ def test_messages_fly_long_enough_to_be_seen(stories: list[dict[str, Any]]) -> N
 
 
 def test_the_strip_names_messages_and_ballots(stories: list[dict[str, Any]]) -> None:
-    """The labels use the terms of the paper."""
     labels = {turn["label"] for name, turn in all_turns(stories) if name == "late-proposer"}
     assert {"Prepare 1.n1", "majority", "Accept [apple]", "[apple] chosen"} <= labels
 

@@ -8,6 +8,6 @@ WEB = ROOT / "web"
 
 
 def test_each_variable_of_the_styles_is_set() -> None:
-    """A browser passes over one that is not, and says nothing."""
+    """A browser silently ignores a variable that is not set."""
     styles = "".join(one.read_text("utf-8") for one in [WEB / "style.css", *WEB.glob("*/*.css")])
     assert set(re.findall(r"var\((--[\w-]+)", styles)) <= set(re.findall(r"(--[\w-]+):", styles))

@@ -51,8 +51,8 @@ def english(texts: list[dict[str, str]]) -> list[tuple[str, str]]:
     ]
 
 
-def test_no_sentence_stands_outside_of_the_words(found: dict[str, Any]) -> None:
-    """No template has a word of its own, and no other text three of them."""
+def test_no_sentence_is_outside_the_words_files(found: dict[str, Any]) -> None:
+    """No template contains a word of its own, and no other string contains three words."""
     texts = found["modules"]
     assert len({one["file"] for one in texts}) > 100
     assert [pair for pair in english(texts) if pair[0] != ALONE] == []
@@ -69,7 +69,6 @@ export const three = "as it happens now";
 
 
 def test_a_sentence_that_is_planted_is_found(tmp_path: Path) -> None:
-    """In a tag, between tags, in a hole of a template, in a plain text."""
     (tmp_path / "planted.js").write_text(PLANTED, encoding="utf-8")
     (tmp_path / "words.js").write_text('export const words = { a: "a" };', encoding="utf-8")
     (tmp_path / "package.json").write_text('{"type": "module"}', encoding="utf-8")
@@ -79,8 +78,7 @@ def test_a_sentence_that_is_planted_is_found(tmp_path: Path) -> None:
     assert sorted(found) == ["Bold", whole, "Read it out", "as it happens now", "wrong in a hole"]
 
 
-def test_words_are_texts_and_not_code(found: dict[str, Any]) -> None:
-    """They import words alone, and each is a text or a function that makes one."""
+def test_words_files_contain_only_texts(found: dict[str, Any]) -> None:
     files = found["words"]
     assert len(files) > 10
     for one in files:
@@ -90,8 +88,8 @@ def test_words_are_texts_and_not_code(found: dict[str, Any]) -> None:
         assert not re.search(r"\b(?:html|svg)`|document\.|window\.", source), one["file"]
 
 
-def test_every_word_is_used(found: dict[str, Any]) -> None:
-    """What nobody shows is not left for somebody to translate."""
+def test_every_text_is_used(found: dict[str, Any]) -> None:
+    """Nobody should have to translate a text that is never shown."""
     sources = {
         path.relative_to(PAGE).as_posix(): path.read_text("utf-8")
         for path in PAGE.rglob("*.js")

@@ -28,8 +28,7 @@ def ms_of(text: str) -> float:
 
 
 @pytest.mark.parametrize("seconds", [0, 3, 31, 4_000])
-def test_neighbours_of_two_times_are_told_apart_in_the_list_and_in_the_report(seconds: int) -> None:
-    """And each is right to its last digit."""
+def test_neighbouring_times_are_distinguished_in_the_list_and_the_report(seconds: int) -> None:
     lines = later(seconds)
     told: Any = ask_node("times.mjs", {"lines": lines})
     since = [(line["at_ns"] - lines[0]["at_ns"]) / 1e6 for line in lines]
@@ -42,7 +41,7 @@ def test_neighbours_of_two_times_are_told_apart_in_the_list_and_in_the_report(se
 
 
 def test_no_more_digits_than_are_needed() -> None:
-    """Where the next thing happens a second later, its microseconds tell nobody anything."""
+    """If the next event is a second later, microseconds are useless."""
     spread = [{**line, "at_ns": at * 2 * 10**9} for at, line in enumerate(LINES)]
     told = ask_node("times.mjs", {"lines": spread})["events"]
     assert told[:7] == ["0.00 ms", "2000 ms", "4000 ms", "6000 ms", "8000 ms", "10.0 s", "12.0 s"]
@@ -50,7 +49,7 @@ def test_no_more_digits_than_are_needed() -> None:
 
 @pytest.mark.parametrize("seconds", [0, 3, 31, 4_000])
 def test_labels_of_one_axis_differ_where_times_differ(seconds: int) -> None:
-    """Nine times “31.7 s” would say that nothing moves."""
+    """Nine labels of “31.7 s” would suggest that no time passes."""
     lines = later(seconds)
     found = drawn(lines, axis="order", scale=17, left=12)
     labels = [text for text in found.texts() if TIME.fullmatch(text)]

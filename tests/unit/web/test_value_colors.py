@@ -31,16 +31,15 @@ class TestValues:
         """How the values of each run are told apart."""
         return ask_node(SCRIPT, {"ask": "values", "runs": list(runs)})
 
-    def test_colours_are_okabe_and_itos_and_carry_black_letters(self) -> None:
-        """4.5:1 at least for the letter, and three to one between black and the darkest as an edge."""
+    def test_colours_are_the_okabe_ito_palette_and_contrast_with_black(self) -> None:
+        """The contrast is at least 4.5:1 for the letter, and 3:1 for the edge."""
         assert contrast("#000000", "#FFFFFF") == pytest.approx(21)
         colours = self.told()["all"]
         assert set(colours) <= OKABE_ITO
         assert len(set(colours)) == len(colours) == 6
         assert min(contrast("#000000", one) for one in colours) >= 4.5
 
-    def test_values_of_a_run_differ_in_letter_and_in_colour_while_there_are_any(self) -> None:
-        """Also where they begin alike, or where there is no letter to take."""
+    def test_values_differ_in_letter_and_colour_while_unused_ones_remain(self) -> None:
         names = ["apple", "apricot", "avocado", "a", "aa", "ap", "...", "\N{SNOWMAN}", "apple pie"]
         (styles,) = self.told(names)["runs"]
         letters = [one["letter"] for one in styles]
@@ -48,8 +47,7 @@ class TestValues:
         assert len({one["colour"] for one in styles[:6]}) == 6
         assert [one["text"] for one in styles] == names
 
-    def test_a_value_looks_the_same_in_every_run(self) -> None:
-        """Whatever came before it, unless that has taken its colour."""
+    def test_value_looks_the_same_in_every_run_unless_its_colour_is_taken(self) -> None:
         fruit = ["apple", "pear", "cherry", "lemon", "plum", "kiwi"]
         alone = {
             one: style[0]["colour"]

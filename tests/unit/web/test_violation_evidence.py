@@ -42,8 +42,7 @@ def on_terminal(verdict: Verdict) -> list[list[str]]:
 
 
 @pytest.mark.parametrize("name", broken_names())
-def test_rule_terminal_and_page_name_the_same_lines(name: str) -> None:
-    """As many violations, each with the same lines; where there is little room, the first two."""
+def test_rule_terminal_and_web_ui_cite_the_same_events(name: str) -> None:
     _, verdict, page = judged(name)
     proofs = [[line_id(line) for line in one.lines] for one in verdict.violations]
     assert proofs, name
@@ -60,8 +59,7 @@ def test_rule_terminal_and_page_name_the_same_lines(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", broken_names())
-def test_rule_and_page_tell_a_line_in_the_same_words(name: str) -> None:
-    """And no Accept that broke a rule is told as what its node had to do."""
+def test_rule_and_web_ui_describe_an_event_in_the_same_words(name: str) -> None:
     _, verdict, page = judged(name)
     for violation, quotes in zip(verdict.violations, page["tab"], strict=True):
         assert [sentence for _, sentence in quotes] == [
@@ -71,8 +69,8 @@ def test_rule_and_page_tell_a_line_in_the_same_words(name: str) -> None:
     assert not set(page["duties"]) & set(page["marked"])
 
 
-def test_of_two_reports_the_higher_one_was_due() -> None:
-    """n3 heard of apple and of pear, which is higher: it had no reason to push apple."""
+def test_higher_of_two_reports_had_to_be_proposed() -> None:
+    """n3 heard of apple and of pear, which is higher, so it had no reason to propose apple."""
     lines, verdict, page = judged("lowest-report-by-hand")
     breach = verdict.violations[0].at
     assert (breach["event"], breach["value"], breach["wanted"]) == ("accept_sent", "apple", "kiwi")

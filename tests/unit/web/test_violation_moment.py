@@ -36,8 +36,8 @@ def broken_so_far(lines: list[Line]) -> list[str]:
 
 
 @pytest.mark.parametrize("name", REPLY_FIRST)
-def test_a_reply_before_its_write_is_the_breach_and_not_the_write(name: str) -> None:
-    """What is said must be on disk before it is said: the late write is innocent."""
+def test_violation_is_the_early_reply_and_not_the_late_write(name: str) -> None:
+    """State must be on disk before a reply reveals it."""
     lines = story(name)
     verdict = check_lines(lines, trusted=True)
     page = asked(lines, verdict.as_json())
@@ -61,10 +61,7 @@ def test_a_reply_before_its_write_is_the_breach_and_not_the_write(name: str) -> 
         (5, "small-quorum"),
     ],
 )
-def test_at_every_cut_the_page_says_what_the_checker_says_of_the_log_up_to_there(
-    seed: int, variant: str
-) -> None:
-    """Before each breach, at it, and one line later."""
+def test_web_ui_agrees_with_the_checker_on_every_prefix(seed: int, variant: str) -> None:
     lines = list(merge(run_seed(seed, parts_of(variant)).lines))
     verdict = check_lines(lines, trusted=True)
     page = asked(lines, verdict.as_json())
@@ -76,7 +73,7 @@ def test_at_every_cut_the_page_says_what_the_checker_says_of_the_log_up_to_there
         assert page["upTo"][cut] == broken_so_far(lines[: cut + 1])
 
 
-def test_a_verdict_that_names_no_breach_counts_from_the_last_event_that_proves_it() -> None:
+def test_verdict_without_a_violating_event_uses_the_last_evidence() -> None:
     """Another program may have written it."""
     lines = story(REPLY_FIRST[-1])
     verdict = check_lines(lines, trusted=True).as_json()
@@ -89,8 +86,8 @@ def test_a_verdict_that_names_no_breach_counts_from_the_last_event_that_proves_i
         assert page["upTo"][late - 1 : late + 1] == [[], ["R6"]]
 
 
-def test_a_cluster_that_nobody_has_asked_yet_is_not_called_doubtful() -> None:
-    """Live as in the sandbox; but of a recorded log that holds nothing some may be missing."""
+def test_cluster_without_requests_is_not_called_unknown() -> None:
+    """This holds live and in the sandbox. A recorded log without events may be incomplete."""
     lines = story("basic")
     begun = lines[: next(at for at, line in enumerate(lines) if "instance" in line)]
     verdict = check_lines(begun, trusted=True).as_json()
@@ -100,8 +97,8 @@ def test_a_cluster_that_nobody_has_asked_yet_is_not_called_doubtful() -> None:
     assert "?" in chips["story"]
 
 
-def test_a_live_run_that_has_been_asked_since_the_last_verdict_is_not_judged_yet() -> None:
-    """That verdict was of nothing; what it said is neither doubt nor that nobody has asked."""
+def test_live_run_with_a_request_after_the_last_verdict_is_not_checked_yet() -> None:
+    """That verdict covers no request, so it says nothing about the current run."""
     lines = story("basic")
     begun = lines[: next(at for at, line in enumerate(lines) if "instance" in line)]
     verdict = check_lines(begun, trusted=True).as_json()

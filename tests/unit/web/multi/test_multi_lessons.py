@@ -268,7 +268,6 @@ def test_captions_are_a_headline_and_at_most_two_sentences(screens):
     [("log.8", {"agreement", "R1"}), ("reads.4", {"L3", "linearizable"}), ("reads.7", set())],
 )
 def test_checker_agrees_with_the_caption(screens, key, rules):
-    """The broken runs violate what their captions say, and the correct run violates nothing."""
     verdict = json.loads(story_files(screens[key]["story"])["verdict.json"])
     found = {violation["rule"] for violation in verdict["violations"]}
     assert found >= rules

@@ -53,7 +53,6 @@ def essentials(events):
 
 @pytest.mark.parametrize("name", LOGS)
 def test_the_port_agrees_with_the_checkers_projection(name):
-    """Both have the same events, with the same IDs and fields, in the same order."""
     lines, survey = log(name), LogFacts({})
     for line in lines:
         survey.add(line)
@@ -74,7 +73,6 @@ def test_the_port_agrees_with_the_checkers_projection(name):
 
 @pytest.mark.parametrize("name", ["gap", "epochs", "seed 0"])
 def test_every_slot_has_complete_sentences_and_real_event_ids(name):
-    """No placeholder or raw batch is shown."""
     lines = log(name)
     for slot in ask("slots", lines).values():
         assert len(slot["chosen"]) == 1
@@ -83,7 +81,7 @@ def test_every_slot_has_complete_sentences_and_real_event_ids(name):
         assert not any(word in texts for word in ("…", "undefined", "{", "session"))
 
 
-def test_captions_tell_why_a_leader_proposes_each_batch():
+def test_captions_explain_why_a_leader_proposes_each_batch():
     """A batch comes from clients, from a Promise, or fills a gap."""
     slots = ask("slots", log("gap"))
     assert slots["1"]["captions"] == [
@@ -150,7 +148,6 @@ def test_a_log_that_grows_shows_the_same_as_a_complete_one(slot):
 
 
 def test_missing_and_repeated_events_get_a_notice():
-    """This holds in memory and for a log that stays in its file."""
     lines = log("gap")
     own = [line for line in lines if line["node"] == "n3"]
     assert ask("notices", lines) == [None, None]
@@ -162,7 +159,6 @@ def test_missing_and_repeated_events_get_a_notice():
 
 @pytest.mark.parametrize("variant", ["promise-one-slot", "no-sessions", "leader-reads-alone"])
 def test_a_run_opens_at_its_violation_and_every_slot_shows_it(variant):
-    """This includes a violation that belongs to no slot."""
     lines, verdict = violating(variant)
     order = [line_id(line) for line in lines]
     first = min(verdict["violations"], key=lambda one: order.index(one["at"]))
@@ -189,7 +185,6 @@ def test_a_link_finds_the_slot_of_its_event_and_reports_an_unknown_slot():
 
 
 def test_validation_and_narration_of_the_new_events_agree_with_python():
-    """Both accept and reject the same nested fields."""
     samples = list({line["event"]: line for line in log("epochs") + log("seed 0")}.values())
     for expected in (3, "it's", logged_value("x" * 300)):
         invoked = {"operation": 1, "client": "c", "to": "n1", "op": "cas", "key": "a'\n"}

@@ -58,7 +58,6 @@ def test_each_call_of_the_orchestrator_is_one_bar_in_the_slot_of_its_command():
 
 
 def test_a_stale_read_marks_both_writes_and_the_read_from_the_violation_on():
-    """Before the violation nothing is marked."""
     lines = broken_scenario("leader-reads-alone")
     verdict = check_lines(lines).as_json()
     [conflict] = conflicts_of(lines, verdict, "linearizable")
@@ -147,7 +146,6 @@ def test_the_computed_store_equals_each_nodes_real_store_at_every_step(monkeypat
 
 
 def test_nodes_that_apply_different_batches_show_different_stores(monkeypatch):
-    """A broken variant lets the stores diverge."""
     monkeypatch.setattr("tests.support.multi.cluster.Cluster", WatchedCluster)
     runs = (random_run(seed, VARIANTS["votes-after-compaction"].replica) for seed in range(50))
     assert_stores_match(next(run for run in runs if "L1" in logs.violated(check_lines(run.lines))))

@@ -77,7 +77,6 @@ def test_two_nodes_that_believe_that_they_lead_are_both_marked():
 
 
 def test_the_top_row_has_two_batches_only_where_the_checker_finds_two():
-    """A safe run has no conflict."""
     lines, verdict = violating("promise-one-slot", "agreement")
     slots = {one["instance"] for one in verdict["violations"] if one["rule"] == "agreement"}
     [grid] = ask("grids", lines, slot=min(slots), count=24)
@@ -90,7 +89,6 @@ def test_the_top_row_has_two_batches_only_where_the_checker_finds_two():
 
 
 def test_different_batches_in_one_column_never_share_a_colour():
-    """This holds for equal names, and for more batches than the palette has colours."""
     cluster = Cluster(size=9)
     lines = cluster.lines
     for number, node in enumerate(cluster.members):
@@ -132,7 +130,6 @@ def test_a_new_disk_has_no_vote_until_its_epoch_starts():
 
 
 def test_only_a_window_around_the_selected_slot_is_computed():
-    """The window includes both neighbours of the slot."""
     [grid] = ask("grids", steady(["v"] * 40).lines, slot=30, count=5)
     assert [column["slot"] for column in grid["columns"]] == [27, 28, 29, 30, 31]
 
@@ -143,6 +140,5 @@ def test_playback_returns_to_the_gap_when_the_new_leader_prepares():
 
 
 def test_following_a_growing_run_always_reaches_its_newest_event():
-    """This includes the events of slots that are not selected."""
     lines = with_gap()
     assert ask("followed", lines) == list(range(1, len(lines)))
