@@ -8,7 +8,7 @@ from typing import Any, Final
 import docker
 from docker.errors import APIError
 
-from orchestrator.admin.live_client import LiveClient, keeper_of
+from orchestrator.admin.live_client import LiveClient, daemon_of
 from orchestrator.backends.base import SAFE, Unsafe
 from orchestrator.backends.docker import engine
 from orchestrator.backends.docker._containers import protocol_of
@@ -17,6 +17,7 @@ from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.membership import NO_CONTAINER
 from orchestrator.backends.selection import engine_answers
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, NODE_COUNTS, Layout
+from orchestrator.utils._renamed import old_attribute, old_keywords
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from paxos._protocols import MULTI, PROTOCOL_NAMES, SINGLE, protocol_info
@@ -29,6 +30,7 @@ _Candidate = tuple[str, int, str]
 """A cluster's world, size and protocol."""
 
 
+@old_keywords(keeper="daemon")
 @dataclass(frozen=True, slots=True)
 class FoundCluster:
     """A cluster that was found.
@@ -36,24 +38,26 @@ class FoundCluster:
     Attributes:
         world: ``docker`` or ``local``.
         why: a sentence for the user that names the cluster.
-        keeper: the client for the daemon that controls a live run on it, if there is one.
+        daemon: the client for the daemon that controls a live run on it, if there is one.
         protocol: ``single`` or ``multi``.
     """
 
     world: str
     node_count: int
     why: str
-    keeper: LiveClient | None = None
+    daemon: LiveClient | None = None
     protocol: str = field(default=SINGLE.name, kw_only=True)
+
+    keeper = old_attribute("daemon")
 
     @property
     def unsafe(self) -> Unsafe:
         """The settings that make its nodes unsafe for real data, if any."""
-        return Unsafe.live(self.keeper.unsafe if self.keeper else "", protocol=self.protocol)
+        return Unsafe.live(self.daemon.unsafe if self.daemon else "", protocol=self.protocol)
 
     def local(self, places: Places) -> LocalCluster:
         """Return the local cluster, for inspection."""
-        base = self.keeper.port_base if self.keeper else None
+        base = self.daemon.port_base if self.daemon else None
         return LocalCluster(
             places, self.node_count, self.unsafe, port_base=base, protocol=self.protocol
         )
@@ -72,8 +76,8 @@ def find(
         LabError: there is no cluster.
     """
     protocols = [protocol] if protocol else list(PROTOCOL_NAMES)
-    if (keeper := keeper_of(places, world, node_count)) and keeper.protocol in protocols:
-        return _first([(keeper.world, keeper.node_count, keeper.protocol)], keeper)
+    if (daemon := daemon_of(places, world, node_count)) and daemon.protocol in protocols:
+        return _first([(daemon.world, daemon.node_count, daemon.protocol)], daemon)
     # Try the default size first.
     all_counts = sorted(NODE_COUNTS, key=lambda count: (count != DEFAULT_NODE_COUNT, count))
     counts = all_counts if node_count is None else [node_count]
@@ -101,14 +105,14 @@ def find(
     )
 
 
-def _first(found: Sequence[_Candidate], keeper: LiveClient | None = None) -> FoundCluster:
+def _first(found: Sequence[_Candidate], daemon: LiveClient | None = None) -> FoundCluster:
     """Return the first cluster. Its ``why`` mentions any Multi-Paxos disks that were skipped."""
     world, count, protocol = found[0]
     what = "docker" if world == "docker" else "local processes"
     why = f"World: {what}, {count} nodes{', Multi-Paxos' if protocol == MULTI.name else ''}."
     if protocol == SINGLE.name and any(other == MULTI.name for _, _, other in found):
         why += " For the Multi-Paxos disks, add --protocol multi."
-    return FoundCluster(world, count, why, keeper, protocol=protocol)
+    return FoundCluster(world, count, why, daemon, protocol=protocol)
 
 
 def _in_docker(counts: Sequence[int], protocols: Sequence[str]) -> list[_Candidate]:

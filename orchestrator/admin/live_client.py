@@ -5,7 +5,7 @@ can read. The process holds a lock on the file until it exits, and readers ignor
 file. So the file of a killed process is never trusted, even if another process has reused the port
 or the process ID.
 
-Names in this module call the daemon a ``keeper``, and either kind of process a ``holder``.
+Either kind of process is called a *run owner*.
 """
 
 import contextlib
@@ -22,11 +22,12 @@ from pathlib import Path
 from typing import Final
 
 from orchestrator.admin._clients.http_client import TOKEN_HEADER as TOKEN_HEADER
-from orchestrator.admin._clients.http_client import KeeperPlan as KeeperPlan
+from orchestrator.admin._clients.http_client import DaemonPlan as DaemonPlan
 from orchestrator.admin._clients.http_client import LiveClient as LiveClient
 from orchestrator.utils import interpreter
 from orchestrator.utils._container import IN_CONTAINER
 from orchestrator.utils._protocol_errors import other_is_running
+from orchestrator.utils._renamed import old_keywords
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import lock, writing
 from orchestrator.utils.paths import HOME_VARIABLE, Places
@@ -45,22 +46,23 @@ def _folder(places: Places) -> Path:
     return places.state / "live"
 
 
+@old_keywords(holder="run_owner")
 @contextlib.contextmanager
-def noted(places: Places, holder: LiveClient) -> Iterator[Path]:
+def noted(places: Places, run_owner: LiveClient) -> Iterator[Path]:
     """Publish this process's discovery file for the duration of the block, and yield its path."""
     folder, suffix = _folder(places), ".json"
     if IN_CONTAINER:
         from orchestrator.admin._clients.container_client import ContainerClient
 
-        holder, suffix = ContainerClient.of_this_process(holder), _OF_CONTAINER
+        run_owner, suffix = ContainerClient.of_this_process(run_owner), _OF_CONTAINER
     folder.mkdir(parents=True, exist_ok=True)
     # The file is private to this user, and is complete and locked before it gets its final name.
-    handle, draft = tempfile.mkstemp(dir=folder, prefix=f"{holder.run}-")
+    handle, draft = tempfile.mkstemp(dir=folder, prefix=f"{run_owner.run}-")
     path = Path(draft)
     try:
         lock(handle, fcntl.LOCK_EX)
-        fields = asdict(holder)
-        if holder.protocol == SINGLE.name:
+        fields = asdict(run_owner)
+        if run_owner.protocol == SINGLE.name:
             # Older releases reject a field that they do not know.
             del fields["protocol"]
         os.write(handle, json.dumps(fields).encode())
@@ -71,7 +73,7 @@ def noted(places: Places, holder: LiveClient) -> Iterator[Path]:
         os.close(handle)
 
 
-def holders(
+def run_owners(
     places: Places, world: str | None = None, node_count: int | None = None, *, tidies: bool = True
 ) -> list[LiveClient]:
     """List the running processes that control a live run, optionally by world and size.
@@ -133,9 +135,9 @@ def _read_of_container(places: Places, path: Path, *, tidies: bool) -> list[Live
     return []
 
 
-def keeper_of(places: Places, world: str | None, node_count: int | None) -> LiveClient | None:
+def daemon_of(places: Places, world: str | None, node_count: int | None) -> LiveClient | None:
     """Return the client for the daemon of a matching cluster, if there is one."""
-    return next((one for one in holders(places, world, node_count) if one.is_keeper), None)
+    return next((one for one in run_owners(places, world, node_count) if one.is_daemon), None)
 
 
 def _report_dead_process(places: Places, note: bytes, kind: type[LiveClient]) -> None:
@@ -152,7 +154,7 @@ def _report_dead_process(places: Places, note: bytes, kind: type[LiveClient]) ->
         )
 
 
-def keep(places: Places, plan: KeeperPlan) -> LiveClient:
+def ensure_daemon(places: Places, plan: DaemonPlan) -> LiveClient:
     """Return the client for a cluster's daemon, and start the daemon if it is not running.
 
     Raises:
@@ -164,9 +166,9 @@ def keep(places: Places, plan: KeeperPlan) -> LiveClient:
         turn = os.open(folder, os.O_RDONLY)
         stack.callback(os.close, turn)
         lock(turn, fcntl.LOCK_EX)
-        if keeper_of(places, plan.world, plan.node_count) is None:
+        if daemon_of(places, plan.world, plan.node_count) is None:
             _start(places, plan)
-        found = keeper_of(places, plan.world, plan.node_count)
+        found = daemon_of(places, plan.world, plan.node_count)
     if found is None:
         raise LabError(f"the daemon exited at once; check that {folder} supports file locks")
     starts_nodes = plan.world == "local" or plan.unsafe
@@ -185,12 +187,12 @@ def drop_empty(path: Path) -> None:
             path.unlink()
 
 
-def complaints_of(places: Places, plan: KeeperPlan | LiveClient) -> Path:
+def complaints_of(places: Places, plan: DaemonPlan | LiveClient) -> Path:
     """Return the path of the file that receives a daemon's standard error."""
     return _folder(places) / f"{plan.world}-{plan.node_count}.stderr"
 
 
-def _start(places: Places, plan: KeeperPlan) -> None:
+def _start(places: Places, plan: DaemonPlan) -> None:
     output = None
     if plan.world == "docker" and not plan.unsafe:
         from orchestrator.admin._clients.container_client import start_daemon
@@ -208,7 +210,7 @@ def _start(places: Places, plan: KeeperPlan) -> None:
         )
 
 
-def _start_process(places: Places, plan: KeeperPlan) -> str:
+def _start_process(places: Places, plan: DaemonPlan) -> str:
     """Start the daemon as a process, and return what it reports."""
     stderr_path = complaints_of(places, plan)
     with stderr_path.open("wb") as errors:
@@ -237,3 +239,10 @@ def _start_process(places: Places, plan: KeeperPlan) -> str:
     # Reap the daemon when it exits, or a long-running web UI server would collect zombies.
     threading.Thread(target=process.wait, daemon=True).start()
     return output
+
+
+# The released names.
+KeeperPlan = DaemonPlan
+holders = run_owners
+keeper_of = daemon_of
+keep = ensure_daemon

@@ -8,8 +8,9 @@ from typing import Any
 
 import click
 
-from orchestrator.admin.live_client import KeeperPlan, LiveClient, keep, keeper_of
+from orchestrator.admin.live_client import DaemonPlan, LiveClient, daemon_of, ensure_daemon
 from orchestrator.console.spinner import waiting
+from orchestrator.utils._renamed import old_keywords
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
@@ -23,7 +24,8 @@ def tell(*sentences: str, aside: bool = False) -> None:
         click.echo("\n".join(wrapped(typed(sentence), text_width())), err=aside)
 
 
-def end(places: Places, holder: LiveClient, *, aside: bool = False) -> int:
+@old_keywords(holder="run_owner")
+def end(places: Places, run_owner: LiveClient, *, aside: bool = False) -> int:
     """End a live run, print its verdict, and return the exit code for ``down``.
 
     A run in which nothing happened has the verdict ``unknown``, which is not an error here.
@@ -32,20 +34,20 @@ def end(places: Places, holder: LiveClient, *, aside: bool = False) -> int:
         LabError: the run is still going.
     """
     with waiting("Ending the live run and checking its log ..."):
-        ended = holder.ask("/live/end")
+        ended = run_owner.ask("/live/end")
     if not ended["ok"] and "run" in ended:
         # A refusal has the key "run" only if the run is still going.
         raise LabError(
             "another command is ending the live run, or too many commands are queued; "
             "try again soon"
         )
-    tell(as_seen_here(places, holder, ended), aside=aside)
+    tell(as_seen_here(places, run_owner, ended), aside=aside)
     code = int(ended.get("exit_code", 2))
     parts = ended.get("parts", [])
     for part in parts if len(parts) > 1 else ():
         click.echo(f"  {_result_of(part):<8}  {Places.shown(places.logs / part['run'])}", err=aside)
     if code in {1, 3}:
-        worst = next((part["run"] for part in parts if part["exit_code"] == code), holder.run)
+        worst = next((part["run"] for part in parts if part["exit_code"] == code), run_owner.run)
         folder = shlex.quote(Places.shown(places.logs / worst))
         tell(f"For details, run `paxos-lab check {folder}`.", aside=aside)
     return 0 if code == 3 else code
@@ -56,10 +58,11 @@ def _result_of(part: Mapping[str, Any]) -> str:
     return "failed" if part["exit_code"] == 1 and part["verdict"] != "violated" else part["verdict"]
 
 
-def as_seen_here(places: Places, holder: LiveClient, ended: Mapping[str, Any]) -> str:
+@old_keywords(holder="run_owner")
+def as_seen_here(places: Places, run_owner: LiveClient, ended: Mapping[str, Any]) -> str:
     """Return the message about a run's end, with its directory relative to the current one."""
-    folder = Places.shown(places.logs / holder.run)
-    return str(ended["sentence"]).replace(f" logs/{holder.run}", f" {folder}")
+    folder = Places.shown(places.logs / run_owner.run)
+    return str(ended["sentence"]).replace(f" logs/{run_owner.run}", f" {folder}")
 
 
 @contextlib.contextmanager
@@ -82,25 +85,25 @@ def borrowed(
         LabError: injected faults are active, and the user did not agree to undo them.
     """
     real = [one for one in dict.fromkeys(clusters) if one[0] != "sim"]
-    keepers = [found for one in real if (found := keeper_of(places, *one)) and not found.unsafe]
-    keepers = [keeper for keeper in keepers if keeper.protocol == protocol]
-    for keeper in keepers:
+    daemons = [found for one in real if (found := daemon_of(places, *one)) and not found.unsafe]
+    daemons = [daemon for daemon in daemons if daemon.protocol == protocol]
+    for daemon in daemons:
         # A run that has lost a container cannot list its faults, and must still be ended.
-        standing = keeper.ask("/terminal/look").get("standing", ())
+        standing = daemon.ask("/terminal/look").get("standing", ())
         orders = [one for one in standing if one != f"{but_for} is down"]
         if orders:
-            _confirm_undo(keeper, orders)
+            _confirm_undo(daemon, orders)
     with contextlib.ExitStack() as afterwards:
-        for keeper in keepers:
-            tell(f"Ending the live run on {keeper.cluster} to free the cluster.", aside=True)
-            end(places, keeper, aside=True)
-            if keeper.world == "local":
-                afterwards.callback(_restart_daemon, places, keeper)
+        for daemon in daemons:
+            tell(f"Ending the live run on {daemon.cluster} to free the cluster.", aside=True)
+            end(places, daemon, aside=True)
+            if daemon.world == "local":
+                afterwards.callback(_restart_daemon, places, daemon)
         yield
 
 
-def _confirm_undo(keeper: LiveClient, orders: list[str]) -> None:
-    faults = f"are still active on the {keeper.cluster}: {'; '.join(orders)}"
+def _confirm_undo(daemon: LiveClient, orders: list[str]) -> None:
+    faults = f"are still active on the {daemon.cluster}: {'; '.join(orders)}"
     if sys.stdin.isatty() and sys.stderr.isatty():
         tell(f"Injected faults {faults}.", aside=True)
         if click.confirm("Undo them and continue?", err=True):
@@ -111,14 +114,14 @@ def _confirm_undo(keeper: LiveClient, orders: list[str]) -> None:
     )
 
 
-def _restart_daemon(places: Places, keeper: LiveClient) -> None:
+def _restart_daemon(places: Places, daemon: LiveClient) -> None:
     try:
-        keep(
+        ensure_daemon(
             places,
-            KeeperPlan(keeper.world, keeper.node_count, keeper.port_base, protocol=keeper.protocol),
+            DaemonPlan(daemon.world, daemon.node_count, daemon.port_base, protocol=daemon.protocol),
         )
     except LabError as error:
         # This error must not replace the verdict of the run that used the cluster.
-        tell(f"The {keeper.cluster} could not be restarted: {error}.", aside=True)
+        tell(f"The {daemon.cluster} could not be restarted: {error}.", aside=True)
     else:
-        tell(f"The {keeper.cluster} are up again.", aside=True)
+        tell(f"The {daemon.cluster} are up again.", aside=True)

@@ -124,8 +124,8 @@ def _of_local(places: Places, found: FoundCluster) -> ClusterState:
     for node in nodes:
         _take_disk(node, partial(read_state_directory, folder / node.node))
     _leave_out_foreign(folder, name, nodes, found.protocol)
-    if found.keeper is not None:
-        conditions = found.keeper.look()["conditions"]
+    if found.daemon is not None:
+        conditions = found.daemon.look()["conditions"]
         for node in nodes:
             node.condition = conditions.get(node.node, NO_PROCESS)
         _ask(cluster, nodes)

@@ -54,10 +54,10 @@ def read_status(places: Places, found: FoundCluster) -> dict[str, Any]:
     Raises:
         LabError: the Docker engine does not answer.
     """
-    if found.keeper is None:
+    if found.daemon is None:
         return _of_docker(places, found) if found.world == "docker" else _of_local(places, found)
-    seen = _look(found.keeper)
-    live = {"run": seen.get("run", found.keeper.run), "standing": seen["standing"]}
+    seen = _look(found.daemon)
+    live = {"run": seen.get("run", found.daemon.run), "standing": seen["standing"]}
     if found.world == "docker":
         return {**_of_docker(places, found), **live}
     cluster = found.local(places)
@@ -74,10 +74,10 @@ def read_status(places: Places, found: FoundCluster) -> dict[str, Any]:
     return {**_of_running(cluster, cluster.disks[1], nodes, roster, []), **live}
 
 
-def _look(keeper: LiveClient) -> dict[str, Any]:
+def _look(daemon: LiveClient) -> dict[str, Any]:
     """Ask a live run about its nodes and faults. Containers can be inspected without its help."""
-    seen = keeper.ask("/terminal/look")
-    if not seen["ok"] and keeper.world != "docker":
+    seen = daemon.ask("/terminal/look")
+    if not seen["ok"] and daemon.world != "docker":
         raise LabError(seen["sentence"])
     return seen if seen["ok"] else {"standing": []}
 

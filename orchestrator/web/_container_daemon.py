@@ -15,7 +15,7 @@ from typing import Any, Final
 
 import docker
 
-from orchestrator.admin.live_client import KeeperPlan, complaints_of
+from orchestrator.admin.live_client import DaemonPlan, complaints_of
 from orchestrator.backends.docker import engine
 from orchestrator.backends.docker._lab import exec_socket, lab_service
 from orchestrator.backends.topology import Layout
@@ -30,7 +30,7 @@ _FROM_OUTSIDE: Final = frozenset({"stop", "destroy", "remove"})
 """Engine events that no injected fault causes. ``remove`` is Podman's name for ``destroy``."""
 
 
-def main(plan: KeeperPlan) -> None:
+def main(plan: DaemonPlan) -> None:
     """Hold a live run until it is ended, or until the cluster is stopped from outside."""
     with complaints_of(Places.from_environment(), plan).open("wb") as errors:
         os.dup2(errors.fileno(), sys.stderr.fileno())
@@ -86,4 +86,4 @@ def _watch(
 
 
 if __name__ == "__main__":
-    main(KeeperPlan(**json.loads(sys.argv[1])))
+    main(DaemonPlan(**json.loads(sys.argv[1])))

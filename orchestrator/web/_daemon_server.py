@@ -6,7 +6,7 @@ from collections.abc import Callable
 from concurrent.futures import Future
 from typing import Any
 
-from orchestrator.admin.live_client import READY, KeeperPlan, complaints_of, drop_empty
+from orchestrator.admin.live_client import READY, DaemonPlan, complaints_of, drop_empty
 from orchestrator.results.staging import clear_leftovers
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
@@ -17,7 +17,7 @@ from orchestrator.web.security import Refusal
 from orchestrator.web.serve import serve
 
 
-def run_daemon(plan: KeeperPlan, prepare: Callable[[SharedWorld], None]) -> None:
+def run_daemon(plan: DaemonPlan, prepare: Callable[[SharedWorld], None]) -> None:
     """Serve one live run until it ends. ``prepare`` is called before the run starts."""
     # PYTHONPATH was set for this process only. Child processes must not inherit it, because Compose
     # version 1 is also a Python program, and fails if it imports our libraries.
@@ -44,13 +44,13 @@ def run_daemon(plan: KeeperPlan, prepare: Callable[[SharedWorld], None]) -> None
         if isinstance(refusal, Refusal):
             cause = refusal.__cause__
             said = str(cause) if isinstance(cause, LabError) else refusal.sentence
-            shared.desk.stop()
+            shared.controller.stop()
         with contextlib.suppress(BrokenPipeError):
             os.write(starter, said.encode(errors="replace"))
         os.close(starter)
 
-    def begin(_address: str, desk: LiveController) -> None:
-        desk.ask("begin", {}).add_done_callback(begun)
+    def begin(_address: str, controller: LiveController) -> None:
+        controller.ask("begin", {}).add_done_callback(begun)
 
-    serve(places.logs, 0, shared.desk, begin, shared=shared)
+    serve(places.logs, 0, shared.controller, begin, shared=shared)
     drop_empty(complaints_of(places, plan))

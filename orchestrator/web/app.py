@@ -17,6 +17,7 @@ from starlette.responses import JSONResponse, PlainTextResponse, Response
 from starlette.routing import Route
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
+from orchestrator.utils._renamed import old_keywords
 from orchestrator.web import files, security
 from orchestrator.web._sandbox import ServerSandbox
 from orchestrator.web.derived import NAMES, CannotMake, Derived
@@ -33,9 +34,10 @@ _CURSOR_DIGITS: Final = 15
 _Work = Callable[[Mapping[str, Any]], Awaitable[dict[str, Any]]]
 
 
+@old_keywords(desk="controller")
 def create_app(
     logs: Path,
-    desk: LiveController | None = None,
+    controller: LiveController | None = None,
     token: str = "",
     host_names: Sequence[str] = (),
     *,
@@ -46,7 +48,7 @@ def create_app(
 
     Args:
         logs: the directory that contains the run directories. It need not exist yet.
-        desk: the controller of the live run. Without it, live runs are unavailable.
+        controller: the controller of the live run. Without it, live runs are unavailable.
         token: the token that every command must carry. If empty, a random one is generated.
         host_names: host names to accept in addition to the loopback names.
         shared: handles the ``terminal/`` routes, which the CLI uses.
@@ -55,13 +57,13 @@ def create_app(
     Raises:
         PageError: the web UI's files are missing.
     """
-    desk = desk or LiveController(NoWorld("This server has no cluster to show."))
+    controller = controller or LiveController(NoWorld("This server has no cluster to show."))
     token = token or secrets.token_urlsafe()
     made = Made()
     sandbox = ServerSandbox(host_names)
     app = Starlette(
         routes=[
-            *_live_routes(desk, token, host_names, shared, relay),
+            *_live_routes(controller, token, host_names, shared, relay),
             *_run_routes(logs),
             *made.routes(),
             sandbox.route(),
@@ -69,7 +71,7 @@ def create_app(
         ],
         middleware=[
             Middleware(security.SafeHeaders),
-            Middleware(_ShutdownResponder, desk=desk),
+            Middleware(_ShutdownResponder, controller=controller),
             Middleware(security.KnownHostsOnly, hosts=(*security.HOSTS, *host_names)),
             Middleware(security.OwnSiteOnly),
             # The middleware does not compress responses to range requests.
@@ -82,7 +84,8 @@ def create_app(
         ],
         exception_handlers={Exception: security.broken_down},
     )
-    app.state.desk = desk
+    # ``desk`` is the released name.
+    app.state.controller = app.state.desk = controller
     app.state.made = made
     app.state.sandbox = sandbox
     return app
@@ -91,9 +94,9 @@ def create_app(
 class _ShutdownResponder:
     """Middleware that answers pending requests with 503 at shutdown, instead of an error."""
 
-    def __init__(self, app: ASGIApp, desk: LiveController) -> None:
+    def __init__(self, app: ASGIApp, controller: LiveController) -> None:
         self._app = app
-        self._desk = desk
+        self._controller = controller
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         began = False
@@ -106,7 +109,7 @@ class _ShutdownResponder:
         try:
             await self._app(scope, receive, send_and_track)
         except asyncio.CancelledError:
-            if began or not self._desk.is_stopping:
+            if began or not self._controller.is_stopping:
                 raise
             last = PlainTextResponse("The server is shutting down.\n", status_code=503)
             await last(scope, receive, send)
@@ -157,7 +160,7 @@ def _derived_file(derived: Derived, folder: Path | None, file: str) -> Response:
 
 
 def _live_routes(
-    desk: LiveController,
+    controller: LiveController,
     token: str,
     host_names: Sequence[str],
     shared: SharedWorld | None,
@@ -168,16 +171,16 @@ def _live_routes(
         return None if relay is None or is_ours else await relay.answer(request, data)
 
     async def live(request: Request) -> Response:
-        return await relayed(request) or JSONResponse(await run_in_threadpool(desk.state))
+        return await relayed(request) or JSONResponse(await run_in_threadpool(controller.state))
 
     async def events(request: Request) -> Response:
         try:
-            return await relayed(request) or _stream(desk, request)
+            return await relayed(request) or _stream(controller, request)
         except security.Refusal as refused:
             return PlainTextResponse(f"{refused.sentence}\n", status_code=refused.status)
 
     async def ask(verb: str, data: Mapping[str, Any]) -> dict[str, Any]:
-        return await asyncio.wrap_future(desk.ask(verb, data))
+        return await asyncio.wrap_future(controller.ask(verb, data))
 
     def post(path: str, do: _Work) -> Route:
         async def answer(request: Request) -> Response:
@@ -186,7 +189,7 @@ def _live_routes(
                 return await relayed(request, data) or security.said(200, **await do(data))
             except security.Refusal as refused:
                 return security.said(
-                    refused.status, sentence=refused.sentence, **_active_run_field(desk)
+                    refused.status, sentence=refused.sentence, **_active_run_field(controller)
                 )
 
         return Route(path, answer, methods=["POST"])
@@ -213,18 +216,18 @@ async def _run_on_own_thread(
     return await asyncio.wrap_future(on_thread(partial(do, data)))
 
 
-def _active_run_field(desk: LiveController) -> dict[str, str]:
-    live = desk.live
+def _active_run_field(controller: LiveController) -> dict[str, str]:
+    live = controller.live
     return {} if live is None or live.ended is not None else {"run": live.run}
 
 
-def _stream(desk: LiveController, request: Request) -> EventStream:
+def _stream(controller: LiveController, request: Request) -> EventStream:
     """Return the event stream, starting at the client's cursor.
 
     Raises:
         Refusal: there is no live run, the cursor is invalid, or there are too many streams.
     """
-    live = desk.live
+    live = controller.live
     if live is None:
         raise security.Refusal(409, "No live run is active.")
     if request.query_params.get("epoch", live.feed.epoch) != live.feed.epoch:
@@ -236,8 +239,8 @@ def _stream(desk: LiveController, request: Request) -> EventStream:
         raise security.Refusal(
             409, f"The cursor must be a number of events from 0 to {live.feed.count}."
         )
-    if len(desk.bells) >= STREAM_LIMIT_COUNT:
+    if len(controller.bells) >= STREAM_LIMIT_COUNT:
         raise security.Refusal(
             503, f"{STREAM_LIMIT_COUNT} tabs are already watching this run: close one of them."
         )
-    return EventStream(desk, live, int(given))
+    return EventStream(controller, live, int(given))

@@ -6,14 +6,14 @@
 import json
 import sys
 
-from orchestrator.admin.live_client import KeeperPlan
+from orchestrator.admin.live_client import DaemonPlan
 from orchestrator.web._daemon_server import run_daemon
 
 
-def main(plan: KeeperPlan) -> None:
+def main(plan: DaemonPlan) -> None:
     """Hold a live run until it ends or SIGTERM arrives; report start-up on standard output."""
     run_daemon(plan, lambda _shared: None)
 
 
 if __name__ == "__main__":
-    main(KeeperPlan(**json.loads(sys.argv[1])))
+    main(DaemonPlan(**json.loads(sys.argv[1])))

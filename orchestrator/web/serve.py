@@ -11,6 +11,7 @@ from typing import Final
 import uvicorn
 from starlette.applications import Starlette
 
+from orchestrator.utils._renamed import old_keywords
 from orchestrator.utils.signals import interruptible_once, undisturbed
 from orchestrator.web.app import create_app
 from orchestrator.web.files import PageError
@@ -23,10 +24,11 @@ _TOKEN_BYTES: Final = 24
 """Long enough to be unguessable, and short enough that the URL fits on one terminal line."""
 
 
+@old_keywords(desk="controller")
 def serve(
     logs: Path,
     port: int,
-    desk: LiveController | None = None,
+    controller: LiveController | None = None,
     tell: Callable[[str, LiveController], None] | None = None,
     host_names: Sequence[str] = (),
     *,
@@ -50,8 +52,8 @@ def serve(
         LabError: a live run could not be ended cleanly.
     """
     token = secrets.token_urlsafe(_TOKEN_BYTES)
-    app = create_app(logs, desk, token, host_names, shared=shared, relay=relay)
-    desk = app.state.desk
+    app = create_app(logs, controller, token, host_names, shared=shared, relay=relay)
+    controller = app.state.controller
     # Ctrl-C is the normal way to stop the server, so it is not an error.
     ctrl_c = contextlib.suppress(KeyboardInterrupt)
     listen = listening(port) if _published is None else _listening(port, *_published)
@@ -66,14 +68,14 @@ def serve(
         try:
             with contextlib.suppress(KeyboardInterrupt), interruptible_once():
                 # The socket is already listening, so the URL can be printed.
-                (tell or _print_url)(f"{address}#token={token}", desk)
+                (tell or _print_url)(f"{address}#token={token}", controller)
                 if shared is None or shared.plan is None:
                     # Skip this in the daemon, which is never asked for stories.
                     app.state.made.warm()
-                desk.work()
+                controller.work()
         finally:
             try:
-                desk.close()
+                controller.close()
                 if relay is not None:
                     relay.let_go()
             finally:
@@ -81,7 +83,7 @@ def serve(
                 thread.join(_END_LIMIT_S)
 
 
-def _print_url(address: str, _desk: LiveController) -> None:
+def _print_url(address: str, _controller: LiveController) -> None:
     print(f"The web UI is at {address} (Ctrl-C stops it).", flush=True)
 
 
@@ -121,7 +123,7 @@ class Server(uvicorn.Server):
         """End every event stream and sandbox process, then shut down."""
         app = self.config.app
         assert isinstance(app, Starlette), "config.app must be the Starlette application"
-        app.state.desk.send_away()
+        app.state.controller.send_away()
         if sandbox := getattr(app.state, "sandbox", None):
             sandbox.close()
         await super().shutdown(sockets)

@@ -119,17 +119,17 @@ class SimulatedWorld:
 
 
 @contextlib.contextmanager
-def serving_desk(logs: Path, desk: LiveController) -> Iterator[Page]:
+def serving_controller(logs: Path, controller: LiveController) -> Iterator[Page]:
     """Run a server whose controller works in its own thread."""
-    thread = threading.Thread(target=desk.work, daemon=True)
+    thread = threading.Thread(target=controller.work, daemon=True)
     thread.start()
     try:
-        with serving(logs, desk) as url:
+        with serving(logs, controller) as url:
             yield Page(url)
     finally:
-        desk.stop()
+        controller.stop()
         thread.join(timeout=60)
-        desk.close()
+        controller.close()
 
 
 @contextlib.contextmanager
@@ -147,7 +147,7 @@ def serving_feed(
     path = write_log(folder / f"simulated-{count}.jsonl", count)
     lines = path.read_bytes().splitlines(keepends=True)
     world = SimulatedWorld(folder, lines, rate)
-    with serving_desk(logs or folder / "logs", LiveController(world)) as page:
+    with serving_controller(logs or folder / "logs", LiveController(world)) as page:
         status, told = page.post("live/begin", {})
         assert status == 200, told
         yield page, world.runs[0]

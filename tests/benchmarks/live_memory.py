@@ -21,7 +21,7 @@ from typing import Final
 import grpc
 
 from node.wire import paxos_pb2, paxos_pb2_grpc
-from orchestrator.admin.live_client import LiveClient, holders
+from orchestrator.admin.live_client import LiveClient, run_owners
 from orchestrator.utils.paths import Places
 from tests.support.terminal import terminal_in
 
@@ -106,7 +106,7 @@ def main() -> None:
         port_base = int(os.environ.get("PAXOS_LAB_PORT_BASE", usual.port_base))
         terminal = replace(usual, port_base=port_base)
         terminal.done(f"up --world local --nodes {options.nodes}")
-        [daemon] = holders(Places(Path(home)))
+        [daemon] = run_owners(Places(Path(home)))
         client_port = terminal.port_base + 1
         propose = through_grpc(client_port) if options.external else through_daemon(daemon)
         measure(daemon, propose, options.decisions)

@@ -8,7 +8,7 @@ from typing import Final
 
 import pytest
 
-from orchestrator.admin.live_client import holders
+from orchestrator.admin.live_client import run_owners
 from orchestrator.backends.base import Unsafe
 from orchestrator.backends.docker.engine import containers_of, unsafe_layout_of, volumes_of
 from orchestrator.backends.docker.provision import bring_up
@@ -133,7 +133,7 @@ def test_faults_from_a_terminal_outlive_the_web_server(lab: Lab) -> None:
     lab.done("scenario", "sizes", *size)
     lab.done("cut", "n1", "n2")
     assert {"fault": "unplugged", "cable": "n1-n2"} in lab.json("status")["faults"]
-    assert holders(Places(lab.home))[0].ask("/live/end")["is_undone"]
+    assert run_owners(Places(lab.home))[0].ask("/live/end")["is_undone"]
 
 
 def test_disk_fault_on_a_persistent_disk_is_refused(site: Page, run: str) -> None:

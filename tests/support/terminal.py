@@ -15,7 +15,7 @@ from typing import Any
 
 import pytest
 
-from orchestrator.admin.live_client import holders
+from orchestrator.admin.live_client import run_owners
 from orchestrator.utils.paths import Places
 
 
@@ -69,7 +69,7 @@ def terminal_in(home: Path) -> Iterator[Terminal]:
         try:
             yield terminal
         finally:
-            if holders(Places(home)):
+            if run_owners(Places(home)):
                 terminal.begin("down").communicate(timeout=240)
 
 

@@ -21,9 +21,11 @@ import docker
 from docker.errors import APIError, NotFound
 from docker.types import LogConfig
 
-from orchestrator.admin._clients.http_client import KeeperPlan, LiveClient
+from orchestrator.admin._clients.http_client import DaemonPlan
+from orchestrator.admin._clients.http_client import LiveClient
 from orchestrator.backends.docker import engine
-from orchestrator.backends.docker._lab import exec_socket, lab_service
+from orchestrator.backends.docker._lab import exec_socket
+from orchestrator.backends.docker._lab import lab_service
 from orchestrator.backends.docker._names import LAB_LABEL
 from orchestrator.backends.topology import Layout
 from orchestrator.utils._container import IN_CONTAINER, PASSED_SETTINGS
@@ -47,13 +49,13 @@ class ContainerClient(LiveClient):
     host: str = "127.0.0.1"
 
     @classmethod
-    def of_this_process(cls, holder: LiveClient) -> "ContainerClient":
+    def of_this_process(cls, run_owner: LiveClient) -> "ContainerClient":
         """Return the client by which other containers and the host reach this process."""
         container = lab_service.own_id()
         with engine.connect() as api:
             started = engine.inspect(api, container, "the lab container")["State"]["StartedAt"]
-        host = "127.0.0.1" if holder.is_keeper else lab_service.web_address(holder.port)[0]
-        return cls(**asdict(holder), container=container, started=started, host=host)
+        host = "127.0.0.1" if run_owner.is_daemon else lab_service.web_address(run_owner.port)[0]
+        return cls(**asdict(run_owner), container=container, started=started, host=host)
 
     def is_alive(self) -> bool:
         """Return whether the container has kept running since the discovery file was written.
@@ -84,7 +86,7 @@ class ContainerClient(LiveClient):
         )
 
 
-def start_daemon(places: Places, plan: KeeperPlan) -> str | None:
+def start_daemon(places: Places, plan: DaemonPlan) -> str | None:
     """Start the daemon in a copy of a ``lab`` container, and return what it reports.
 
     Returns:
@@ -101,7 +103,7 @@ def start_daemon(places: Places, plan: KeeperPlan) -> str | None:
         # Leave out ``lender``, so that the daemon does not exit with the web UI's server. Compose
         # stops that server together with the nodes. An exiting daemon undoes its faults, which
         # would start the nodes again.
-        argv = [_DAEMON_FLAG, json.dumps(asdict(KeeperPlan(plan.world, plan.node_count)))]
+        argv = [_DAEMON_FLAG, json.dumps(asdict(DaemonPlan(plan.world, plan.node_count)))]
         with engine.doing("starting the container that controls the live run"):
             made = api.create_container(
                 model["Image"],

@@ -22,13 +22,12 @@ _ON_THE_HOST: Final = (
 
 
 @dataclass(frozen=True, slots=True)
-class KeeperPlan:
+class DaemonPlan:
     """The cluster that a daemon should control.
 
     Attributes:
         port_base: local node *i* listens on port ``port_base + i``.
-        lender: the process ID of the web UI server that started the daemon, or 0. The daemon
-            exits with that server, unless the daemon has received a command from a terminal.
+        lender: the key of :attr:`session_owner` in the plan's JSON.
         unsafe: ``disk-faults`` or ``manual``, perhaps followed by `` --variant NAME``. If this is
             set, nodes and disks are created for this run only.
         protocol: the protocol of the nodes that the daemon starts. Containers that are already
@@ -42,12 +41,20 @@ class KeeperPlan:
     unsafe: str = ""
     protocol: str = field(default=SINGLE.name, kw_only=True)
 
+    @property
+    def session_owner(self) -> int:
+        """The process ID of the web UI server that started the daemon, or 0.
+
+        The daemon exits with that server, unless it has received a command from a terminal.
+        """
+        return self.lender
+
 
 @dataclass(frozen=True, slots=True)
 class LiveClient:
     """The contents of a discovery file, and a client for the process that wrote it.
 
-    ``port`` is that process's own port, and ``port_base`` comes from its :class:`KeeperPlan`.
+    ``port`` is that process's own port, and ``port_base`` comes from its :class:`DaemonPlan`.
     """
 
     run: str
@@ -60,6 +67,11 @@ class LiveClient:
     token: str = field(repr=False)
     unsafe: str = ""
     protocol: str = field(default=SINGLE.name, kw_only=True)
+
+    @property
+    def is_daemon(self) -> bool:
+        """Whether the process is a daemon, not a web UI server. The file calls it ``is_keeper``."""
+        return self.is_keeper
 
     @property
     def cluster(self) -> str:

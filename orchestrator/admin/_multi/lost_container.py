@@ -4,7 +4,7 @@ import contextlib
 from dataclasses import replace
 
 from orchestrator.admin import live_session
-from orchestrator.admin.live_client import KeeperPlan, LiveClient, keep
+from orchestrator.admin.live_client import DaemonPlan, LiveClient, ensure_daemon
 from orchestrator.backends.docker import engine
 from orchestrator.backends.docker._start_lock import own_for_start
 from orchestrator.backends.docker.compose_cli import compose_up, find_compose
@@ -47,7 +47,7 @@ def with_container(places: Places, client: LiveClient, node: str) -> LiveClient:
         with own_for_start(places, layout, lambda _sentence: None), engine.connect() as api:
             make_disks_ready(api, layout)
             compose_up(api, layout, find_compose(), [node])
-    return keep(places, KeeperPlan("docker", client.node_count, protocol=MULTI.name))
+    return ensure_daemon(places, DaemonPlan("docker", client.node_count, protocol=MULTI.name))
 
 
 def _controls(client: LiveClient, node: str) -> bool:

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 
 def variant_flag(variant: str | None, protocol: str) -> str:
-    """Return the ``--variant`` suffix for ``KeeperPlan.unsafe``, or "" if ``variant`` is None.
+    """Return the ``--variant`` suffix for ``DaemonPlan.unsafe``, or "" if ``variant`` is None.
 
     Raises:
         LabError: there is no such Multi-Paxos variant.
@@ -40,7 +40,7 @@ def _print_endpoints(ports: Sequence[int], *, flag: str = "") -> None:
 
     Args:
         ports: each node's client port on 127.0.0.1.
-        flag: the value of ``KeeperPlan.unsafe``.
+        flag: the value of ``DaemonPlan.unsafe``.
     """
     endpoints = [f"127.0.0.1:{port}" for port in ports]
     print(f"etcdctl endpoints of n1 to n{len(ports)}: {','.join(endpoints)}\n\nTry next:")
@@ -69,15 +69,15 @@ def up_local(places: Places, count: int, port_base: int | None, protocol: str) -
     """Start local processes and their live run, and print how to use them."""
     from orchestrator.backends.local.cluster import CONTROL_ABOVE, PORT_BASE
 
-    was_up = live_client.keeper_of(places, "local", count) is not None
+    was_up = live_client.daemon_of(places, "local", count) is not None
     with waiting(f"Starting {count} processes ..."):
-        keeper = live_client.keep(
+        daemon = live_client.ensure_daemon(
             places,
-            live_client.KeeperPlan("local", count, port_base or PORT_BASE, protocol=protocol),
+            live_client.DaemonPlan("local", count, port_base or PORT_BASE, protocol=protocol),
         )
-    base, orders = keeper.port_base or PORT_BASE, keeper.look()["standing"]
+    base, orders = daemon.port_base or PORT_BASE, daemon.look()["standing"]
     live_session.tell(
-        f"The cluster is up{' already' if was_up else ''}. {keeper.state()['why']}",
+        f"The cluster is up{' already' if was_up else ''}. {daemon.state()['why']}",
         *([f"Active faults: {'; '.join(orders)}."] if orders else []),
     )
     if protocol == MULTI.name:
@@ -91,22 +91,22 @@ def up_local(places: Places, count: int, port_base: int | None, protocol: str) -
 
 
 def up_unsafe(places: Places, world: str, count: int, flag: str, protocol: str) -> None:
-    """Start nodes on throwaway disks; ``flag`` is the value of ``KeeperPlan.unsafe``."""
+    """Start nodes on throwaway disks; ``flag`` is the value of ``DaemonPlan.unsafe``."""
     from orchestrator.backends.base import Unsafe
     from orchestrator.backends.docker.engine import layout_of, unsafe_layout_of
     from orchestrator.backends.local.cluster import PORT_BASE
 
     base = (layout_of(count).settings.port_base or PORT_BASE) if world == "local" else None
     with waiting(f"Starting {count} nodes ..."):
-        keeper = live_client.keep(
-            places, live_client.KeeperPlan(world, count, base, unsafe=flag, protocol=protocol)
+        daemon = live_client.ensure_daemon(
+            places, live_client.DaemonPlan(world, count, base, unsafe=flag, protocol=protocol)
         )
-    live_session.tell(f"{keeper.state()['why']} Their disks are used for this run only.")
+    live_session.tell(f"{daemon.state()['why']} Their disks are used for this run only.")
     if protocol == MULTI.name:
         first = (
             unsafe_layout_of(count, Unsafe.live(flag)).paxos_port(1)
             if base is None
-            else (keeper.port_base or base) + 1
+            else (daemon.port_base or base) + 1
         )
         _print_endpoints(range(first, first + count), flag=flag)
         return

@@ -114,11 +114,11 @@ def up(
         return
     free = live_session.borrowed(places, [("docker", count)], protocol=protocol)
     if (
-        (keeper := live_client.keeper_of(places, "docker", count))
-        and not keeper.unsafe
-        and keeper.protocol != protocol
+        (daemon := live_client.daemon_of(places, "docker", count))
+        and not daemon.unsafe
+        and daemon.protocol != protocol
     ):
-        raise other_is_running(keeper.cluster, keeper.protocol, protocol)
+        raise other_is_running(daemon.cluster, daemon.protocol, protocol)
     with free, _Progress() as progress:
         if take_over:
             teardown.take_over([count])
@@ -127,7 +127,9 @@ def up(
             # Normally the first lab command starts the live run. An external client such as etcdctl
             # cannot do that, so start the run now.
             progress.say("starting the live run, which records all events")
-            live_client.keep(places, live_client.KeeperPlan("docker", count, protocol=protocol))
+            live_client.ensure_daemon(
+                places, live_client.DaemonPlan("docker", count, protocol=protocol)
+            )
         elapsed_s = progress.elapsed_s
     print_docker_summary(layout_of(count), roster, elapsed_s)
 
@@ -161,13 +163,13 @@ def recover(node: str, world: str | None, nodes: str | None) -> None:
             "cannot recover a node of this live run, because it uses throwaway disks; "
             "end the run with `make down`"
         )
-    if found.keeper is not None:
+    if found.daemon is not None:
         recovery.need_cause(places, found, node)
     free = live_session.borrowed(places, [(found.world, found.node_count)], but_for=node)
     with free, _Progress("inspecting the disks") as progress:
         done = recovery.recover(places, found, node, progress.say)
     roster = done.roster
-    back = "is back" if found.world == "docker" or found.keeper else "starts with the next run"
+    back = "is back" if found.world == "docker" or found.daemon else "starts with the next run"
     print()
     live_session.tell(
         f"{node} {back}, as incarnation {done.incarnation}. It learns and answers clients, but "
@@ -188,13 +190,13 @@ def down(nodes: str | None, *, take_over: bool, world: str | None = None) -> Non
     from orchestrator.backends.selection import engine_answers
 
     places = Places.from_environment()
-    found = live_client.holders(places, world, _count(nodes))
+    found = live_client.run_owners(places, world, _count(nodes))
     codes = [live_session.end(places, one) for one in found]
     local = [one for one in found if one.world == "local"]
     for one in local:
         kept = (
             f"; `make up WORLD=local{_same_cluster(one)}` restarts them with their disks"
-            if one.is_keeper and not one.unsafe
+            if one.is_daemon and not one.unsafe
             else ""
         )
         live_session.tell(f"The {one.cluster} have stopped{kept}.")
@@ -214,12 +216,12 @@ def down(nodes: str | None, *, take_over: bool, world: str | None = None) -> Non
         sys.exit(min(code for code in codes if code))
 
 
-def _same_cluster(holder: live_client.LiveClient) -> str:
+def _same_cluster(run_owner: live_client.LiveClient) -> str:
     """Return the variables that `make up` needs to restart this Multi-Paxos cluster, or ""."""
-    if holder.protocol == SINGLE.name or holder.unsafe:
+    if run_owner.protocol == SINGLE.name or run_owner.unsafe:
         return ""
-    size = "" if holder.node_count == DEFAULT_NODE_COUNT else f" NODES={holder.node_count}"
-    return size + protocol_info(holder.protocol).make_setting
+    size = "" if run_owner.node_count == DEFAULT_NODE_COUNT else f" NODES={run_owner.node_count}"
+    return size + protocol_info(run_owner.protocol).make_setting
 
 
 def _down_docker(
@@ -273,14 +275,14 @@ def clean(nodes: str | None, *, take_over: bool, force: bool) -> None:
         print(f"  {row}")
     if found.volumes:
         print("The volumes hold everything that the acceptors promised and accepted.")
-    keepers = [one for one in live_client.holders(places, None, _count(nodes)) if one.is_keeper]
-    for keeper in keepers:
-        print(f"The live run on {keeper.cluster} will be ended first.")
+    daemons = [one for one in live_client.run_owners(places, None, _count(nodes)) if one.is_daemon]
+    for daemon in daemons:
+        print(f"The live run on {daemon.cluster} will be ended first.")
     if not force and not _confirm_removal():
         print("Nothing was removed.")
         return
-    for keeper in keepers:
-        live_session.end(places, keeper)
+    for daemon in daemons:
+        live_session.end(places, daemon)
     with _Progress() as progress:
         teardown.remove(places, _counts(nodes), found, progress.say)
     print("Removed. Runs in logs/ are kept.")

@@ -14,7 +14,7 @@ from typing import Any, Final
 
 import click
 
-from orchestrator.admin.live_client import KeeperPlan, LiveClient, holders, keep
+from orchestrator.admin.live_client import DaemonPlan, LiveClient, ensure_daemon, run_owners
 from orchestrator.admin.live_session import tell
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
 from orchestrator.cli.options import JSON, NODES, REAL_WORLD
@@ -210,7 +210,7 @@ def _complete(shape: Shape, _context: object, _parameter: object, begun: str) ->
     words = [*shape.words, *_choices(shape)]
     if shape.kind in {"node", "groups"}:
         try:
-            counts = [one.node_count for one in holders(Places.from_environment(), tidies=False)]
+            counts = [one.node_count for one in run_owners(Places.from_environment(), tidies=False)]
         except LabError:
             counts = []
         words += [f"n{number + 1}" for number in range(max(counts, default=DEFAULT_NODE_COUNT))]
@@ -330,7 +330,7 @@ def _finish(answer: dict[str, Any], *, as_json: bool) -> None:
 
 def _connect(places: Places, world: str | None, node_count: int | None, verb: Verb) -> LiveClient:
     """Connect to the selected live run. If containers are up without a live run, start the run."""
-    found = holders(places, world, node_count)
+    found = run_owners(places, world, node_count)
     if len(found) > 1:
         clusters = " and on ".join(one.cluster for one in found)
         raise LabError(
@@ -349,4 +349,4 @@ def _connect(places: Places, world: str | None, node_count: int | None, verb: Ve
             f"start local processes with `{up} WORLD=local`, or containers with `{up}`"
         )
     count = DEFAULT_NODE_COUNT if DEFAULT_NODE_COUNT in counts else counts[0]
-    return keep(places, KeeperPlan("docker", count))
+    return ensure_daemon(places, DaemonPlan("docker", count))

@@ -66,17 +66,17 @@ def run_web(
         is_strict=protocol is not None,
     )
     shared = SharedWorld(places, source)
-    desk, relay = shared.desk, Relay(shared)
+    controller, relay = shared.controller, Relay(shared)
 
     def print_status(address: str, _controller: LiveController) -> None:
         # Print the URL first, unwrapped and on its own line, because users copy it.
         click.echo(f"The web UI is at {address}")
-        keeper = relay.keeper()
-        leaves = "leaves the live run as it is" if keeper else "undoes the faults of any live run"
+        daemon = relay.daemon()
+        leaves = "leaves the live run as it is" if daemon else "undoes the faults of any live run"
         stops = f"Ctrl-C stops the server and {leaves}."
         for head, sentence in (
             ("Runs", _runs(places.logs)),
-            ("Live", _live(keeper or desk)),
+            ("Live", _live(daemon or controller)),
             ("Sandbox", str(sandbox_state()["why"])),
             ("", "Ctrl-C stops the server and the nodes." if IN_CONTAINER else stops),
         ):
@@ -85,7 +85,7 @@ def run_web(
     serve(
         places.logs,
         port,
-        desk,
+        controller,
         print_status,
         names,
         shared=shared,
@@ -94,7 +94,7 @@ def run_web(
     )
     if relay.last_words:
         click.echo(_row("", relay.last_words))
-    ended = desk.live
+    ended = controller.live
     if ended is not None and ended.ended is not None:
         if "verdict" not in ended.ended or not ended.ended.get("is_undone", True):
             raise LabError(str(ended.ended["sentence"]))

@@ -14,6 +14,7 @@ from orchestrator.backends.base import Cluster, Unsafe
 from orchestrator.backends.docker._containers import containers_protocol
 from orchestrator.backends.selection import clusters_up, engine_answers
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
+from orchestrator.utils._renamed import old_keywords
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
@@ -38,7 +39,7 @@ class LabWorld:
         disk_faults: create containers for each run, so that disk faults are allowed.
             Temporary local processes always allow them.
         port_base: if set, local processes listen on ports above this one, and keep their disks.
-        unsafe: the value of ``KeeperPlan.unsafe``.
+        unsafe: the value of ``DaemonPlan.unsafe``.
         protocol: the protocol of the nodes that a run creates.
         is_strict: whether a cluster that is already up is used only if it runs ``protocol``.
     """
@@ -81,10 +82,14 @@ class LabWorld:
         """
         self._choice = Choice(protocol, variant) if protocol else None
 
-    def means(self, holder: LiveClient) -> bool:
+    @old_keywords(holder="run_owner")
+    def means(self, run_owner: LiveClient) -> bool:
         """Return whether another process's live run is on the kind of cluster requested."""
-        fits = self._world in {None, holder.world} and self._count in {None, holder.node_count}
-        is_wanted = not self._is_strict or holder.protocol == self._protocol
+        fits = self._world in {None, run_owner.world} and self._count in {
+            None,
+            run_owner.node_count,
+        }
+        is_wanted = not self._is_strict or run_owner.protocol == self._protocol
         return fits and is_wanted and not self._disk_faults
 
     def containers_up(self) -> int | None:

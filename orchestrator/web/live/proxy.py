@@ -14,7 +14,7 @@ from starlette.concurrency import run_in_threadpool
 from starlette.requests import Request
 from starlette.responses import Response, StreamingResponse
 
-from orchestrator.admin.live_client import KeeperPlan, LiveClient, holders, keep
+from orchestrator.admin.live_client import DaemonPlan, LiveClient, ensure_daemon, run_owners
 from orchestrator.admin.live_session import as_seen_here
 from orchestrator.utils._container import IN_CONTAINER
 from orchestrator.utils.command_hints import typed
@@ -33,12 +33,14 @@ class Relay:
         self._begun: LiveClient | None = None
         self.last_words = ""
 
-    def keeper(self) -> LiveClient | None:
+    def daemon(self) -> LiveClient | None:
         """Return the daemon to forward to, or ``None``. The server's own live run comes first."""
-        live = self._shared.desk.live
+        live = self._shared.controller.live
         if live is not None and live.ended is None:
             return None
         return next((one for one in self._daemons() if self._shared.world.means(one)), None)
+
+    keeper = daemon  # The released name.
 
     async def answer(self, request: Request, data: Mapping[str, Any] | None) -> Response | None:
         """Return the daemon's response, or ``None`` if this server should handle the request.
@@ -46,14 +48,14 @@ class Relay:
         Raises:
             Refusal: no daemon could be started, or it exited before it answered a command.
         """
-        keeper, path = self.keeper(), request.url.path
-        if keeper is None:
+        daemon, path = self.daemon(), request.url.path
+        if daemon is None:
             return await run_in_threadpool(self._begin, data) if path == "/live/begin" else None
         query = dict(request.query_params)
         if cursor := request.headers.get("last-event-id"):
             query["after"] = cursor
         try:
-            return await self._forward(keeper, keeper.request(f"{path}?{urlencode(query)}", data))
+            return await self._forward(daemon, daemon.request(f"{path}?{urlencode(query)}", data))
         except LabError as error:
             if data is None:
                 return None
@@ -75,13 +77,13 @@ class Relay:
             self.last_words = as_seen_here(self._shared.places, self._begun, reply)
             if not reply["ok"] or not reply.get("is_undone", True):
                 raise LabError(self.last_words)
-        elif keeper := self.keeper():
+        elif daemon := self.daemon():
             until = "the nodes are stopped" if IN_CONTAINER else "`make down`"
-            self.last_words = typed(f"The live run on {keeper.cluster} stays active until {until}.")
+            self.last_words = typed(f"The live run on {daemon.cluster} stays active until {until}.")
 
     def _daemons(self) -> list[LiveClient]:
         try:
-            return [one for one in holders(self._shared.places, tidies=False) if one.is_keeper]
+            return [one for one in run_owners(self._shared.places, tidies=False) if one.is_daemon]
         except LabError:
             # Do not show another user's run.
             return []
@@ -93,15 +95,17 @@ class Relay:
             if count is None:
                 return None
             check_containers_run(count, read_choice(data or {}))
-            self._begun = keep(self._shared.places, KeeperPlan("docker", count, lender=os.getpid()))
+            self._begun = ensure_daemon(
+                self._shared.places, DaemonPlan("docker", count, lender=os.getpid())
+            )
             state, run = self._begun.state(), self._begun.run
         except LabError as error:
             raise Refusal(503, sentence(f"Cannot start a live run: {error}")) from error
         return said(200, sentence=f"The live run {run} has started.", run=run, live=state)
 
-    async def _forward(self, keeper: LiveClient, request: bytes) -> Response:
+    async def _forward(self, daemon: LiveClient, request: bytes) -> Response:
         reader, writer = await asyncio.open_connection(
-            sock=await run_in_threadpool(keeper.connect, None)
+            sock=await run_in_threadpool(daemon.connect, None)
         )
         with contextlib.ExitStack() as opened:
             opened.callback(writer.close)
@@ -118,7 +122,7 @@ class Relay:
     async def _stream(
         self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
     ) -> AsyncIterator[bytes]:
-        stopping = asyncio.create_task(self._shared.desk.stopping())
+        stopping = asyncio.create_task(self._shared.controller.stopping())
         stopping.add_done_callback(lambda _: writer.close())
         try:
             with contextlib.suppress(OSError):

@@ -14,6 +14,7 @@ from starlette.responses import Response
 from starlette.types import Receive, Scope, Send
 
 from orchestrator.utils import json_io
+from orchestrator.utils._renamed import old_keywords
 from orchestrator.web.live.controller import Live, LiveController
 from orchestrator.web.live.feed import Bell
 
@@ -22,6 +23,7 @@ HEARTBEAT_S: Final = 10.0
 _FLUSH_LIMIT_S: Final = 0.5
 
 
+@old_keywords(desk="controller")
 class EventStream(Response):
     """The response to ``live/events``. It streams one run to one client.
 
@@ -30,9 +32,9 @@ class EventStream(Response):
         after: the number of log events that the client has received.
     """
 
-    def __init__(self, desk: LiveController, live: Live, after: int) -> None:
+    def __init__(self, controller: LiveController, live: Live, after: int) -> None:
         super().__init__()
-        self._controller = desk
+        self._controller = controller
         self._live = live
         self._after = after
         self._sent: dict[str, bytes] = {}

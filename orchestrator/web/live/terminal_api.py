@@ -13,7 +13,8 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
-from orchestrator.admin.live_client import KeeperPlan, LiveClient, noted
+from orchestrator.admin.live_client import DaemonPlan, LiveClient, noted
+from orchestrator.utils._renamed import old_attribute
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from orchestrator.web.live._kv_commands import CLIENT_VERBS
@@ -51,14 +52,15 @@ class SharedWorld:
 
     _run: "LiveRun"
     _note: Path
+    desk = old_attribute("controller")
 
-    def __init__(self, places: Places, world: LabWorld, plan: KeeperPlan | None = None) -> None:
+    def __init__(self, places: Places, world: LabWorld, plan: DaemonPlan | None = None) -> None:
         self.places, self.world, self.plan = places, world, plan
-        self.desk = LiveController(self)
+        self.controller = LiveController(self)
         self.address = (0, "")
         """The server's port and token."""
         self._noting = contextlib.ExitStack()
-        self._owner_pid = plan.lender if plan else 0
+        self._owner_pid = plan.session_owner if plan else 0
         self._is_cluster_stopped = False
 
     # --- called by the controller ---------------------------------------------
@@ -78,7 +80,7 @@ class SharedWorld:
         try:
             state, plan = self.state(), self.plan
             cluster = (state["world"], len(state["members"]), plan.port_base if plan else None)
-            holder = LiveClient(
+            run_owner = LiveClient(
                 self.live.run,
                 *cluster,
                 plan is not None,
@@ -87,7 +89,7 @@ class SharedWorld:
                 plan.unsafe if plan else "",
                 protocol=state.get("protocol", SINGLE.name),
             )
-            self._note = self._noting.enter_context(noted(self.places, holder))
+            self._note = self._noting.enter_context(noted(self.places, run_owner))
         except BaseException:
             self._run.end()
             raise
@@ -107,7 +109,7 @@ class SharedWorld:
     def look(self) -> bool:
         """Poll for changes. Stop a daemon whose discovery file or owning server is gone."""
         if self.plan and (not self._note.exists() or self._owner_pid not in {0, os.getppid()}):
-            self.desk.stop()
+            self.controller.stop()
         is_changed = self._run.look()
         self.live = self._run.live
         return is_changed
@@ -115,7 +117,7 @@ class SharedWorld:
     def end(self) -> Answer:
         """Undo every fault, and write the run directory."""
         if self.plan:
-            self.desk.stop()
+            self.controller.stop()
         self._run._is_cluster_stopped = self._is_cluster_stopped
         with self._noting:
             return self._run.end()
@@ -129,7 +131,7 @@ class SharedWorld:
     def _end_with_cluster(self) -> None:
         """End the run without starting any node, because the user has stopped the cluster."""
         self._is_cluster_stopped = True
-        self.desk.stop()
+        self.controller.stop()
 
     def _look_inside(self, _data: Mapping[str, Any]) -> Answer:
         def look() -> Answer:
@@ -139,12 +141,12 @@ class SharedWorld:
                 # For example, a container was removed.
                 raise Refusal(503, str(error)) from error
 
-        return self.desk.do(look).result()
+        return self.controller.do(look).result()
 
     def _let_go(self, _data: Mapping[str, Any]) -> Answer:
         """Handle the shutdown of the web UI's server that started this run."""
         if self._owner_pid:
-            return self.desk.ask("end", {}).result()
+            return self.controller.ask("end", {}).result()
         return {"sentence": "The CLI has used the live run, so it stays active until `make down`."}
 
     def _order_in_part(self, data: Mapping[str, Any]) -> Answer:
@@ -152,14 +154,16 @@ class SharedWorld:
 
     def _order(self, data: Mapping[str, Any]) -> Answer:
         if data.keys() & {*verbs.WAITS, "applied"}:
-            return self._waiting(self.desk.do(lambda: {"run": self._run}).result()["run"], data)
+            return self._waiting(
+                self.controller.do(lambda: {"run": self._run}).result()["run"], data
+            )
 
         def command() -> Answer:
-            done = self.desk.command(data)
+            done = self.controller.command(data)
             self._owner_pid = 0
             return {**done, "run": self._run, "name": self._run.last_wish}
 
-        done = self.desk.do(command).result()
+        done = self.controller.do(command).result()
         run, name = done.pop("run"), done.pop("name")
         if "propose" in data:
             if not data["propose"].get("background", run.manual):
@@ -176,7 +180,9 @@ class SharedWorld:
         step = run.read_wait(data)
         match step.action:
             case do.Refuses(node):
-                reply = self.desk.do(lambda: {"sentence": run.see_refusal(step, node)}).result()
+                reply = self.controller.do(
+                    lambda: {"sentence": run.see_refusal(step, node)}
+                ).result()
                 return {**reply, "exit_code": 0}
             case do.Measure():
                 with run._recorder.remembering():

@@ -13,7 +13,7 @@ from orchestrator.web.live.controller import LiveController, Offer
 from orchestrator.web.live.feed import Bells
 from paxos.checker import VIOLATED, check_lines
 from paxos.events import Line, encode, line_id, narrate
-from tests.benchmarks.feed_load import Simulated, serving_desk
+from tests.benchmarks.feed_load import Simulated, serving_controller
 from tests.support.core.log_builder import build
 from tests.support.web.page import MARKUP, visiting
 from tests.support.web.sandbox import do, done, nothing_ran, select
@@ -55,7 +55,7 @@ class World:
 def going(folder: Path, lines: list[Line], **said: Any) -> Iterator[tuple[Page, Told]]:
     """A live run that has begun, brings these lines by hand, and says this of itself."""
     world = World(folder, lines, said)
-    with serving_desk(folder / "logs", LiveController(world)) as site:
+    with serving_controller(folder / "logs", LiveController(world)) as site:
         status, told = site.post("live/begin", {})
         assert status == 200, told
         yield site, world.runs[0]

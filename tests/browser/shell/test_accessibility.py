@@ -49,7 +49,7 @@ OTHER_VIEWS: Final = {
     "compare": (f"#compare=run:{CRASH},run:{LATE}", "", ".compare-told"),
     "find": (f"#run={CRASH}", "/", "#find-text"),
 }
-"""Elsewhere the tests of each room judge it, and tests/browser/details/test_accessibility.py a violated run on a desk."""
+"""Elsewhere the tests of each room judge it, and tests/browser/details/test_accessibility.py a violated run on a controller."""
 JUDGED: Final = VIEWS | (OTHER_VIEWS if THOROUGH else {})
 
 

@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 from click.shell_completion import ShellComplete
 
-from orchestrator.admin.live_client import LiveClient, holders, noted
+from orchestrator.admin.live_client import LiveClient, noted, run_owners
 from orchestrator.backends.docker import teardown
 from orchestrator.cli.commands.steps import command_of, in_own_words, step_of
 from orchestrator.cli.main import app
@@ -37,7 +37,7 @@ def up(tmp_path_factory):
     with terminal_in(tmp_path_factory.mktemp("home")) as found:
         for process in [found.begin(UP), found.begin(UP)]:
             ended(process)
-        assert len(holders(Places(found.home))) == 1
+        assert len(run_owners(Places(found.home))) == 1
         yield found
 
 
@@ -249,10 +249,10 @@ def test_terminal_controls_a_run_that_the_web_ui_started(terminal):
 def test_commands_need_the_token_from_the_private_run_file(up):
     (note,) = (up.home / "state" / "live").glob("*.json")
     assert note.stat().st_mode & 0o077 == 0
-    (keeper,) = holders(Places(up.home))
-    refused = replace(keeper, token="other").ask("/terminal/order", {"kill": "n1"})
+    (daemon,) = run_owners(Places(up.home))
+    refused = replace(daemon, token="other").ask("/terminal/order", {"kill": "n1"})
     assert "token" in refused["sentence"]
-    assert keeper.look()["standing"] == []
+    assert daemon.look()["standing"] == []
 
 
 def test_live_run_of_another_user_is_reported(tmp_path, monkeypatch):
@@ -262,7 +262,7 @@ def test_live_run_of_another_user_is_reported(tmp_path, monkeypatch):
     with noted(Places(tmp_path), LiveClient("run", "local", 3, None, True, 1, 1, "")):
         monkeypatch.setattr(Path, "open", forbidden)
         with pytest.raises(LabError, match=f"belongs to another user.*{HOME_VARIABLE}"):
-            holders(Places(tmp_path))
+            run_owners(Places(tmp_path))
 
 
 def test_down_fails_if_the_daemon_refuses_to_end_the_run(tmp_path, monkeypatch):
@@ -280,17 +280,17 @@ def test_killed_daemon_takes_its_nodes_down_and_its_run_file_is_ignored(terminal
     terminal.done(UP)
     terminal.done("pause n1")
     folder = terminal.home / "state" / "live"
-    (keeper,) = holders(Places(terminal.home))
+    (daemon,) = run_owners(Places(terminal.home))
     node = socket.create_connection(("127.0.0.1", terminal.port_base + 1), 240)
     with node, next(folder.glob("*.json")).open("rb") as note:
-        os.kill(keeper.process, signal.SIGKILL)
+        os.kill(daemon.process, signal.SIGKILL)
         fcntl.flock(note, fcntl.LOCK_SH)
         with pytest.raises(ConnectionResetError):
             node.recv(1)
     (folder / "torn.json").touch()
     said = terminal.done("heal", 2)
     assert "was killed" in said
-    assert keeper.run in said
+    assert daemon.run in said
     assert not list(folder.iterdir())
 
 
@@ -304,13 +304,13 @@ def test_recover_brings_a_node_back_and_clean_ends_the_run(terminal):
     terminal.done(UP)
     run = terminal.json("kill n3")["run"]
     assert "is healthy" in terminal.done("recover n3", 2)
-    assert [one.run for one in holders(Places(terminal.home))] == [run]
+    assert [one.run for one in run_owners(Places(terminal.home))] == [run]
     disks = terminal.home / "state" / "local" / "3"
     shutil.rmtree(disks / "n3")
     assert "n3 is back" in terminal.done("recover n3")
     assert "is chosen" in terminal.done("propose n3 apple")
     assert "will be ended first" in terminal.done("clean --force")
-    assert (holders(Places(terminal.home)), disks.exists()) == ([], False)
+    assert (run_owners(Places(terminal.home)), disks.exists()) == ([], False)
 
 
 def test_try_explains_a_wrong_path(terminal):

@@ -7,7 +7,7 @@ import signal
 import pytest
 
 from node.state._replacement import new_disk
-from orchestrator.admin.live_client import holders
+from orchestrator.admin.live_client import run_owners
 from orchestrator.utils.paths import Places
 from tests.support.multi.writers import read_all, writing
 from tests.support.terminal import UP, terminal
@@ -113,10 +113,10 @@ def test_interrupted_replacement_is_finished_by_running_it_again(terminal):
     """The interruptions come after the admission, before it, and during the swap of the disks."""
 
     def kill_daemon():
-        (daemon,) = holders(Places(terminal.home))
+        (daemon,) = run_owners(Places(terminal.home))
         os.kill(daemon.process, signal.SIGKILL)
         # The command fails once the daemon is gone, and removes its discovery file.
-        while holders(Places(terminal.home)):
+        while run_owners(Places(terminal.home)):
             terminal.begin("status").communicate()
 
     terminal.done(UP_MULTI)

@@ -15,7 +15,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.web.live.controller import LiveController
 from orchestrator.web.live.feed import BATCH_BYTES, Bell, Bells, Feed
 from orchestrator.web.live.sse import EventStream, message
-from tests.benchmarks.feed_load import Simulated, SimulatedWorld, serving_desk, serving_feed
+from tests.benchmarks.feed_load import Simulated, SimulatedWorld, serving_controller, serving_feed
 from tests.support.thorough import THOROUGH
 from tests.support.web.server import Listener
 
@@ -224,7 +224,7 @@ class TestStream:
 
     def test_idle_stream_ends_when_its_client_disconnects(self, tmp_path: Path) -> None:
         """A generator that waited only for events would wait forever."""
-        desk = LiveController(SimulatedWorld(tmp_path, [], 0))
+        controller = LiveController(SimulatedWorld(tmp_path, [], 0))
 
         async def listen() -> list[str]:
             told: list[str] = []
@@ -240,18 +240,18 @@ class TestStream:
                 if len(told) == 2:
                     gone.set()
 
-            assert desk.live is not None
-            stream = EventStream(desk, desk.live, 0)
+            assert controller.live is not None
+            stream = EventStream(controller, controller.live, 0)
             await asyncio.wait_for(stream({"type": "http"}, receive, send), 60)
             return told
 
-        with serving_desk(tmp_path, desk) as site:
+        with serving_controller(tmp_path, controller) as site:
             site.post("live/begin", {})
             # On a thread of its own: a browser of other tests may have a loop on this one.
             with ThreadPoolExecutor(1) as pool:
                 told = pool.submit(lambda: asyncio.run(listen())).result()
             assert told[0] == "http.response.start"
-            assert len(desk.bells) == 0
+            assert len(controller.bells) == 0
 
     def test_failed_poll_does_not_stop_the_controller(
         self, folder: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
@@ -281,18 +281,18 @@ class TestStream:
             return real(run)
 
         monkeypatch.setattr(Simulated, "end", end)
-        desk = LiveController(SimulatedWorld(tmp_path, [], 0))
+        controller = LiveController(SimulatedWorld(tmp_path, [], 0))
         for verb in ("begin", "end"):
-            desk.ask(verb, {})
+            controller.ask(verb, {})
         with pytest.raises(KeyboardInterrupt):
-            desk.work()
-        assert desk.live is not None
-        assert desk.live.ended == {
+            controller.work()
+        assert controller.live is not None
+        assert controller.live.ended == {
             "run": None,
             "verdict": "unknown",
             "sentence": "The simulated run has ended.",
         }
-        desk.close()
+        controller.close()
 
     def test_close_reports_a_run_that_cannot_be_ended(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
@@ -301,12 +301,12 @@ class TestStream:
             raise RuntimeError("unforeseen")
 
         monkeypatch.setattr(Simulated, "end", end)
-        desk = LiveController(SimulatedWorld(tmp_path, [], 0))
-        desk.ask("begin", {})
-        desk.stop()
-        desk.work()
+        controller = LiveController(SimulatedWorld(tmp_path, [], 0))
+        controller.ask("begin", {})
+        controller.stop()
+        controller.work()
         with pytest.raises(LabError, match="aborted by a bug in Paxos Lab"):
-            desk.close()
+            controller.close()
         assert "RuntimeError: unforeseen" in capsys.readouterr().err
 
     def test_stalled_client_uses_no_memory_and_delays_no_other(self, folder: Path) -> None:

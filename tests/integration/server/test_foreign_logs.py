@@ -412,14 +412,14 @@ class TestServer:
     def test_shutdown_response_has_the_security_headers(
         self, logs: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        desk = LiveController(NoWorld("This server has no cluster to show."))
-        app = create_app(logs, desk)
+        controller = LiveController(NoWorld("This server has no cluster to show."))
+        app = create_app(logs, controller)
 
         def cancelled() -> dict[str, Any]:
             raise asyncio.CancelledError
 
-        monkeypatch.setattr(desk, "state", cancelled)
-        desk.send_away()
+        monkeypatch.setattr(controller, "state", cancelled)
+        controller.send_away()
         status, headers, body = answered(app, "/live.json")
         assert (status, body) == (503, b"The server is shutting down.\n")
         assert headers["x-content-type-options"] == "nosniff"

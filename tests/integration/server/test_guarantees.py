@@ -23,7 +23,7 @@ from orchestrator.web.live.feed import Feed
 from orchestrator.web.live.sse import BATCH_S, EventStream
 from paxos.scenario.steps import VERBS
 from paxos.scenario.verbs import WAITS
-from tests.benchmarks.feed_load import serving_desk
+from tests.benchmarks.feed_load import serving_controller
 from tests.support.web.server import Page, live_run, recorded, serving, write_run
 
 RUN: Final = "20260101-a-run"
@@ -148,8 +148,8 @@ def stream(folder: Path, lines: list[bytes], every_s: float) -> list[tuple[float
     Returns:
         For each message with lines: when it was sent, in seconds, and those lines.
     """
-    desk = LiveController(NoWorld("Nothing is up."))
-    live = Live("a run", Feed(folder / "feed.jsonl", desk.bells))
+    controller = LiveController(NoWorld("Nothing is up."))
+    live = Live("a run", Feed(folder / "feed.jsonl", controller.bells))
     sent: list[tuple[float, bytes]] = []
 
     async def send(told: Any) -> None:
@@ -170,10 +170,12 @@ def stream(folder: Path, lines: list[bytes], every_s: float) -> list[tuple[float
             live.feed.append([line])
             await asyncio.sleep(every_s)
         live.ended = {"run": None}
-        desk.bells.ring()
+        controller.bells.ring()
 
     async def both() -> None:
-        await asyncio.gather(EventStream(desk, live, 0)({"type": "http"}, receive, send), bring())
+        await asyncio.gather(
+            EventStream(controller, live, 0)({"type": "http"}, receive, send), bring()
+        )
 
     def run() -> None:
         with asyncio.Runner(loop_factory=_Loop) as runner:
@@ -199,8 +201,8 @@ def test_live_run_rejects_steps_that_wait(tmp_path: Path) -> None:
     assert set(waits) == set(WAITS)
     assert set(waits) <= set(VERBS)
     places = Places(tmp_path)
-    desk = LiveController(LabWorld(places, "local", 3))
-    with serving_desk(places.logs, desk) as site, live_run(site):
+    controller = LiveController(LabWorld(places, "local", 3))
+    with serving_controller(places.logs, controller) as site, live_run(site):
         before = site.live()
         for verb, fields in waits.items():
             status, told = site.post("live/commands", {verb: fields})

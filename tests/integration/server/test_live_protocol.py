@@ -32,8 +32,8 @@ def test_flag_selects_multi_paxos_and_the_request_a_variant(tmp_path):
 @pytest.mark.parametrize(("is_strict", "attaches"), [(False, True), (True, False)])
 def test_server_attaches_to_the_other_protocol_only_without_the_flag(tmp_path, is_strict, attaches):
     world = backend.LabWorld(Places(tmp_path), None, None, is_strict=is_strict)
-    holder = LiveClient("run", "local", 3, None, True, 1, 1, "token", "", protocol="multi")
-    assert world.means(holder) is attaches
+    run_owner = LiveClient("run", "local", 3, None, True, 1, 1, "token", "", protocol="multi")
+    assert world.means(run_owner) is attaches
 
 
 def test_containers_that_are_up_keep_their_protocol(tmp_path, monkeypatch):

@@ -26,7 +26,7 @@ from paxos.checker import OK
 from paxos.events import Line
 from paxos.judging import judge_path
 from paxos.lab.ledger import Ledger
-from tests.benchmarks.feed_load import serving_desk
+from tests.benchmarks.feed_load import serving_controller
 from tests.support.web.server import Listener, Page, lab_web, live_run
 
 pytestmark = pytest.mark.timeout(600)
@@ -42,7 +42,7 @@ def home(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def site(home: Path) -> Iterator[Page]:
     """The page's server in this process, with five local processes to be live on."""
     places = Places(home)
-    with serving_desk(places.logs, LiveController(LabWorld(places, "local", None))) as found:
+    with serving_controller(places.logs, LiveController(LabWorld(places, "local", None))) as found:
         yield found
 
 
@@ -455,11 +455,11 @@ class TestInternalErrors:
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
         def broke_off(
-            _logs: Path, _port: int, desk: LiveController, *_: object, **__: object
+            _logs: Path, _port: int, controller: LiveController, *_: object, **__: object
         ) -> None:
-            desk.live = Live("run", Feed(tmp_path / "feed.jsonl", Bells()))
-            desk.live.ended = {"run": "run", "sentence": "The run broke off."}
-            desk.live.feed.close()
+            controller.live = Live("run", Feed(tmp_path / "feed.jsonl", Bells()))
+            controller.live.ended = {"run": "run", "sentence": "The run broke off."}
+            controller.live.feed.close()
 
         monkeypatch.setattr("orchestrator.cli.commands.web.serve", broke_off)
         with pytest.raises(LabError, match="The run broke off"):
@@ -468,11 +468,13 @@ class TestInternalErrors:
     def test_fault_that_cannot_be_undone_fails_the_web_command(
         self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        def served(_logs: Path, _port: int, desk: LiveController, *_: object, **__: object) -> None:
-            desk._begin(None)
-            desk.command({"pause": "n1"})
+        def served(
+            _logs: Path, _port: int, controller: LiveController, *_: object, **__: object
+        ) -> None:
+            controller._begin(None)
+            controller.command({"pause": "n1"})
             monkeypatch.setattr(Ledger, "undo_all", not_undone)
-            desk.close()
+            controller.close()
 
         def not_undone(_ledger: Ledger, _notice: object) -> None:
             raise LabError("n1 is still paused")
@@ -542,7 +544,7 @@ class TestCommand:
         if engine_answers:
             monkeypatch.setattr(backend, "engine_answers", lambda: True)
         places = Places(tmp_path)
-        with serving_desk(places.logs, LiveController(LabWorld(places, None, 3))) as site:
+        with serving_controller(places.logs, LiveController(LabWorld(places, None, 3))) as site:
             live = site.live()
             assert (live["available"], live["world"]) == (True, "local")
             assert live["why"].startswith("A live run starts 3 local processes")
@@ -572,7 +574,9 @@ class TestCommand:
     ) -> None:
         monkeypatch.setenv("DOCKER_HOST", f"unix://{home}/no-engine.sock")
         places = Places(home / "engine")
-        with serving_desk(places.logs, LiveController(LabWorld(places, "docker", None))) as site:
+        with serving_controller(
+            places.logs, LiveController(LabWorld(places, "docker", None))
+        ) as site:
             live = site.live()
             assert live["available"] is False
             assert live["why"].startswith("Docker is not responding")

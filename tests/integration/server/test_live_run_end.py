@@ -14,7 +14,7 @@ from orchestrator.web.live.controller import LiveController
 from paxos.checker import OK
 from paxos.events import Line
 from paxos.judging import judge_path
-from tests.benchmarks.feed_load import serving_desk
+from tests.benchmarks.feed_load import serving_controller
 from tests.support.fakes import pretend_disk_of_windows
 from tests.support.web.server import Listener, Page, live_run
 
@@ -32,7 +32,7 @@ def home(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def site(home: Path) -> Iterator[Page]:
     """The page's server in this process, with three local processes to be live on."""
     places = Places(home)
-    with serving_desk(places.logs, LiveController(LabWorld(places, "local", 3))) as found:
+    with serving_controller(places.logs, LiveController(LabWorld(places, "local", 3))) as found:
         yield found
 
 

@@ -240,9 +240,9 @@ def _has_place(site: Page) -> bool:
 
 def test_live_run_cannot_start_without_a_cluster(tmp_path: Path) -> None:
     from orchestrator.web.live.controller import NoWorld  # noqa: PLC0415
-    from tests.benchmarks.feed_load import serving_desk  # noqa: PLC0415
+    from tests.benchmarks.feed_load import serving_controller  # noqa: PLC0415
 
-    with serving_desk(tmp_path, LiveController(NoWorld("No cluster is up"))) as site:
+    with serving_controller(tmp_path, LiveController(NoWorld("No cluster is up"))) as site:
         live = site.live()
         assert (live["available"], live["why"], live["run"]) == (False, "No cluster is up", None)
         status, told = site.post("live/begin", {})

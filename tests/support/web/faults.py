@@ -15,7 +15,7 @@ from orchestrator.utils.paths import Places
 from orchestrator.web.live.backend import LabWorld
 from orchestrator.web.live.controller import LiveController
 from paxos.events import Line
-from tests.benchmarks.feed_load import serving_desk
+from tests.benchmarks.feed_load import serving_controller
 from tests.support.web.server import Page as Site
 
 Step = dict[str, Any]
@@ -276,6 +276,6 @@ def missing(wanted: Iterable[Step], lines: Iterable[Line]) -> list[Step]:
 def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
     """A live run of three local processes."""
     places = Places(tmp_path_factory.mktemp("home"))
-    with serving_desk(places.logs, LiveController(LabWorld(places, "local", 3))) as found:
+    with serving_controller(places.logs, LiveController(LabWorld(places, "local", 3))) as found:
         assert found.post("live/begin", {})[0] == 200
         yield found

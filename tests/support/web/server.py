@@ -32,12 +32,12 @@ _OWN_FILE: Final = re.compile(r"\.(?:js|mjs|css|svg|wasm)$|/python_stdlib\.zip$"
 
 
 @contextlib.contextmanager
-def serving(logs: Path, desk: LiveController | None = None) -> Iterator[str]:
+def serving(logs: Path, controller: LiveController | None = None) -> Iterator[str]:
     """Serve the runs in a folder on a port of the system's choice; the page's address.
 
-    Commands need :data:`TOKEN`. Whoever gives a desk works it.
+    Commands need :data:`TOKEN`. A caller that passes a controller must run its ``work``.
     """
-    app = create_app(logs, desk, TOKEN)
+    app = create_app(logs, controller, TOKEN)
     app.add_middleware(_KeptByBrowsers)
     server = Server(configuration(app))
     # As orchestrator/web/serve.py makes it, so that small answers are not held back.

@@ -160,9 +160,9 @@ def test_container_keeps_a_discovery_file_of_the_host_whose_lock_it_cannot_see(
     note.write_text("{}")
     with monkeypatch.context() as patch:
         patch.setattr(live_client, "IN_CONTAINER", True)
-        assert live_client.holders(Places(tmp_path)) == []
+        assert live_client.run_owners(Places(tmp_path)) == []
     assert note.exists()
-    assert live_client.holders(Places(tmp_path)) == []
+    assert live_client.run_owners(Places(tmp_path)) == []
     assert not note.exists()
 
 

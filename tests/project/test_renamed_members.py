@@ -1,0 +1,63 @@
+"""The released names of the daemon and its parts still work: keeper, holder, desk and lender."""
+
+import json
+from dataclasses import asdict, replace
+
+from orchestrator.admin import live_client, live_session
+from orchestrator.admin.discovery import FoundCluster
+from orchestrator.utils.paths import Places
+from orchestrator.web import create_app, serve
+from orchestrator.web.live.backend import LabWorld
+from orchestrator.web.live.controller import LiveController, NoWorld
+from orchestrator.web.live.proxy import Relay
+from orchestrator.web.live.sse import EventStream
+from orchestrator.web.live.terminal_api import SharedWorld
+
+DAEMON = live_client.LiveClient(
+    "run", "local", 3, None, is_keeper=True, process=1, port=1, token=""
+)
+
+
+def test_plan_keeps_its_name_and_its_json_key():
+    plan = live_client.KeeperPlan("local", 3, lender=7)
+    assert plan == live_client.DaemonPlan("local", 3, None, 7)
+    assert plan.session_owner == plan.lender == asdict(plan)["lender"] == 7
+
+
+def test_daemon_is_published_and_found_by_the_old_names(tmp_path):
+    places = Places(tmp_path)
+    with live_client.noted(places, holder=DAEMON) as path:
+        assert json.loads(path.read_bytes())["is_keeper"] is DAEMON.is_daemon is True
+        assert live_client.holders(places) == [DAEMON]
+        assert live_client.keeper_of(places, "local", 3) == DAEMON
+        assert live_client.keep(places, live_client.KeeperPlan("local", 3)) == DAEMON
+        assert Relay(SharedWorld(places, LabWorld(places, "local", 3))).keeper() == DAEMON
+
+
+def test_holder_is_still_a_keyword(tmp_path, monkeypatch):
+    places, ended = Places(tmp_path), {"ok": True, "sentence": "Ended.", "exit_code": 0}
+    assert LabWorld(places, "local", 3).means(holder=DAEMON)
+    assert live_session.as_seen_here(places, holder=DAEMON, ended=ended) == "Ended."
+    monkeypatch.setattr(live_client.LiveClient, "ask", lambda *_: ended | {"is_undone": True})
+    assert live_session.end(places, holder=DAEMON) == 0
+
+
+def test_found_cluster_takes_and_returns_a_keeper():
+    found = FoundCluster("local", 3, "", keeper=DAEMON)
+    assert found == FoundCluster("local", 3, "", daemon=DAEMON)
+    assert found.keeper is DAEMON
+    assert replace(found, keeper=None).daemon is None
+
+
+def test_desk_is_still_a_keyword_and_an_attribute(tmp_path):
+    places, controller, started = Places(tmp_path), LiveController(NoWorld("")), []
+    state = create_app(tmp_path, desk=controller).state
+    assert state.desk is state.controller is controller
+    EventStream(desk=controller, live=None, after=0)
+    shared = SharedWorld(places, LabWorld(places, "local", 3), live_client.KeeperPlan("local", 3))
+    assert shared.desk is shared.controller
+    shared.desk = controller
+    assert shared.controller is controller
+    controller.stop()
+    serve(tmp_path, 0, desk=controller, tell=lambda _, one: started.append(one), shared=shared)
+    assert started == [controller]
