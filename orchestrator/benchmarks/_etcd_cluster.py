@@ -69,14 +69,14 @@ def _flags(data: Path, address: str, peers: Mapping[str, str]) -> list[str]:
     ]
 
 
-def _start(words: list[str], log: Path) -> subprocess.Popen[bytes]:
+def _start(argv: list[str], log: Path) -> subprocess.Popen[bytes]:
     # Keep the user's own ETCD_* settings away from this cluster.
     kept = {name: os.environ[name] for name in {"PATH", "ETCD_UNSUPPORTED_ARCH"} & {*os.environ}}
     with log.open("wb") as out:
         try:
-            return subprocess.Popen(words, stdout=out, stderr=out, env=kept)
+            return subprocess.Popen(argv, stdout=out, stderr=out, env=kept)
         except OSError as error:
-            raise NoEtcd(f"{words[0]} cannot be run ({error.strerror})") from error
+            raise NoEtcd(f"{argv[0]} cannot be run ({error.strerror})") from error
 
 
 def _leader(
@@ -86,8 +86,10 @@ def _leader(
     while time.monotonic() < deadline:
         for log, process in processes.items():
             if process.poll() is not None:
-                said = log.read_text(encoding="utf-8", errors="replace").strip().rpartition("\n")[2]
-                raise NoEtcd(f"it exited with code {process.returncode} ({said[-200:]})")
+                output = (
+                    log.read_text(encoding="utf-8", errors="replace").strip().rpartition("\n")[2]
+                )
+                raise NoEtcd(f"it exited with code {process.returncode} ({output[-200:]})")
         # All members must answer, because one that is still starting would distort the figures.
         with contextlib.suppress(grpc.RpcError):
             if leaders := [channel for channel in channels if _leads(channel)]:

@@ -71,8 +71,8 @@ def check(
     jar = Path(found.origin).parent / "tla2tools.jar"
     # -deadlock turns off deadlock detection: a model stops when its ballots are used up.
     ways = ["-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"] if is_small else ["-XX:+UseParallelGC"]
-    words = ["java", *ways, f"-Djava.io.tmpdir={folder}", "-cp", str(jar)]
-    words += [
+    argv = ["java", *ways, f"-Djava.io.tmpdir={folder}", "-cp", str(jar)]
+    argv += [
         "tlc2.TLC",
         "-deadlock",
         "-workers",
@@ -83,7 +83,7 @@ def check(
     ]
     began = time.monotonic()
     ended = subprocess.run(
-        words, cwd=folder, capture_output=True, text=True, timeout=limit_s, check=False
+        argv, cwd=folder, capture_output=True, text=True, timeout=limit_s, check=False
     )
     seconds = time.monotonic() - began
     counts = re.search(

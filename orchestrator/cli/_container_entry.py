@@ -17,14 +17,14 @@ _SOCKET: Final = Path("/var/run/docker.sock")
 _DAEMON_FLAG: Final = "--daemon"
 
 
-def main(words: list[str]) -> None:
+def main(argv: list[str]) -> None:
     """Replace this process with the command line, or with the daemon of a live run."""
     if os.geteuid() == 0:
         _become_owner(Path(os.environ["PAXOS_LAB_HOME"]))
     module = "orchestrator"
-    if words[:1] == [_DAEMON_FLAG]:
-        module, words = "orchestrator.web._container_daemon", words[1:]
-    os.execv(sys.executable, [sys.executable, "-P", "-m", module, *words])  # noqa: S606
+    if argv[:1] == [_DAEMON_FLAG]:
+        module, argv = "orchestrator.web._container_daemon", argv[1:]
+    os.execv(sys.executable, [sys.executable, "-P", "-m", module, *argv])  # noqa: S606
 
 
 def _become_owner(home: Path) -> None:

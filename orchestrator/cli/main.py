@@ -143,7 +143,9 @@ def scenario(
         from orchestrator.cli.commands.scenario import run_scenarios
 
     sys.exit(
-        run_scenarios([name], world, counts, variant, detail, seed, as_json=as_json, _found=found)
+        run_scenarios(
+            [name], world, counts, variant, detail, seed, as_json=as_json, scenarios=found
+        )
     )
 
 

@@ -39,11 +39,11 @@ def turns(lines: Iterable[Line]) -> dict[str, Turn]:
             case "propose_received":
                 asked[node, instance] = line
             case "prepare_sent" if (node, instance) in asked:
-                wish = asked.pop((node, instance))
+                request = asked.pop((node, instance))
                 text = narrate_turn(
-                    "propose", node=node, value=wish["value"], ballot=line["ballot"]
+                    "propose", node=node, value=request["value"], ballot=line["ballot"]
                 )
-                found[line_id(wish)] = Turn(text, 1)
+                found[line_id(request)] = Turn(text, 1)
             case "promise_received" if 0 < node_count < 2 * len(line.get("have", ())):
                 ballot, before = line["ballot"], promised.get(instance)
                 if before is None or ballot_key(before) < ballot_key(ballot):

@@ -59,7 +59,7 @@ _STYLES: Final = {
 
 _CLAIMED_EXITS: Final = frozenset({0, 137})
 # These events are not narrated, because the report prints its own text for them.
-_TOLD_ELSEWHERE: Final = frozenset(
+_PRINTED_ELSEWHERE: Final = frozenset(
     {"run_started", "run_finished", "log_closed", "expectation_checked"}
 )
 
@@ -111,7 +111,7 @@ class Narrator:
     def __init__(self, console: Console, detail: int = 0) -> None:
         self._console = console
         self._detail = detail
-        self._told: Collection[int] = ()
+        self._printed_instances: Collection[int] = ()
         self._is_multi = False
         self._has_own_clock = False
         self._began_ns = 0
@@ -128,7 +128,7 @@ class Narrator:
     def begin(self, instances: Collection[int], began_ns: int | None = None) -> None:
         """Print events of these instances, with times counted from now or from ``began_ns``."""
         with self._changed:
-            self._told = frozenset(instances)
+            self._printed_instances = frozenset(instances)
             self._has_own_clock = began_ns is not None
             self._began_ns = time.monotonic_ns() if began_ns is None else began_ns
             self._latest_ns = self._began_ns
@@ -142,7 +142,7 @@ class Narrator:
                     self._is_multi = line.get("protocol") == "multi"
             for line in lines:
                 # A hidden event may be the link between a printed event and its cause.
-                if "cause" in line or self._is_told(line):
+                if "cause" in line or self._is_printed(line):
                     own: Line = {} if self._has_own_clock else {"at_ns": came_ns}
                     if "rule" in line:
                         # Blank the rule's name, which differs per link and would split a broadcast.
@@ -165,7 +165,7 @@ class Narrator:
             if self._failure is not None:
                 raise self._failure
 
-    def _is_told(self, line: Line) -> bool:
+    def _is_printed(self, line: Line) -> bool:
         # These count as details: ignored messages, the orchestrator's own probes, and exits
         # that a fault event already reports.
         minor = (
@@ -174,11 +174,11 @@ class Narrator:
             or (line["event"] == "node_exited" and line["exit_code"] in _CLAIMED_EXITS)
         )
         level = max(LEVELS[level_of(line)], 1 if minor else 0)
-        if line["event"] in _TOLD_ELSEWHERE or level > self._detail:
+        if line["event"] in _PRINTED_ELSEWHERE or level > self._detail:
             return False
         instance = line.get("instance")
         # Do not filter a Multi-Paxos run by instance: in its events, `instance` is a slot number.
-        return instance is None or instance in self._told or self._is_multi
+        return instance is None or instance in self._printed_instances or self._is_multi
 
     def _run(self) -> None:
         try:
@@ -214,7 +214,7 @@ class Narrator:
         merged = merge(line for _, line in self._waiting)
         old = [at for at, line in enumerate(merged, start=1) if came_s[id(line)] <= until_s]
         end = old[-1] if old else 0
-        ripe = [line for line in merged[:end] if self._is_told(line)]
+        ripe = [line for line in merged[:end] if self._is_printed(line)]
         later = merged[end:]
         while ripe:
             line = ripe.pop(0)

@@ -88,8 +88,8 @@ def _show_rows(console: Console, table: Table) -> None:
     console.print()
     headings = [" ".join(str(column.header).split()) for column in table.columns]
     for cells in zip(*(column.cells for column in table.columns), strict=True):
-        told = [f"{heading} {cell}" for heading, cell in zip(headings, cells, strict=True)]
-        paragraph(console, f"{told[0].strip()}: {', '.join(told[1:])}")
+        labelled = [f"{heading} {cell}" for heading, cell in zip(headings, cells, strict=True)]
+        paragraph(console, f"{labelled[0].strip()}: {', '.join(labelled[1:])}")
 
 
 def show_opening(
@@ -144,8 +144,8 @@ def show_closing(
         console.print()
     for finding in findings:
         mark = ("  yes  ", "green") if finding.met else ("  NO   ", "bold red")
-        told = finding.expectation if finding.met else f"{finding.expectation}: {finding.evidence}"
-        for number, row in enumerate(wrapped(told, console.width - 7)):
+        text = finding.expectation if finding.met else f"{finding.expectation}: {finding.evidence}"
+        for number, row in enumerate(wrapped(text, console.width - 7)):
             line = Text.assemble(mark if number == 0 else " " * 7, row)
             console.print(line, soft_wrap=True)
     if result.figures:
@@ -350,7 +350,7 @@ def show_next(console: Console, results: Sequence[Result]) -> None:
     if wrong is None:
         whole(console, typed("Next: `make web` shows every message in your browser."))
     else:
-        words = f"make check RUN={shlex.quote(Places.shown(wrong.folder))}"
+        hint = f"make check RUN={shlex.quote(Places.shown(wrong.folder))}"
         if wrong.verdict.violations:
-            words += f" WHY={line_id(wrong.verdict.violations[0].at)}"
-        whole(console, f"Next: {command(words)}")
+            hint += f" WHY={line_id(wrong.verdict.violations[0].at)}"
+        whole(console, f"Next: {command(hint)}")

@@ -53,7 +53,7 @@ def digest(lines: Iterable[Line], instances: Collection[int], room: int, width: 
         room: the largest number of rows.
     """
     points = list(_points(lines, instances))
-    told: set[int] = set()
+    printed: set[int] = set()
     steps: set[str] = set()
     for number in sorted(range(len(points)), key=lambda at: (points[at].rank, at)):
         point = points[number]
@@ -62,17 +62,17 @@ def digest(lines: Iterable[Line], instances: Collection[int], room: int, width: 
             cost += len(_heading(point.step, width))
         if cost <= room and point.rank[1] < _OFTEN:
             room -= cost
-            told.add(number)
+            printed.add(number)
             steps.add(point.step)
     rows: list[tuple[str, bool]] = []
     step = ""
-    for number in sorted(told):
+    for number in sorted(printed):
         point = points[number]
         if point.step != step:
             step = point.step
             rows += [(row, True) for row in _heading(step, width)]
         rows += [(row, False) for row in _rows(point, width)]
-    return Digest(tuple(rows), len(points) - len(told))
+    return Digest(tuple(rows), len(points) - len(printed))
 
 
 def _points(lines: Iterable[Line], instances: Collection[int]) -> Iterator[Point]:

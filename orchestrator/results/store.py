@@ -65,13 +65,13 @@ def _folders(logs: Path) -> Iterator[Path]:
 
 def _read(folder: Path) -> KeptRun:
     table, verdict = object_in(folder / "run.json"), object_in(folder / "verdict.json")
-    said = SAFETY.get(str(verdict.get("verdict")), UNFINISHED)
+    safety = SAFETY.get(str(verdict.get("verdict")), UNFINISHED)
     expectations = verdict.get("expectations")
-    if said == "held" and isinstance(expectations, list):
+    if safety == "held" and isinstance(expectations, list):
         is_met = all(isinstance(one, dict) and one.get("met") for one in expectations)
-        said = said if is_met else "unmet"
-    if said == "held" and is_partly_judged(verdict):
-        said = "wire held"
+        safety = safety if is_met else "unmet"
+    if safety == "held" and is_partly_judged(verdict):
+        safety = "wire held"
     stamp = _NAME.fullmatch(folder.name)
     assert stamp is not None, "_folders must yield only names that match _NAME"
     try:
@@ -79,7 +79,7 @@ def _read(folder: Path) -> KeptRun:
     except ValueError:
         begun_s = int(folder.stat().st_mtime)
     size = sum(path.stat().st_size for path in folder.rglob("*") if path.is_file())
-    return KeptRun(folder.name, str(table.get("scenario", "")), said, begun_s, size)
+    return KeptRun(folder.name, str(table.get("scenario", "")), safety, begun_s, size)
 
 
 def is_partly_judged(verdict: Mapping[str, Any]) -> bool:

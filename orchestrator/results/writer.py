@@ -172,13 +172,13 @@ def keep_log(
 def _write_folder(
     folder: Path,
     place: Place,
-    played: RunRecord,
+    record: RunRecord,
     findings: list[Finding],
     rows: dict[str, Figures],
     event_count: int,
 ) -> Verdict:
-    _write_json(folder / "run.json", _table(place, played))
-    history = played.operations.history()
+    _write_json(folder / "run.json", _table(place, record))
+    history = record.operations.history()
     _write_bytes(folder / "history.jsonl", (compact(entry) + b"\n" for entry in history))
     if rows:
         _write_json(folder / "figures.json", rows)
@@ -189,7 +189,7 @@ def _write_folder(
         found, whys = judge_and_explain(folder, is_long=is_long)
         if index is not None:
             index.result()
-    must_happen = {must.fact for must in played.scenario.must_happen}
+    must_happen = {must.fact for must in record.scenario.must_happen}
     verdict = found.with_expectations(
         {
             "expectation": finding.expectation,
@@ -204,21 +204,21 @@ def _write_folder(
 
 
 def _check_expectations(
-    place: Place, played: RunRecord, merged: list[Line], rows: dict[str, Figures]
+    place: Place, record: RunRecord, merged: list[Line], rows: dict[str, Figures]
 ) -> list[Finding]:
-    lines = Lines(played.instances)
+    lines = Lines(record.instances)
     lines.extend(merged)
-    operations = {operation.name: operation.number for operation in played.operations.all}
+    operations = {operation.name: operation.number for operation in record.operations.all}
     run = Run(place.members, lines, operations, rows)
-    count, what, expected = len(played.scenario.steps), "step", _ALL_STEPS
-    if played.command_count is not None:
+    count, what, expected = len(record.scenario.steps), "step", _ALL_STEPS
+    if record.command_count is not None:
         # A live run has no planned steps, so the only expectation is that faults were undone.
-        count, what, expected = played.command_count, "command", ALL_UNDONE
-    wrong = [played.failure] if played.failure is not None else []
-    wrong.extend(played.left)
+        count, what, expected = record.command_count, "command", ALL_UNDONE
+    wrong = [record.failure] if record.failure is not None else []
+    wrong.extend(record.left)
     evidence = "; ".join(wrong) or f"{count} {what}{'' if count == 1 else 's'}"
     end = Finding(expected, met=not wrong, evidence=evidence)
-    return [end, *judge(played.scenario, run)]
+    return [end, *judge(record.scenario, run)]
 
 
 def _write_lines(folder: Path, logs: dict[str, list[Line]]) -> None:
@@ -229,20 +229,20 @@ def _write_lines(folder: Path, logs: dict[str, list[Line]]) -> None:
         _write_bytes(folder / f"{name}.jsonl", (rows.get(id(one)) or encode(one) for one in lines))
 
 
-def _table(place: Place, played: RunRecord) -> dict[str, Any]:
-    nodes = [node for node in played.world.logs() if node != LAB]
+def _table(place: Place, record: RunRecord) -> dict[str, Any]:
+    nodes = [node for node in record.world.logs() if node != LAB]
     return {
         "v": SCHEMA_VERSION,
-        "run": played.run,
-        "scenario": played.scenario.name,
-        "title": played.scenario.title,
+        "run": record.run,
+        "scenario": record.scenario.name,
+        "title": record.scenario.title,
         "world": place.world,
         "members": list(place.members),
         "guests": [node for node in nodes if node.startswith("g")],
-        "instances": played.instances,
-        "pieces": played.pieces,
-        "settings": played.settings,
-        "variant": played.scenario.variant,
+        "instances": record.instances,
+        "pieces": record.pieces,
+        "settings": record.settings,
+        "variant": record.scenario.variant,
     }
 
 

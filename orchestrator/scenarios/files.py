@@ -76,11 +76,11 @@ def _meant_as_texts(
     the same spelling is used as a string elsewhere in the file.
     """
     wanted = {one.path for one in errors if isinstance(one, NoTextError)} & spellings.keys()
-    words = {spellings[path] for path in wanted}
+    texts = {spellings[path] for path in wanted}
     return wanted | {
         path
         for path, word in spellings.items()
-        if word in words and any(str(key).endswith("value") for key in path[-2:])
+        if word in texts and any(str(key).endswith("value") for key in path[-2:])
     }
 
 

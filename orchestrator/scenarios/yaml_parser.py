@@ -137,10 +137,10 @@ def _explain(error: YAMLError, text: str) -> tuple[int, str]:
     if not isinstance(error, MarkedYAMLError):
         return 1, " ".join(str(error).split())
     mark = error.problem_mark or error.context_mark
-    said = f"{error.context} {error.problem}"
+    message = f"{error.context} {error.problem}"
     parts = [shortened(" ".join(str(error.problem or error.context).split()))]
-    parts += [advice for sign, advice in _ADVICE.items() if sign in said]
-    if error.context_mark and any(sign in said for sign in ("a flow", "quoted", "simple key")):
+    parts += [advice for sign, advice in _ADVICE.items() if sign in message]
+    if error.context_mark and any(sign in message for sign in ("a flow", "quoted", "simple key")):
         parts.append(f"check the value that begins on line {error.context_mark.line + 1}")
     return 1 if mark is None else mark.line + 1, "; ".join(parts)
 

@@ -16,14 +16,14 @@ _REQUEST_LIMIT_COUNT: Final = 4
 _VALUE_LIMIT_COUNT: Final = 40
 
 
-def missing_file(words: Sequence[str], output: str) -> str | None:
+def missing_file(argv: Sequence[str], output: str) -> str | None:
     """Return the program file in a command that failed because this file does not exist.
 
     The program's output must also say that the file was not found. Checking the current directory
     is not enough, because a command may look for the file in another directory.
     """
     complaints = [line for line in output.splitlines() if _NOT_FOUND.search(line)]
-    for word in filter(_PROGRAM_FILE.fullmatch, words[1:]):
+    for word in filter(_PROGRAM_FILE.fullmatch, argv[1:]):
         if any(Path(word).name in line for line in complaints) and not Path(word).exists():
             return word
     return None

@@ -23,7 +23,7 @@ class Outcome(enum.StrEnum):
     """The program did not start or exited unexpectedly, so it neither passed nor failed."""
 
 
-_WORDS: Final = {
+_LABELS: Final = {
     Outcome.KEPT: "passed",
     Outcome.BROKEN: "FAILED",
     Outcome.NOT_JUDGED: "not checked",
@@ -74,7 +74,7 @@ class Result:
 
     def row(self, name: str, width: int) -> str:
         """Format the part's row in the table of parts."""
-        head = f" {name:<20} {_WORDS[self.outcome]:<13}"
+        head = f" {name:<20} {_LABELS[self.outcome]:<13}"
         return "\n".join(wrapped(_reason(self), width, head, " " * len(head))) or head.rstrip()
 
     def told(self, width: int) -> list[str]:
@@ -215,7 +215,7 @@ class Report:
                     tag = "error"
                 why = ET.SubElement(case, tag)
                 why.set("type", result.rule or result.outcome.value)
-                heading = ": ".join(filter(None, (_WORDS[result.outcome], _reason(result))))
+                heading = ": ".join(filter(None, (_LABELS[result.outcome], _reason(result))))
                 why.set("message", printable(result.sentence or result.detail or heading))
                 # GitLab shows only the element's text, so the text must name the rule too.
                 why.text = printable("\n".join([heading, *result.told(width)]))

@@ -109,9 +109,9 @@ def _print_subject(search: Search) -> None:
 def _report(search: Search, found: explorer.Explored, cost: dict[str, float]) -> int:
     console = make_console(quiet=search.as_json)
     _show(console, found)
-    played = _play_counterexample(console, found, search)
+    replay = _play_counterexample(console, found, search)
     if search.as_json:
-        click.echo(json.dumps(_as_json(found, search) | cost | played))
+        click.echo(json.dumps(_as_json(found, search) | cost | replay))
     verdicts = set(found.verdicts.values())
     if verdicts & _BAD:
         return 1

@@ -160,8 +160,8 @@ def replayed(variant: str | None, found: Explored) -> str | None:
         story = parse("shortest", data)
     except (NotPlayable, ScenarioError):
         return None
-    played = play(story, found.model.nodes, 1, parts_of(variant))
-    violations = check_lines(played.world.lines).violations
+    record = play(story, found.model.nodes, 1, parts_of(variant))
+    violations = check_lines(record.world.lines).violations
     return violations[0].rule if violations else "nothing"
 
 

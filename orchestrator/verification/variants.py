@@ -84,8 +84,8 @@ def run_variant(name: str) -> int:
     console.print()
     if variant.exposed_by is not None:
         model, accused = variant_checks.model_of(variant.exposed_by), accused_of(parts_of(name))
-        wish = Search(model, accused, "", variant_checks.LIMIT, ALWAYS, as_json=False)
-        return 0 if run_explore(wish) == 1 else 1
+        search = Search(model, accused, "", variant_checks.LIMIT, ALWAYS, as_json=False)
+        return 0 if run_explore(search) == 1 else 1
     if variant.in_messages is not None:
         _print_message_trace(console, variant)
     return _print_failing_seed(console, variant)

@@ -74,14 +74,14 @@ def run_whatif(
             )
         except WhatIfError as error:
             raise LabError(str(error)) from error
-        played = _replay(found)
+        replay = _replay(found)
     if save is not None and found["scenario"] is not None:
         write_scenario(save, found["scenario"])
     if as_json:
-        click.echo(indented(found | {"played": played}))
+        click.echo(indented(found | {"played": replay}))
     else:
         line = next(line for line in lines if line_id(line) == found["at"])
-        _print_result(make_console(), line, found, played)
+        _print_result(make_console(), line, found, replay)
         if save is not None and found["scenario"] is None:
             reason = found["no_scenario"] or "no counterexample was found"
             click.echo(f"Nothing was saved: {reason}.")
@@ -145,7 +145,7 @@ def _replay(found: Mapping[str, Any]) -> dict[str, Any] | None:
 
 
 def _print_result(
-    console: Console, line: Line, found: Mapping[str, Any], played: Mapping[str, Any] | None
+    console: Console, line: Line, found: Mapping[str, Any], replay: Mapping[str, Any] | None
 ) -> None:
     paragraph(console, f"{found['at']}, instance {found['instance']}: {narrate(line)}")
     verdict = found["verdict"]
@@ -176,7 +176,7 @@ def _print_result(
         console.print(Text("Shortest counterexample:", "bold"))
         for number, move in enumerate(found["way"], start=1):
             paragraph(console, f"{number:3} {move}")
-    _print_replay(console, found, played)
+    _print_replay(console, found, replay)
     for kind in ("abstracts", "assumed"):
         if found[kind]:
             console.print()
@@ -185,15 +185,15 @@ def _print_result(
 
 
 def _print_replay(
-    console: Console, found: Mapping[str, Any], played: Mapping[str, Any] | None
+    console: Console, found: Mapping[str, Any], replay: Mapping[str, Any] | None
 ) -> None:
     reason = found["not_playable"] or found["no_scenario"]
     if reason:
         paragraph(console, f"The counterexample cannot be replayed from the start: {reason}.")
-    if played is None:
+    if replay is None:
         return
     console.print()
-    if played["first_broken"] is None:
+    if replay["first_broken"] is None:
         paragraph(
             console,
             "The log checker found no violation in the replay. It disagrees with the model "
@@ -201,7 +201,7 @@ def _print_replay(
             "bold red",
         )
         return
-    paragraph(console, f"A replay in the simulator confirms it. {found_rule(played)}")
+    paragraph(console, f"A replay in the simulator confirms it. {found_rule(replay)}")
 
 
 def found_rule(played: Mapping[str, Any]) -> str:

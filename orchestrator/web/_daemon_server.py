@@ -40,13 +40,13 @@ def run_daemon(plan: DaemonPlan, prepare: Callable[[SharedWorld], None]) -> None
 
     def begun(answer: "Future[dict[str, Any]]") -> None:
         refusal = answer.exception()
-        said = READY
+        message = READY
         if isinstance(refusal, Refusal):
             cause = refusal.__cause__
-            said = str(cause) if isinstance(cause, LabError) else refusal.sentence
+            message = str(cause) if isinstance(cause, LabError) else refusal.sentence
             shared.controller.stop()
         with contextlib.suppress(BrokenPipeError):
-            os.write(starter, said.encode(errors="replace"))
+            os.write(starter, message.encode(errors="replace"))
         os.close(starter)
 
     def begin(_address: str, controller: LiveController) -> None:

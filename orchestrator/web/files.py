@@ -147,13 +147,13 @@ def _contents(folder: Path) -> tuple[int, list[str]]:
 def _entry(folder: Path, files: list[str]) -> dict[str, Any]:
     run = _summary(folder / "run.json") if "run.json" in files else {}
     verdict = _summary(folder / "verdict.json") if "verdict.json" in files else {}
-    said = _text(verdict, "verdict")
+    result = _text(verdict, "verdict")
     return {
         "run": folder.name,
         "title": _text(run, "title"),
         "scenario": _text(run, "scenario") or _text(verdict, "scenario"),
         "world": _text(run, "world") or _text(verdict, "world"),
-        "verdict": said if said in {"ok", "violated", "unknown"} else None,
+        "verdict": result if result in {"ok", "violated", "unknown"} else None,
         **({"partly": True} if is_partly_judged(verdict) else {}),
         "files": files,
         "bytes": _size(folder / "events.jsonl") if "events.jsonl" in files else 0,

@@ -73,7 +73,7 @@ def test_node_without_a_container_stays_out_and_the_others_serve(lab):
     live = LabWorld(Places(lab.home), "docker", 3).begin(Bells())
     with contextlib.closing(live.live.feed):
         live.command({"propose": {"at": "n1", "value": "apple"}})
-        assert not live._played.operations.await_all(("apple",), 60)
+        assert not live._record.operations.await_all(("apple",), 60)
         live.command({"isolate": "n1"})
         ended = live.end()
     assert (ended["verdict"], ended["is_undone"]) == ("ok", True)

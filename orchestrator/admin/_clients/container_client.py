@@ -21,11 +21,9 @@ import docker
 from docker.errors import APIError, NotFound
 from docker.types import LogConfig
 
-from orchestrator.admin._clients.http_client import DaemonPlan
-from orchestrator.admin._clients.http_client import LiveClient
+from orchestrator.admin._clients.http_client import DaemonPlan, LiveClient
 from orchestrator.backends.docker import engine
-from orchestrator.backends.docker._lab import exec_socket
-from orchestrator.backends.docker._lab import lab_service
+from orchestrator.backends.docker._lab import exec_socket, lab_service
 from orchestrator.backends.docker._names import LAB_LABEL
 from orchestrator.backends.topology import Layout
 from orchestrator.utils._container import IN_CONTAINER, PASSED_SETTINGS

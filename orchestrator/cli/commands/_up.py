@@ -60,9 +60,9 @@ def _print_endpoints(ports: Sequence[int], *, flag: str = "") -> None:
         "make state": "show the leader, the slots and the store",
         "make down": "stop and check",
     }
-    width = max(len(command(words)) for words in hints)
-    for words, meaning in hints.items():
-        print(f"  {command(words):<{width}}  {meaning}")
+    width = max(len(command(hint)) for hint in hints)
+    for hint, meaning in hints.items():
+        print(f"  {command(hint):<{width}}  {meaning}")
 
 
 def up_local(places: Places, count: int, port_base: int | None, protocol: str) -> None:
@@ -124,9 +124,9 @@ def _print_next_commands(verbs: dict[str, str]) -> None:
         "make web": "open the web UI",
         "make down": "stop and check",
     }
-    width = max(len(command(words)) for words in hints)
-    for words, meaning in hints.items():
-        print(f"  {command(words):<{width}}  {meaning}")
+    width = max(len(command(hint)) for hint in hints)
+    for hint, meaning in hints.items():
+        print(f"  {command(hint):<{width}}  {meaning}")
 
 
 def print_docker_summary(layout: Layout, roster: "Membership", elapsed_s: float) -> None:

@@ -110,12 +110,12 @@ def _with_tlc(bounds: tlc.Bounds) -> Row:
 
 def _explored(bounds: tlc.Bounds, engine: str, states: int) -> Row:
     """Run a search in a separate process, so that the peak memory is that of the search."""
-    words = interpreter.command("orchestrator", "explore", "--json", "--until", "nothing")
-    words += ["--engine", engine, "--limit", str(states)]
+    argv = interpreter.command("orchestrator", "explore", "--json", "--until", "nothing")
+    argv += ["--engine", engine, "--limit", str(states)]
     for name, bound in zip(_NAMES, bounds, strict=True):
-        words += [f"--{name}", str(bound)]
+        argv += [f"--{name}", str(bound)]
     done = subprocess.run(
-        words, env=interpreter.surroundings(), capture_output=True, text=True, check=False
+        argv, env=interpreter.surroundings(), capture_output=True, text=True, check=False
     )
     if done.returncode not in {0, 3}:
         errors = done.stderr.strip()[-300:]

@@ -68,11 +68,11 @@ def run_scenarios(
     seed: int | None,
     *,
     as_json: bool,
-    _found: Sequence[Scenario] = (),
+    scenarios: Sequence[Scenario] = (),
 ) -> int:
     """Run scenarios in order, and return the exit code.
 
-    ``_found`` holds the named scenarios, if the caller has already read them.
+    ``scenarios`` holds the named scenarios, if the caller has already read them.
 
     Raises:
         LabError: a seed was given for real nodes, a scenario is invalid, or its cluster is
@@ -83,7 +83,7 @@ def run_scenarios(
     places = Places.from_environment()
     if world == "sim" and seed is None:
         seed = new_seed()
-    found = _found or [read_scenario(find_scenario(name)) for name in names]
+    found = scenarios or [read_scenario(find_scenario(name)) for name in names]
     if variant is not None:
         found = [replace(one, variant=variant, breaks=one.breaks or "a rule") for one in found]
         for one in found:

@@ -94,16 +94,16 @@ def _epilog(verb: Verb) -> str:
 def _add_absent_flag(cas: click.Command) -> None:
     """Let ``--absent`` replace the argument EXPECTED, because a command line has no null."""
 
-    def expected(context: click.Context, _: click.Parameter, words: tuple[str, ...]) -> str | None:
-        if len(words) != (0 if context.params.pop("absent") else 1):
+    def expected(context: click.Context, _: click.Parameter, values: tuple[str, ...]) -> str | None:
+        if len(values) != (0 if context.params.pop("absent") else 1):
             raise click.UsageError("give either KEY EXPECTED VALUE, or KEY VALUE with --absent")
-        return words[0] if words else None
+        return values[0] if values else None
 
     cas.params[1] = click.Argument(
         [str(cas.params[1].name)], nargs=-1, metavar="[EXPECTED]", callback=expected
     )
-    told = "Set the key only if it does not exist. Leave out EXPECTED."
-    cas.params.insert(3, click.Option(["--absent"], is_flag=True, is_eager=True, help=told))
+    help_text = "Set the key only if it does not exist. Leave out EXPECTED."
+    cas.params.insert(3, click.Option(["--absent"], is_flag=True, is_eager=True, help=help_text))
 
 
 def _fields(verb: Verb) -> tuple[Field, ...]:
@@ -186,16 +186,20 @@ def _parameter(verb: Verb, field: Field) -> click.Parameter:
     kind = {"whole": int, "number": float, "truth": bool}.get(shape.kind, str)
     common: dict[str, Any] = {"type": kind, "shell_complete": partial(_complete, shape)}
     if field.default is not shapes.REQUIRED:
-        told = _HELP_HERE.get(field.name, field.help) if callable(field.default) else field.help
+        help_text = (
+            _HELP_HERE.get(field.name, field.help) if callable(field.default) else field.help
+        )
         if kind is bool:
-            return click.Option([f"{name}/--no-{name[2:]}", _key(field)], default=None, help=told)
+            return click.Option(
+                [f"{name}/--no-{name[2:]}", _key(field)], default=None, help=help_text
+            )
         usual = (
             f"[default: {field.default}]" if isinstance(field.default, int) else _value_hint(shape)
         )
         return click.Option(
             [name, _key(field)],
             metavar=("N" if kind is int else shape.kind.upper()) + (",..." if shape.many else ""),
-            help=f"{told} {usual}{_multi_hint(verb, field)}",
+            help=f"{help_text} {usual}{_multi_hint(verb, field)}",
             **common,
         )
     if field is not verb.content or not (shape.many or shape.kind in _EXAMPLES):
@@ -207,15 +211,17 @@ def _parameter(verb: Verb, field: Field) -> click.Parameter:
 
 
 def _complete(shape: Shape, _context: object, _parameter: object, begun: str) -> list[str]:
-    words = [*shape.words, *_choices(shape)]
+    candidates = [*shape.words, *_choices(shape)]
     if shape.kind in {"node", "groups"}:
         try:
             counts = [one.node_count for one in run_owners(Places.from_environment(), tidies=False)]
         except LabError:
             counts = []
-        words += [f"n{number + 1}" for number in range(max(counts, default=DEFAULT_NODE_COUNT))]
+        candidates += [
+            f"n{number + 1}" for number in range(max(counts, default=DEFAULT_NODE_COUNT))
+        ]
     before, comma, last = begun.rpartition(",")
-    return [before + comma + word for word in words if word.startswith(last)]
+    return [before + comma + word for word in candidates if word.startswith(last)]
 
 
 def step_of(verb: Verb, values: dict[str, Any]) -> dict[str, Any]:
@@ -233,24 +239,24 @@ def step_of(verb: Verb, values: dict[str, Any]) -> dict[str, Any]:
 
 
 def _data(shape: Shape, value: Any) -> Any:
-    words = list(value) if isinstance(value, tuple) else [value]
+    items = list(value) if isinstance(value, tuple) else [value]
     if shape.kind == "groups":
-        return [word.split(",") for word in words]
+        return [word.split(",") for word in items]
     if shape.kind == "lines":
-        return _event_patterns(words)
+        return _event_patterns(items)
     if not shape.many:
         return value
     if shape.kind in {"node", "choice"}:
-        words = ",".join(words).split(",") if words else []
-    return shapes.ALL if words in ([], [shapes.ALL]) else words
+        items = ",".join(items).split(",") if items else []
+    return shapes.ALL if items in ([], [shapes.ALL]) else items
 
 
-def _event_patterns(words: Sequence[str]) -> Any:
+def _event_patterns(arguments: Sequence[str]) -> Any:
     """Parse event patterns: event names, each followed by ``field=value`` pairs, or else YAML."""
-    if words[0].startswith(("{", "[")):
-        return _yaml(" ".join(words))
+    if arguments[0].startswith(("{", "[")):
+        return _yaml(" ".join(arguments))
     patterns: list[dict[str, Any]] = []
-    for word in words:
+    for word in arguments:
         name, equals, text = word.partition("=")
         if equals and patterns:
             # A proposed value is a string, even if it looks like a number.
@@ -277,16 +283,16 @@ def _yaml(text: str) -> Any:
 
 def in_own_words(verb: Verb, refusal: str) -> str:
     """Rewrite a scenario parser error to name arguments and flags instead of fields."""
-    words = {one.name: _display_name(one) for one in (*_fields(verb), *_wait_fields(verb))}
+    display_names = {one.name: _display_name(one) for one in (*_fields(verb), *_wait_fields(verb))}
     place, _, reason = refusal.partition(": ")
     path = re.split(r"[.\[]", place)
-    if path[0] not in {verb.name, *verb.stands_for, *words}:
+    if path[0] not in {verb.name, *verb.stands_for, *display_names}:
         return refusal
-    if reason.startswith("there is no field") and path[-1] in words:
+    if reason.startswith("there is no field") and path[-1] in display_names:
         reason = "cannot be combined with the other arguments; leave it out."
-    reason = _FIELD.sub(lambda named: words.get(named[0][1:-1], named[0]), reason)
+    reason = _FIELD.sub(lambda named: display_names.get(named[0][1:-1], named[0]), reason)
     within = path[1:2] if path[0] == verb.name else path[:1]
-    at = [words[name] for name in within if name in words]
+    at = [display_names[name] for name in within if name in display_names]
     return f"{' '.join([verb.name.replace('_', '-'), *at])}: {reason}"
 
 
@@ -319,8 +325,8 @@ def _run_step(
 def _finish(answer: dict[str, Any], *, as_json: bool) -> None:
     code, sentence = answer.get("exit_code", 2), answer["sentence"]
     if as_json:
-        told = {**answer, "ok": code == 0, "sentence": typed(sentence), "exit_code": code}
-        print(json_io.indented(told))
+        output = {**answer, "ok": code == 0, "sentence": typed(sentence), "exit_code": code}
+        print(json_io.indented(output))
     elif code == 2:
         raise LabError(sentence)
     else:

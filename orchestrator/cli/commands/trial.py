@@ -190,8 +190,8 @@ def _collect(report: Report, rows: Rows, say: Callable[[str], None]) -> None:
 
 def _not_started(program: Program, trouble: Trouble) -> Result:
     """Return the result that every part gets if the program did not start."""
-    words = program.words if isinstance(program, LocalProgram) else ()
-    if file := _crashes.missing_file(words, trouble.output):
+    argv = program.words if isinstance(program, LocalProgram) else ()
+    if file := _crashes.missing_file(argv, trouble.output):
         sentence = f"The file {file!r} does not exist. Check the path in the command."
         return Result(Outcome.UNUSABLE, sentence=sentence)
     return replace(
@@ -199,12 +199,12 @@ def _not_started(program: Program, trouble: Trouble) -> Result:
     )
 
 
-def _file_of_classes(words: Sequence[str]) -> Path | None:
-    if not words or not words[0].endswith(".py") or click.get_current_context().meta["dashes"]:
+def _file_of_classes(argv: Sequence[str]) -> Path | None:
+    if not argv or not argv[0].endswith(".py") or click.get_current_context().meta["dashes"]:
         return None
-    if len(words) > 1:
+    if len(argv) > 1:
         raise click.UsageError("Give only one Python file; it may import classes from others.")
-    return Path(words[0])
+    return Path(argv[0])
 
 
 def _select_parts(parts: Sequence[str], asked: Sequence[str]) -> list[str]:

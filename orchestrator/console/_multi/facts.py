@@ -120,6 +120,6 @@ class Facts:
         return text
 
 
-def _tally(words: Sequence[str], order: Sequence[str]) -> str:
-    counts = Counter(words)
+def _tally(labels: Sequence[str], order: Sequence[str]) -> str:
+    counts = Counter(labels)
     return ", ".join(f"{counts[one]:,} {one}" for one in order if counts[one])

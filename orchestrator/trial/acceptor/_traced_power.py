@@ -39,9 +39,9 @@ def works() -> bool:
     with tempfile.TemporaryDirectory() as place:
         folder = Path(place).resolve() / "state"
         folder.mkdir()
-        words = [*tracing(folder), "sh", "-c", 'echo unsynced > "$0"', str(folder / "file")]
+        argv = [*tracing(folder), "sh", "-c", 'echo unsynced > "$0"', str(folder / "file")]
         try:
-            subprocess.run(words, capture_output=True, check=False)
+            subprocess.run(argv, capture_output=True, check=False)
             return lose(folder) == ["file"]
         except (OSError, Unobservable):
             return False

@@ -99,13 +99,13 @@ def power_lost(trial: Trial) -> Result:
         if reason:
             break
         with trial.program.node() as node:
-            played = AcceptorDriver(trial, node, PLAIN, follows_calls=True).play([steps])
-            if _stopped_before_power_loss(played):
+            transcript = AcceptorDriver(trial, node, PLAIN, follows_calls=True).play([steps])
+            if _stopped_before_power_loss(transcript):
                 reason = _traced_power.why_it_stopped(node.state_dir)
                 break
-        if failure := _failure(trial, played):
+        if failure := _failure(trial, transcript):
             return _reproduce(trial, failure, [PLAIN], follows_calls=True)
-        reason = played.unobserved
+        reason = transcript.unobserved
     if not reason:
         return Result(Outcome.KEPT, f"power loss right after a reply, {len(kinds)} times")
     with trial.program.node() as node:
@@ -122,13 +122,13 @@ def killed_at_write(trial: Trial) -> Result:
         return Result(Outcome.NOT_JUDGED, "needs strace, and a program on this machine")
     count = 0
     while count < _WRITE_LEAST_COUNT or (count < _WRITE_LIMIT_COUNT and trial.has_time()):
-        played = _run_batch(trial, [sequences.OVERWRITING], PLAIN, nth_write=count + 1)
-        if isinstance(played.trouble, TimeIsUp):
+        transcript = _run_batch(trial, [sequences.OVERWRITING], PLAIN, nth_write=count + 1)
+        if isinstance(transcript.trouble, TimeIsUp):
             # strace slows the program, so a timeout here must not count against it.
             return Result(Outcome.NOT_JUDGED, "no time left")
-        if failure := _failure(trial, played):
+        if failure := _failure(trial, transcript):
             return _reproduce(trial, failure, [PLAIN], nth_write=count + 1)
-        if all(exchange.reply for exchange in played.exchanges[1]):
+        if all(exchange.reply for exchange in transcript.exchanges[1]):
             break
         count += 1
     detail = f"killed before {count} of its writes" if count else "never wrote to an existing file"
@@ -172,11 +172,11 @@ def _run_batch(
         return AcceptorDriver(trial, node, ballots, **how).play(batch)
 
 
-def _failure(trial: Trial, played: Transcript) -> Failure | None:
+def _failure(trial: Trial, transcript: Transcript) -> Failure | None:
     """Return the simplest failure, or ``None`` if every sequence ran to its end and passed."""
-    failure = failures.shortest(played, proposes="Propose" in trial.serves)
-    if failure is None and played.trouble:
-        raise played.trouble
+    failure = failures.shortest(transcript, proposes="Propose" in trial.serves)
+    if failure is None and transcript.trouble:
+        raise transcript.trouble
     return failure
 
 
@@ -185,23 +185,23 @@ def _allowed(trial: Trial, batch: Sequence[Questions]) -> list[Questions]:
     return [steps for steps in batch if trial.restarts or not sequences.fault_count(steps)]
 
 
-def _stopped_before_power_loss(played: Transcript) -> bool:
-    (exchanges,) = played.exchanges.values()
+def _stopped_before_power_loss(transcript: Transcript) -> bool:
+    (exchanges,) = transcript.exchanges.values()
     is_lost = any(one.reply and one.step.then is Crash.POWER for one in exchanges)
-    return not is_lost and not isinstance(played.trouble, TimeIsUp)
+    return not is_lost and not isinstance(transcript.trouble, TimeIsUp)
 
 
 def _test_batch(
     trial: Trial, batch: Sequence[Questions], ballots: Sequence[Ballot] = TRICKY
 ) -> Result | None:
     batch = _allowed(trial, batch)
-    played = _run_batch(trial, batch, ballots)
-    if played.trouble and len(played.unanswered) > 1:
+    transcript = _run_batch(trial, batch, ballots)
+    if transcript.trouble and len(transcript.unanswered) > 1:
         # The program crashed with several requests pending. Rerun the batch with one request at
         # a time, to find the request that caused the crash.
         alone = _run_batch(trial, batch, ballots, caller_count=1)
-        played = alone if alone.trouble and alone.unanswered else played
-    failure = _failure(trial, played)
+        transcript = alone if alone.trouble and alone.unanswered else transcript
+    failure = _failure(trial, transcript)
     if failure and failure.rule == failures.CONTRACT:
         # A program may reject calls while it is busy, so retry with one caller.
         failure = _failure(trial, _run_batch(trial, batch, ballots, caller_count=1))
@@ -256,14 +256,14 @@ def _reproduce(
 
 
 def _broken(failure: Failure, detail: str, note: str) -> Result:
-    played = failure.played
+    transcript = failure.played
     return Result(
         Outcome.BROKEN,
         detail,
         failure.rule,
         f"{failure.sentence} {note}".strip(),
         failure.story,
-        played.recording.keep(Places.from_environment(), failure.sentence),
-        played.output if failure.rule in (failures.CONTRACT, failures.RESTART) else "",
+        transcript.recording.keep(Places.from_environment(), failure.sentence),
+        transcript.output if failure.rule in (failures.CONTRACT, failures.RESTART) else "",
         hint=failure.hint,
     )

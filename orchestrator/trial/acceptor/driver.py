@@ -105,28 +105,28 @@ class AcceptorDriver:
             acceptors_only=True,
             world=self.trial.program.world,
         )
-        played = Transcript(recording, {instance: [] for instance in plans})
+        transcript = Transcript(recording, {instance: [] for instance in plans})
         try:
             if self._is_new:
                 self._is_new = False
                 self._start_first()
             self._instance_count += len(plans)
-            while plans := self._until_faults(played, plans):
+            while plans := self._until_faults(transcript, plans):
                 instance, steps = next(iter(plans.items()))
-                done = len(played.exchanges[instance])
+                done = len(transcript.exchanges[instance])
                 self.node.kill()
                 if self.follows_calls and steps[done - 1].then is Crash.POWER:
-                    self._lose_power(played, played.exchanges[instance][-1])
+                    self._lose_power(transcript, transcript.exchanges[instance][-1])
                 recording.killed("power_loss" if steps[done - 1].then is Crash.POWER else "kill")
                 if _is_traced(steps[done:]):
                     self._start_traced()
                 else:
-                    self._start_again(played)
+                    self._start_again(transcript)
                 recording.started()
         except base.Trouble as trouble:
-            played.trouble = trouble
-        played.output = played.trouble.output if played.trouble else self.node.output()
-        return played
+            transcript.trouble = trouble
+        transcript.output = transcript.trouble.output if transcript.trouble else self.node.output()
+        return transcript
 
     def _start(self) -> None:
         self.node.start()
@@ -139,14 +139,14 @@ class AcceptorDriver:
         else:
             self._start()
 
-    def _lose_power(self, played: Transcript, last: Exchange) -> None:
+    def _lose_power(self, transcript: Transcript, last: Exchange) -> None:
         assert self.node.state_dir, "tracing requires a node that runs as a local process"
         try:
             last.lost = _traced_power.lose(self.node.state_dir)
         except Unobservable as reason:
-            played.unobserved = str(reason)
+            transcript.unobserved = str(reason)
 
-    def _start_again(self, played: Transcript) -> None:
+    def _start_again(self, transcript: Transcript) -> None:
         try:
             self._start()
         except base.TimeIsUp:
@@ -163,7 +163,7 @@ class AcceptorDriver:
                     shutil.rmtree(disk)
                     disk.mkdir()
                     self._start()
-                    played.refuses_disk = True
+                    transcript.refuses_disk = True
             raise
 
     def _start_traced(self) -> None:
@@ -176,18 +176,18 @@ class AcceptorDriver:
             node.await_ready(self.trial.deadline)
 
     def _until_faults(
-        self, played: Transcript, plans: dict[int, Questions]
+        self, transcript: Transcript, plans: dict[int, Questions]
     ) -> dict[int, Questions]:
         """Run each sequence up to its next fault, and return those that have steps left."""
 
         def advance(instance: int) -> None:
-            done = played.exchanges[instance]
+            done = transcript.exchanges[instance]
             left = plans[instance][len(done) :]
             for step, after in zip(left, (*left[1:], None), strict=True):
-                if played.unanswered:
+                if transcript.unanswered:
                     return
                 if after and after.overlaps:
-                    done += self._race(played.recording, stub, instance, (step, after))
+                    done += self._race(transcript.recording, stub, instance, (step, after))
                     if done[-1].step is not after:
                         plans[instance] = tuple(one.step for one in done)
                     if done[-1].step is not after or after.then:
@@ -195,13 +195,13 @@ class AcceptorDriver:
                 if step.overlaps or (after and after.overlaps):
                     continue
                 exchange = Exchange(step, step.request(instance, self.ballots))
-                self._exchange(played.recording, stub, exchange)
+                self._exchange(transcript.recording, stub, exchange)
                 done.append(exchange)
                 if exchange.reply is None and _is_traced(left):
                     exchange.step = replace(step, then=Crash.AT_WRITE)
                     plans[instance] = (*(one.step for one in done), left[-1])
                 elif exchange.reply is None:
-                    played.unanswered.append(instance)
+                    transcript.unanswered.append(instance)
                 if exchange.step.then:
                     return
 
@@ -211,21 +211,26 @@ class AcceptorDriver:
             base.connected(self.node.address) as stub,
         ):
             list(pool.map(advance, plans) if len(plans) > 1 else map(advance, plans))
-        if played.unanswered:
-            self._raise_if_exited(played)
+        if transcript.unanswered:
+            self._raise_if_exited(transcript)
             return {}
-        return {n: steps for n, steps in plans.items() if len(played.exchanges[n]) < len(steps)}
+        return {n: steps for n, steps in plans.items() if len(transcript.exchanges[n]) < len(steps)}
 
-    def _raise_if_exited(self, played: Transcript) -> None:
+    def _raise_if_exited(self, transcript: Transcript) -> None:
         """Raise ``Trouble`` if the program has exited or cannot be reached.
 
         Its connections close a moment before the exit is visible, so wait for that briefly.
         """
-        is_cut = any("UNAVAILABLE" in played.exchanges[n][-1].instead for n in played.unanswered)
+        is_cut = any(
+            "UNAVAILABLE" in transcript.exchanges[n][-1].instead for n in transcript.unanswered
+        )
         why = self.node.await_end(_END_WAIT_S if is_cut else 0)
         if why or is_cut:
             why = why or "became unreachable"
-            lost = [_crashes.describe(played.exchanges[n][-1].request) for n in played.unanswered]
+            lost = [
+                _crashes.describe(transcript.exchanges[n][-1].request)
+                for n in transcript.unanswered
+            ]
             raise base.Trouble(
                 f"The program {why} during a request.{_crashes.unanswered(lost)}",
                 self.node.output(),

@@ -116,18 +116,18 @@ def shortest(played: Transcript, *, proposes: bool) -> Failure | None:
     return min(_failures(played, proposes), key=effort, default=None)
 
 
-def _failures(played: Transcript, proposes: bool) -> Iterator[Failure]:
-    rules = {line_id(found.at): found.rule for found in played.recording.verdict().violations}
-    for instance, exchanges in played.exchanges.items():
+def _failures(transcript: Transcript, proposes: bool) -> Iterator[Failure]:
+    rules = {line_id(found.at): found.rule for found in transcript.recording.verdict().violations}
+    for instance, exchanges in transcript.exchanges.items():
         for count, exchange in enumerate(exchanges, 1):
             if rule := rules.pop(exchange.line or "", None):
-                yield Failure(rule, exchanges[:count], played)
+                yield Failure(rule, exchanges[:count], transcript)
             elif _is_useless(exchange, exchanges[: count - 1], proposes):
-                yield Failure(USELESS, exchanges[:count], played)
-        if instance in played.unanswered and not played.trouble:
-            yield Failure(CONTRACT, exchanges, played)
-        if played.refuses_disk and exchanges[-1].step.then:
-            yield Failure(RESTART, exchanges, played)
+                yield Failure(USELESS, exchanges[:count], transcript)
+        if instance in transcript.unanswered and not transcript.trouble:
+            yield Failure(CONTRACT, exchanges, transcript)
+        if transcript.refuses_disk and exchanges[-1].step.then:
+            yield Failure(RESTART, exchanges, transcript)
     assert not rules, "every violation in an acceptor test must belong to a recorded reply"
 
 

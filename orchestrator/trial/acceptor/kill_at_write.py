@@ -25,9 +25,9 @@ def works() -> bool:
     with tempfile.NamedTemporaryFile() as held:
         file = Path(held.name).resolve()
         file.write_bytes(b"old")
-        words = [*killing([file], 1), "sh", "-c", 'echo new > "$0"', str(file)]
+        argv = [*killing([file], 1), "sh", "-c", 'echo new > "$0"', str(file)]
         try:
-            subprocess.run(words, capture_output=True, check=False)
+            subprocess.run(argv, capture_output=True, check=False)
         except OSError:
             return False
         return not file.read_bytes()

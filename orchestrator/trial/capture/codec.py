@@ -59,8 +59,8 @@ def reply_of(
         assert isinstance(asked, protocol.Accept), "an AcceptReply is valid only for an Accept"
         _check_ballot("Accepted", reply.accepted.ballot, ballot)
         if reply.accepted.value not in (b"", asked.value.encode()):
-            said, sent = shown(text_of(reply.accepted.value)), shown(asked.value)
-            raise WireError("other value", f"the Accepted names the value {said}, not {sent}")
+            named, sent = shown(text_of(reply.accepted.value)), shown(asked.value)
+            raise WireError("other value", f"the Accepted names the value {named}, not {sent}")
         return protocol.Accepted(instance, ballot, asked.value)
     _check_ballot("Promise", reply.promise.ballot, ballot)
     report = reply.promise.accepted
@@ -69,8 +69,8 @@ def reply_of(
 
 
 def _check_ballot(kind: str, repeated: wire.Ballot, asked: protocol.Ballot) -> None:
-    if (said := _ballot(repeated)) not in (protocol.Ballot.ZERO, asked):
-        raise WireError("other ballot", f"the {kind} names the ballot {said}, not {asked}")
+    if (named := _ballot(repeated)) not in (protocol.Ballot.ZERO, asked):
+        raise WireError("other ballot", f"the {kind} names the ballot {named}, not {asked}")
 
 
 def answer_of(reply: wire.ProposeReply) -> ClientAnswer:

@@ -55,7 +55,7 @@ class _Incarnation:
     Attributes:
         channel: the channel to the node, while it is serving.
         turns: a lock for each instance, so that one request at a time enters the node.
-        told: the chosen values that the node has received in replies to its ``Status`` calls.
+        known_chosen: the chosen values that the node has received in replies to its ``Status`` calls.
     """
 
     node: str
@@ -63,7 +63,7 @@ class _Incarnation:
     servers: list[grpc.aio.Server] = field(default_factory=list)
     channel: grpc.aio.Channel | None = None
     turns: dict[int, asyncio.Lock] = field(default_factory=lambda: defaultdict(asyncio.Lock))
-    told: set[protocol.Learn] = field(default_factory=set)
+    known_chosen: set[protocol.Learn] = field(default_factory=set)
 
 
 @dataclass(eq=False)
@@ -231,15 +231,19 @@ class Relays:
         kind = "status" if call.method == _STATUS else "propose"
         if not await gate.admits(Passage(back, there, kind, 0, None)):
             return
-        wish = None
+        request_event = None
         if call.method == _PROPOSE:
             with self._reading(source):
-                wish = self._record_request(call.to, wire.ProposeRequest.FromString(call.data))
+                request_event = self._record_request(
+                    call.to, wire.ProposeRequest.FromString(call.data)
+                )
         if (data := await self._forward(call)) is None:
             return
         with self._reading(call.to):
-            if wish is not None:
-                self._recorder.answered(wish, codec.answer_of(wire.ProposeReply.FromString(data)))
+            if request_event is not None:
+                self._recorder.answered(
+                    request_event, codec.answer_of(wire.ProposeReply.FromString(data))
+                )
             listed = wire.StatusReply.FromString(data).instances if call.method == _STATUS else ()
             learns = [
                 codec.learn_of(one.instance, one.learned) for one in listed if _has_learned(one)
@@ -247,8 +251,8 @@ class Relays:
             for learn in learns:
                 self._recorder.knows(call.to, learn)
             if await gate.admits(Passage(there, back, "learn" if learns else kind, 0, None)):
-                for learn in (learn for learn in learns if learn not in call.caller.told):
-                    call.caller.told.add(learn)
+                for learn in (learn for learn in learns if learn not in call.caller.known_chosen):
+                    call.caller.known_chosen.add(learn)
                     self._recorder.exchanged(
                         source, call.to, protocol.Status(learn.instance), learn
                     )
@@ -290,10 +294,10 @@ class Relays:
             names.append("Status")
 
     def _record_request(
-        self, to: str, wish: wire.ProposeRequest, cause: str | None = None
+        self, to: str, request: wire.ProposeRequest, cause: str | None = None
     ) -> Line | None:
-        value = codec.text_of(wish.value)
-        return self._recorder.wished(to, wish.instance, value, wish.timeout_ms, cause)
+        value = codec.text_of(request.value)
+        return self._recorder.wished(to, request.instance, value, request.timeout_ms, cause)
 
     def _write(self, node: str, line: Line) -> None:
         self._recorder.write(node, **line)

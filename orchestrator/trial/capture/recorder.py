@@ -114,7 +114,7 @@ class TrafficRecorder:
     ) -> None:
         self.members: Final = tuple(members)
         self._sink = sink
-        self._played = played
+        self._simulated = played
         self._role = ACCEPTOR if acceptors_only else NODE
         self._quorum = protocol.majority(len(members))
         self._nodes = {node: _Member() for node in members}
@@ -130,7 +130,7 @@ class TrafficRecorder:
             own = self._nodes[node]
             own.incarnation, own.seq, own.is_up = own.incarnation + 1, 0, True
             own.learned.clear()
-            role = PLAYED if node in self._played else self._role
+            role = PLAYED if node in self._simulated else self._role
             about = {"cluster": "own", "members": list(self.members), "settings": {}}
             self.write(node, "node_started", **about, variant=None, witnessed=role)
             kept = [

@@ -157,18 +157,18 @@ class Judges:
             return self._scripted(f"{tally.seed_count} runs with random faults{inconclusive}")
         run_limit = _SHRINK_LINE_COUNT // len(found.lines)
         least = shrink.shrink(found, self._parts, run_limit=run_limit).outcome
-        played = shrink.replayed(least, self._parts)
-        run = self._saved(simulation.Place(played.members), played.record)
+        record = shrink.replayed(least, self._parts)
+        run = self._saved(simulation.Place(record.members), record.record)
         detail = f"seed {least.plan.seed}, {least.plan.node_count} nodes"
         if run.verdict.violations:
-            return _broken(run, detail, _story(played.record, run))
-        if least.rule != fuzz.LIVENESS or played.failure is None:
+            return _broken(run, detail, _story(record.record, run))
+        if least.rule != fuzz.LIVENESS or record.failure is None:
             sentence = f"The fuzzer reported {rule_label(str(least.rule))}, but a replay did not."
             return Result(Outcome.UNUSABLE, detail, sentence=sentence, run=run.folder)
         is_chosen = all(run.verdict.chosen.values())
         lack = "not every node learns the value" if is_chosen else "an instance is still undecided"
         sentence = f"All faults have ended and a majority is up, but {lack}."
-        story = _story(played.record, run)
+        story = _story(record.record, run)
         return Result(Outcome.BROKEN, detail, least.rule, sentence, story, run.folder)
 
     def processes(self) -> Result:
@@ -183,8 +183,8 @@ class Judges:
             with contextlib.closing(Clients(cluster)) as clients:
                 make_whole(cluster, clients)
                 name = writer.new_run_name(self._places, OWN_CLASSES)
-                played = Runner(cluster, clients).play(scenario, name)
-            run = writer.collect(self._places, cluster, played)
+                record = Runner(cluster, clients).play(scenario, name)
+            run = writer.collect(self._places, cluster, record)
             ends = {node: cluster.wait_exit(node, 0) for node in cluster.members}
             failed = [
                 node
@@ -193,7 +193,7 @@ class Judges:
             ]
             complaint = cluster.complaint(failed[0]) if failed else ""
         if run.verdict.violations:
-            return _broken(run, scenario.title, _story(played, run))
+            return _broken(run, scenario.title, _story(record, run))
         if complaint:
             sentence = "A node process exited unexpectedly."
             return Result(
@@ -219,12 +219,12 @@ class Judges:
         for scenario in _five_members.scenarios():
             # The scenario might try to deliver a message that the user's class never sent. The
             # scenario then ends early, which is not a failure.
-            played = play(scenario, node_count, 1, self._parts)
-            if check_lines(played.world.lines).violations:
-                run = self._saved(simulation.Place(played.members), played.record)
-                story = _five_members.story(played.lines, run.verdict.violations[0])
+            record = play(scenario, node_count, 1, self._parts)
+            if check_lines(record.world.lines).violations:
+                run = self._saved(simulation.Place(record.members), record.record)
+                story = _five_members.story(record.lines, run.verdict.violations[0])
                 return _broken(run, f"{scenario.title}, {node_count} nodes", story)
-            complete_count += played.failure is None
+            complete_count += record.failure is None
         return Result(Outcome.KEPT, f"{fuzzed}; {complete_count} scripted runs on 5 nodes")
 
     def _searched(self, model: explorer.Model, rules: Sequence[str]) -> explorer.Explored:
@@ -241,21 +241,21 @@ class Judges:
         title = f"{self._guard.path.name} violates {rule_label(rule)}"
         try:
             data = schedule.scenario(trace, model, self._accused, title=title, breaks=rule)
-            played = play(parse(OWN_CLASSES, data), model.nodes, 1, self._parts)
+            record = play(parse(OWN_CLASSES, data), model.nodes, 1, self._parts)
         except (schedule.NotPlayable, ScenarioError):
             return None
-        if not check_lines(played.world.lines).violations:
+        if not check_lines(record.world.lines).violations:
             return None
-        run = self._saved(simulation.Place(played.members), played.record)
+        run = self._saved(simulation.Place(record.members), record.record)
         bounds = replace(model, whole_steps=False).bounds
         story = [schedule.told_move(move) for move in trace]
         way = "a counterexample" if model is _LATE else "shortest counterexample"
         return _broken(run, f"{way} within {bounds}", story)
 
-    def _saved(self, place: simulation.Place, played: RunRecord) -> writer.Result:
+    def _saved(self, place: simulation.Place, record: RunRecord) -> writer.Result:
         self._guard.ask_again()
         name = writer.new_run_name(self._places, OWN_CLASSES)
-        return writer.collect(self._places, place, replace(played, run=name))
+        return writer.collect(self._places, place, replace(record, run=name))
 
 
 def _broken(run: writer.Result, detail: str, story: Sequence[str]) -> Result:
@@ -263,7 +263,7 @@ def _broken(run: writer.Result, detail: str, story: Sequence[str]) -> Result:
     return Result(Outcome.BROKEN, detail, first.rule, f"{explained(first)}.", story, run.folder)
 
 
-def _story(played: RunRecord, run: writer.Result) -> list[str]:
+def _story(record: RunRecord, run: writer.Result) -> list[str]:
     def request_of(line: Line) -> tuple[object, ...]:
         return tuple(map(line.get, ("event", "node", "instance", "ballot", "value")))
 
@@ -274,10 +274,10 @@ def _story(played: RunRecord, run: writer.Result) -> list[str]:
         {name: field for name, field in line.items() if name not in _REASON}
         if line["event"] == "accept_sent" and request_of(line) in wrong
         else line
-        for own in played.world.logs().values()
+        for own in record.world.logs().values()
         for line in own
     ]
-    summary = digest(lines, list(played.instances.values()), _STORY_ROW_COUNT, _ONE_ROW)
+    summary = digest(lines, list(record.instances.values()), _STORY_ROW_COUNT, _ONE_ROW)
     return [row.strip() for row, is_heading in summary.rows if not is_heading]
 
 

@@ -30,9 +30,9 @@ def play(
     """Run the parts until one fails."""
     path, time_s = path.resolve(), time_s or TIME_S
     deadline = time.monotonic() + time_s
-    words = interpreter.command(f"{__package__}.worker", str(path), str(time_s), *parts)
+    argv = interpreter.command(f"{__package__}.worker", str(path), str(time_s), *parts)
     # Fix the hash seed, so that a class that iterates over a set behaves alike in every trial.
-    with LocalProgram(words, interpreter.surroundings() | {"PYTHONHASHSEED": "0"}).node() as worker:
+    with LocalProgram(argv, interpreter.surroundings() | {"PYTHONHASHSEED": "0"}).node() as worker:
         stopped = ""
         for part in parts:
             if stopped:

@@ -55,10 +55,10 @@ def scenarios(trial: Trial) -> Result:
     """Run the built-in scenarios that do not need access to a node's internals."""
     known = [read_scenario(catalog.FOLDER / f"{name}.yaml") for name in catalog.ORDER]
     inside = [one.name for one in known if schedules.needs_inside(one)]
-    played = [
+    plays = [
         schedules.of_scenario(one, _patience_s(trial)) for one in known if one.name not in inside
     ]
-    result = judge(trial, "scenarios", _SCENARIO_NODE_COUNT, played)
+    result = judge(trial, "scenarios", _SCENARIO_NODE_COUNT, plays)
     if result.outcome is not Outcome.KEPT:
         return result
     skipped = f"Skipped, because they need a node's internals: {', '.join(inside)}"
@@ -80,8 +80,8 @@ def random_faults(trial: Trial) -> Result:
             elif left_s > _RESERVE_S and time.monotonic() < ends:
                 yield replace(play, is_extra=left_s < _LONG_ROUND_S)
 
-    played = rounds() if trial.restarts else map(_no_restarts.with_pauses, rounds())
-    return judge(trial, "rounds", len(schedules.RANDOM_MEMBERS), played)
+    plays = rounds() if trial.restarts else map(_no_restarts.with_pauses, rounds())
+    return judge(trial, "rounds", len(schedules.RANDOM_MEMBERS), plays)
 
 
 _NEEDS: Final = frozenset({"Prepare", "Accept", "Propose"})
@@ -96,14 +96,14 @@ def judge(trial: Trial, what: str, node_count: int, played: Iterable[schedules.P
     """Run schedules on one cluster and check the log. ``what`` is a plural noun for them."""
     if not trial.restarts:
         played = filter(_no_restarts.keeps_nodes_alive, played)
-    run = _played(trial, what, node_count, played)
+    run = _run_plays(trial, what, node_count, played)
     verdict = run.verdict()
     if verdict.violations:
         play = run.plays[verdict.violations[0].instance]
         # Rerun the failing schedule alone to get a short log. If the rerun passes, the first log
         # still proves the violation.
         with contextlib.suppress(Trouble):
-            alone = _played(trial, what, node_count, [play]) if len(run.names) > 1 else run
+            alone = _run_plays(trial, what, node_count, [play]) if len(run.names) > 1 else run
             if (again := alone.verdict()).violations:
                 run, verdict = alone, again
         first = verdict.violations[0]
@@ -128,12 +128,12 @@ def judge(trial: Trial, what: str, node_count: int, played: Iterable[schedules.P
     return Result(outcome, f"{detail}. Not checked: {'; '.join(unseen)}", run=run.keep())
 
 
-def _played(trial: Trial, what: str, node_count: int, played: Iterable[schedules.Play]) -> "_Run":
+def _run_plays(trial: Trial, what: str, node_count: int, plays: Iterable[schedules.Play]) -> "_Run":
     trial.left_s()
     with relayed(trial.program, node_count, SEED, trial.deadline) as world:
         run = _Run(trial, world, what)
         world.start(world.members)
-        for play in played:
+        for play in plays:
             try:
                 run.play(play)
             except Trouble as trouble:

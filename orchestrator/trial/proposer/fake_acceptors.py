@@ -54,7 +54,7 @@ class Acceptors:
         self.has_told: Final = threading.Event()
         self._recorder = witness
         self._own = own
-        self._played = {node: protocol.Acceptor(instance) for node in case.members}
+        self._simulated = {node: protocol.Acceptor(instance) for node in case.members}
         self._turns = {node: threading.Lock() for node in case.members}
         self._quorum = protocol.majority(len(case.members))
         self._lock = threading.Lock()
@@ -130,13 +130,13 @@ class Acceptors:
             return None if reply is None else self._recorder.replied(entered, reply)
 
     def _play(self, node: str, request: codec.Request) -> protocol.Message:
-        acceptor, source = self._played[node], request.ballot.node_id
+        acceptor, source = self._simulated[node], request.ballot.node_id
         if isinstance(request, protocol.Learn):
             return protocol.Learned(self.instance)
         if isinstance(request, protocol.Prepare):
-            self._played[node], effects = acceptor.on_prepare(source, request)
+            self._simulated[node], effects = acceptor.on_prepare(source, request)
         else:
-            self._played[node], effects = acceptor.on_accept(source, request)
+            self._simulated[node], effects = acceptor.on_accept(source, request)
         return next(effect.message for effect in effects if isinstance(effect, protocol.Send))
 
     def _rival(

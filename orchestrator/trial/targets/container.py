@@ -49,7 +49,7 @@ class Container(ProgramNode):
         self._resources = rack
         self._api = rack.api
         self._image = image
-        self._words = words
+        self._argv = words
         self._slot = slot
         self._port = port
         self._lock = threading.RLock()
@@ -172,7 +172,7 @@ class Container(ProgramNode):
             self._image,
             name=self.container_name,
             # Replace ENTRYPOINT and CMD, so that the same command runs as without --image.
-            entrypoint=list(self._words) or None,
+            entrypoint=list(self._argv) or None,
             environment={"PYTHONUNBUFFERED": "1", **variables},
             use_config_proxy=False,
             labels=self._resources.labels,

@@ -116,14 +116,14 @@ class Processes(ProgramNode):
             self._supervisor.communicate()
             self._pipe.close()
 
-    def _request(self, *words: object) -> str | None:
+    def _request(self, *message: object) -> str | None:
         requests, answers = self._supervisor.stdin, self._supervisor.stdout
         assert requests is not None
         assert answers is not None
         ended: str | None
         with undisturbed(), self._lock:
             try:
-                requests.write(json.dumps(words).encode() + b"\n")
+                requests.write(json.dumps(message).encode() + b"\n")
                 requests.flush()
                 self._group, ended = json.loads(answers.readline())
             except (OSError, ValueError) as error:

@@ -53,8 +53,8 @@ class Supervisor:
             match json.loads(sys.stdin.readline() or "null"):
                 case None:
                     return
-                case ["start", words, environment]:
-                    self._start(words, environment)
+                case ["start", argv, environment]:
+                    self._start(argv, environment)
                 case ["kill"]:
                     self.kill("was killed")
                 case ["signal", number]:
@@ -72,12 +72,12 @@ class Supervisor:
             self._reap()
         self._group = 0
 
-    def _start(self, words: list[str], environment: dict[str, str]) -> None:
+    def _start(self, argv: list[str], environment: dict[str, str]) -> None:
         self.kill("was killed")
         try:
             self._group = os.posix_spawnp(
-                words[0],
-                words,
+                argv[0],
+                argv,
                 environment,
                 file_actions=[
                     (os.POSIX_SPAWN_OPEN, 0, os.devnull, os.O_RDONLY, 0),
@@ -88,7 +88,7 @@ class Supervisor:
             )
             self._ended = None
         except OSError as error:
-            self._ended = f"could not be run ({words[0]}: {error.strerror})"
+            self._ended = f"could not be run ({argv[0]}: {error.strerror})"
 
     def _watch(self) -> None:
         self._reap()
@@ -122,8 +122,8 @@ class Supervisor:
         if sys.platform == "linux":
             return _descendants()
         else:  # noqa: RET505 - so mypy knows that this is for other systems
-            words = ["ps", "-axwwE", "-o", "pid=,pgid=,command="]
-            table = subprocess.run(words, capture_output=True, check=False).stdout
+            argv = ["ps", "-axwwE", "-o", "pid=,pgid=,command="]
+            table = subprocess.run(argv, capture_output=True, check=False).stdout
             return marked(os.fsdecode(table), self._group, self._folder)
 
 

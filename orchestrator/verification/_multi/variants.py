@@ -94,8 +94,8 @@ def detect(name: str) -> Detection:
 
 def _scenario_rules(name: str) -> tuple[str, ...]:
     scenario, parts = read_scenario(find_scenario(name)), parts_of(name, protocol="multi")
-    played = play(scenario, scenario.node_counts[0], SCENARIO_SEED, parts)
-    return _violated(check_lines(played.lines))
+    record = play(scenario, scenario.node_counts[0], SCENARIO_SEED, parts)
+    return _violated(check_lines(record.lines))
 
 
 def _violated(verdict: Verdict) -> tuple[str, ...]:

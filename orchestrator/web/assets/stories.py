@@ -134,7 +134,7 @@ def story_files(name: str) -> dict[str, bytes]:
         raise UnknownStory(f"there is no story {name!r}")
     # Concurrent callers wait for the first one, so that no story runs twice.
     with _PLAYING:
-        return dict(_played(name))
+        return dict(_simulated_files(name))
 
 
 @cache
@@ -164,7 +164,7 @@ def _names() -> dict[str, _Story]:
 
 
 @cache
-def _played(name: str) -> dict[str, bytes]:
+def _simulated_files(name: str) -> dict[str, bytes]:
     story = _all_stories()[name]
     scenario = _scenario(story)
     data = _read(story.path)[1]
@@ -175,9 +175,9 @@ def _played(name: str) -> dict[str, bytes]:
             "breaks": scenario.breaks,
             "notice": scenario.notice,
         }
-    place, played = play_sim(scenario, _count(scenario), SEED, name)
+    place, record = play_sim(scenario, _count(scenario), SEED, name)
     with tempfile.TemporaryDirectory() as folder:
-        result = collect(Places(Path(folder)), place, played)
+        result = collect(Places(Path(folder)), place, record)
         files = {
             file: (result.folder / file).read_bytes() for file in FILES if file != "scenario.json"
         }

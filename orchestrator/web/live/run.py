@@ -130,15 +130,15 @@ class LiveRun(Runner):
             self._replacing.on_join = self._add_node
         instances = self._situation.instances
         scenario = replace(recorder.notes.played(instances), variant=self._variant)
-        self._played = RealRun(scenario, run, instances, self._world)
-        recorder.played = self._played
-        self._player = self._played.player
+        self._record = RealRun(scenario, run, instances, self._world)
+        recorder.record = self._record
+        self._player = self._record.player
         self._faults = self._player.stage.faults
-        opened.callback(self._restore_settings, self._played)
+        opened.callback(self._restore_settings, self._record)
         self._follower: Follower = self._cluster.follow(self._watch.put)
         opened.callback(self._follower.close)
         self._began = time.monotonic()
-        self._begin(self._played)
+        self._begin(self._record)
         infos = at_once(self._clients.info, self._present)
         recorder.begin(max(info.highest_instance for info in infos))
 
@@ -238,10 +238,10 @@ class LiveRun(Runner):
                 self._recorder.notes.end(self._seen())
             except Exception:  # A bug in the export must not keep the faults from being undone.
                 traceback.print_exc(file=sys.stderr)
-            down, disks, played = self._faults.down, self._recorder.faults.disk_faults, self._played
+            down, disks, record = self._faults.down, self._recorder.faults.disk_faults, self._record
             if not self._is_cluster_stopped:
-                played.failure = undo_faults(self._faults, self._conditions, disks)
-                played.left = faults_left(self._conditions, disks)
+                record.failure = undo_faults(self._faults, self._conditions, disks)
+                record.left = faults_left(self._conditions, disks)
             elif self._cluster.cables is not None:
                 # Every other fault has ended with the nodes' processes.
                 with contextlib.suppress(LabError):
@@ -251,7 +251,7 @@ class LiveRun(Runner):
             started = [node for node in down if node not in self._faults.down]
             if started:
                 self._recorder.notes.steps.append({"start": started})
-            self._player.finish(played.failure)
+            self._player.finish(record.failure)
             if self._recorder.is_short:
                 return self._result([self._collect()])
             self._report_progress("Writing the logs, and checking the parts that are still open.")
@@ -268,7 +268,7 @@ class LiveRun(Runner):
         changed = [
             f"{name} is set to {value}"
             for name, value in self._world.settings.items()
-            if any(usual.get(name) != value for usual in self._played.settings.values())
+            if any(usual.get(name) != value for usual in self._record.settings.values())
         ]
         return {
             "conditions": conditions,
@@ -288,12 +288,12 @@ class LiveRun(Runner):
     @property
     def last_wish(self) -> str:
         """The name of the latest client request, or empty if there is none."""
-        requests = self._played.operations.all
+        requests = self._record.operations.all
         return requests[-1].name if requests else ""
 
     def answer_to(self, name: str) -> dict[str, Any]:
         """Return the reply to a client request that has completed."""
-        request = self._played.operations.named(name)
+        request = self._record.operations.named(name)
         assert request.outcome, f"the request {name!r} must have completed"
         if isinstance(request, KvOperation) and request.reply is None:
             assert self._replacing is not None, "only a replacement ends without a reply"
@@ -319,7 +319,7 @@ class LiveRun(Runner):
 
     def figures_of(self, wishes: Sequence[str]) -> Figures:
         """Compute the measurements of the named client requests."""
-        operations = [self._played.operations.named(name) for name in wishes]
+        operations = [self._record.operations.named(name) for name in wishes]
         return figures(operations, self._watch.events_of({one.instance for one in operations}))
 
     def see_refusal(self, step: do.Step, node: str) -> str:
@@ -385,14 +385,14 @@ class LiveRun(Runner):
             raise
         self._remember(order)
         self._recorder.faults.take_order(order, self._situation)
-        said = " ".join(narrate(line) for line in logged) or said_of(action)
+        reply = " ".join(narrate(line) for line in logged) or said_of(action)
         if self._world.manual and isinstance(
             action, (do.Propose, do.Deliver, do.Fire, Request, Retry)
         ):
             waiting = self._world.hand.messages(getattr(action, "instance", ""))
-            said += f" To be delivered: {'; '.join(waiting) or 'nothing'}."
+            reply += f" To be delivered: {'; '.join(waiting) or 'nothing'}."
         self._recorder.notes.add(order.file, seen)
-        return said
+        return reply
 
     def _remember(self, order: Order) -> None:
         """Update the state that the next command is checked against."""
@@ -408,8 +408,10 @@ class LiveRun(Runner):
             case NewDisk(node=node):
                 self._armed.discard(node)
             case do.Cut() | do.GateRule() as fault:
-                said = [next(iter(step.items())) for step in order.file]
-                names = [rule["name"] if isinstance(rule, Mapping) else verb for verb, rule in said]
+                steps = [next(iter(step.items())) for step in order.file]
+                names = [
+                    rule["name"] if isinstance(rule, Mapping) else verb for verb, rule in steps
+                ]
                 in_force[fault.name] = InForce(fault, tuple(names))
             case do.Heal(names=names):
                 for name in names or tuple(in_force):
@@ -427,7 +429,7 @@ class LiveRun(Runner):
     def _undo_unconfirmed(self, action: do.Action) -> None:
         """Undo a network fault that could not be confirmed, or forget a failed replacement."""
         if isinstance(action, Replace):
-            operations = self._played.operations
+            operations = self._record.operations
             operations.all = [one for one in operations.all if one.name != action.name]
         if isinstance(action, do.Cut | do.GateRule):
             with contextlib.suppress(LabError, NodeSilent):
@@ -448,7 +450,7 @@ class LiveRun(Runner):
         for node in nodes:
             with contextlib.suppress(LabError):
                 if self._follower.drain(node, _DRAIN_LIMIT_S):
-                    write_disk_read(self._cluster, self._played.journal, node)
+                    write_disk_read(self._cluster, self._record.journal, node)
 
     def _conditions(self) -> dict[str, Condition]:
         members = self._present
@@ -478,29 +480,29 @@ class LiveRun(Runner):
 
     def _collect(self) -> Outcome:
         """Write the directory of a short run, in the same way as a scenario's."""
-        played, part, notes = self._played, self._recorder.part, self._recorder.notes
-        played.command_count = notes.command_count
-        played.scenario = replace(notes.played(self._situation.instances), variant=self._variant)
-        played.elapsed_s = time.monotonic() - self._began
+        record, part, notes = self._record, self._recorder.part, self._recorder.notes
+        record.command_count = notes.command_count
+        record.scenario = replace(notes.played(self._situation.instances), variant=self._variant)
+        record.elapsed_s = time.monotonic() - self._began
         self._watch.keep_all(part.events)
         try:
-            self._end(played, self._follower.drain)
+            self._end(record, self._follower.drain)
         except NodeSilent as silent:
             raise LabError(f"the run was aborted: {silent}") from silent
         self._follower.close()
         # The final check covers the whole run, and should have all the CPU.
         part.checker.close()
         with part.replaced():
-            result = collect(self._places, self._cluster, played, self._report_progress)
+            result = collect(self._places, self._cluster, record, self._report_progress)
             if notes.steps:
-                data = notes.data(played.run, self._situation.instances)
+                data = notes.data(record.run, self._situation.instances)
                 path = part.folder / "scenario.yaml"
                 path.write_text(schema_comment(path) + as_yaml(data), encoding="utf-8")
-        return outcome_of(played.run, result.verdict, result.exit_code)
+        return outcome_of(record.run, result.verdict, result.exit_code)
 
     def _result(self, outcomes: Sequence[Outcome]) -> dict[str, Any]:
         result = summary(self._recorder.part.folder, outcomes)
-        failure, stays = self._played.failure, self._played.left
+        failure, stays = self._record.failure, self._record.left
         if failure is not None:
             result["sentence"] += f" Some faults could not be undone: {failure}."
         elif stays:

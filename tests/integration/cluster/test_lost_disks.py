@@ -195,7 +195,7 @@ def test_a_live_run_goes_on_without_a_node_and_does_not_start_it(disks, tmp_path
                 live.command({"start": "n3"})
             live.command({"restart": "all"})
             live.command({"propose": {"at": "n1", "value": "apple"}})
-            assert not live._played.operations.await_all(("apple",), 60)
+            assert not live._record.operations.await_all(("apple",), 60)
             live.command({"isolate": "n1"})
             ended = live.end()
     assert (ended["verdict"], ended["is_undone"]) == ("ok", True)

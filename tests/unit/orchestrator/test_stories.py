@@ -13,7 +13,7 @@ from orchestrator.verification.variant_docs import diff
 from orchestrator.web.assets.stories import (
     FILES,
     UnknownStory,
-    _played,
+    _simulated_files,
     list_stories,
     scenarios_json,
     story_files,
@@ -90,7 +90,7 @@ def test_broken_story_first_violates_its_declared_rule(stories: dict[str, dict[s
 
 def test_story_is_reproducible() -> None:
     for name in ("lossy", "broken--number-reused"):
-        assert _played.__wrapped__(name) == story_files(name)
+        assert _simulated_files.__wrapped__(name) == story_files(name)
 
 
 def test_a_story_can_be_played_from_its_scenario(stories: dict[str, dict[str, Any]]) -> None:

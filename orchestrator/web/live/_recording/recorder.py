@@ -46,11 +46,11 @@ class Recorder:
         find_ends: returns, for each node, a log position that covers all its events so far.
 
     Attributes:
-        played: the run. The caller sets it before any event arrives.
+        record: the run. The caller sets it before any event arrives.
         notes: the commands of the current part.
     """
 
-    played: RealRun
+    record: RealRun
 
     def __init__(
         self,
@@ -86,11 +86,11 @@ class Recorder:
         ``highest_instance`` is the highest instance that any node has seen so far.
         """
         self.part.instances = dict(self._situation.instances)
-        self.part.pieces = self.played.pieces
+        self.part.pieces = self.record.pieces
         self.part.checker.notice()
         starts = {
             node: (own[0]["incarnation"], own[0]["first"])
-            for node, own in self.played.pieces.items()
+            for node, own in self.record.pieces.items()
             if own
         }
         self._bounds = {
@@ -103,7 +103,7 @@ class Recorder:
 
     def add_node(self, node: str, incarnation: int) -> None:
         """Record the events of a node that was unavailable, from its next start on."""
-        for pieces in (self.played.pieces, self.part.pieces):
+        for pieces in (self.record.pieces, self.part.pieces):
             pieces[node] = [{"incarnation": incarnation, "first": 1, "last": None}]
         self._bounds["starts"] = self._bounds["starts"] | {node: (incarnation, 1)}
         self.watch.add_node(node, Start(incarnation, 1))
@@ -170,8 +170,8 @@ class Recorder:
             return
         self.notes.end(seen)
         # Hold back the replies to clients, so that none is logged before the new run_started.
-        with self.played.world.answering:
-            self.played.journal.write("run_finished", completed=True, reason="")
+        with self.record.world.answering:
+            self.record.journal.write("run_finished", completed=True, reason="")
             job = self._job([])
             self._open(new, settings)
         self._close(old, job, is_last=False)
@@ -181,8 +181,8 @@ class Recorder:
 
     def end(self) -> list[Outcome]:
         """Close the last part, and wait for the results of all parts."""
-        played, count = self.played, self.notes.command_count
-        wrong = [text for text in (played.failure, *played.left) if text]
+        record, count = self.record, self.notes.command_count
+        wrong = [text for text in (record.failure, *record.left) if text]
         evidence = "; ".join(wrong) or f"{count} command{'' if count == 1 else 's'}"
         job = self._job([{"expectation": ALL_UNDONE, "met": not wrong, "evidence": evidence}])
         self.watch.switch(lambda _lines: None)
@@ -195,11 +195,11 @@ class Recorder:
 
     def _open(self, new: Part, settings: Mapping[str, Any]) -> None:
         """Switch to a new part, and start it with the active faults and the pending requests."""
-        played, faults = self.played, self.faults.events()
+        record, faults = self.record, self.faults.events()
         new.extras = {"previous_part": self.part.live.run}
         lasts, highest = self.watch.switch(new.take)
         starts = {node: (incarnation, seq + 1) for node, (incarnation, seq) in lasts.items()}
-        new.pieces = {node: [] for node in played.pieces} | {
+        new.pieces = {node: [] for node in record.pieces} | {
             node: [{"incarnation": at[0], "first": at[1], "last": None}]
             for node, at in starts.items()
         }
@@ -207,11 +207,11 @@ class Recorder:
         begins = {node: f"{node}/{at[0]}/{at[1]}" for node, at in starts.items()}
         table = new.table()
         heading = {name: table[name] for name in _HEADING if name in table}
-        played.journal.write(
-            "run_started", **heading, predict=played.scenario.predict, begins=begins, fresh=True
+        record.journal.write(
+            "run_started", **heading, predict=record.scenario.predict, begins=begins, fresh=True
         )
         for fields in faults:
-            played.journal.write(**fields)
+            record.journal.write(**fields)
         self._bounds = self._bounds | {
             "starts": starts,
             "highest_before": max(
@@ -227,10 +227,10 @@ class Recorder:
         return Notes(situation.members, manual=situation.manual, protocol=situation.protocol)
 
     def _start_notes(self, settings: Mapping[str, Any]) -> None:
-        situation, requests = self._situation, self.played.operations.all
+        situation, requests = self._situation, self.record.operations.all
         self._carried = [one for one in requests if not one.outcome]
         self._first_request = max((one.number for one in requests), default=0) + 1
-        self._began_ns = self.played.world.now_ns()
+        self._began_ns = self.record.world.now_ns()
         self._progress = ProgressReader(len(self.watch.lines.all), only_proposed=True)
         self.notes = self._new_notes()
         self.notes.steps += map(dict, self.faults.steps(settings))
@@ -262,7 +262,7 @@ class Recorder:
 
     def _history(self) -> list[dict[str, Any]]:
         """Return the current part's entries of ``history.jsonl``."""
-        entries = self.played.operations.history()
+        entries = self.record.operations.history()
         if self._situation.protocol == MULTI.name:
             # A workload makes many calls, and may span several parts.
             return [one for one in entries if one["at_ns"] >= self._began_ns]
@@ -280,17 +280,17 @@ class Recorder:
         """Return the requests that were sent in this part, or were pending at its start."""
         return self._carried + [
             one
-            for one in self.played.operations.all
+            for one in self.record.operations.all
             # A replacement makes no logged calls, so it has no number.
             if one.number >= self._first_request
             or (not one.number and one.invoked_ns >= self._began_ns)
         ]
 
     def _forget_old_names(self) -> None:
-        operations = self.played.operations
+        operations = self.record.operations
         old = operations.all[:-_KEPT_COUNT]
         operations.all = [one for one in old if one in self._carried] + operations.all[len(old) :]
-        with self.played.world.answering:
+        with self.record.world.answering:
             for one in operations.all:
                 if isinstance(one, KvOperation):
                     one.calls = [
@@ -301,19 +301,19 @@ class Recorder:
         self._situation.forget_names(operations.all, _KEPT_COUNT)
 
     def _table(self, part: Part) -> dict[str, Any]:
-        played = self.played
+        record = self.record
         return {
             "v": 1,
             "run": part.live.run,
-            "scenario": played.scenario.name,
-            "title": played.scenario.title,
-            "world": played.world.name,
+            "scenario": record.scenario.name,
+            "title": record.scenario.title,
+            "world": record.world.name,
             "members": list(self._situation.members),
             "guests": [],
             # Copy, because the live checker reads these while the controller writes them.
             "instances": dict(part.instances),
             "pieces": {node: list(own) for node, own in dict(part.pieces).items()},
-            "settings": played.settings,
-            "variant": played.scenario.variant,
+            "settings": record.settings,
+            "variant": record.scenario.variant,
             **protocol_info(self._situation.protocol).json_fields,
         }
