@@ -9,6 +9,7 @@ from functools import partial
 from typing import Any, Final, Self
 
 from paxos.events import node_key
+from paxos.lab._multi.backend import multi_backend_of
 from paxos.lab._timeouts import TimedOut
 from paxos.lab.ledger import Ledger
 from paxos.lab.world import KILLED, REFUSED, Exit, Way, World, both_ways
@@ -106,6 +107,8 @@ class Faults:
                 if isinstance(found, Exit):
                     self._log_exit(node, found)
                     raise self._error(f"{node} did not start: {found.reason}")
+                if multi := multi_backend_of(self._world):
+                    multi.incarnations[node] = found
                 self._ledger.strike(f"the end of {node}")
                 self._paused.discard(node)
                 fault = self._down.pop(node, "kill")

@@ -236,8 +236,9 @@ class Play(Player):
             for step, data in command.steps:
                 self._do(number, step, data)
         except (NotPossible, StepFailed) as failed:
-            sentence = str(failed).removeprefix(f"step {number + 1}: ")
-            self.refused.append(Refused(number, before, sentence))
+            # A StepFailed only adds the step's number to its cause.
+            error = failed.__cause__ if isinstance(failed, StepFailed) else None
+            self.refused.append(Refused(number, before, str(error or failed)))
             return False
         return True
 

@@ -1,6 +1,6 @@
 """The parts that a world has only if its nodes run Multi-Paxos."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from paxos.lab._multi.kv_interface import KvClient
@@ -17,11 +17,13 @@ class MultiBackend:
     Attributes:
         first_command_number: the number of the clients' first write. Earlier runs on these disks
             used lower ones.
+        incarnations: the incarnation of each node that the run has started again.
     """
 
     kv: KvClient
     replacing: Replacing
     first_command_number: int = 1
+    incarnations: dict[str, int] = field(default_factory=dict)
 
 
 def multi_backend_of(world: "World") -> MultiBackend | None:

@@ -3,6 +3,7 @@
 from typing import Final
 
 from paxos.events import Line, line_id, node_key
+from paxos.lab._multi.backend import multi_backend_of
 from paxos.lab._multi.kv_operations import KvOperations
 from paxos.lab._multi.replace_interface import EPOCH_SLOT_COUNT
 from paxos.lab._multi.replace_procedure import Replacement
@@ -18,7 +19,6 @@ _GRACE_S: Final = 5.0
 _ADVANCING: Final = frozenset(
     {"multi_recovered", "slot_applied", "snapshot_installed", "epoch_started"}
 )
-_RESTARTED: Final = "it serves as incarnation "
 
 
 def run_client(world: World, clients: KvOperations, action: ClientAction, limit_s: float) -> None:
@@ -55,16 +55,15 @@ def logged_epoch(world: World) -> int:
 class _Progress:
     """How far each node has applied the replicated log, according to the events so far.
 
-    The orchestrator can receive a real node's reply, or see the node restart, before the node's
-    events arrive. A wait that used only those events could end too early. So this class also reads
-    the orchestrator's own events, which show the requests and restarts that are still missing.
+    The orchestrator can receive a real node's reply before the node's events arrive. A wait that
+    used only those events could end too early. So this class also reads the orchestrator's own
+    events, which show the requests that are still missing.
     """
 
     def __init__(self) -> None:
         self.last_slot = 0
         self._read_count = 0
         self._applied: dict[str, tuple[int, int]] = {}
-        self._incarnations: dict[str, int] = {}
         self._replied_revision = self._logged_revision = 0
         # A read changes no revision, so it is tracked by the ID of its command_invoked event.
         self._reads: dict[int, str] = {}
@@ -78,10 +77,10 @@ class _Progress:
         has_writes = self._logged_revision >= self._replied_revision
         return has_writes and self._replied_reads <= self._logged_reads
 
-    def slot_of(self, node: str) -> int:
-        """Return the last slot that a node has applied since it last started."""
-        incarnation, slot = self._applied.get(node, (0, 0))
-        return slot if incarnation >= self._incarnations.get(node, 0) else 0
+    def slot_of(self, node: str, incarnation: int) -> int:
+        """Return the last slot that a node has applied since it started as ``incarnation``."""
+        logged, slot = self._applied.get(node, (0, 0))
+        return slot if logged >= incarnation else 0
 
     def read(self, lines: Lines) -> None:
         """Process the events that have arrived since the last call."""
@@ -106,8 +105,6 @@ class _Progress:
             revisions = (result["revision"] for result in line["results"])
             self._logged_revision = max(self._logged_revision, *revisions)
             self._logged_reads.update(self._causes.get(_name(one)) for one in line["results"])
-        elif event == "fault_undone" and line["evidence"].startswith(_RESTARTED):
-            self._incarnations[line["targets"][0]] = int(line["evidence"][len(_RESTARTED) :])
 
 
 def _name(command: Line) -> tuple[str, int]:
@@ -122,16 +119,21 @@ def wait_until_applied(world: World, applied: Applied, limit_s: float) -> None:
     present = (node for node in world.members if node not in world.absent)
     nodes = applied.by or [node for node in present if world.condition(node) == RUNNING]
     progress, wanted = _Progress(), applied.slot
+    multi = multi_backend_of(world)
+
+    def slot_of(node: str) -> int:
+        # A real node may have restarted although the events of its new process have not arrived.
+        return progress.slot_of(node, multi.incarnations.get(node, 0) if multi else 0)
 
     def is_reached(lines: Lines) -> bool:
         nonlocal wanted
         progress.read(lines)
         if wanted is None and progress.is_current:
             wanted = progress.last_slot
-        return wanted is not None and all(progress.slot_of(node) >= wanted for node in nodes)
+        return wanted is not None and all(slot_of(node) >= wanted for node in nodes)
 
     if not world.until_lines(is_reached, world.deadline(limit_s)):
-        found = (f"{node} is at {progress.slot_of(node)}" for node in sorted(nodes, key=node_key))
+        found = (f"{node} is at {slot_of(node)}" for node in sorted(nodes, key=node_key))
         raise StepTimedOut(
             f"after {limit_s:g} s not every node had applied slot "
             f"{wanted or progress.last_slot}: {', '.join(found)}"

@@ -1,12 +1,17 @@
 """The step runner's clients of the key-value store, in the simulator."""
 
+from functools import partial
+
 import pytest
 
 from paxos.checker import OK, check_lines
 from paxos.lab._multi import kv_operations
-from paxos.lab._multi.steps import _Progress
-from paxos.lab.world import World
+from paxos.lab._multi.backend import MultiBackend
+from paxos.lab._multi.steps import _Progress, wait_until_applied
+from paxos.lab._timeouts import StepTimedOut
 from paxos.scenario import Lines
+from paxos.scenario._multi.actions import Applied
+from paxos.simulator._multi import virtual
 from tests.support.multi.transcripts import events_of, run_of, scenario_of, unmet
 
 
@@ -90,7 +95,7 @@ def test_open_calls_end_with_the_run():
 
 def test_sessions_are_reused_and_numbers_start_at_the_worlds_first(monkeypatch):
     """The store never forgets a session, and ignores a number that it has seen."""
-    monkeypatch.setattr(World, "_first_command_number", 1000)
+    monkeypatch.setattr(virtual, "MultiBackend", partial(MultiBackend, first_command_number=1000))
     monkeypatch.setattr(kv_operations, "RESERVED_SESSION_COUNT", 2)
     run = run_of(scenario_of(put(), put(), *(put(name=f"w{n}") for n in range(6))))
     assert [call["number"] for call in calls_of(run)] == list(range(1000, 1008))
@@ -139,6 +144,18 @@ def test_applied_waits_for_node_events_that_arrive_after_the_reply(request_step)
     lines.extend(one for one in events if one["node"] != "orchestrator")
     progress.read(lines)
     assert (was_current, progress.is_current, progress.last_slot) == (False, True, 1)
+
+
+def test_applied_ignores_old_events_until_those_of_the_restarted_node_arrive(monkeypatch):
+    run = run_of(scenario_of(put(), {"applied": {}}, {"kill": "n2"}, {"start": "n2"}))
+    arrived = Lines({})
+    arrived.extend(
+        one for one in events_of(run) if one["node"] != "orchestrator" and one["incarnation"] == 1
+    )
+    monkeypatch.setattr(run.world, "until_lines", lambda seen, _until_ns: seen(arrived))
+    wait_until_applied(run.world, Applied(by=("n1", "n3"), slot=1), 1)
+    with pytest.raises(StepTimedOut):
+        wait_until_applied(run.world, Applied(by=("n2",), slot=1), 1)
 
 
 def test_failpoint_fires_only_in_its_slot():
