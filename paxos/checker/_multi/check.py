@@ -157,6 +157,7 @@ class _Check:
                 tuple(self._omissions()),
                 conflicts if violations else {},
                 self._labels,
+                tuple(self._tally.wrong_answers) if violations else (),
             ),
         )
 

@@ -40,11 +40,13 @@ class Conflict:
     Attributes:
         operations: a description of each operation, with the IDs of its arrival and its answer.
             The last one is the operation that cannot be placed.
+        names: the session and number of each operation's command.
     """
 
     key: str
     sentence: str
     operations: tuple[tuple[str, tuple[str, ...]], ...]
+    names: tuple[_Name, ...]
 
     @property
     def events(self) -> tuple[str, ...]:
@@ -82,6 +84,7 @@ class _Call:
     value: Hashable
     compare: str | None
     expected: Hashable
+    name: _Name
     start: Clock | None = field(default=None, compare=False)
     end: tuple[int, int] | None = field(default=None, compare=False)
     status: str = field(default="", compare=False)
@@ -181,8 +184,9 @@ class _History:
 
     def _call(self, command: dict[str, Any]) -> _Call:
         value, expected = _hashable(command.get("value")), _hashable(command.get("expected"))
-        new = _Call(command["op"], command["key"], value, command.get("compare"), expected)
-        call = self._calls.setdefault((command["session"], command["number"]), new)
+        name = command["session"], command["number"]
+        new = _Call(command["op"], command["key"], value, command.get("compare"), expected, name)
+        call = self._calls.setdefault(name, new)
         if call != new:
             self.ambiguous_keys |= {call.key, new.key}
         return call
@@ -299,7 +303,9 @@ def _conflict(key: str, finding: Finding[_Call], operations: list[Operation[_Cal
     sentence = f"No order of the operations on {show('value', key)} explains {_described(blocked)}."
     if writes:
         sentence += f" In the longest valid order, the last write is {_described(writes[-1])}."
-    return Conflict(key, sentence, tuple((_described(c), c.events) for c in [*calls, blocked]))
+    calls.append(blocked)
+    described = tuple((_described(call), call.events) for call in calls)
+    return Conflict(key, sentence, described, tuple(call.name for call in calls))
 
 
 def _described(call: _Call) -> str:

@@ -1,7 +1,6 @@
 """The single-decree rules' view of one projected slot."""
 
 import copy
-import re
 from dataclasses import replace
 from functools import cached_property
 from typing import Final
@@ -21,8 +20,6 @@ from paxos.events import Line, line_id, node_key
 
 SLOT_RULES: Final = tuple(name for name in RULES if name != "R7")
 """R7 is about the answer to a proposal. For the answer to a command, L3 takes its place."""
-
-_ACCEPTED_BY: Final = re.compile(r"\), accepted by (n\d+(?:(?:,| and) n\d+)*); ")
 
 
 class _SlotOrder(Order):
@@ -110,9 +107,6 @@ class SlotHistory(History):
 
     def reworded(self, sentence: str) -> str:
         """Return a rule's sentence with this slot's batches in their short form."""
-        # A Commit names no acceptors, so R5's sentence lists the quorum that the sender counted.
-        # Those acceptors voted at that ballot, but not necessarily for this value.
-        sentence = _ACCEPTED_BY.sub(r"), as if \1 had accepted that value, but ", sentence)
         return with_batch_labels(sentence, self._slot.opened)
 
     @cached_property
@@ -156,6 +150,9 @@ def apply_slot_rules(
 def _supply_quorums(instance: InstanceHistory) -> None:
     """Fill in the quorum of each learned value that lacks one: the first quorum to choose it."""
     for line in instance.learned:
+        # A Commit names no acceptors, so R5 lists the quorum that the sender counted. Those
+        # acceptors voted at that ballot, but not necessarily for this value.
+        line["is_quorum_indirect"] = True
         if line["acceptors"]:
             continue
         for chosen in instance.chosen:

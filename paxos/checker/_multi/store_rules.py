@@ -166,15 +166,17 @@ class StoreRules:
         what = f"a request ({name_text(answer)})" if command is None else command_text(command)
         subject = f"{line['node']} answered {what} with {result_text(given)} ({line_id(line)})"
         evidence = () if opened is None else (opened,)
+        ran_twice = bool(allowed and allowed[0].get("repeated") and not answer.get("repeated"))
+        wrong = {"session": name[0], "number": name[1], "ran_twice": ran_twice}
         if allowed:
             sentence = f"{subject}, but the applied commands give {result_text(allowed[0])}"
-            tally.broken("L3", "wrong", placed, sentence, *evidence)
+            tally.broken("L3", "wrong", placed, sentence, *evidence, answer=wrong)
         else:
             sentence = (
                 f"{subject} as of slot {slot_name(line['slot'])}, but that request is not in that slot, "
                 "and is not a write that was applied earlier"
             )
-            tally.broken("L3", "not in the log", placed, sentence, *evidence)
+            tally.broken("L3", "not in the log", placed, sentence, *evidence, answer=wrong)
 
 
 def _opening(applied: list[Placed], opened: list[Line]) -> Line | None:

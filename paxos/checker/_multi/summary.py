@@ -30,6 +30,7 @@ class Summary:
         conflicts: the operations that violate linearizability, by the ID of the violating event
             and the violation's sentence.
         labels: the chosen batch of each of the first slots, in its short form.
+        wrong_answers: the entries of the key of that name in ``verdict.json``.
     """
 
     slot_count: int
@@ -37,6 +38,7 @@ class Summary:
     omissions: tuple[Omission, ...]
     conflicts: Mapping[tuple[str, str], Conflict]
     labels: Mapping[int, str]
+    wrong_answers: tuple[dict[str, Any], ...]
 
     def scope(self) -> str:
         """Return a phrase such as ``12 slots, 30 operations``."""
@@ -58,9 +60,13 @@ class Summary:
                     "key": one.key,
                     "sentence": one.sentence,
                     "operations": [
-                        {"text": text, "lines": list(names)} for text, names in one.operations
+                        {"text": text, "lines": list(events), "session": session, "number": number}
+                        for (text, events), (session, number) in zip(
+                            one.operations, one.names, strict=True
+                        )
                     ],
                 }
                 for one in self.conflicts.values()
             ],
+            **({"wrong_answers": list(self.wrong_answers)} if self.wrong_answers else {}),
         }

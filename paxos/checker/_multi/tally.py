@@ -2,12 +2,13 @@
 
 from collections import Counter
 from collections.abc import Hashable
+from typing import Any
 
 from paxos.checker._multi.projection import Placed
 from paxos.checker.gaps import Gaps
 from paxos.checker.order import START, Order, key_of
 from paxos.checker.rules.findings import Violation
-from paxos.events import Line, show
+from paxos.events import Line, line_id, show
 
 
 class Tally:
@@ -16,6 +17,7 @@ class Tally:
     Attributes:
         skipped: the number of skipped checks, by rule and by what was not checked.
         is_whole: whether no event of any member is missing.
+        wrong_answers: for each violation that is about one of an event's answers, which answer.
     """
 
     def __init__(self, order: Order, gaps: Gaps) -> None:
@@ -24,6 +26,7 @@ class Tally:
         self.checked: Counter[str] = Counter()
         self.skipped: Counter[tuple[str, str]] = Counter()
         self.violations: list[Violation] = []
+        self.wrong_answers: list[dict[str, Any]] = []
         self._reported: set[Hashable] = set()
 
     def is_whole_until(self, line: Line) -> bool:
@@ -38,7 +41,14 @@ class Tally:
         )
 
     def broken(
-        self, rule: str, case: str, at: Placed, sentence: str, *evidence: Line, slot: int = 0
+        self,
+        rule: str,
+        case: str,
+        at: Placed,
+        sentence: str,
+        *evidence: Line,
+        slot: int = 0,
+        answer: Line | None = None,
     ) -> None:
         """Report a violation, unless this node already has one of the same rule and case.
 
@@ -46,6 +56,7 @@ class Tally:
 
         Args:
             slot: the slot of the violation, if it differs from the slot of the event ``at``.
+            answer: the fields for ``wrong_answers``, if one answer in that event is wrong.
         """
         place, line = at
         if (key := (rule, case, line["node"])) in self._reported:
@@ -58,3 +69,5 @@ class Tally:
         sentence = show("sentence", sentence)
         slot = slot or line.get("slot", 0)
         self.violations.append(Violation(rule, part, slot, sentence, lines, line, place))
+        if answer is not None:
+            self.wrong_answers.append({"at": line_id(line), "sentence": sentence, **answer})

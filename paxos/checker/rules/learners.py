@@ -37,28 +37,30 @@ def _check_learning(found: Findings, instance: InstanceHistory, line: Line, know
     history = found.history
     named_acceptors = known["acceptors"]
 
-    def what() -> str:
-        return (
-            f"{line['node']} learned {proposal_text(known)} ({line_id(line)}), "
-            f"accepted by {show('acceptors', named_acceptors)}"
-        )
+    def because(flaw: str) -> str:
+        learned = f"{line['node']} learned {proposal_text(known)} ({line_id(line)})"
+        acceptors = show("acceptors", named_acceptors)
+        # Only the projection of a Multi-Paxos slot sets this field.
+        if named_acceptors and line.get("is_quorum_indirect"):
+            return f"{learned}, as if {acceptors} had accepted that value, but {flaw}"
+        return f"{learned}, accepted by {acceptors}; {flaw}"
 
     non_members = [node for node in named_acceptors if node not in history.members]
     if non_members:
         found.broken(
-            instance, line, f"{what()}; {show('acceptors', non_members)} is not in this cluster"
+            instance, line, because(f"{show('acceptors', non_members)} is not in this cluster")
         )
         return
     by_node = instance.acceptances.get(pair_of(known), {})
     acceptances = [by_node[node] for node in named_acceptors if node in by_node]
     if len(named_acceptors) < history.quorum:
-        found.broken(instance, line, f"{what()}; a quorum is {history.quorum}", acceptances)
+        found.broken(instance, line, because(f"a quorum is {history.quorum}"), acceptances)
         return
     for node in named_acceptors:
         wrong = not_accepted_before(found, instance, line, node, by_node.get(node))
         if wrong is not None:
             late = [by_node[node]] if node in by_node else []
-            found.broken(instance, line, f"{what()}; {wrong}", [*late, *acceptances])
+            found.broken(instance, line, because(wrong), [*late, *acceptances])
             return
     if found.tell is not None:
         seen = {node: by_node[node] for node in named_acceptors if node in by_node}

@@ -1,10 +1,12 @@
 // Finds the operations behind a violation of linearizability or of rule L3 (honest result).
-// The verdict cites events. One event can hold many operations, so the verdict's text selects among them.
+// The verdict cites events. One event can hold many operations, so the verdict also names the command.
+// The verdicts of release 0.3.0 name no command. Only for those, the verdict's text selects among the operations.
 
 /** @import {Finding, MultiRun} from "../run.js" */
 /** @import {Operation} from "./history.js" */
 
 import { callLabel, shown } from "./labels.js";
+import { compactText } from "./text.js";
 import { operationWords as words } from "./words.js";
 
 /** @typedef {{at: number, operations: Operation[], sentence: string}} Conflict `at` is the violation's position; the last operation has the wrong result */
@@ -19,6 +21,8 @@ const list = (value) => (Array.isArray(value) ? value : []);
 const quoted = (text) => `'${text}'`;
 /** Complete a sentence of the verdict, which may begin with a node's name. @param {string} text */
 const asSentence = (text) => `${text.replace(/^[a-z](?!\d)/, (letter) => letter.toUpperCase())}.`;
+/** @param {Operation} one @param {{session: string, number: number}} other */
+const isSameCommand = (one, other) => one.session === compactText(String(other.session)) && one.number === other.number;
 /** @param {Finding} finding */
 const concernsClients = ({ entry, at }) => at >= 0 && (entry?.rule === "linearizable" || entry?.rule === "L3");
 
@@ -54,14 +58,16 @@ function notLinearizable({ log, verdict }, { entry }) {
   const operations = list(conflict?.operations).slice(-MAX_MARKED_COUNT).flatMap((cited) => {
     const [positions, text] = [list(cited?.lines).map((id) => log.positionOf(id)).filter((at) => at >= 0), String(cited?.text)];
     const candidates = log.history.operations.filter(({ arrived, answered }) => positions.includes(arrived) || positions.includes(answered));
-    return best(candidates, ({ op, key, value, seen, arrived, answered }) => [
-      key === conflict.key,
-      text.startsWith(`the ${op}`),
-      positions.includes(arrived),
-      positions.includes(answered),
-      answered === positions.at(-1),
-      text.includes(` of ${quoted(value)}`),
-      text.endsWith(seen === null ? " value" : `found ${quoted(seen)}`),
+    /** @param {Operation} one */
+    const byPosition = ({ arrived, answered }) => [positions.includes(arrived), positions.includes(answered), answered === positions.at(-1)];
+    // A command that was retried has several operations.
+    if (cited?.session !== undefined) return best(candidates.filter((one) => isSameCommand(one, cited)), byPosition);
+    return best(candidates, (one) => [
+      ...byPosition(one),
+      one.key === conflict.key,
+      text.startsWith(`the ${one.op}`),
+      text.includes(` of ${quoted(one.value)}`),
+      text.endsWith(one.seen === null ? " value" : `found ${quoted(one.seen)}`),
     ]);
   });
   return { operations: [...new Set(operations)], sentence: staleRead(operations) ?? sentence };
@@ -78,10 +84,12 @@ function staleRead(operations) {
 }
 
 /** @param {MultiRun} run @param {Finding} finding */
-function wrongAnswer({ log }, { entry, at }) {
+function wrongAnswer({ log, verdict }, { entry, at }) {
   const text = String(entry.sentence);
   const all = log.history.operations;
-  const [wrong] = best(all.filter(({ answered, end }) => answered === at || end === at), ({ op, key, value, session, number }) => [
+  const named = list(verdict.wrong_answers).find((one) => one?.at === entry.at && one?.sentence === text);
+  const candidates = all.filter(({ answered, end }) => answered === at || end === at);
+  const [wrong] = named !== undefined ? candidates.filter((one) => isSameCommand(one, named)) : best(candidates, ({ op, key, value, session, number }) => [
     text.includes(`command ${number} `) && text.includes(`session ${quoted(session)}`),
     text.includes(`answered ${op} ${quoted(key)}`),
     text.includes(`answered ${op} ${quoted(key)} = ${quoted(value)}`),
@@ -89,8 +97,8 @@ function wrongAnswer({ log }, { entry, at }) {
   if (wrong === undefined) return { operations: [], sentence: "" };
   const earlier = all.filter((one) => one.start < wrong.start && one.arrived >= 0 && one.number === wrong.number && one.session === wrong.session).slice(1 - MAX_MARKED_COUNT);
   const isLocalRead = !wrong.isProposed && (wrong.op === "get" || wrong.op === "range") && wrong.answered === at;
-  // The verdict gives the node's result first, and the correct result last.
-  const ranTwice = earlier.length > 0 && text.endsWith(" repeat]") && !text.includes(" repeat] (");
+  // The text gives the node's result first, and the correct result last.
+  const ranTwice = earlier.length > 0 && (named?.ran_twice ?? (text.endsWith(" repeat]") && !text.includes(" repeat] (")));
   const call = callLabel(wrong, MAX_CHARS);
   return { operations: [...earlier, wrong], sentence: isLocalRead ? words.localRead(wrong.node, call) : ranTwice ? words.ranTwice(wrong.node, call) : asSentence(text) };
 }

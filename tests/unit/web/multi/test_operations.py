@@ -84,7 +84,28 @@ def test_a_repeated_write_marks_both_of_its_calls():
     assert first["end"] < retry["start"]
 
 
-def test_the_wrong_answer_is_found_among_several_in_one_event():
+def reworded(verdict):
+    """Return a verdict whose texts say nothing about the commands."""
+    for one in (*verdict["violations"], *verdict.get("wrong_answers", ())):
+        one["sentence"] = "x"
+    for conflict in verdict["conflicts"]:
+        conflict["sentence"] = "X."
+        for one in conflict["operations"]:
+            one["text"] = "x"
+    return verdict
+
+
+def as_in_release_0_3(verdict):
+    """Return a verdict that names the commands only in its texts."""
+    del verdict["wrong_answers"]
+    for conflict in verdict["conflicts"]:
+        for one in conflict["operations"]:
+            del one["session"], one["number"]
+    return verdict
+
+
+@pytest.mark.parametrize("changed", [reworded, as_in_release_0_3])
+def test_the_wrong_answer_is_found_among_several_in_one_event(changed):
     """The verdict cites only the event, which holds a whole batch."""
     cluster = steady(["apple"])
     for key in "abcde":
@@ -93,7 +114,7 @@ def test_the_wrong_answer_is_found_among_several_in_one_event():
     results = logs.first(cluster.lines, "commands_answered", slot=4)["results"]
     assert len(results) == 3
     results[1]["found"] = True
-    verdict = check_lines(cluster.lines).as_json()
+    verdict = changed(check_lines(cluster.lines).as_json())
     for rule in ("L3", "linearizable"):
         alone = [one for one in verdict["violations"] if one["rule"] == rule]
         [conflict] = conflicts_of(cluster.lines, verdict | {"violations": alone}, rule)
