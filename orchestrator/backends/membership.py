@@ -4,7 +4,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Final, Self
 
-from orchestrator.backends._reasons import NOT_INSPECTED
+from orchestrator.backends._uninspected import Uninspected
 from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
 from paxos._protocols import SINGLE, protocol_info
@@ -29,6 +29,10 @@ class Absence:
 
     cause: str
     reason: str
+
+
+class _UninspectedAbsence(Absence, Uninspected):
+    __slots__ = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,7 +68,8 @@ class Membership:
         out = {}
         for node, one in found.items():
             if one in disks.out:
-                out[node] = Absence(str(one.health), one.reason)
+                kind = _UninspectedAbsence if isinstance(one, Uninspected) else Absence
+                out[node] = kind(str(one.health), one.reason)
             elif node in removed:
                 out[node] = Absence(NO_CONTAINER, "its container was removed")
         voteless = (node for node, one in found.items() if one not in disks.out and not one.votes)
@@ -162,7 +167,7 @@ class Membership:
         repairable = {
             node
             for node, absence in self.out.items()
-            if absence.cause in _REPAIRED_BY_UP or absence.reason.startswith(NOT_INSPECTED)
+            if absence.cause in _REPAIRED_BY_UP or isinstance(absence, Uninspected)
         }
         return {*self.voters, *repairable} - set(self.voteless)
 
@@ -193,7 +198,7 @@ class Membership:
             return self._start, "{} finishes formatting it."
         if cause == "unsupported":
             return self._start, "Run {} with the version of Paxos Lab that wrote the disk."
-        if self.out[node].reason.startswith(NOT_INSPECTED):
+        if isinstance(self.out[node], Uninspected):
             return self._start, "{} builds the image."
         if cause == "unreadable":
             # Do not suggest `recover`: the disk may be intact, and a recovered node never votes

@@ -21,7 +21,7 @@ from docker.types import LogConfig
 from node.runtime.shutdown import EXIT_CONFIGURATION
 from node.state.files import LOCK
 from node.state.inspection import Finding, Health, Survey, survey
-from orchestrator.backends._reasons import NOT_INSPECTED
+from orchestrator.backends._uninspected import Uninspected
 from orchestrator.backends.docker.engine import COUNT_LABEL, LABEL, doing, inspect, volumes_of
 from orchestrator.backends.membership import Membership
 from orchestrator.backends.topology import STATES_FOLDER, Layout
@@ -95,10 +95,14 @@ def survey_copies(
     return Survey(found.identity, tuple(findings))
 
 
+class _UninspectedFinding(Finding, Uninspected):
+    __slots__ = ()
+
+
 def not_inspected(layout: Layout, node_id: int) -> Finding:
     """Return the finding for a disk that no available image can read."""
-    reason = f"{NOT_INSPECTED}, because the image {layout.image} is missing or too old"
-    return Finding(node_id, Health.UNREADABLE, reason)
+    reason = f"its disk was not inspected, because the image {layout.image} is missing or too old"
+    return _UninspectedFinding(node_id, Health.UNREADABLE, reason)
 
 
 def image_for(api: docker.APIClient, layout: Layout, node: str) -> str:

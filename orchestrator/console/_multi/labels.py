@@ -50,10 +50,8 @@ def command_label(command: Line) -> str:
     """Return a command as a client would write it, such as ``put fruit=apple``."""
     if command["op"] == "admit":
         return f"admit {word(command['key'])} on {disk_name(command['value'])}"
-    label = f"{word(command['op'])} {word(command['key'])}"
-    if "value" in command:
-        label += f"={word(command['value'])}"
-    elif command["op"] == "cas":
+    label = f"{word(command['op'])} {_operands(command)}"
+    if "value" not in command and command["op"] == "cas":
         label += " (delete)"
     if "compare" not in command:
         return label
@@ -63,6 +61,10 @@ def command_label(command: Line) -> str:
     return f"{label} if {'missing' if expected == 0 else f'{word(compare)} is {word(expected)}'}"
 
 
+def _operands(command: Line) -> str:
+    return word(command["key"]) + (f"={word(command['value'])}" if "value" in command else "")
+
+
 def batch_label(commands: Sequence[Line]) -> str:
     """Return a batch's first command and the number of others, such as ``fruit=apple +3``."""
     if not commands:
@@ -70,7 +72,7 @@ def batch_label(commands: Sequence[Line]) -> str:
     # An admit ends the epoch, so it matters more than the other commands of its batch.
     shown = next((one for one in commands if one["op"] == "admit"), commands[0])
     first = {name: field for name, field in shown.items() if name != "compare"}
-    label = command_label(first).removeprefix("put ")
+    label = _operands(first) if first["op"] == "put" else command_label(first)
     return label if len(commands) == 1 else f"{label} +{len(commands) - 1}"
 
 

@@ -2,7 +2,6 @@
 
 import asyncio
 import contextlib
-import re
 import signal
 import threading
 from collections.abc import Callable, Coroutine, Iterator, Mapping, Sequence
@@ -16,6 +15,7 @@ from orchestrator.harness.world import WatchedWorld
 from orchestrator.trial import _crashes
 from orchestrator.trial.capture.proxies import Relays
 from orchestrator.trial.capture.recorder import TrafficRecorder
+from orchestrator.trial.targets._exit_text import ExitText
 from orchestrator.trial.targets.base import MECHANISMS, Program, ProgramNode, Trouble
 from orchestrator.utils.signals import undisturbed
 from paxos.events import Line, node_key
@@ -164,8 +164,7 @@ class RelayedWorld(WatchedWorld):
     def wait_exit(self, node: str, limit_s: float) -> Exit | None:
         if not (why := self._nodes[node].await_end(limit_s)):
             return None
-        code = re.search(r"exit code (\d+)", why)
-        return Exit(int(code[1]) if code else 128 + signal.SIGTERM, why)
+        return Exit(why.code if isinstance(why, ExitText) else 128 + signal.SIGTERM, str(why))
 
     def complaint(self, node: str) -> str:
         return self._nodes[node].output()

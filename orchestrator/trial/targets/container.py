@@ -18,6 +18,7 @@ from orchestrator.backends.docker.compose_file import LIMITS
 from orchestrator.backends.docker.trial_resources import Remains, TrialResources
 from orchestrator.backends.topology import PAXOS_PORT
 from orchestrator.trial._output import Buffer, Excerpt
+from orchestrator.trial.targets._exit_text import ExitText
 from orchestrator.trial.targets.base import MEMBERS, ProgramNode, Trouble, contract
 from orchestrator.trial.targets.forwarder import Forwarder
 from orchestrator.trial.targets.process import LocalProgram
@@ -118,7 +119,7 @@ class Container(ProgramNode):
                 self._ended = (
                     f"was ended for taking more memory than {LIMITS['mem_limit']}"
                     if state["OOMKilled"]
-                    else f"ended with exit code {state['ExitCode']}"
+                    else ExitText.of(state["ExitCode"])
                 )
             return self._ended
 

@@ -18,6 +18,7 @@ from orchestrator.backends.local.cluster import free_ports
 from orchestrator.trial._output import Buffer, Excerpt, lines_of
 from orchestrator.trial.report import printable
 from orchestrator.trial.targets import supervisor
+from orchestrator.trial.targets._exit_text import ExitText
 from orchestrator.trial.targets.base import MEMBERS, ProgramNode, Trouble, contract
 from orchestrator.utils.signals import undisturbed
 
@@ -120,7 +121,7 @@ class Processes(ProgramNode):
         requests, answers = self._supervisor.stdin, self._supervisor.stdout
         assert requests is not None
         assert answers is not None
-        ended: str | None
+        ended: int | str | None
         with undisturbed(), self._lock:
             try:
                 requests.write(json.dumps(message).encode() + b"\n")
@@ -130,7 +131,7 @@ class Processes(ProgramNode):
                 raise Trouble(
                     f"The supervisor process of {self.name} exited unexpectedly."
                 ) from error
-        return ended
+        return ExitText.of(ended) if isinstance(ended, int) else ended
 
 
 def last_rows(printed: bytes) -> str:

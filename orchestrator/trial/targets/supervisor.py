@@ -38,7 +38,8 @@ class Supervisor:
         self._disk_limit_bytes = disk_limit_bytes
         self._process_limit_count = process_limit_count
         self._group = 0
-        self._ended: str | None = "was not started"
+        # The node's exit code, or else why it does not run.
+        self._ended: int | str | None = "was not started"
 
     def serve(self) -> None:
         """Execute commands from standard input until it ends."""
@@ -65,7 +66,7 @@ class Supervisor:
 
     def kill(self, why: str) -> None:
         """Kill all of the node's processes and wait until they have exited."""
-        self._ended = self._ended or why
+        self._ended = why if self._ended is None else self._ended
         deadline = time.monotonic() + _KILL_LIMIT_S
         while self._group and self._signal(signal.SIGKILL) and time.monotonic() < deadline:
             time.sleep(0.005)
@@ -92,8 +93,8 @@ class Supervisor:
 
     def _watch(self) -> None:
         self._reap()
-        if self._ended:
-            self.kill(self._ended)
+        if self._ended is not None:
+            self.kill("was killed")
         elif len(self._processes()) > self._process_limit_count:
             self.kill(f"was ended for having more than {self._process_limit_count} processes")
         elif _taken_bytes(self._folder) > self._disk_limit_bytes:
@@ -102,10 +103,10 @@ class Supervisor:
     def _reap(self) -> None:
         with contextlib.suppress(ChildProcessError):
             while (found := os.waitpid(-1, os.WNOHANG))[0]:
-                if found[0] == self._group and not self._ended:
+                if found[0] == self._group and self._ended is None:
                     code = os.waitstatus_to_exitcode(found[1])
                     self._ended = (
-                        f"ended with exit code {code}"
+                        code
                         if code >= 0
                         else f"ended by signal {-code} ({signal.strsignal(-code)})"
                     )

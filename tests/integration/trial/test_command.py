@@ -178,3 +178,13 @@ def test_an_unknown_part_is_refused(option):
     done = _try(option, "accept", "--", "true")
     assert done.exit_code == 2
     assert "acceptor.sequences" in done.output
+
+
+@pytest.mark.parametrize("code", [0, 7])
+def test_exit_of_a_program_has_its_code_as_a_number(code):
+    with LocalProgram([sys.executable, "-c", f"raise SystemExit({code})"]).node() as node:
+        node.start()
+        ended = node.await_end(60)
+        assert (ended, ended.code) == (f"ended with exit code {code}", code)
+        node.kill()
+        assert node.ended() == ended
