@@ -21,6 +21,7 @@ from node.log import LineName, Log
 from node.rpc._identity import check_identity
 from node.rpc._stall_timeout import stall_timeout
 from node.rpc.rejections import Refusals, Refused
+from node.runtime._answers import TooFewPromises
 from node.runtime.driver import Driver
 from node.runtime.inputs import Reply, mark_done
 from node.runtime.shutdown import Tasks
@@ -204,7 +205,16 @@ class PaxosService:
             raise self._stops("whether the value will be chosen is unknown")
         if isinstance(answer, Reply):
             raise self.unanswered(answer)
-        return self._codec.propose_reply(answer)
+        reply = self._codec.propose_reply(answer)
+        if isinstance(answer, TooFewPromises):
+            proposer, facts = answer.proposer, reply.too_few_promises
+            facts.ballot.round, facts.ballot.node_id = (
+                proposer.ballot.round,
+                proposer.ballot.node_id,
+            )
+            facts.promise_count, facts.quorum = len(proposer.promises), proposer.config.quorum
+            facts.member_count = len(proposer.config.members)
+        return reply
 
     async def status(self, request: wire.StatusRequest, context: Context) -> wire.StatusReply:
         """Report the state of one instance, or of one page of instances."""

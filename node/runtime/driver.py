@@ -36,6 +36,7 @@ from typing import Final
 
 from node.log import LineName, Log
 from node.runtime import faulty_effects
+from node.runtime._answers import with_facts
 from node.runtime._pacing import Pacing
 from node.runtime._timeouts import Timeouts
 from node.runtime.effects import OpenStep, Transport, Voters
@@ -466,7 +467,8 @@ class Driver:
             self._unsettled.add(number)
 
     def _answer(self, answer: protocol.Answer) -> None:
-        self._requests.pop(answer.request).set_result(answer)
+        instance = self.instances.get(answer.instance)
+        self._requests.pop(answer.request).set_result(with_facts(answer, instance))
 
     def _reachable(self, timer: protocol.Timer) -> tuple[protocol.NodeId, ...]:
         """Return the peers that the core may contact when this timer fires."""

@@ -454,6 +454,7 @@ class ProposeReply(_message.Message):
     VALUE_FIELD_NUMBER: _builtins.int
     BALLOT_FIELD_NUMBER: _builtins.int
     REASON_FIELD_NUMBER: _builtins.int
+    TOO_FEW_PROMISES_FIELD_NUMBER: _builtins.int
     outcome: Global___ProposeReply.Outcome.ValueType
     yours: _builtins.bool
     """Whether the chosen value is the one that this client proposed."""
@@ -463,6 +464,10 @@ class ProposeReply(_message.Message):
     """Why the proposal failed or its outcome is unknown, for people to read."""
     @_builtins.property
     def ballot(self) -> Global___Ballot: ...
+    @_builtins.property
+    def too_few_promises(self) -> Global___TooFewPromises:
+        """Optional. Set if the reason is that the ballot got too few Promises."""
+
     def __init__(
         self,
         *,
@@ -471,14 +476,44 @@ class ProposeReply(_message.Message):
         value: _builtins.bytes = ...,
         ballot: Global___Ballot | None = ...,
         reason: _builtins.str = ...,
+        too_few_promises: Global___TooFewPromises | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["ballot", b"ballot"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["ballot", b"ballot", "too_few_promises", b"too_few_promises"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["ballot", b"ballot", "outcome", b"outcome", "reason", b"reason", "value", b"value", "yours", b"yours"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["ballot", b"ballot", "outcome", b"outcome", "reason", b"reason", "too_few_promises", b"too_few_promises", "value", b"value", "yours", b"yours"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___ProposeReply: _TypeAlias = ProposeReply  # noqa: Y015
+
+@_typing.final
+class TooFewPromises(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    BALLOT_FIELD_NUMBER: _builtins.int
+    PROMISE_COUNT_FIELD_NUMBER: _builtins.int
+    QUORUM_FIELD_NUMBER: _builtins.int
+    MEMBER_COUNT_FIELD_NUMBER: _builtins.int
+    promise_count: _builtins.int
+    quorum: _builtins.int
+    member_count: _builtins.int
+    @_builtins.property
+    def ballot(self) -> Global___Ballot: ...
+    def __init__(
+        self,
+        *,
+        ballot: Global___Ballot | None = ...,
+        promise_count: _builtins.int = ...,
+        quorum: _builtins.int = ...,
+        member_count: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["ballot", b"ballot"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["ballot", b"ballot", "member_count", b"member_count", "promise_count", b"promise_count", "quorum", b"quorum"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___TooFewPromises: _TypeAlias = TooFewPromises  # noqa: Y015
 
 @_typing.final
 class InstanceRange(_message.Message):

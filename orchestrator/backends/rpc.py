@@ -20,6 +20,7 @@ from orchestrator.backends.base import Cluster, Condition
 from paxos.events import node_key
 from paxos.lab._timeouts import TimedOut
 from paxos.lab.world import ClientAnswer
+from paxos.protocol import Ballot
 
 _Given = TypeVar("_Given")
 _Got = TypeVar("_Got")
@@ -228,7 +229,9 @@ class Clients:
         if reply.outcome == outcomes.CHOSEN:
             return ClientAnswer("ok", reply.value.decode("utf-8"), reply.yours, reply.reason)
         outcome = "failed" if reply.outcome == outcomes.FAILED else "unknown"
-        return ClientAnswer(outcome, None, yours=False, reason=reply.reason)
+        return ClientAnswer(
+            outcome, None, yours=False, reason=reply.reason, details=_facts_of(reply)
+        )
 
     def status(self, node: str, instance: int = 0) -> list[paxos_pb2.InstanceStatus]:
         """Return a node's in-memory state for one instance, or for all if ``instance`` is 0.
@@ -321,13 +324,28 @@ def _silence(node: str, method: str, error: grpc.RpcError, began: float) -> Node
     return NodeSilent(text)
 
 
+def _facts_of(reply: paxos_pb2.ProposeReply) -> dict[str, Any]:
+    if not reply.HasField("too_few_promises"):
+        return {}
+    found = reply.too_few_promises
+    counts = {name: getattr(found, name) for name in ("promise_count", "quorum", "member_count")}
+    ballot = Ballot(found.ballot.round, found.ballot.node_id)
+    return {"too_few_promises": {"ballot": str(ballot), **counts}}
+
+
 def _answer_from_error(error: grpc.RpcError) -> ClientAnswer:
     code = _code(error)
     # These codes mean that the request was rejected and had no effect. After any other
     # error, the request may have reached the node.
     definite = code in {"INVALID_ARGUMENT", "OUT_OF_RANGE", "UNIMPLEMENTED"}
     outcome = "failed" if definite else "unknown"
-    return ClientAnswer(outcome, None, yours=False, reason=f"{code}: {_details(error)}"[:200])
+    return ClientAnswer(
+        outcome,
+        None,
+        yours=False,
+        reason=f"{code}: {_details(error)}"[:200],
+        details={"error_code": code},
+    )
 
 
 def _code(error: grpc.RpcError) -> str:

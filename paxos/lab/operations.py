@@ -1,7 +1,7 @@
 """The client requests of a run and their replies."""
 
-from collections.abc import Collection
-from dataclasses import dataclass
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
 
@@ -22,6 +22,7 @@ class Operation:
         told: the chosen value in the reply, if any.
         yours: whether that value is the one that this client proposed.
         reason: an explanation of the outcome; may be empty.
+        details: the facts behind ``reason``; see :class:`paxos.lab.world.ClientAnswer`.
     """
 
     number: int
@@ -35,6 +36,7 @@ class Operation:
     told: str | None = None
     yours: bool = False
     reason: str = ""
+    details: Mapping[str, Any] = field(default_factory=dict, kw_only=True, repr=False)
 
     @property
     def latency_ms(self) -> float | None:
@@ -91,6 +93,7 @@ class Operations:
         operation.ended_ns = self._world.now_ns()
         operation.outcome, operation.told = answer.outcome, answer.value
         operation.yours, operation.reason = answer.yours, answer.reason
+        operation.details = answer.details
         self._world.write(
             "propose_completed",
             instance=operation.instance,

@@ -9,7 +9,7 @@ logs and undoes faults. Nodes are identified by their log names (``n1``).
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, Final, Protocol
 
 from paxos.events import Line
@@ -54,12 +54,18 @@ class ClientAnswer:
         value: the chosen value, if known.
         yours: whether that value is the one that this client proposed.
         reason: an explanation, if the outcome is not ``ok``.
+        details: the facts behind ``reason``, for programs. They are not logged. With real nodes,
+            ``error_code`` names the gRPC status of a call that failed, and ``too_few_promises``
+            has the fields of that message in the node's reply.
     """
 
     outcome: str
     value: str | None = None
     yours: bool = False
     reason: str = ""
+    details: Mapping[str, Any] = field(
+        default_factory=dict, kw_only=True, compare=False, repr=False
+    )
 
 
 class Links(Protocol):

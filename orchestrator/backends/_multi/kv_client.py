@@ -126,4 +126,8 @@ def _from_error(error: Any) -> KvReply:
         return KvReply("ok", outcome, int(revision), found=True)
     has_failed = outcome == "failed" or error.code() in _REJECTED
     reason = f"{error.code().name}: {error.details()}".replace("\n", " ")
-    return KvReply("failed" if has_failed else "unknown", reason=reason[:_MAX_REASON_LENGTH])
+    return KvReply(
+        "failed" if has_failed else "unknown",
+        reason=reason[:_MAX_REASON_LENGTH],
+        error_code=error.code().name,
+    )

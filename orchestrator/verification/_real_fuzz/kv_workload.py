@@ -123,6 +123,6 @@ def _outcome_of(replies: Sequence[KvReply]) -> str:
     """Return the outcome of a request from the replies to all of its attempts."""
     if replies[-1].outcome == "ok":
         return "chosen"
-    if all(reply.reason.startswith("UNAVAILABLE") for reply in replies):
+    if all(reply.error_code == "UNAVAILABLE" for reply in replies):
         return "unavailable"
     return "unknown" if any(reply.outcome == "unknown" for reply in replies) else "failed"

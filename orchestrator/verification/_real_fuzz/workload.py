@@ -128,4 +128,6 @@ class Proposals:
             with self._lock:
                 self._undecided.discard(instance)
             return "chosen"
-        return "unavailable" if answer.reason.startswith("UNAVAILABLE") else answer.outcome
+        return (
+            "unavailable" if answer.details.get("error_code") == "UNAVAILABLE" else answer.outcome
+        )

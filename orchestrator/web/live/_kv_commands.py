@@ -3,7 +3,6 @@
 import contextlib
 import time
 from collections.abc import Sequence
-from dataclasses import asdict
 from typing import Any, Final
 
 from orchestrator.backends._multi.client import replica_state
@@ -37,7 +36,7 @@ def answer_of(operation: KvOperation) -> dict[str, Any]:
         text = f"The workload sent {count:,} requests in {took_s:.1f} s: {reply.reason}."
         return head | {"outcome": reply.outcome, "outcomes": operation.outcomes, "sentence": text}
     asked = {"op": request.op, "key": request.key, "node": operation.node}
-    return head | asked | asdict(reply) | {"sentence": _describe(request, reply, operation.node)}
+    return head | asked | reply.as_json() | {"sentence": _describe(request, reply, operation.node)}
 
 
 def answer_of_replacement(operation: KvOperation, kept: str | None) -> dict[str, Any]:
@@ -65,7 +64,7 @@ def answer_of_replacement(operation: KvOperation, kept: str | None) -> dict[str,
 def _describe(request: KvRequest, reply: KvReply, node: str) -> str:
     if reply.outcome == "ok":
         return f"{_effect(request, reply)} (revision {reply.revision}, answered by {node})."
-    reason = sentence(_NO_REPLY if reply.reason.startswith("DEADLINE_EXCEEDED") else reply.reason)
+    reason = sentence(_NO_REPLY if reply.error_code == "DEADLINE_EXCEEDED" else reply.reason)
     if request.op == "get":
         return f"The read at {node} failed: {reason}"
     if reply.outcome == "failed":

@@ -300,7 +300,9 @@ class LiveRun(Runner):
             return answer_of_replacement(request, self._replacing.kept.get(request.node))
         if isinstance(request, KvOperation):
             return answer_of(request)
-        answer = ClientAnswer(request.outcome, request.told, request.yours, request.reason)
+        answer = ClientAnswer(
+            request.outcome, request.told, request.yours, request.reason, details=request.details
+        )
         return {
             "name": name,
             "wanted": request.value,

@@ -7,7 +7,6 @@ that wait run on their own server thread. Otherwise a proposal without a majorit
 
 import contextlib
 import os
-import re
 import time
 from collections.abc import Callable, Mapping
 from pathlib import Path
@@ -37,9 +36,6 @@ Answer = dict[str, Any]
 
 _EXIT_CODES: Final = {"ok": 0, "failed": 1, "unknown": 3}
 _LONGEST_WAIT_S: Final = 600
-_TOO_FEW_PROMISES: Final = re.compile(
-    r"promises of (\S+) came from ([^;]+), none from [^;]+; (\d+) of (\d+) are needed"
-)
 
 
 class SharedWorld:
@@ -226,8 +222,12 @@ def _wait(run: "LiveRun", data: Mapping[str, Any]) -> Answer:
     match action:
         case do.Await(names):
             answers = [run.answer_to(name) for name in names]
+            texts = []
+            for one in answers:
+                details = one.pop("details", {})
+                texts.append(one.get("sentence") or _describe(one, details))
             return {
-                "sentence": " ".join(one.get("sentence") or _describe(one) for one in answers),
+                "sentence": " ".join(texts),
                 "answers": answers,
                 "exit_code": max(
                     one.get("exit_code", _EXIT_CODES[one["outcome"]]) for one in answers
@@ -246,23 +246,18 @@ def _wait(run: "LiveRun", data: Mapping[str, Any]) -> Answer:
     return {"sentence": reply, "exit_code": 0}
 
 
-def _describe(answer: Answer) -> str:
+def _describe(answer: Answer, details: Mapping[str, Any]) -> str:
     """Describe the reply to a proposal."""
     wanted = repr(answer["wanted"])
     if answer["outcome"] == "ok":
         chosen = f"{answer['value']!r} is chosen in instance {answer['instance']}"
         other = f", not {wanted}; `--instance new` starts the next instance"
         return f"{chosen}{'' if answer['value'] == answer['wanted'] else other}."
-    reason = _display_reason(answer["reason"])
+    if found := details.get("too_few_promises"):
+        promised = f"{found['promise_count']} of {found['member_count']} promised"
+        reason = f"no quorum ({promised} ballot {found['ballot']}; {found['quorum']} are needed)"
+    else:
+        reason = _plain("reason", answer["reason"])
     if answer["outcome"] == "failed":
         return f"Proposal failed: {sentence(reason)} This request cannot get {wanted} chosen."
     return f"Outcome unknown: {sentence(reason)} {wanted} may still be chosen."
-
-
-def _display_reason(logged: str) -> str:
-    """Reword a node's reason for display. The logged text is part of the log format."""
-    if found := _TOO_FEW_PROMISES.fullmatch(logged):
-        ballot, promised, quorum, size = found.groups()
-        count = 0 if promised == "nobody" else len(promised.split(", "))
-        return f"no quorum ({count} of {size} promised ballot {ballot}; {quorum} are needed)"
-    return _plain("reason", logged)

@@ -1,8 +1,8 @@
 """The interface through which the step runner's clients use a Multi-Paxos cluster's store."""
 
 from collections.abc import Callable
-from dataclasses import dataclass
-from typing import Protocol
+from dataclasses import asdict, dataclass
+from typing import Any, Protocol
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,6 +37,7 @@ class KvReply:
         found: whether the key existed before the command, if the reply says so.
         value: what the key held before the command, if the reply says so.
         reason: an explanation, if the outcome is not ``ok``.
+        error_code: the gRPC status of a call to a real node that failed. It is not logged.
     """
 
     outcome: str
@@ -45,6 +46,11 @@ class KvReply:
     found: bool | None = None
     value: str | None = None
     reason: str = ""
+    error_code: str = ""
+
+    def as_json(self) -> dict[str, Any]:
+        """Return the fields that the event has."""
+        return {name: value for name, value in asdict(self).items() if name != "error_code"}
 
 
 class KvClient(Protocol):

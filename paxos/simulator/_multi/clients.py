@@ -1,6 +1,6 @@
 """The clients of a fuzz plan: their sessions, retries and log events."""
 
-from dataclasses import asdict, dataclass
+from dataclasses import dataclass
 from functools import partial
 
 from paxos._multi.commands import Command, Entry, Result
@@ -81,7 +81,7 @@ class Clients:
     ) -> None:
         world = self._world
         if not operation.request.is_external:
-            reply = asdict(reply_of(result))
+            reply = reply_of(result).as_json()
             fields = {name: one for name, one in reply.items() if one not in (None, "")}
             world.tell({"event": "command_completed", "operation": number, **fields})
         if isinstance(result, Result):

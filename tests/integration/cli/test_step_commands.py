@@ -113,12 +113,7 @@ def test_parser_error_names_arguments_and_flags(words, told):
         (
             "failed",
             "promises of 19.n5 came from n4, n5, none from n1, n2, n3; 3 of 5 are needed",
-            "Proposal failed: no quorum (2 of 5 promised ballot 19.n5; 3 are needed). ",
-        ),
-        (
-            "failed",
-            "promises of 1.n1 came from nobody, none from n1, n2, n3; 2 of 3 are needed",
-            "Proposal failed: no quorum (0 of 3 promised ballot 1.n1; 2 are needed). ",
+            "Proposal failed: Promise(19.n5) came from n4, n5, none from n1, n2, n3; a quorum is 3",
         ),
         (
             "unknown",
@@ -129,7 +124,16 @@ def test_parser_error_names_arguments_and_flags(words, told):
     ],
 )
 def test_unsuccessful_proposal_is_described_in_plain_terms(outcome, reason, expected):
-    assert _describe({"outcome": outcome, "wanted": "pear", "reason": reason}).startswith(expected)
+    answer = {"outcome": outcome, "wanted": "pear", "reason": reason}
+    assert _describe(answer, {}).startswith(expected)
+
+
+def test_missing_quorum_is_described_from_the_details_and_not_from_the_reason():
+    facts = {"ballot": "19.n5", "promise_count": 2, "quorum": 3, "member_count": 5}
+    answer = {"outcome": "failed", "wanted": "pear", "reason": "any text"}
+    assert _describe(answer, {"too_few_promises": facts}).startswith(
+        "Proposal failed: no quorum (2 of 5 promised ballot 19.n5; 3 are needed). "
+    )
 
 
 def test_manual_cluster_supports_delivery_and_disk_faults(terminal):
@@ -175,6 +179,7 @@ def test_waiting_proposal_does_not_block_heal(up):
     up.done("isolate n1")
     failed = up.json("propose n1 fig --instance new --timeout-ms 50", 1)
     assert failed["answers"][0]["outcome"] == "failed"
+    assert "details" not in failed["answers"][0]
     assert re.match(
         r"Proposal failed: no quorum \([01] of 3 promised ballot \d+\.n1; 2 are needed\)\.",
         failed["sentence"],

@@ -57,7 +57,9 @@ def test_long_value_is_printed_when_read_but_not_when_written():
 
 
 def test_timeout_is_explained_without_a_status_code():
-    reply = KvReply("unknown", reason="DEADLINE_EXCEEDED: Deadline Exceeded")
+    reply = KvReply(
+        "unknown", reason="DEADLINE_EXCEEDED: Deadline Exceeded", error_code="DEADLINE_EXCEEDED"
+    )
     text = _describe(KvRequest("n1", "put", "k", 1, "v"), reply, "n1")
     assert text.startswith("Outcome unknown: no reply came before the timeout; `paxos-lab status`")
 

@@ -400,7 +400,7 @@ class TestLabClient:
         driver.has_quorum = False
         reply = kv.lab("put", value="v", timeout_s=0.05)
         assert reply.outcome == "unknown"
-        assert reply.reason.startswith("DEADLINE_EXCEEDED")
+        assert reply.error_code == "DEADLINE_EXCEEDED"
 
     def test_closed_channel_gets_an_answer(self, kv):
         """The step runner waits for exactly one answer."""

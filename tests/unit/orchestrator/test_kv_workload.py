@@ -12,8 +12,10 @@ from paxos.lab._multi.kv_interface import KvReply
 
 NODES = ("n1", "n2", "n3")
 OK = KvReply("ok", "ok", 1, found=False)
-TIMEOUT = KvReply("unknown", reason="DEADLINE_EXCEEDED: Deadline Exceeded")
-DOWN = KvReply("unknown", reason="UNAVAILABLE: Connection refused")
+TIMEOUT = KvReply(
+    "unknown", reason="DEADLINE_EXCEEDED: Deadline Exceeded", error_code="DEADLINE_EXCEEDED"
+)
+DOWN = KvReply("unknown", reason="UNAVAILABLE: Connection refused", error_code="UNAVAILABLE")
 REFUSED = KvReply("failed", reason="RESOURCE_EXHAUSTED: too many calls")
 
 

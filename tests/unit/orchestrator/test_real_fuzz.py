@@ -113,7 +113,11 @@ def test_clients_compete_for_instances_with_unique_values():
 
 
 def test_workload_is_finished_only_when_every_node_has_learned_every_instance():
-    nodes = FakeNodes(ClientAnswer("unknown", reason="UNAVAILABLE: refused"))
+    nodes = FakeNodes(
+        ClientAnswer(
+            "unknown", reason="UNAVAILABLE: refused", details={"error_code": "UNAVAILABLE"}
+        )
+    )
     workload = Proposals(("n1", "n2"), nodes, Journal(lambda _: None))
     assert [workload.request_decision("n1") for _ in range(2)] == ["unavailable"] * 2
     assert workload.finish() == (6, "undecided instances: 2 (the first is 1)")
