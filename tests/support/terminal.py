@@ -48,6 +48,21 @@ class Terminal:
         """Run a command with ``--json`` and parse its output."""
         return json.loads(self.done(f"{words} --json", code))
 
+    def answer(self, words: str, code: int = 0) -> dict[str, Any]:
+        """Run a command that makes one client request, and return the answer's JSON."""
+        (answer,) = self.json(words, code)["answers"]
+        return answer
+
+    def down(self, code: int = 0) -> dict[str, Any]:
+        """End the live run, and return its stored verdict."""
+        self.done("down", code)
+        return latest_verdict(self.home)
+
+
+def latest_verdict(home: Path) -> dict[str, Any]:
+    """Return the stored verdict of the run that ended last."""
+    return json.loads((home / "logs/latest/verdict.json").read_bytes())
+
 
 def ended(process: "subprocess.Popen[str]", code: int = 0) -> str:
     """Wait for a command, assert its exit code and return its output as one line."""
@@ -91,8 +106,9 @@ def play_by_hand(terminal: Terminal) -> None:
     assert terminal.json("status")["standing"] == ["n3 is down"]
     assert "disk is not damaged" in terminal.done("refuses n3", 2)
     terminal.done("disk-fault n3 lose")
-    assert "n3 refuses its disk" in terminal.done("refuses n3")
-    assert "Safety held. n3 stays down" in terminal.done("down", 1)
+    terminal.done("refuses n3")
+    assert "n3 stays down" in terminal.done("down", 1)
+    assert latest_verdict(terminal.home)["verdict"] == "ok"
     assert "Not met: every fault was undone" in terminal.done("check", 1)
     terminal.done(f"scenario '{terminal.home}/logs/latest/scenario.yaml' --world sim --seed 1")
 

@@ -5,3 +5,8 @@ THOROUGH = False
 
 ``pytest --thorough`` sets it before the test modules are imported. ``make test-all`` passes it.
 """
+
+
+def if_thorough(*cases):
+    """Return these cases for the full list, and none for the short one."""
+    return cases if THOROUGH else ()

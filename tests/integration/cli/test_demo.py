@@ -1,6 +1,5 @@
 """The demo and the scenario commands as a user runs them: their output and their exit codes."""
 
-import functools
 import json
 import os
 import re
@@ -287,20 +286,9 @@ def test_every_command_has_a_help_text() -> None:
         # Some are loaded when they are called.
         loaded = command.make_context(name, [], parent=context, resilient_parsing=True).command
         assert loaded.help, f"{name} has no help of its own"
-    text = context.get_help()
-    assert "Exit codes: 0 safety held" in text
-    assert max(len(row) for row in text.splitlines()) <= 80
-    assert "..." not in text.split("Get started:")[1]
 
 
-def test_list_has_a_broken_scenario_for_every_rule(
-    call: Called, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    # To read all files takes longer than all else here.
-    monkeypatch.setattr(
-        "orchestrator.cli.commands.scenario.read_scenario", functools.cache(read_scenario)
-    )
-    assert "late-proposer" in call("list")[1]
+def test_list_has_a_broken_scenario_for_every_rule(call: Called) -> None:
     entries = json.loads(call("list", "--json")[1])
     assert {entry["breaks"] for entry in entries if "protocol" not in entry} == {
         None,

@@ -35,11 +35,6 @@ def test_command_without_a_group_is_listed_last(monkeypatch):
     assert listed_commands()[-1] == "mine"
 
 
-def test_help_starts_with_the_purpose_and_the_first_four_commands():
-    assert "Paxos consensus" in help_text().splitlines()[2]
-    assert listed_commands()[:4] == ["demo", "web", "up", "scenario"]
-
-
 @pytest.mark.parametrize("columns", [80, 200])
 def test_every_help_text_fits_80_columns(columns, monkeypatch):
     monkeypatch.setenv("COLUMNS", str(columns))

@@ -16,6 +16,7 @@ from orchestrator.web.live.scenario_export import as_yaml
 from paxos import _limits
 from paxos.checker import LogFormatError, check_path, whole_lines
 from paxos.sandbox.border import answer
+from tests.support.thorough import THOROUGH, if_thorough
 
 pytestmark = pytest.mark.slow
 
@@ -104,11 +105,11 @@ def test_scenario_with_aliases_and_many_unquoted_numbers_opens(tmp_path):
 
 
 def test_export_of_a_long_live_run_opens(tmp_path):
-    names = [f"i{n}" for n in range(3000)]
+    names = [f"i{n}" for n in range(3000 if THOROUGH else 300)]
     steps = [{"propose": {"at": "n1", "value": "v", "instance": n, "name": n}} for n in names]
     steps.append({"propose": {"at": "n1", "value": "[\x01," * 21_845}})
     (tmp_path / "s.yaml").write_text(as_yaml({"title": "t", "instances": names, "steps": steps}))
-    assert len(read_scenario(tmp_path / "s.yaml").steps) == 3001
+    assert len(read_scenario(tmp_path / "s.yaml").steps) == len(names) + 1
 
 
 def test_setting_raises_the_limits(tmp_path, monkeypatch):
@@ -143,13 +144,15 @@ LOGS = {
 def test_oversized_log_is_refused(tmp_path, name):
     make, expected = LOGS[name]
     (tmp_path / "log.jsonl").write_bytes(make())
-    for command in (["check", "log.jsonl"], ["whatif", "log.jsonl", "--at", "n1/1/1"]):
+    # Both commands use the same reader, so the short list runs `whatif` only once.
+    commands = [["check", "log.jsonl"], ["whatif", "log.jsonl", "--at", "n1/1/1"]]
+    for command in commands if THOROUGH or name == "long line" else commands[:1]:
         error = refusal(tmp_path, *command)
         assert "log.jsonl" in error
         assert expected in error
 
 
-@pytest.mark.parametrize("name", LINES)
+@pytest.mark.parametrize("name", LINES if THOROUGH else ["blank lines", "long line", "nesting"])
 def test_index_and_sandbox_apply_the_limits_on_lines(name):
     """The web server has these two readers of its own."""
     make, expected = LINES[name]
@@ -166,7 +169,7 @@ def test_sandbox_refuses_a_huge_recipe_before_parsing_it():
     assert "2,000,000 entries" in json.loads(reply)["error"]
 
 
-@pytest.mark.parametrize("name", ["long line", "entries", "nesting"])
+@pytest.mark.parametrize("name", ["long line", "nesting", *if_thorough("entries")])
 def test_oversized_run_description_is_refused(tmp_path, name):
     make, expected = LINES[name]
     (tmp_path / "events.jsonl").write_bytes(LOG)

@@ -23,6 +23,7 @@ from paxos.checker._input import blocks, loading
 from paxos.checker.sources import raw_lines
 from paxos.sandbox.border import answer
 from paxos.scenario import _size
+from tests.support.thorough import THOROUGH
 
 PROPOSE = {"after": 0, "do": {"propose": {"at": "n1", "value": "apple"}}}
 RECIPE = {"v": 1, "seed": 1, "nodes": 3, "commands": [PROPOSE]}
@@ -135,7 +136,7 @@ DATA = st.recursive(
 )
 
 
-@settings(derandomize=True, deadline=None, max_examples=200)
+@settings(derandomize=True, deadline=None, max_examples=200 if THOROUGH else 50)
 @given(DATA)
 def test_prescan_reads_all_that_the_project_exports(data):
     scenario = {"steps": [data, data], "last": json.loads(DEEP)}

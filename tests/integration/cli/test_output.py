@@ -21,6 +21,7 @@ from orchestrator.console.spinner import waiting
 from orchestrator.utils.paths import HOME_VARIABLE, PROJECT
 from orchestrator.utils.wrapping import wrapped
 from paxos.events import Line
+from tests.support.thorough import if_thorough
 
 COMMAND: Final = "`make state WORLD=local NODES=3`"
 
@@ -89,7 +90,7 @@ notice: it is.
 """
 
 
-@pytest.mark.parametrize("encoding", ["latin-1", "ascii", "utf-8"])
+@pytest.mark.parametrize("encoding", ["ascii", "utf-8", *if_thorough("latin-1")])
 def test_character_that_the_encoding_lacks_is_printed_as_an_escape(
     tmp_path: Path, encoding: str
 ) -> None:
@@ -147,6 +148,7 @@ def test_quick_commands_import_no_heavy_modules(tmp_path: Path, words: tuple[str
     assert done.stderr.strip() == "[]"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "words", [("list",), ("scenario", "competing", "--world", "sim", "--seed", "1")]
 )

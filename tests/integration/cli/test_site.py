@@ -152,6 +152,7 @@ class TestBuild:
 
 
 class TestCore:
+    @pytest.mark.slow
     def test_equal_sources_give_equal_bytes(self) -> None:
         """The archive is built in another process, with another hash seed, at another time."""
         code = "import sys; from orchestrator.web.assets.core_archive import core_zip; sys.stdout.buffer.write(core_zip())"
@@ -173,6 +174,7 @@ class TestCore:
         assert "paxos/variants/gallery.py" in names
         assert "paxos/explorer/arrays.py" not in names
 
+    @pytest.mark.slow
     def test_core_runs_from_the_archive_with_only_the_standard_library(
         self, tmp_path: Path
     ) -> None:

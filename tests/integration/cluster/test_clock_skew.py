@@ -160,7 +160,12 @@ class TestNarration:
 
 
 @pytest.mark.parametrize(
-    ("ahead_s", "step_s"), [(-0.05, 0), (30, 0), (0, -10)], ids=["behind", "ahead", "set back"]
+    ("ahead_s", "step_s"),
+    [
+        pytest.param(-0.05, 0, id="behind", marks=pytest.mark.slow),
+        pytest.param(30, 0, id="ahead", marks=pytest.mark.slow),
+        pytest.param(0, -10, id="set back"),
+    ],
 )
 def test_scenario_meets_its_expectations_despite_clock_skew(
     ahead_s: float, step_s: float, tmp_path: Path

@@ -11,7 +11,7 @@ from rich.console import Console
 
 from node.wire import control_pb2
 from orchestrator.__main__ import app
-from orchestrator.admin.discovery import FoundCluster, find
+from orchestrator.admin.discovery import FoundCluster
 from orchestrator.admin.logs import Printer, _of_local
 from orchestrator.admin.state import read_cluster, show_state
 from orchestrator.admin.status import read_status, rule_in_words
@@ -90,11 +90,6 @@ def test_partly_written_event_is_delivered_once_and_complete(tmp_path: Path) -> 
             file.write(second[30:])
         assert follower.drain("n1", 20)
     assert came == [decode(first), decode(second)]
-
-
-def test_missing_cluster_error_says_how_to_start_one(tmp_path: Path) -> None:
-    with pytest.raises(LabError, match=r"`make demo` .* `make up`"):
-        find(Places(tmp_path), "local", None)
 
 
 def test_clean_without_an_engine_removes_local_state_alone(

@@ -77,9 +77,9 @@ def test_majority_runs_while_a_node_is_out_until_it_is_recovered(lab, disks, tmp
     old = _segments(disks / "n3")
     (out,) = json.loads(lab("status", "--json"))["out"]
     assert (out["node"], out["cause"]) == ("n3", cause)
-    assert out["next"] == "make recover NODE=n3 WORLD=local NODES=3"
     for said in (lab("status"), lab("scenario", "sizes", "-q")):
-        assert f"n3 is unavailable: {out['reason']}. `{out['next']}`" in said
+        assert out["reason"] in said
+        assert out["next"] in said
     assert (disks / "n3.log").read_bytes() == b""
     assert "learned by 2 of 3" in lab("state")
     assert ("another cluster" in lab("state")) == (cause == "foreign")
@@ -108,9 +108,8 @@ def test_fewer_voters_than_a_quorum_is_reported_at_once(lab, disks):
     _flip(disks / "n3")
     lab("recover", "n3")
     _flip(disks / "n2")
-    said = lab("status")
-    assert "so no new value can be chosen" in said
-    assert "make recover" not in said
+    assert not json.loads(lab("status", "--json"))["can_choose"]
+    assert "make recover" not in lab("status")
     assert "needs n2, which is unavailable, and the vote of n3" in lab("scenario", "sizes", code=2)
     assert "cannot recover n2" in lab("recover", "n2", code=2)
     _flip(disks / "n1")

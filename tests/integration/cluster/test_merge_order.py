@@ -11,6 +11,7 @@ from orchestrator.utils.paths import Places
 from paxos.checker.order import merge
 from paxos.events import Line, decode, line_id
 from tests.support.shifted_clock import nodes_shifted
+from tests.support.thorough import if_thorough
 from tests.support.web.event_order import mixed, page_merged
 
 
@@ -29,7 +30,7 @@ def real_run(tmp_path_factory: pytest.TempPathFactory) -> list[Line]:
 class TestJavaScriptPort:
     """The merge order in Python and in the web UI."""
 
-    @pytest.mark.parametrize("off_s", [0, 0.05, -0.05, 30, -30, 1800, -1800])
+    @pytest.mark.parametrize("off_s", [0.05, -1800, *if_thorough(0, -0.05, 30, -30, 1800)])
     @pytest.mark.parametrize("of", ["all", "n2"])
     def test_real_log_is_merged_identically_despite_clock_skew(
         self, real_run: list[Line], off_s: float, of: str

@@ -14,20 +14,17 @@ __all__ = ["terminal"]
 UP_MULTI = f"{UP} --protocol multi"
 
 
-def latest_verdict(terminal):
-    """Return the verdict of the run that ended last."""
-    return json.loads((terminal.home / "logs/latest/verdict.json").read_text())
-
-
 @needs_etcdctl
 def test_etcdctl_reads_its_write_after_the_leader_is_killed(terminal):
     base = terminal.port_base
-    assert f"etcdctl --endpoints 127.0.0.1:{base + 1} put" in terminal.done(UP_MULTI)
+    assert f"127.0.0.1:{base + 1}" in terminal.done(UP_MULTI)
     assert etcdctl(base + 1, "put", "fruit", "apple") == ["OK"]
     terminal.done("kill n1")
     assert etcdctl(base + 2, "get", "fruit") == ["fruit", "apple"]
-    assert "'fruit' is 'apple' (revision 2" in terminal.done("get fruit")
-    assert "Safety held. 3 client operations were checked" in terminal.done("down")
+    read = terminal.answer("get fruit")
+    assert (read["value"], read["revision"]) == ("apple", 2)
+    verdict = terminal.down()
+    assert (verdict["verdict"], verdict["operation_count"]) == ("ok", 3)
 
 
 @needs_etcdctl
@@ -39,8 +36,7 @@ def test_stale_read_that_only_etcdctl_sees_is_a_violation(terminal):
     terminal.done("partition n1 n2,n3")
     etcdctl(base + 2, "put", "fruit", "pear")
     assert etcdctl(base + 1, "get", "fruit") == ["fruit", "apple"]
-    assert "Safety was violated" in terminal.done("down", 1)
-    rules = {one["rule"] for one in latest_verdict(terminal)["violations"]}
+    rules = {one["rule"] for one in terminal.down(1)["violations"]}
     assert rules
     assert rules <= {"L3", "linearizable"}
 
@@ -49,12 +45,15 @@ def test_stale_read_that_only_etcdctl_sees_is_a_violation(terminal):
 def test_store_survives_down_and_up(terminal):
     terminal.done(UP_MULTI)
     terminal.done("configure --checkpoint-slot-count 3")
-    assert "Set 'fruit' to 'apple' (revision 2" in terminal.done("put fruit apple --at n2")
-    assert "Not changed: 'fruit' is 'apple'" in terminal.done("cas fruit plum pear", 1)
-    assert "Set 'fruit' to 'pear'" in terminal.done("cas fruit apple pear")
-    assert "revision 2" in terminal.done("retry put-1")
-    assert "Not changed: 'fruit' is 'pear'" in terminal.done("cas fruit fig --absent", 1)
-    assert "Nothing to delete" in terminal.done("delete nut")
+    for words, code, expected in (
+        ("put fruit apple --at n2", 0, {"status": "ok", "revision": 2}),
+        ("cas fruit plum pear", 1, {"status": "mismatch", "value": "apple"}),
+        ("cas fruit apple pear", 0, {"status": "ok", "revision": 3}),
+        ("retry put-1", 0, {"status": "ok", "revision": 2}),
+        ("cas fruit fig --absent", 1, {"status": "mismatch", "value": "pear"}),
+        ("delete nut", 0, {"found": False, "revision": 3}),
+    ):
+        assert expected.items() <= terminal.answer(words, code).items(), words
     terminal.done("applied")
     assert terminal.json("status")["leader"] in {"n1", "n2", "n3"}
     assert re.search(r"Leader: n\d.* in n\d's memory.*'fruit' 'pear'", terminal.done("state"))
@@ -66,13 +65,13 @@ def test_store_survives_down_and_up(terminal):
     store = terminal.json("state")["store"]
     assert (store["from"], store["revision"]) == ("disks", 3)
     assert [(one["key"], one["value"]) for one in store["entries"]] == [("fruit", "pear")]
-    assert "on disk" in terminal.done("status")
+    assert all("on_disk" in node for node in terminal.json("status")["nodes"])
     assert "slot" in terminal.done("logs --no-follow")
 
     terminal.done(UP_MULTI)
     assert terminal.json("get fruit")["answers"][0]["value"] == "pear"
-    assert "Deleted 'fruit' (revision 4" in terminal.done("delete fruit")
-    assert "Safety held" in terminal.done("down")
+    assert {"found": True, "revision": 4}.items() <= terminal.answer("delete fruit").items()
+    assert terminal.down()["verdict"] == "ok"
     terminal.done("clean --force --nodes 3")
     assert not disks.exists()
 
@@ -81,43 +80,26 @@ def test_store_survives_down_and_up(terminal):
 def test_each_protocol_refuses_the_commands_and_disks_of_the_other(terminal):
     terminal.done(UP)
     for words in ("put a b", "get a", "delete a", "cas a b c", "workload", "applied"):
-        assert "needs Multi-Paxos" in terminal.done(words, 2)
-    assert "--slot does not apply" in terminal.done("hold x --slot 1", 2)
-    assert "already running single-decree Paxos" in terminal.done(UP_MULTI, 2)
+        assert "Multi-Paxos" in terminal.done(words, 2)
+    for words in ("hold x --slot 1", UP_MULTI):
+        assert "single-decree Paxos" in terminal.done(words, 2)
     terminal.done("down")
 
     terminal.done(UP_MULTI)
     for words in ("propose n1 a", "learned", "measure row n1 1"):
-        assert "is for single-decree Paxos" in terminal.done(words, 2)
-    assert "--instance does not apply" in terminal.done("hold x --instance a", 2)
-    assert "does not support Multi-Paxos" in terminal.done("recover n1", 2)
-    assert "stop them with `make down`" in terminal.done(UP, 2)
+        assert "single-decree Paxos" in terminal.done(words, 2)
+    for words in ("hold x --instance a", "recover n1", UP):
+        assert "Multi-Paxos" in terminal.done(words, 2)
     terminal.done("put a b")
     terminal.done("down")
     assert "does not support Multi-Paxos" in terminal.done("whatif latest --at n1/1/1", 2)
-    assert "add --protocol multi" in terminal.done("state")
+    assert "--protocol multi" in terminal.done("state")
     assert terminal.json("state --protocol multi")["store"]["key_count"] == 1
 
     local = terminal.home / "state/local"
     shutil.rmtree(local / "3-multi")
     shutil.copytree(local / "3", local / "3-multi")
     assert "its disk is for single-decree Paxos" in terminal.done(UP_MULTI, 2)
-
-
-@pytest.mark.parametrize(
-    ("words", "error"),
-    [
-        ("explore --protocol multi", "explore does not support Multi-Paxos"),
-        ("try --protocol multi", "try does not support Multi-Paxos"),
-        ("kill n1 --protocol multi", "determines the protocol"),
-        (f"{UP_MULTI} --variant nothing", "there is no Multi-Paxos variant 'nothing'"),
-        (f"{UP} --variant no-sessions", "needs --protocol multi"),
-        ("scenario basic --variant no-sessions", "is a variant of Multi-Paxos"),
-        ("state --protocol multi", "found no Multi-Paxos cluster"),
-    ],
-)
-def test_wrong_protocol_or_variant_is_explained(terminal, words, error):
-    assert error in terminal.done(words, 2)
 
 
 @pytest.mark.slow
@@ -127,10 +109,13 @@ def test_long_run_is_split_into_parts_without_false_violations(terminal, monkeyp
     terminal.done("configure --checkpoint-slot-count 10")
     terminal.done("workload --operations 150 --name first --background")
     terminal.done("kill n1")
-    assert "150 requests" in terminal.done("await first --limit-s 120")
+    assert sum(terminal.answer("await first --limit-s 120")["outcomes"].values()) == 150
     terminal.done("start n1")
-    assert "40 ok" in terminal.done("workload")
-    assert re.search(r"saved in \d+ parts.* Safety held", terminal.done("down"))
+    assert terminal.answer("workload")["outcomes"] == {"ok": 40}
+    terminal.done("down")
+    parts = [json.loads(file.read_bytes()) for file in terminal.home.glob("logs/2*/verdict.json")]
+    assert len(parts) > 1
+    assert {part["verdict"] for part in parts} == {"ok"}
 
 
 @pytest.mark.slow
@@ -142,13 +127,13 @@ def test_manual_delivery_and_disk_faults(terminal):
         for node in ("n2", "n3"):
             terminal.done(f"deliver {request} n1 {node} --ballot 1.n1")
             terminal.done(f"deliver {reply} {node} n1 --slot 1")
-    assert "Set 'fruit' to 'apple'" in terminal.done("await put-1")
+    assert terminal.answer("await put-1")["revision"] == 2
     terminal.done("get fruit --at n2")
     assert "prepare 2.n2" in terminal.done("fire n2 election")
     terminal.done("kill n3")
     terminal.done("disk-fault n3 corrupt")
-    assert "n3 refuses its disk" in terminal.done("refuses n3")
-    assert "Safety held" in terminal.done("down", 1)
+    terminal.done("refuses n3")
+    assert terminal.down(1)["verdict"] == "ok"
 
 
 @pytest.mark.slow

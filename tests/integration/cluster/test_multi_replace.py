@@ -1,6 +1,7 @@
 """The `replace` command on a live Multi-Paxos cluster of local processes."""
 
 import os
+import re
 import shutil
 import signal
 
@@ -22,6 +23,11 @@ def disks_of(terminal):
     return terminal.home / "state/local/3-multi"
 
 
+def suggests_replacing(node, output):
+    """Return whether the output has a `replace` command for a node, in any of its forms."""
+    return re.search(rf"replace (NODE=)?{node}", output) is not None
+
+
 def disk_names(terminal):
     """Return the name of each running node's disk."""
     nodes = terminal.json("status")["nodes"]
@@ -33,11 +39,11 @@ def test_replacing_all_nodes_under_load_loses_no_acknowledged_write(terminal):
     ports, disks = [terminal.port_base + number for number in (1, 2, 3)], disks_of(terminal)
     with writing(ports) as writers:
         writers.await_more()
-        assert "is kept in" in terminal.done("replace n1")
+        assert terminal.answer("replace n1")["old_disk"].endswith("n1/aside-1")
         writers.await_more()
         terminal.done("kill n2")
         shutil.rmtree(disks / "n2")
-        assert "no disk to set aside" in terminal.done("replace n2")
+        assert not terminal.answer("replace n2")["old_disk"]
         writers.await_more()
         terminal.done("power-loss n3")
         max((disks / "n3").glob("segment-*")).write_text("damaged")
@@ -49,7 +55,7 @@ def test_replacing_all_nodes_under_load_loses_no_acknowledged_write(terminal):
     assert "original" not in state["voting_disks"].values()
     for port in ports:
         assert writers.acknowledged.items() <= read_all(port).items()
-    assert "Safety held." in terminal.done("down")
+    assert terminal.down()["verdict"] == "ok"
     assert terminal.json("check")["verdict"] == "ok"
 
 
@@ -59,10 +65,8 @@ def test_disk_that_up_found_lost_is_replaced_but_only_with_a_quorum(terminal):
     terminal.done("put fruit apple")
     terminal.done("down")
     shutil.rmtree(disks_of(terminal) / "n3")
-    assert "`make replace NODE=n3 WORLD=local NODES=3`" in terminal.done(UP_MULTI)
-    assert "replace n3" in terminal.done("state")
-    assert "make replace NODE=n3" in terminal.done("start n3", 2)
-    assert "make replace NODE=n3" in terminal.done("recover n3", 2)
+    for words, code in ((UP_MULTI, 0), ("state", 0), ("start n3", 2), ("recover n3", 2)):
+        assert suggests_replacing("n3", terminal.done(words, code)), words
 
     assert "no quorum" in terminal.done("replace n1", 2)
     assert disk_names(terminal) == {"n1": "original", "n2": "original"}
@@ -70,8 +74,8 @@ def test_disk_that_up_found_lost_is_replaced_but_only_with_a_quorum(terminal):
 
     terminal.done("replace n3")
     terminal.done("kill n1")
-    assert "'apple'" in terminal.done("get fruit --at n3")
-    assert "Safety held." in terminal.done("down")
+    assert terminal.answer("get fruit --at n3")["value"] == "apple"
+    assert terminal.down()["verdict"] == "ok"
 
 
 @pytest.mark.slow
@@ -81,12 +85,11 @@ def test_old_disk_that_returns_does_not_vote(terminal):
     for words in ("replace n3", "kill n1 n3", "restore-disk n3", "start n3"):
         terminal.done(words)
     terminal.done("put fruit pear --at n2 --timeout-ms 2000", 3)
-    status = terminal.done("status")
-    assert "n3 original (does not vote)" in status
-    assert "make replace NODE=n3" in status
+    assert terminal.json("status")["non_voting"] == ["n3"]
+    assert disk_names(terminal)["n3"] == "original"
     for words in ("kill n3", "restore-disk n3", "start n3", "put fruit plum --at n2"):
         terminal.done(words)
-    assert "Safety held." in terminal.done("down")
+    assert terminal.down()["verdict"] == "ok"
 
 
 @pytest.mark.slow
@@ -97,15 +100,15 @@ def test_old_disk_that_an_operator_copies_back_does_not_vote(terminal):
     for segment in folder.glob("segment-*"):
         segment.unlink()
     shutil.copytree(folder / "aside-1", folder, dirs_exist_ok=True)
-    assert "n3 does not vote" in terminal.done(UP_MULTI)
-    assert "'pear'" in terminal.done("get fruit --at n3")
+    assert suggests_replacing("n3", terminal.done(UP_MULTI))
+    assert terminal.answer("get fruit --at n3")["value"] == "pear"
     terminal.done("kill n1")
     terminal.done("put drink tea --at n2 --timeout-ms 2000", 3)
     terminal.done("start n1")
     assert "aside-2" in terminal.done("replace n3")
     terminal.done("kill n1")
-    assert "'pear'" in terminal.done("get fruit --at n3")
-    assert "Safety held." in terminal.done("down")
+    assert terminal.answer("get fruit --at n3")["value"] == "pear"
+    assert terminal.down()["verdict"] == "ok"
 
 
 @pytest.mark.slow
@@ -122,9 +125,9 @@ def test_interrupted_replacement_is_finished_by_running_it_again(terminal):
     terminal.done(UP_MULTI)
     terminal.done("put fruit apple")
     terminal.done("isolate n3")
-    assert "replace n3 again" in terminal.done("replace n3 --timeout-ms 1500", 3)
+    assert suggests_replacing("n3", terminal.done("replace n3 --timeout-ms 1500", 3))
     kill_daemon()
-    assert "n3 does not vote" in terminal.done(UP_MULTI)
+    assert suggests_replacing("n3", terminal.done(UP_MULTI))
     terminal.done("replace n3")
 
     terminal.done("stop n1")
@@ -136,8 +139,8 @@ def test_interrupted_replacement_is_finished_by_running_it_again(terminal):
     terminal.done("stop n2")
     (disks_of(terminal) / "n2/segment.recovering").touch()
     kill_daemon()
-    assert "make replace NODE=n2" in terminal.done(UP_MULTI)
+    assert suggests_replacing("n2", terminal.done(UP_MULTI))
     terminal.done("replace n2")
     terminal.done("kill n1")
-    assert "'apple'" in terminal.done("get fruit --at n2")
-    assert "Safety held." in terminal.done("down")
+    assert terminal.answer("get fruit --at n2")["value"] == "apple"
+    assert terminal.down()["verdict"] == "ok"

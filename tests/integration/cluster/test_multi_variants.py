@@ -8,10 +8,14 @@ from orchestrator.harness.session import Session
 from orchestrator.scenarios.files import find_scenario, read_scenario
 from orchestrator.utils.paths import Places
 from paxos.variants._multi import VARIANTS
+from tests.support.thorough import THOROUGH
+
+SAMPLE = ("leader-reads-alone", "commit-any-ballot", "checkpoint-drops-tail", "new-disk-votes")
+"""These cover clients, messages, checkpoints and replacement. The simulator always runs all."""
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", VARIANTS)
+@pytest.mark.parametrize("name", VARIANTS if THOROUGH else SAMPLE)
 def test_the_checker_catches_the_variant_on_local_processes(tmp_path, name):
     scenario = read_scenario(find_scenario(name))
     with contextlib.closing(Session(Places(tmp_path), silent=True)) as session:

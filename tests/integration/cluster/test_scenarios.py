@@ -1,8 +1,7 @@
 """The scenarios on local nodes, run one after another on the same disks.
 
-CI runs all of them, and ``test_simulated_scenarios`` always runs them in the simulator. Outside
-CI, fewer proposals are measured, on one cluster size, and a broken variant runs only if real
-processes matter to its bug.
+With the short lists, fewer proposals are measured, on one cluster size, and a broken variant runs
+only if real processes matter to its bug. ``test_simulated_scenarios`` runs all in the simulator.
 """
 
 import contextlib
@@ -42,7 +41,7 @@ notice: nothing.
 
 
 MEASURED = {"proposals: 20": "proposals: 4", "least: 20": "least: 4", "count: 40": "count: 8"}
-"""What `degrade` measures, and what it measures here outside of CI."""
+"""What `degrade` measures, and what it measures with the short lists."""
 
 
 def measures_less(path: Path, folder: Path) -> Path:

@@ -4,6 +4,7 @@ import fcntl
 import json
 import shutil
 from contextlib import closing, suppress
+from itertools import cycle, product
 
 import pytest
 
@@ -25,6 +26,7 @@ from paxos.storage.formatting import prepare_directory
 from paxos.storage.records import FormatRecord
 from tests.support.core.disks import record
 from tests.support.interrupted_io import FAULTS, cut_off
+from tests.support.thorough import THOROUGH
 
 LAB = "lab", (1, 2, 3)
 
@@ -69,8 +71,12 @@ def root(tmp_path):
     return tmp_path / "root"
 
 
-@pytest.mark.parametrize("fault", FAULTS)
+# The short list has every harm and every fault, but not in every combination.
+RECOVERIES = list(product(HARMS, FAULTS) if THOROUGH else zip(cycle(HARMS), FAULTS))
+
+
 class TestEveryStep:
+    @pytest.mark.parametrize("fault", FAULTS)
     def test_interrupted_format_is_finished(self, tmp_path, fault):
         (tmp_path / "root").mkdir()
         early_counts = set()
@@ -85,7 +91,7 @@ class TestEveryStep:
             early_counts.add(len(early))
         assert early_counts == {0, 1, 2, 3}
 
-    @pytest.mark.parametrize("harm", HARMS)
+    @pytest.mark.parametrize(("harm", "fault"), RECOVERIES)
     def test_interrupted_recovery_is_finished(self, root, harm, fault):
         HARMS[harm](root / "n3")
         old, again_count = segments(root / "n3"), 0
@@ -103,6 +109,7 @@ class TestEveryStep:
             assert segments(left / "n3" / "aside-1").items() >= old.items()
         assert again_count > 5
 
+    @pytest.mark.parametrize("fault", FAULTS)
     @pytest.mark.parametrize("identity", ["", "0123456789abcdef"], ids=["version 1", "version 2"])
     def test_interrupted_start_loses_nothing(self, tmp_path, identity, fault):
         """This includes the start that upgrades a directory from release 0.1.0."""

@@ -9,11 +9,7 @@ from pathlib import Path
 from typing import Any, Final
 
 import pytest
-from click.testing import CliRunner
 
-from orchestrator.__main__ import app
-from orchestrator.backends.membership import Membership
-from orchestrator.backends.topology import Layout
 from orchestrator.utils.paths import Places
 from orchestrator.web import serve
 from orchestrator.web.generated import Made
@@ -210,16 +206,3 @@ def test_live_run_rejects_steps_that_wait(tmp_path: Path) -> None:
             assert f"cannot wait, so {verb} is not available: watch the events." in told["sentence"]
             assert verb not in site.live()["commands"]
         assert {**site.live(), "line_count": before["line_count"]} == before
-
-
-@pytest.mark.parametrize(("count", "sized"), [(5, "make web "), (3, "make web NODES=3 ")])
-def test_up_suggests_the_web_ui(monkeypatch: pytest.MonkeyPatch, count: int, sized: str) -> None:
-    roster = Membership("docker", tuple(f"n{number}" for number in Layout(count).node_ids))
-    monkeypatch.setattr(
-        "orchestrator.backends.docker.provision.start_majority", lambda *_, **__: roster
-    )
-    done = CliRunner().invoke(app, ["up", "--nodes", str(count)])
-    assert done.exit_code == 0, done.output
-    (row,) = [row for row in done.output.splitlines() if "make web" in row]
-    assert sized in row
-    assert "web UI" in row

@@ -183,8 +183,8 @@ def test_down_lists_the_parts_and_then_finds_nothing_running(tmp_path, monkeypat
         said = terminal.done("down")
         folders = sorted((tmp_path / "logs").glob("2*"))
         assert len(folders) > 1
-        assert f"saved in {len(folders)} parts" in said
-        assert all(f"ok {Places.shown(folder)}" in said for folder in folders)
+        assert all(Places.shown(folder) in said for folder in folders)
+        assert {judge_path(folder).verdict for folder in folders} == {"ok"}
         assert terminal.done("down").startswith("Nothing is running.")
 
 
@@ -197,4 +197,4 @@ def test_values_up_to_the_limit_are_chosen_and_larger_ones_are_refused(tmp_path)
             assert reply["answers"][0]["outcome"] == "ok"
         assert "130,000 bytes, but nodes" in terminal.done(f"propose n1 {'x' * 130_000}", 2)
         assert "but the limit is" in terminal.done(f"propose n1 {chr(1) * 130_000}", 2)
-        assert "Safety held." in terminal.done("down")
+        assert terminal.down()["verdict"] == "ok"

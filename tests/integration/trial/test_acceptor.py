@@ -9,6 +9,7 @@ from click.testing import CliRunner
 from orchestrator.cli.main import app
 from orchestrator.trial.acceptor import checks, kill_at_write, power_loss, sequences
 from orchestrator.trial.report import Outcome
+from tests.support.thorough import THOROUGH, if_thorough
 from tests.support.trial.programs import EXAMPLES, HERE, javascript, lab_node, python, trial
 
 pytestmark = pytest.mark.slow
@@ -39,15 +40,19 @@ def _judged(part, name):
     return result
 
 
-DISKS = ["acceptor.py", "acceptor.js", "sqlite", "sqlite wal", "log literal", "lab"]
+# Both examples, and for the full list the storage designs that test_power_loss.py also has.
+DISKS = ["acceptor.py", "acceptor.js", *if_thorough("sqlite", "sqlite wal", "log literal", "lab")]
 
 
 @pytest.mark.parametrize(
     ("part", "name"),
     [
-        *((checks.short_sequences, name) for name in [*DISKS, "threads", "log parliament busy"]),
+        *(
+            (checks.short_sequences, name)
+            for name in [*DISKS, "log parliament busy", *if_thorough("threads")]
+        ),
         *((checks.power_lost, name) for name in DISKS),
-        *((checks.killed_at_write, name) for name in DISKS),
+        *((checks.killed_at_write, name) for name in DISKS[: None if THOROUGH else 1]),
         # The power-loss cases also kill at the reply, so one case is enough here.
         (checks.killed_at_reply, "threads"),
         (checks.longer_sequences, "log literal"),
@@ -68,13 +73,15 @@ def test_correct_acceptor_passes(part, name):
         (checks.short_sequences, "raises", "contract", 1),
         (checks.longer_sequences, "log third-spoils", "R2", None),
         (checks.short_sequences, "lab accept-below-promise", "R1", 2),
-        (checks.short_sequences, "lab promise-not-raised", "R2", 3),
-        (checks.short_sequences, "lab promise-omits-accepted", "R2", 2),
-        (checks.short_sequences, "lab promised-as-accepted", "R2", 3),
-        (checks.short_sequences, "lab strict-accept", "useless", 2),
-        (checks.short_sequences, "lab accepts-once", "useless", 3),
-        (checks.short_sequences, "lab promise-forgotten", "R1", 3),
-        (checks.short_sequences, "lab accepted-forgotten", "R2", 3),
+        *if_thorough(
+            (checks.short_sequences, "lab promise-not-raised", "R2", 3),
+            (checks.short_sequences, "lab promise-omits-accepted", "R2", 2),
+            (checks.short_sequences, "lab promised-as-accepted", "R2", 3),
+            (checks.short_sequences, "lab strict-accept", "useless", 2),
+            (checks.short_sequences, "lab accepts-once", "useless", 3),
+            (checks.short_sequences, "lab promise-forgotten", "R1", 3),
+            (checks.short_sequences, "lab accepted-forgotten", "R2", 3),
+        ),
     ],
 )
 def test_faulty_acceptor_fails_with_shortest_sequence(part, name, rule, row_count):
@@ -89,7 +96,7 @@ def test_faulty_acceptor_fails_with_shortest_sequence(part, name, rule, row_coun
         (checks.killed_at_reply, "saves-late", "Save first"),
         *(
             (checks.power_lost, name, "fsync")
-            for name in ("no-fsync", "log no-fsync", "sqlite no-fsync")
+            for name in ("no-fsync", *if_thorough("log no-fsync", "sqlite no-fsync"))
         ),
         (checks.killed_at_write, "in-place", "temporary file"),
     ],
@@ -104,8 +111,10 @@ def test_durability_mistake_fails_with_advice(part, name, advice):
     ("part", "right", "wrong"),
     [
         (checks.power_lost, "fs.fsyncSync(file);", ""),
-        (checks.killed_at_write, "`${place}.new`", "place"),
         (checks.short_sequences, "longs: Number,", "longs: String,"),
+        *if_thorough(
+            (checks.killed_at_write, "`${place}.new`", "place"),
+        ),
     ],
 )
 def test_faulty_javascript_acceptor_fails(part, right, wrong, tmp_path):
@@ -131,7 +140,7 @@ def test_failure_report_uses_simple_ballots_and_saves_a_run():
     ("name", "hint"),
     [
         ("log as-text", "Ballots are ordered by round"),
-        ("log round-alone", "Ballots are ordered by round"),
+        *if_thorough(("log round-alone", "Ballots are ordered by round")),
         ("log one-instance", "each instance has its own state"),
     ],
 )

@@ -20,6 +20,7 @@ from paxos.simulator.parts import Parts
 from paxos.simulator.player import play
 from paxos.variants import VARIANTS
 from tests.support.paths import ROOT
+from tests.support.thorough import THOROUGH
 
 pytestmark = pytest.mark.slow
 
@@ -203,7 +204,11 @@ BROKEN = {
 }
 
 
-@pytest.mark.parametrize("name", BROKEN)
+SAMPLE = ("promise-not-raised", "most-reported", "across-ballots", "half-quorum")
+"""A variant of the acceptor, the proposer, the learner and the configuration."""
+
+
+@pytest.mark.parametrize("name", BROKEN if THOROUGH else SAMPLE)
 def test_a_broken_variant_is_caught_as_a_file(judges, monkeypatch, name):
     monkeypatch.setattr("orchestrator.trial.classes.checks._SHRINK_LINE_COUNT", 2_000)
     mine = judges(Path(sys.modules[BROKEN[name].__module__].__file__).read_text())

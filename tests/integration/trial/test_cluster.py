@@ -13,6 +13,7 @@ from orchestrator.trial.targets.process import LocalProgram, Processes
 from paxos.checker import check_lines
 from paxos.lab.script import script_of
 from paxos.scenario import model as do
+from tests.support.thorough import THOROUGH
 from tests.support.trial.clusters import scenario, trap
 from tests.support.trial.patched_node import whole_node
 from tests.support.trial.programs import lab_node, trial
@@ -54,7 +55,11 @@ def test_example_node_passes_with_only_durability_unchecked(example, part):
     assert ("power-loss, disk-faults" in result.detail) == (part.name == "cluster.scenarios")
 
 
-@pytest.mark.parametrize("part", checks.PARTS, ids=lambda part: part.name)
+@pytest.mark.parametrize(
+    "part",
+    [part for part in checks.PARTS if THOROUGH or part.name == "cluster.random"],
+    ids=lambda part: part.name,
+)
 def test_built_in_node_does_not_fail(part, monkeypatch):
     """The node calls its own acceptor internally, so scenarios end early and rules go unchecked."""
     monkeypatch.setattr(checks, "_patience_s", lambda _: 1)

@@ -117,7 +117,10 @@ def test_noisy_forking_program_is_tested_normally(tmp_path):
     assert lines[:-1] == [*["chatter?\ufffd"] * 8, "[...]", *["chatter?\ufffd"] * 7]
 
 
-@pytest.mark.parametrize(("number", "code"), [(signal.SIGINT, 130), (signal.SIGKILL, -9)])
+@pytest.mark.parametrize(
+    ("number", "code"),
+    [(signal.SIGINT, 130), pytest.param(signal.SIGKILL, -9, marks=pytest.mark.slow)],
+)
 def test_no_process_survives_an_interrupted_or_killed_trial(
     number, code, tmp_path, temporary, monkeypatch
 ):

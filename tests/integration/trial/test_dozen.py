@@ -8,6 +8,7 @@ import pytest
 from click.testing import CliRunner
 
 from orchestrator.cli.commands.trial import try_command
+from tests.support.thorough import THOROUGH
 from tests.support.trial.programs import HERE
 
 pytestmark = pytest.mark.slow
@@ -18,6 +19,8 @@ ROWS = re.findall(
     (FOLDER / "README.md").read_text("utf-8"),
     re.MULTILINE,
 )
+REPEATS = {"group_commit.py", "directory_per_version.py", "two_slots.py", "strips_on_load.py"}
+"""The short list leaves these out, because it has similar programs for the same part."""
 
 
 def test_table_lists_every_program():
@@ -25,7 +28,9 @@ def test_table_lists_every_program():
     assert sorted(row[0] for row in ROWS) == sorted(file.name for file in FOLDER.glob("[a-z]*.py"))
 
 
-@pytest.mark.parametrize(("name", "kind", "part"), ROWS)
+@pytest.mark.parametrize(
+    ("name", "kind", "part"), [row for row in ROWS if THOROUGH or row[0] not in REPEATS]
+)
 def test_program_gets_the_grade_in_the_table(name, kind, part, tmp_path, monkeypatch):
     monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
     command = [] if name.startswith("class_") else ["--", sys.executable]

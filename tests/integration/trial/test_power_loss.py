@@ -7,7 +7,7 @@ import pytest
 
 from orchestrator.trial.acceptor import _traced_power, checks, power_loss, sequences
 from orchestrator.trial.report import Outcome
-from tests.support.thorough import THOROUGH
+from tests.support.thorough import THOROUGH, if_thorough
 from tests.support.trial.programs import HERE, python, trial
 
 pytestmark = pytest.mark.slow
@@ -31,17 +31,13 @@ def _result(design):
 @pytest.mark.parametrize(
     "design",
     [
-        "sqlite",
         "sqlite journal_mode=wal synchronous=full",
-        "append O_SYNC",
         "append O_DSYNC",
         "append fdatasync debug-log tries-io_uring",
-        "append reopened",
-        "append thread",
         "append child",
-        "append sync",
         "append syncfs",
         "rename file directory from-tmpdir",
+        *if_thorough("sqlite", "append O_SYNC", "append reopened", "append thread", "append sync"),
     ],
 )
 def test_design_that_syncs_passes(design):
@@ -52,13 +48,11 @@ def test_design_that_syncs_passes(design):
 @pytest.mark.parametrize(
     "design",
     [
-        "rename",
         "rename file",
         "rename directory",
-        "append only-directory",
-        "sqlite synchronous=off",
         "sqlite journal_mode=wal synchronous=normal",
         "mmap",
+        *if_thorough("rename", "append only-directory", "sqlite synchronous=off"),
     ],
 )
 def test_design_with_a_missing_sync_fails_and_names_the_file(design):

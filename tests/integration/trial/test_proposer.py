@@ -10,6 +10,7 @@ from orchestrator.trial.report import Outcome
 from orchestrator.trial.targets.base import TimeIsUp
 from orchestrator.trial.targets.process import LocalProgram
 from paxos.judging import judge_path
+from tests.support.thorough import if_thorough
 from tests.support.trial.patched_node import whole_node
 from tests.support.trial.programs import lab_node, trial
 
@@ -44,7 +45,7 @@ def test_correct_proposer_passes_all_cases(tried, name):
     assert result.detail.startswith("116 cases")
 
 
-@pytest.mark.parametrize("name", ["answers itself inside", "lab"])
+@pytest.mark.parametrize("name", ["lab", *if_thorough("answers itself inside")])
 def test_proposer_that_calls_itself_internally_is_not_checked(tried, name):
     """One reply in each of its quorums cannot be observed."""
     result = tried(name)

@@ -11,6 +11,7 @@ from orchestrator.trial.proposer.cases import CASES
 from orchestrator.trial.report import Outcome
 from orchestrator.trial.targets.process import LocalProgram
 from paxos.judging import judge_path
+from tests.support.thorough import if_thorough
 from tests.support.trial.clusters import trap
 from tests.support.trial.patched_node import whole_node
 from tests.support.trial.programs import HERE, python, trial
@@ -49,7 +50,9 @@ def as_proposer(tmp_path):
     return play
 
 
-@pytest.mark.parametrize("trait", ["one lock", "rejects while locked", "repeats nothing"])
+@pytest.mark.parametrize(
+    "trait", ["rejects while locked", "repeats nothing", *if_thorough("one lock")]
+)
 def test_correct_acceptor_passes(as_acceptor, trait):
     result = as_acceptor(trait)
     assert result.outcome is Outcome.KEPT, result
@@ -72,7 +75,9 @@ def test_acceptor_that_damages_a_value_fails(as_acceptor, trait, rule, value):
     assert "any UTF-8 text" in result.hint
 
 
-@pytest.mark.parametrize("trait", ["no lock", "no lock in Prepare", "saves after the lock"])
+@pytest.mark.parametrize(
+    "trait", ["no lock in Prepare", "saves after the lock", *if_thorough("no lock")]
+)
 def test_acceptor_with_a_race_fails(as_acceptor, trait):
     result = as_acceptor(trait)
     assert result.outcome is Outcome.BROKEN, result
@@ -109,7 +114,7 @@ def _three_reports(case):
     ("name", "fits", "rule"),
     [
         ("takes the most frequent report", _three_reports, "R4"),
-        ("takes the rarest report", _three_reports, "R4"),
+        *if_thorough(("takes the rarest report", _three_reports, "R4")),
         ("two are a quorum", lambda case: len(case.members) == 5 and not case.high, "R4"),
         ("takes the greatest value", lambda case: case.values[0] == "banana", "R4"),
         ("ignores an empty report", lambda case: case.values[0] == "", "R4"),

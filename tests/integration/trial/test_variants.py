@@ -9,6 +9,7 @@ from orchestrator.trial.proposer import checks as proposer
 from orchestrator.trial.proposer.cases import CASES
 from orchestrator.trial.report import Outcome
 from paxos.variants import VARIANTS
+from tests.support.thorough import THOROUGH
 from tests.support.trial.clusters import scenario, trap
 from tests.support.trial.programs import lab_node, trial
 
@@ -64,6 +65,12 @@ UNSEEN = {
 }
 
 
+def sample(table, *names):
+    """Return a table's variants for the full list, and only these for the short one."""
+    assert set(names) <= table.keys()
+    return list(table) if THOROUGH else names
+
+
 @pytest.fixture(autouse=True)
 def _home(tmp_path, monkeypatch):
     monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
@@ -95,12 +102,12 @@ def test_every_variant_is_in_one_list():
     assert sorted(listed) == sorted(VARIANTS)
 
 
-@pytest.mark.parametrize("variant", BY_SEQUENCES)
+@pytest.mark.parametrize("variant", sample(BY_SEQUENCES, "promise-forgotten", "accepts-once"))
 def test_acceptor_sequences_catch_variant(variant):
     assert_broken(played("acceptor.sequences", variant), BY_SEQUENCES[variant])
 
 
-@pytest.mark.parametrize("variant", BY_CRASHES)
+@pytest.mark.parametrize("variant", sample(BY_CRASHES, "sync-lies"))
 def test_crash_parts_catch_variant(variant):
     """These parts race with the program or the kernel, so they may need several attempts."""
     results = (played(BY_CRASHES[variant], variant) for _ in range(20))
@@ -110,13 +117,25 @@ def test_crash_parts_catch_variant(variant):
     assert result.outcome is Outcome.BROKEN, result
 
 
-@pytest.mark.parametrize("variant", BY_CASES)
+@pytest.mark.parametrize("variant", sample(BY_CASES, "most-reported"))
 def test_proposer_cases_catch_variant(variant):
     cases = [case for case in CASES if case.must_choose and case.low and case.high]
     assert_broken(proposer.play(trial(lab_node(variant), SERVES), cases), BY_CASES[variant])
 
 
-@pytest.mark.parametrize("variant", BY_TRAPS)
+# The short list leaves out the traps that another variant here or test_cluster.py runs.
+@pytest.mark.parametrize(
+    "variant",
+    sample(
+        BY_TRAPS,
+        "across-ballots",
+        "answer-when-promised",
+        "late-promise",
+        "small-quorum",
+        "stale-promises",
+        "unknown-as-failed",
+    ),
+)
 def test_cluster_traps_catch_variant(variant):
     name, rules = BY_TRAPS[variant]
     assert_broken(trap(patient(variant), name), rules)

@@ -32,6 +32,7 @@ class TestFuzzMulti:
         totals = json.loads(_fuzz(tmp_path, "--seeds", "2..2", "--json").stdout)["totals"]
         assert "replacements" not in totals
 
+    @pytest.mark.slow
     def test_a_failure_is_shrunk_and_saved_as_a_run_that_can_be_checked(self, tmp_path):
         result = _fuzz(tmp_path, "--seeds", "1..5", "--variant", "leader-reads-alone", "--json")
         assert result.exit_code == 1

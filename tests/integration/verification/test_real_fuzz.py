@@ -19,6 +19,7 @@ from orchestrator.verification._real_fuzz.plan import KINDS, Fault
 from orchestrator.web.files import list_runs
 from paxos.judging import judge_path
 from tests.support.terminal import terminal_in
+from tests.support.thorough import if_thorough
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(400)]
 
@@ -79,7 +80,8 @@ def test_correct_nodes_pass_on_their_own_disks_and_the_run_opens(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("variant", "rule"), [("one-promise", "R4"), ("small-quorum", "R5"), ("sync-lies", "R6")]
+    ("variant", "rule"),
+    [("small-quorum", "R5"), *if_thorough(("one-promise", "R4"), ("sync-lies", "R6"))],
 )
 def test_broken_variant_is_caught(tmp_path, variant, rule):
     """These bugs show in an uncontested decision, and every run ends with one."""
