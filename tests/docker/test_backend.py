@@ -49,18 +49,10 @@ CROSSING: Final = {
     ("n3", "n5"),
 }
 
-HURT_BY_THE_ENGINE: Final = {
-    "bridge",
-    "crash-after-promise",
-    "disk-faults",
-    "isolate-proposer",
-    "partition",
-    "pause",
-    "power-loss",
-}
-"""Scenarios that are played everywhere: between them, all that the lab asks an engine for.
+SAMPLE: Final = ("partition", "crash-after-promise")
+"""The scenarios of the short list, which cover a network fault, a failpoint and a restart.
 
-The others differ in what the nodes do, which local processes show, too; CI plays all.
+Other tests here cover the engine's remaining faults, and test_live_run.py covers disk faults.
 """
 
 WAITS: Final = """\
@@ -128,11 +120,9 @@ def faults(cluster: DockerCluster, clients: Clients, told: Told) -> Faults:
 
 def lost(clients: Clients) -> set[tuple[str, str]]:
     """The pairs of which neither end reaches the other; no pair is cut one way alone."""
-    ways = {
-        (source, to): clients.probe(source, to, PROBE_MS).answered
-        for pair in PAIRS
-        for source, to in (pair, pair[::-1])
-    }
+    directed = [*PAIRS, *(pair[::-1] for pair in PAIRS)]
+    replies = at_once(lambda way: clients.probe(*way, PROBE_MS).answered, directed)
+    ways = dict(zip(directed, replies, strict=True))
     for low, high in PAIRS:
         assert ways[low, high] == ways[high, low], f"{low} and {high} are cut one way alone"
     return {pair for pair in PAIRS if not ways[pair]}
@@ -421,7 +411,7 @@ def session(lab: Lab) -> Iterator[Session]:
     "name",
     [
         pytest.param(name, marks=[pytest.mark.smoke] if name == "partition" else [])
-        for name in (scenario_names() if THOROUGH else sorted(HURT_BY_THE_ENGINE))
+        for name in (scenario_names() if THOROUGH else SAMPLE)
     ],
 )
 def test_scenario_meets_its_expectations_on_containers(session: Session, name: str) -> None:

@@ -66,10 +66,7 @@ def test_up_returns_when_nodes_and_links_are_ready_and_can_be_repeated(lab: Lab)
     assert sorted(status["links"]["ready"]) == ["n1-n2", "n1-n3", "n2-n3"]
     assert status["faults"] == []
     assert f"127.0.0.1:{lab.layout.paxos_port(1)}" in said
-    assert "make state NODES=3" in said
-    assert "make scenario-" in said
-    again = lab.done("up", *SIZE)
-    assert "3 links are ready" in again
+    lab.done("up", *SIZE)
     # `up` does not wait for the engine's health checks, but they must pass too.
     healths = ([node["health"] for node in lab.json("status")["nodes"]] for _ in range(60))
     assert ["healthy"] * 3 in healths

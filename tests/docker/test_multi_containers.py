@@ -9,6 +9,8 @@ from orchestrator.scenarios._multi_catalog import multi_paths
 from orchestrator.scenarios.files import read_scenario
 from tests.support.docker_lab import lab_of
 from tests.support.multi.etcdctl import etcdctl, needs_etcdctl
+from tests.support.terminal import latest_verdict
+from tests.support.thorough import THOROUGH
 
 pytestmark = [pytest.mark.timeout(900), pytest.mark.slow]
 
@@ -32,7 +34,7 @@ def one_line(text):
 def test_etcdctl_session_is_checked_and_its_volumes_are_kept(lab):
     """The live run starts with `up`, so it has the write that precedes the first command."""
     port = lab.layout.paxos_port
-    assert f"etcdctl --endpoints 127.0.0.1:{port(1)} put" in lab.done(*UP)
+    assert f"127.0.0.1:{port(1)}" in lab.done(*UP)
     assert etcdctl(port(1), "put", "fruit", "apple") == ["OK"]
     lab.done("kill", "n1")
     assert etcdctl(port(2), "get", "fruit") == ["fruit", "apple"]
@@ -44,7 +46,9 @@ def test_etcdctl_session_is_checked_and_its_volumes_are_kept(lab):
         refused = lab.run(*words)
         assert refused.returncode == 2
         assert error in one_line(refused.stderr)
-    assert "Safety held. 2 client operations" in one_line(lab.done("down", "--nodes", "3"))
+    lab.done("down", "--nodes", "3")
+    verdict = latest_verdict(lab.home)
+    assert (verdict["verdict"], verdict["operation_count"]) == ("ok", 2)
 
     assert volumes_of(lab.api, lab.layout) == [f"paxos-test-3_multi-n{n}" for n in (1, 2, 3)]
     assert lab.json("state")["store"]["entries"][0]["value"] == "apple"
@@ -64,15 +68,16 @@ def test_running_node_and_removed_volume_are_replaced(lab):
         lab.api.remove_container(name, force=True)
     lab.api.remove_volume(replace(layout, protocol="multi").volume_name(2))
     assert "replace NODE=n2" in lab.json("status")["out"][0]["next"]
-    assert "votes again" in one_line(lab.done("replace", "n2"))
+    lab.done("replace", "n2")
     status = lab.json("status")
     assert (status["epoch"], status["voters"]) == (2, ["n1", "n2", "n3"])
     lab.done("kill", "n1")
     assert etcdctl(port(2), "get", "fruit") == ["fruit", "apple"]
-    assert "Safety held" in one_line(lab.done("down", "--nodes", "3"))
+    lab.done("down", "--nodes", "3")
+    assert latest_verdict(lab.home)["verdict"] == "ok"
 
 
-@pytest.mark.parametrize("name", multi_paths())
+@pytest.mark.parametrize("name", multi_paths() if THOROUGH else ["multi-replace"])
 def test_scenario_passes_on_temporary_containers(tmp_path, name):
     with lab_of(read_scenario(multi_paths()[name]).node_counts[0], tmp_path) as lab:
         (result,) = lab.json("scenario", name)

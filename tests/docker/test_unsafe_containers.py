@@ -49,7 +49,7 @@ def left_behind(lab: Lab) -> list[str]:
         ("number-reused-by-hand", {"R3", "agreement"}),
         ("ignore-accepted-by-hand", {"R4", "R7", "agreement"}),
         ("ignore-accepted-shortest", {"R4"}),
-    ][: 4 if THOROUGH else 2],
+    ][: None if THOROUGH else 1],
 )
 def test_manual_delivery_on_containers_reaches_the_violation(
     lab: Lab, name: str, rules: set[str]
