@@ -11,6 +11,7 @@ from paxos.checker import check_lines
 from paxos.simulator.player import play
 from paxos.variants import VARIANTS
 from tests.support.paths import ROOT
+from tests.support.thorough import THOROUGH
 
 DOCUMENT = (ROOT / "docs/tutorial/experiments.md").read_text(encoding="utf-8")
 
@@ -69,9 +70,9 @@ def test_the_table_names_each_scenario_with_what_breaks_it(name: str) -> None:
     ],
 )
 def test_each_broken_by_variant_violates_its_rule(name: str, variant: str) -> None:
-    """With seeds 1 and 2, the first violation is of the variant's own rule."""
+    """The first violation is of the variant's own rule."""
     scenario = replace(read_scenario(FOLDER / f"{name}.yaml"), variant=variant)
-    for seed in (1, 2):
+    for seed in (1, 2) if THOROUGH else (1,):
         played = play(scenario, scenario.node_counts[0], seed, parts_of(variant))
         violations = check_lines(played.lines).violations
         assert [broken.rule for broken in violations[:1]] == [VARIANTS[variant].breaks]

@@ -14,6 +14,7 @@ from node.state.files import LOCK, Loss, RealFiles
 from paxos.protocol import AcceptorRecord, Ballot
 from paxos.storage import StorageFailed, format_directory, open_storage, read_storage
 from paxos.storage.virtual import Verb, VirtualFiles
+from tests.support.thorough import THOROUGH
 
 NAMES = ("a", "b", "c")
 
@@ -48,7 +49,7 @@ def play(files: Any, step: tuple[Any, ...], fail: Callable[[], None]) -> None:
         getattr(files, verb)(*given_)
 
 
-@settings(max_examples=300, deadline=None)
+@settings(max_examples=300 if THOROUGH else 100, deadline=None)
 @given(steps=steps, before=st.dictionaries(names, data))
 def test_power_loss_matches_the_virtual_disk(
     tmp_path_factory: pytest.TempPathFactory,

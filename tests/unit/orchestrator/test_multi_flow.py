@@ -20,6 +20,7 @@ from tests.support.multi.transcripts import (
     transcript_of,
     unmet,
 )
+from tests.support.thorough import THOROUGH
 from tests.support.transcripts import assert_transcript
 
 NAMES = list(multi_paths())
@@ -31,7 +32,7 @@ def test_bundled_scenario_passes_with_several_seeds(name):
     scenario = read_scenario(find_scenario(name))
     assert (scenario.name, scenario.protocol) == (name, "multi")
     assert all((scenario.predict, scenario.must_happen, scenario.notice))
-    for seed in range(8):
+    for seed in range(8 if THOROUGH else 2):
         run = run_of(scenario, seed)
         assert unmet(run) == [], seed
         assert check_lines(events_of(run)).verdict == OK

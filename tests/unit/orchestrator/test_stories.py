@@ -116,7 +116,8 @@ def test_scenarios_as_plain_data_are_those_of_the_files() -> None:
     assert list(plain) == list(paths)
     for name, path in paths.items():
         data = json.loads(json.dumps(plain[name]))
-        assert parse(read_scenario(path).name, data) == read_scenario(path), name
+        scenario = read_scenario(path)
+        assert parse(scenario.name, data) == scenario, name
 
 
 class TestVariants:

@@ -9,6 +9,7 @@ from hypothesis import strategies as st
 
 from paxos.events import CATALOGUE, Line, bundled, level_of, narrate, problems, show
 from tests.support.core.event_strategies import EVENTS, HOSTILE, lines, lines_of
+from tests.support.thorough import THOROUGH
 
 HEADER = {"v": 1, "node": "n1", "incarnation": 1, "seq": 1, "at_ns": 0}
 
@@ -260,7 +261,7 @@ class TestSentences:
         sentences: set[str] = set()
 
         @given(lines_of(event))
-        @settings(max_examples=20)
+        @settings(max_examples=20 if THOROUGH else 6)
         def check(told: Line) -> None:
             sentence = narrate(told)
             sentences.add(sentence)

@@ -12,6 +12,7 @@ from orchestrator.results.journal import NODE as LAB
 from paxos.checker.order import merge
 from paxos.events import Line, line_id
 from paxos.simulator.fuzz import run_seed
+from tests.support.thorough import THOROUGH
 from tests.support.web.event_order import PATIENCE_MS, STORY, line, mixed, named, page_merged, shown
 from tests.support.web.nodejs import ask_node
 
@@ -25,7 +26,7 @@ class TestPythonAndJavaScript:
         lines = list(run_seed(seed).lines)
         assert page_merged(mixed(lines)) == [line_id(one) for one in merge(lines)]
 
-    @settings(max_examples=150, deadline=None)
+    @settings(max_examples=150 if THOROUGH else 40, deadline=None)
     @given(st.data())
     def test_events_with_cyclic_or_missing_causes_are_merged_alike(self, data: Any) -> None:
         nodes = [LAB, "n1", "n2"]

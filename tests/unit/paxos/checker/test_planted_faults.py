@@ -11,6 +11,7 @@ from paxos.checker import check_lines, merge
 from paxos.events import Line, line_id
 from tests.support.core.checker_cases import FAULTS, GOOD
 from tests.support.core.log_builder import build
+from tests.support.thorough import THOROUGH
 
 
 def test_unmodified_run_is_ok() -> None:
@@ -85,7 +86,7 @@ def test_missing_event_never_causes_a_new_violation(rule: str, sound: str, fault
     script = GOOD.replace(sound, faulty, 1)
     lines = build(script)
     whole = {violation.rule for violation in check_lines(lines).violations}
-    for line in inner_lines(lines):
+    for line in list(inner_lines(lines))[:: 1 if THOROUGH else 3]:
         cut = check_lines(without(lines, line))
         assert {violation.rule for violation in cut.violations} <= whole, (rule, line_id(line))
 

@@ -9,6 +9,7 @@ from paxos.explorer.reduced import ReducedSearch
 from paxos.explorer.tables import Envelope
 from paxos.protocol import Accepted
 from tests.support.core.explorer_cases import accused_of, visited
+from tests.support.thorough import THOROUGH
 
 ONE_BALLOT = Model(3, 1, 1, 1, whole_steps=True)
 WITH_A_CRASH = replace(ONE_BALLOT, crashes=1)
@@ -17,7 +18,7 @@ TWO_NODES = Model(2, 2, 1, 2, whole_steps=True)
 
 @pytest.mark.parametrize(
     ("model", "count"),
-    [(ONE_BALLOT, 221), (WITH_A_CRASH, 2_134), (TWO_NODES, None)],
+    [(ONE_BALLOT, 221), (WITH_A_CRASH, 2_134), *([(TWO_NODES, None)] if THOROUGH else [])],
     ids=lambda value: value.bounds if isinstance(value, Model) else "",
 )
 def test_reduced_states_equal_full_states_without_dead_messages(

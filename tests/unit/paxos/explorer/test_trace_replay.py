@@ -20,6 +20,7 @@ from paxos.scenario import parse
 from paxos.simulator.player import SimulatedRun, play
 from paxos.variants import VARIANTS
 from tests.support.core.explorer_cases import accused_of, model_of, visited
+from tests.support.thorough import THOROUGH
 
 GRANULAR = (
     "accept-below-promise",
@@ -135,7 +136,7 @@ def test_simulator_reaches_the_same_state(model: Model) -> None:
         for state in found.reached
         if not any(local.pending for local in locals_of(found, state))
     ]
-    for state in Random(7).sample(at_rest[1:], 60):
+    for state in Random(7).sample(at_rest[1:], 60 if THOROUGH else 15):
         run = played(found.trace(state), model, None)
         assert_in_the_same_state(run, locals_of(found, state))
         assert not check_lines(run.world.lines).violations

@@ -13,6 +13,7 @@ from paxos.checker._multi.operations import check_history
 from paxos.variants._multi import VARIANTS
 from tests.support.multi.cluster import Cluster, random_run
 from tests.support.paths import ROOT
+from tests.support.thorough import THOROUGH
 
 HISTORIES = ROOT.parent / "shared" / "histories"
 """Test data of Porcupine (github.com/anishathalye/porcupine), which is not part of this project."""
@@ -139,7 +140,7 @@ def test_search_that_reaches_its_limit_is_unknown():
     assert linearize(history, None, register, 1000).outcome is Outcome.UNKNOWN
 
 
-@pytest.mark.parametrize("seed", range(20))
+@pytest.mark.parametrize("seed", range(20 if THOROUGH else 5))
 def test_correct_run_is_linearizable_from_any_starting_point(seed):
     """A later part of a long run starts in the middle of the log."""
     cluster = random_run(seed)

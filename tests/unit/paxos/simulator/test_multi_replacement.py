@@ -71,7 +71,9 @@ def test_step_runner_repeats_the_constants_of_the_protocol():
 
 class TestInterruptions:
     @pytest.mark.parametrize(
-        "victims", [(), ("n3",), ("n1",), ("n2",), ("n1", "n2", "n3")], ids=" ".join
+        "victims",
+        [(), ("n1", "n2", "n3"), *([("n3",), ("n1",), ("n2",)] if THOROUGH else [])],
+        ids=" ".join,
     )
     def test_rerun_succeeds_after_a_stop_at_any_moment_of_the_admission(self, victims):
         """The command is killed, and the victims lose power, after each step of the simulator."""
