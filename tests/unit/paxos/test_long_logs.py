@@ -30,6 +30,7 @@ from tests.support.core.checker_cases import LOGS, write
 from tests.support.core.log_builder import build
 from tests.support.core.random_faults import rough_world
 from tests.support.paths import DATA
+from tests.support.thorough import THOROUGH
 
 pytestmark = pytest.mark.slow
 
@@ -90,7 +91,7 @@ def test_stored_log(path):
     assert checked_both_ways(path).line_count
 
 
-@pytest.mark.parametrize("name", [*scenario_names(), *broken_names()])
+@pytest.mark.parametrize("name", [*scenario_names(), *broken_names()][:: 1 if THOROUGH else 4])
 def test_scenario(name, tmp_path):
     """The broken scenarios add violations, and the others add every kind of fault."""
     scenario = read_scenario(find_scenario(name))
@@ -99,7 +100,7 @@ def test_scenario(name, tmp_path):
     assert checked_both_ways(result.folder, 200, 3).verdict == result.verdict.verdict
 
 
-@pytest.mark.parametrize("name", VARIANTS)
+@pytest.mark.parametrize("name", list(VARIANTS)[:: 1 if THOROUGH else 4])
 def test_broken_variant_under_random_faults(name, tmp_path):
     """The replay finds departures here, and the log has no run.json."""
     lines = rough_world(len(name), VARIANTS[name].roles).lines
