@@ -20,7 +20,8 @@ from paxos.storage import (
     StorageFailed,
     format_directory,
 )
-from paxos.storage.formatting import _original, commit_directory, prepare_directory
+from paxos.storage._format import original_format
+from paxos.storage.formatting import commit_directory, prepare_directory
 from paxos.storage.records import IDENTITY_DIGIT_COUNT
 
 
@@ -144,7 +145,9 @@ def _format(
             sync_folder(root)
             identity = secrets.token_hex(IDENTITY_DIGIT_COUNT // 2)
             for node, files in disks.items():
-                prepare_directory(files, _original(cluster, node, members, identity, protocol))
+                prepare_directory(
+                    files, original_format(cluster, node, members, identity, protocol)
+                )
         for files in disks.values():
             commit_directory(files)
     return survey(root, cluster, members, protocol=protocol), True

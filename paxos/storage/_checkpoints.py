@@ -13,10 +13,19 @@ from typing import Any, Final, Protocol, runtime_checkable
 
 from paxos._multi.records import Checkpoint
 from paxos.protocol import Proposal
-from paxos.storage import records
+from paxos.storage._fields import (
+    ENCODER,
+    MARK,
+    damaged_at,
+    read_ballot,
+    read_field,
+    read_integer,
+    read_text,
+    unsupported_at,
+)
+from paxos.storage._format import decode_format, format_fields
 from paxos.storage.files import Files
-from paxos.storage.records import BadRecord, FormatRecord
-from paxos.storage.segments import _damaged, _unsupported
+from paxos.storage.records import BadRecord, FormatRecord, UnknownRecord
 
 _HEAD_BYTES: Final = 256
 _SIGNS: Final = (b'"kind":"checkpoint"', b'"format":{"version"')
@@ -116,18 +125,18 @@ def read_checkpoint(name: str, data: bytes) -> tuple[CheckpointRecord, int]:
     end = data.find(b"\n") + 1
     try:
         record = _decode(data[:end])
-    except records.UnknownRecord as error:
-        raise _unsupported(f"{name}, checkpoint", str(error)) from error
+    except UnknownRecord as error:
+        raise unsupported_at(f"{name}, checkpoint", str(error)) from error
     except BadRecord as error:
-        raise _damaged(f"{name}, checkpoint", str(error)) from error
+        raise damaged_at(f"{name}, checkpoint", str(error)) from error
     if record.segment != name:
-        raise _damaged(f"{name}, checkpoint", f"it was written to {record.segment}")
+        raise damaged_at(f"{name}, checkpoint", f"it was written to {record.segment}")
     return record, end
 
 
 def _mark(number: int) -> bytes:
     """Return a checkpoint's mark: ``number - 1``, because it replaces all earlier records."""
-    return b"%b%d" % (records._MARK, number - 1)
+    return b"%b%d" % (MARK, number - 1)
 
 
 def _decode(line: bytes) -> CheckpointRecord:
@@ -158,7 +167,7 @@ def _encode_head(record: CheckpointRecord) -> bytes:
         "slot": state.slot,
         "promised": str(state.promised),
         "round": state.round,
-        "format": records._format_fields(record.format),
+        "format": format_fields(record.format),
         "segment": record.segment,
         "accepted": [
             {"slot": slot, "ballot": str(proposal.ballot), "value": proposal.value}
@@ -166,7 +175,7 @@ def _encode_head(record: CheckpointRecord) -> bytes:
         ],
         "incarnation": record.incarnation,
     }
-    return records._encoder.encode(fields).encode()[:-1]
+    return ENCODER.encode(fields).encode()[:-1]
 
 
 def _decode_head(head: bytes, number: int, store: str) -> CheckpointRecord:
@@ -175,27 +184,25 @@ def _decode_head(head: bytes, number: int, store: str) -> CheckpointRecord:
     except (ValueError, RecursionError) as error:
         raise BadRecord(f"it is not valid JSON: {error}") from error
     # Decode the format first, because another version may have other fields.
-    first = records._decode_format(_object(records._field(fields, "format"), "format"))
+    first = decode_format(_object(read_field(fields, "format"), "format"))
     if first.protocol != "multi":
         raise BadRecord("its format is not that of a Multi-Paxos disk")
-    if not isinstance(accepted := records._field(fields, "accepted"), list):
+    if not isinstance(accepted := read_field(fields, "accepted"), list):
         raise BadRecord("its accepted proposals are not a list")
     state = Checkpoint(
-        records._integer(fields, "slot", 0),
+        read_integer(fields, "slot", 0),
         store,
-        records._integer(fields, "round", 0),
-        records._ballot(fields, "promised"),
+        read_integer(fields, "round", 0),
+        read_ballot(fields, "promised"),
         tuple(_decode_accepted(_object(one, "accepted proposal")) for one in accepted),
     )
-    segment = records._text(fields, "segment")
-    return CheckpointRecord(
-        number, segment, first, records._integer(fields, "incarnation", 0), state
-    )
+    segment = read_text(fields, "segment")
+    return CheckpointRecord(number, segment, first, read_integer(fields, "incarnation", 0), state)
 
 
 def _decode_accepted(fields: dict[str, Any]) -> tuple[int, Proposal]:
-    proposal = Proposal(records._ballot(fields, "ballot"), records._text(fields, "value"))
-    return records._integer(fields, "slot", 1), proposal
+    proposal = Proposal(read_ballot(fields, "ballot"), read_text(fields, "value"))
+    return read_integer(fields, "slot", 1), proposal
 
 
 def _object(value: object, name: str) -> dict[str, Any]:

@@ -8,8 +8,9 @@ import re
 from contextlib import suppress
 from typing import Final
 
+from paxos.storage._segment_names import segment_indexes
 from paxos.storage.files import Files
-from paxos.storage.segments import _segment_indexes, segment_name
+from paxos.storage.segments import segment_name
 
 STARTS: Final = "starts"
 """The file that records how often the node was started. The lost-disk fault leaves only this file.
@@ -39,7 +40,7 @@ def corrupt(files: Files) -> str:
         LookupError: the directory holds no acceptor record.
         StorageError, OSError: it could not be read or written.
     """
-    for name in map(segment_name, reversed(_segment_indexes(files.names()))):
+    for name in map(segment_name, reversed(segment_indexes(files.names()))):
         found = [match.start(1) for match in _PROMISED.finditer(files.read(name))]
         if found:
             offset = found[-1]

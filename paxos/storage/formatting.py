@@ -2,12 +2,11 @@
 
 from collections.abc import Collection
 
-from paxos._multi.records import ORIGINAL_DISK
-from paxos._protocols import protocol_info
 from paxos.protocol import NodeId
+from paxos.storage._format import original_format
 from paxos.storage.errors import Damaged, NotEmpty
 from paxos.storage.files import Files
-from paxos.storage.records import FormatRecord, derived_identity, encode_line
+from paxos.storage.records import FormatRecord, encode_line
 from paxos.storage.recovery import located
 from paxos.storage.segments import PREPARED, TEMPORARY, make_segment, read_segment, segment_name
 
@@ -36,7 +35,9 @@ def format_directory(
         ValueError: the node is not a member, or the cluster ID or the protocol is invalid.
         StorageFailed: the directory could not be read or written.
     """
-    content = first_line(_original(cluster, node_id, tuple(sorted(members)), identity, protocol))
+    content = first_line(
+        original_format(cluster, node_id, tuple(sorted(members)), identity, protocol)
+    )
     with located(files):
         _need_empty(files, TEMPORARY)
         make_segment(files, segment_name(1), content)
@@ -85,17 +86,6 @@ def read_prepared(files: Files) -> FormatRecord:
 def first_line(record: FormatRecord) -> bytes:
     """Encode record 1, with a mark if its format version has marks."""
     return encode_line(1, record, 0 if record.identity else None)
-
-
-def _original(
-    cluster: str, node_id: NodeId, members: tuple[NodeId, ...], identity: str, protocol: str
-) -> FormatRecord:
-    """Return the format record of a disk that is formatted together with its cluster."""
-    protocol_info(protocol)  # Reject an unknown name.
-    if protocol == "single":
-        return FormatRecord(cluster, node_id, members, identity)
-    identity = identity or derived_identity(cluster, members)
-    return FormatRecord(cluster, node_id, members, identity, protocol=protocol, disk=ORIGINAL_DISK)
 
 
 def _need_empty(files: Files, *left_by_a_crash: str) -> None:

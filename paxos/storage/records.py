@@ -11,7 +11,6 @@ so that it survives even if the disk block that holds the start of the line is l
 """
 
 import codecs
-import hashlib
 import json
 import re
 import zlib
@@ -21,51 +20,26 @@ from functools import lru_cache
 from itertools import accumulate
 from typing import Any, Final
 
-from paxos.protocol.ballot import GUESTS, Ballot, NodeId, Proposal, node_name
+from paxos.protocol.ballot import Proposal, node_name
 from paxos.protocol.effects import AcceptorRecord, LearnedRecord, Record, RoundRecord
+from paxos.storage._fields import (
+    ENCODER,
+    MARK,
+    read_ballot,
+    read_field,
+    read_integer,
+    read_nodes,
+    read_text,
+)
+from paxos.storage._fields import BadRecord as BadRecord  # noqa: PLC0414
+from paxos.storage._fields import UnknownRecord as UnknownRecord  # noqa: PLC0414
+from paxos.storage._format import IDENTITY_DIGIT_COUNT as IDENTITY_DIGIT_COUNT  # noqa: PLC0414
+from paxos.storage._format import VERSION as VERSION  # noqa: PLC0414
+from paxos.storage._format import FormatRecord as FormatRecord  # noqa: PLC0414
+from paxos.storage._format import decode_format, format_fields
+from paxos.storage._format import derived_identity as derived_identity  # noqa: PLC0414
 
-VERSION: Final = 2
-"""The newest format version of a single-decree disk. This program also reads version 1."""
-_MULTI_VERSION: Final = 3
-"""The format version of a Multi-Paxos disk, whose promise holds for all slots."""
 _LONG_BYTES: Final = 1024
-
-IDENTITY_DIGIT_COUNT: Final = 16
-"""The number of hexadecimal digits in a cluster identity."""
-
-
-@dataclass(frozen=True, slots=True)
-class FormatRecord:
-    """Record 1, which names the cluster and the node. ``members`` is sorted.
-
-    Format version 1 stores none of the attributes listed below, and version 2 stores only
-    ``identity``, ``votes`` and ``starts``.
-
-    Attributes:
-        identity: distinguishes clusters that have the same name. Empty in version 1.
-        votes: false on a disk that replaces a lost one. Its node never promises,
-            accepts or starts a ballot, unless a Multi-Paxos cluster admits the disk.
-        starts: the highest incarnation that the lost disk may have had.
-        protocol: ``"single"``, or ``"multi"`` for format version 3.
-        disk: the disk's name: ``ORIGINAL_DISK``, or a random name for a replacement.
-        epoch: the epoch in which a replacement was formatted.
-    """
-
-    cluster: str
-    node_id: NodeId
-    members: tuple[NodeId, ...]
-    identity: str = ""
-    votes: bool = True
-    starts: int = 0
-    protocol: str = "single"
-    disk: str = ""
-    epoch: int = 0
-
-
-def derived_identity(cluster: str, members: tuple[NodeId, ...]) -> str:
-    """Derive the identity of a cluster formatted without one. All nodes get the same result."""
-    named = " ".join([cluster, *map(node_name, members)])
-    return hashlib.sha256(named.encode()).hexdigest()[:IDENTITY_DIGIT_COUNT]
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,14 +59,6 @@ class SealedRecord:
 Entry = FormatRecord | IncarnationRecord | SealedRecord | Record
 
 
-class BadRecord(ValueError):
-    """An invalid record. Callers put the record's place before the message: "record 7: ..."."""
-
-
-class UnknownRecord(BadRecord):
-    """An intact record of a version or kind that this program does not know."""
-
-
 def encode_line(number: int, entry: Entry, synced: int | None = None) -> bytes:
     """Encode a record as a line with its newline, and with a mark if ``synced`` is given.
 
@@ -108,7 +74,7 @@ def encode_line(number: int, entry: Entry, synced: int | None = None) -> bytes:
     decoded = _decode_by_shape(checked) or _decode(checked)
     assert decoded == entry, f"{entry} would be read back as {decoded}"
     if synced is not None:
-        body += b"%b%d" % (_MARK, synced)
+        body += b"%b%d" % (MARK, synced)
     return b'{"number":%d,"crc":"%08x","record":%b}\n' % (number, zlib.crc32(body), body)
 
 
@@ -134,7 +100,7 @@ def decode_line(line: bytes, number: int) -> Entry:
         raise BadRecord(f"its checksum is {crc:08x}, not {match['crc'].decode()} as it says")
     body = match["body"]
     if has_mark(line):
-        body, _, synced = body.rpartition(_MARK)
+        body, _, synced = body.rpartition(MARK)
         if not _COUNT.fullmatch(synced) or int(synced) >= number:
             raise BadRecord("its mark is no number below its own")
     return _decode_by_shape(body) or _decode_strictly(body)
@@ -211,21 +177,17 @@ _SHAPE: Final = re.compile(
     rb'(,[^v]*+(?:value":"|\Z))([^"\\\x00-\x1f]{0,1024}+)(".*)?'
 )
 _MIDDLE: Final = b'","record":'
-_MARK: Final = b',"synced":'
 _COUNT: Final = re.compile(rb"0|[1-9][0-9]{0,17}")
 _KIND: Final = b'{"kind":"'
 # A JSON string, or an unterminated one at the end of the text.
 _STRING: Final = re.compile(r'"(?:[^"\\]|\\.)*(?:"|\\?\Z)')
-_BALLOT: Final = re.compile(r"(0|[1-9][0-9]*)\.([ng](?:0|[1-9][0-9]?))")
-_NODES: Final[dict[str, NodeId]] = {node_name(node): node for node in (*range(1, 100), *GUESTS)}
-_encoder: Final = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), allow_nan=False)
 
 
 def _encode(entry: Entry) -> bytes:
     fields: dict[str, Any]
     match entry:
         case FormatRecord():
-            fields = {"kind": "format", **_format_fields(entry)}
+            fields = {"kind": "format", **format_fields(entry)}
         case IncarnationRecord():
             fields = {"kind": "incarnation", "incarnation": entry.incarnation}
         case SealedRecord():
@@ -251,25 +213,9 @@ def _encode(entry: Entry) -> bytes:
                 "acceptors": [node_name(acceptor) for acceptor in entry.acceptors],
             }
     try:
-        return _encoder.encode(fields).encode("utf-8")
+        return ENCODER.encode(fields).encode("utf-8")
     except UnicodeEncodeError as error:
         raise BadRecord("a text of it has half a character (a lone surrogate)") from error
-
-
-def _format_fields(entry: FormatRecord) -> dict[str, Any]:
-    """Return the fields of a format record, in the oldest version that can hold it."""
-    fields: dict[str, Any] = {
-        "version": VERSION if entry.identity else 1,
-        "cluster": entry.cluster,
-        "node": node_name(entry.node_id),
-        "members": [node_name(member) for member in entry.members],
-    }
-    if (entry.protocol, entry.disk, entry.epoch) != ("single", "", 0):
-        fields["version"] = _MULTI_VERSION
-        fields |= {"protocol": entry.protocol, "disk": entry.disk, "epoch": entry.epoch}
-    if entry.identity:
-        fields |= {"identity": entry.identity, "votes": entry.votes, "starts": entry.starts}
-    return fields
 
 
 def _decode(body: bytes) -> Entry:
@@ -279,114 +225,39 @@ def _decode(body: bytes) -> Entry:
         raise BadRecord(f"it is no JSON: {error}") from error
     if not isinstance(fields, dict):
         raise BadRecord("it is no JSON object")
-    kind = _text(fields, "kind")
+    kind = read_text(fields, "kind")
     if kind not in _DECODERS:
         raise UnknownRecord(f"this program knows no record of kind {kind!r}")
     return _DECODERS[kind](fields)
 
 
-def _decode_format(fields: dict[str, Any]) -> FormatRecord:
-    """Build a format record from its fields."""
-    # Check the version first, because another version may have other fields.
-    if (version := _integer(fields, "version", 1)) > _MULTI_VERSION:
-        raise UnknownRecord(
-            f"it is of version {version}, this program reads up to {_MULTI_VERSION}"
-        )
-    node_id, members = _node(_text(fields, "node")), _nodes(fields, "members")
-    if node_id not in members or members != tuple(sorted(set(members))):
-        raise BadRecord("its members are not a sorted list of nodes with its own in it")
-    cluster = _text(fields, "cluster")
-    if version == 1:
-        return FormatRecord(cluster, node_id, members)
-    identity, votes = _text(fields, "identity"), _field(fields, "votes") is True
-    common = cluster, node_id, members, identity, votes, _integer(fields, "starts", 0)
-    if version == VERSION:
-        return FormatRecord(*common)
-    if _text(fields, "protocol") != "multi" or not (disk := _text(fields, "disk")):
-        raise BadRecord("version 3 needs the protocol 'multi' and a disk name")
-    return FormatRecord(*common, "multi", disk, _integer(fields, "epoch", 0))
-
-
 def _decode_acceptor(fields: dict[str, Any]) -> AcceptorRecord:
-    instance, promised = _integer(fields, "instance", 1), _ballot(fields, "promised")
-    accepted = _field(fields, "accepted")
+    instance, promised = read_integer(fields, "instance", 1), read_ballot(fields, "promised")
+    accepted = read_field(fields, "accepted")
     if accepted is None:
         return AcceptorRecord(instance, promised, None)
     if not isinstance(accepted, dict):
         raise BadRecord("its accepted is no proposal")
-    proposal = Proposal(_ballot(accepted, "ballot"), _text(accepted, "value"))
+    proposal = Proposal(read_ballot(accepted, "ballot"), read_text(accepted, "value"))
     return AcceptorRecord(instance, promised, proposal)
 
 
 def _decode_learned(fields: dict[str, Any]) -> LearnedRecord:
     return LearnedRecord(
-        _integer(fields, "instance", 1),
-        _ballot(fields, "ballot"),
-        _text(fields, "value"),
-        _nodes(fields, "acceptors"),
+        read_integer(fields, "instance", 1),
+        read_ballot(fields, "ballot"),
+        read_text(fields, "value"),
+        read_nodes(fields, "acceptors"),
     )
 
 
 _DECODERS: Final[dict[str, Callable[[dict[str, Any]], Entry]]] = {
-    "format": _decode_format,
-    "incarnation": lambda fields: IncarnationRecord(_integer(fields, "incarnation", 1)),
+    "format": decode_format,
+    "incarnation": lambda fields: IncarnationRecord(read_integer(fields, "incarnation", 1)),
     "acceptor": _decode_acceptor,
     "round": lambda fields: RoundRecord(
-        _integer(fields, "instance", 1), _integer(fields, "round", 0)
+        read_integer(fields, "instance", 1), read_integer(fields, "round", 0)
     ),
     "learned": _decode_learned,
-    "sealed": lambda fields: SealedRecord(_text(fields, "next")),
+    "sealed": lambda fields: SealedRecord(read_text(fields, "next")),
 }
-
-
-def _field(fields: dict[str, Any], name: str) -> Any:
-    """Return a field that must be present."""
-    if name not in fields:
-        raise BadRecord(f"it lacks {name}")
-    return fields[name]
-
-
-def _text(fields: dict[str, Any], name: str) -> str:
-    """Return a field that must be a string."""
-    if not isinstance(value := _field(fields, name), str):
-        raise BadRecord(f"its {name} is no text")
-    return value
-
-
-def _integer(fields: dict[str, Any], name: str, least: int) -> int:
-    """Return a field that must be an integer of at least ``least``."""
-    # In Python True is an int, but in JSON it is not.
-    if type(value := _field(fields, name)) is not int or value < least:
-        raise BadRecord(f"its {name} is no integer from {least} on")
-    return value
-
-
-def _ballot(fields: dict[str, Any], name: str) -> Ballot:
-    """Return a field that must be a ballot."""
-    return _ballot_of(_text(fields, name), name)
-
-
-# Cached, because nearly all instances are decided at the same few ballots.
-@lru_cache(maxsize=1024)
-def _ballot_of(text: str, name: str) -> Ballot:
-    match = _BALLOT.fullmatch(text)
-    if match is None:
-        raise BadRecord(f"its {name} is no ballot: {text!r:.40}")
-    if text == str(Ballot.ZERO):
-        return Ballot.ZERO
-    return Ballot(int(match[1]), _node(match[2]))
-
-
-def _nodes(fields: dict[str, Any], name: str) -> tuple[NodeId, ...]:
-    """Return a field that must be a list of node names."""
-    names = _field(fields, name)
-    if not isinstance(names, list) or not all(isinstance(node, str) for node in names):
-        raise BadRecord(f"its {name} are no list of nodes")
-    return tuple(_node(node) for node in names)
-
-
-def _node(name: str) -> NodeId:
-    """Return the node with this name."""
-    if name not in _NODES:
-        raise BadRecord(f"it names a node that there cannot be: {name!r:.40}")
-    return _NODES[name]

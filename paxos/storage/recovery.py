@@ -9,6 +9,7 @@ from paxos import protocol
 from paxos._multi.records import Checkpoint
 from paxos.storage import errors
 from paxos.storage._checkpoints import has_checkpoint, read_checkpoint
+from paxos.storage._segment_names import consecutive_names, segment_indexes
 from paxos.storage.files import Files
 from paxos.storage.records import (
     Entry,
@@ -17,15 +18,7 @@ from paxos.storage.records import (
     SealedRecord,
     derived_identity,
 )
-from paxos.storage.segments import (
-    PREPARED,
-    Segment,
-    _consecutive,
-    _segment_indexes,
-    is_blank,
-    read_segment,
-    segment_name,
-)
+from paxos.storage.segments import PREPARED, Segment, is_blank, read_segment, segment_name
 
 _NOTHING = protocol.Stored()
 _SINGLE_DECREE = re.compile(rb'[^\n]{0,50}\{"kind":"format","version":[12],')
@@ -141,10 +134,10 @@ def read_disk(files: Files) -> SoundDirectory:
     Raises:
         StorageError, OSError: the directory is unusable or could not be read.
     """
-    indexes = _segment_indexes(names := _names(files))
+    indexes = segment_indexes(names := _names(files))
     start, loaded = _find_checkpoint(files, indexes)
     first = start or 1
-    segments = _consecutive(indexes, first)
+    segments = consecutive_names(indexes, first)
     if not segments and PREPARED in names:
         raise errors.NotCommitted(
             "it is prepared, and the format of its cluster was not finished. Format all nodes "

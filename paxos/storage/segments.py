@@ -6,13 +6,18 @@ padding is tabs, which JSON treats as white space and a terminal does not show. 
 contains a tab, because JSON escapes tabs in strings.
 """
 
-import re
 from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Final
 
 from paxos.storage import records
-from paxos.storage.errors import STAY_DOWN, Damaged, StrayFile, Unsupported
+from paxos.storage._fields import damaged_at, unsupported_at
+from paxos.storage._segment_names import PREPARED as PREPARED  # noqa: PLC0414
+from paxos.storage._segment_names import RECOVERING as RECOVERING  # noqa: PLC0414
+from paxos.storage._segment_names import TEMPORARY as TEMPORARY  # noqa: PLC0414
+from paxos.storage._segment_names import consecutive_names, segment_indexes
+from paxos.storage._segment_names import segment_name as segment_name  # noqa: PLC0414
+from paxos.storage.errors import STAY_DOWN, Damaged
 from paxos.storage.files import Files
 from paxos.storage.tail import verify_torn
 
@@ -20,21 +25,9 @@ SEGMENT_BYTES: Final = 16 * 1024
 """The length of a segment. A segment for a larger batch is a multiple of this."""
 RESERVE_BYTES: Final = 128
 """The space kept free in the active segment, so that the seal always fits."""
-TEMPORARY: Final = "segment.new"
-"""The name of a segment while it is created. One left behind by a crash is ignored."""
-PREPARED: Final = "prepared.jsonl"
-"""The first segment's name during formatting, until every node's directory is prepared."""
-RECOVERING: Final = "segment.recovering"
-"""The first segment's name while ``recover`` moves the old disk aside. No node starts from it."""
 
 _PADDING: Final = b"\t"
 _END: Final = b"\t\n"
-_NAME: Final = re.compile(r"segment-(?!0+\.)([0-9]{6}|[1-9][0-9]{6,})\.jsonl")
-
-
-def segment_name(index: int) -> str:
-    """Return the file name of a segment. ``index`` counts from 1."""
-    return f"segment-{index:06}.jsonl"
 
 
 def list_segments(names: Iterable[str]) -> list[str]:
@@ -44,34 +37,7 @@ def list_segments(names: Iterable[str]) -> list[str]:
         Damaged: a segment is missing before a later one, a name resembles a segment's,
             or a recovery was not finished.
     """
-    return _consecutive(_segment_indexes(names), 1)
-
-
-def _segment_indexes(names: Iterable[str]) -> list[int]:
-    """Return the indexes of the segments among a directory's file names, sorted."""
-    numbers = set()
-    for name in sorted(names):
-        match = _NAME.fullmatch(name)
-        if match:
-            numbers.add(int(match[1]))
-        elif name == RECOVERING:
-            raise Damaged("its recovery was begun and not finished. Recover it again.")
-        elif name.startswith("segment") and name != TEMPORARY:
-            raise StrayFile(
-                f"{name} is not the name of a segment, and might be the newest one renamed. "
-                f"If somebody put it there, move it away. Else: {STAY_DOWN}."
-            )
-    return sorted(numbers)
-
-
-def _consecutive(indexes: list[int], first: int) -> list[str]:
-    """Return the names of the segments from ``first`` on, or raise if one is missing."""
-    found = [index for index in indexes if index >= first]
-    for due, index in enumerate(found, first):
-        if index != due:
-            name, newest = segment_name(due), segment_name(found[-1])
-            raise Damaged(f"{name} is missing, and {newest} is there. {STAY_DOWN}.")
-    return [segment_name(index) for index in found]
+    return consecutive_names(segment_indexes(names), 1)
 
 
 def is_blank(data: bytes) -> bool:
@@ -141,7 +107,7 @@ def read_segment(
         try:
             verify_torn(torn, end, number)
         except records.BadRecord as error:
-            raise _damaged(_place(name, end, number), str(error)) from error
+            raise damaged_at(_place(name, end, number), str(error)) from error
     elif torn and not records.may_be_torn(torn, number):
         # This is either a record that lacks only its newline, or damage, for which ``_read_record``
         # raises. Keep a record that lacks only its newline, because its checksum shows that it is
@@ -188,21 +154,11 @@ def _read_record(name: str, line: bytes, offset: int, number: int) -> records.En
     try:
         return records.decode_line(line, number)
     except records.UnknownRecord as error:
-        raise _unsupported(_place(name, offset, number), str(error)) from error
+        raise unsupported_at(_place(name, offset, number), str(error)) from error
     except records.BadRecord as error:
         what = "something stands behind the padding" if line[:1] == _PADDING else str(error)
-        raise _damaged(_place(name, offset, number), what) from error
+        raise damaged_at(_place(name, offset, number), what) from error
 
 
 def _place(name: str, offset: int, number: int) -> str:
     return f"{name}, record {number} at offset {offset}"
-
-
-def _unsupported(where: str, what: str) -> Unsupported:
-    return Unsupported(
-        f"{where}: {what}. Start the version that wrote it; the directory is unchanged."
-    )
-
-
-def _damaged(where: str, what: str) -> Damaged:
-    return Damaged(f"{where}: {what}. No crash does this. {STAY_DOWN}.")

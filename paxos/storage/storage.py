@@ -13,17 +13,13 @@ from paxos.storage._checkpoints import (
     need_removal,
     remove_segments,
 )
+from paxos.storage._segment_names import segment_indexes
 from paxos.storage.errors import SEE_TO_IT, ForeignDirectory, StorageError, StorageFailed
 from paxos.storage.files import Files
 from paxos.storage.formatting import format_directory as format_directory  # noqa: PLC0414 - programs find it here, too
-from paxos.storage.records import (
-    Entry,
-    IncarnationRecord,
-    SealedRecord,
-    encode_line,
-)
+from paxos.storage.records import Entry, IncarnationRecord, SealedRecord, encode_line
 from paxos.storage.recovery import Recovered, SoundDirectory, located, read_disk
-from paxos.storage.segments import RESERVE_BYTES, _segment_indexes, make_segment, segment_name
+from paxos.storage.segments import RESERVE_BYTES, make_segment, segment_name
 
 _Arguments = TypeVarTuple("_Arguments")
 _Result = TypeVar("_Result")
@@ -122,7 +118,7 @@ class Storage:
 
     def _compact(self, name: str, line: bytes) -> None:
         """Begin a segment with a checkpoint, and remove the older ones once it is durable."""
-        older = _segment_indexes(self._files.names())
+        older = segment_indexes(self._files.names())
         # Expect about as many bytes before the next checkpoint as were appended since the last
         # checkpoint. Reserving that much room avoids further segments, which cost three syncs each.
         expected = min(self._appended_byte_count * 9 // 8, _CHECKPOINT_ROOM_LIMIT_BYTES)
