@@ -18,17 +18,17 @@ from node import unsafe
 from node.config import (
     BadConfiguration,
     SentenceParser,
-    _parse_protocol,
     parse_cluster,
     parse_identity,
     parse_members,
     parse_node,
+    parse_protocol,
     read_config,
 )
 from node.runtime._signals import stop_signals_deferred
 from node.runtime.shutdown import EXIT_BUG, EXIT_CONFIGURATION, EXIT_STATE_REFUSED
 from node.state._identity_file import read_identity, write_identity
-from node.state._replacement import new_disk, restore_disk, with_replace_advice
+from node.state._multi.disk_swap import new_disk, restore_disk, with_replace_advice
 from node.state.formatting import format_all, format_one, make_ready, read_directory
 from node.state.inspection import survey
 from node.state.recovery import INCARNATION_LIMIT, replace_disk
@@ -167,7 +167,7 @@ def _add_protocol(parser: SentenceParser) -> None:
 
 
 def _protocol(given: Namespace) -> str:
-    return _parsed("--protocol (or PAXOS_PROTOCOL)", _parse_protocol, given.protocol)
+    return _parsed("--protocol (or PAXOS_PROTOCOL)", parse_protocol, given.protocol)
 
 
 def _disks(given: Namespace) -> tuple[Path, str, tuple[NodeId, ...]]:

@@ -103,7 +103,7 @@ parse_cluster: Final = _text(
     "[A-Za-z0-9][A-Za-z0-9._-]{0,63}",
     "1 to 64 letters, digits, dots, dashes or underscores",
 )
-_parse_protocol: Final = _text("single|multi", "single or multi")
+parse_protocol: Final = _text("single|multi", "single or multi")
 parse_identity: Final = _text(
     f"([0-9a-f]{{{IDENTITY_DIGIT_COUNT}}})?", f"{IDENTITY_DIGIT_COUNT} lowercase hex digits"
 )
@@ -171,7 +171,7 @@ class Config:
         parse_cluster, "Cluster name. It must match the name in the state directory."
     )
     protocol: str = _setting(
-        _parse_protocol,
+        parse_protocol,
         "The protocol: single (single-decree Paxos) or multi (Multi-Paxos). "
         "The state directory must be formatted for it.",
         default="single",

@@ -20,6 +20,7 @@ from grpc_reflection.v1alpha import reflection
 from node._base_node import BaseNode
 from node._multi.codec import stream_limit_bytes
 from node._multi.node import MultiNode
+from node._multi.unsafe import select_replica
 from node.codec import Codec
 from node.config import Address, BadConfiguration, Config
 from node.rpc.catchup import Catchup
@@ -33,7 +34,7 @@ from node.runtime.memory_limit import Room
 from node.runtime.shutdown import EXIT_STOPPED
 from node.state.files import RealFiles
 from node.state.io_thread import DiskThread
-from node.unsafe import CORRECT, NodeParts, _replica_class
+from node.unsafe import CORRECT, NodeParts
 from paxos.events import Line
 from paxos.protocol import ROLES, Roles, node_name
 from paxos.recorder import recovered_line
@@ -88,7 +89,7 @@ async def serve(config: Config, played: NodeParts = CORRECT) -> int:
             f"PAXOS_HEALTH_FILE must be in a directory that exists (got {config.health_file!r})"
         )
     is_multi = config.protocol == "multi"
-    replica_class = _replica_class(config)
+    replica_class = select_replica(config)
     peer_config = config
     if is_multi:
         # A snapshot is one message, and may be larger than the configured limit.

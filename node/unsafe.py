@@ -15,7 +15,6 @@ from typing import Any, Final
 
 from node import custom_roles
 from node.config import BadConfiguration, Config
-from paxos._multi.replica import Replica
 from paxos.protocol import ROLES, Roles
 from paxos.storage import KEEPING, Keeping
 
@@ -57,25 +56,10 @@ def played_by(config: Config) -> NodeParts:
             "use the image built with --target unsafe"
         )
     if config.protocol == "multi":
-        return CORRECT  # A Multi-Paxos variant replaces only the replica; see _replica_class.
+        return CORRECT  # A Multi-Paxos variant replaces the replica; see node._multi.unsafe.
     if config.unsafe_classes:
         return _load_classes(config)
     return _load(config.unsafe_variant) if config.unsafe_variant else CORRECT
-
-
-def _replica_class(config: Config) -> type[Replica]:
-    """Return the Multi-Paxos replica that the settings select, or raise ``BadConfiguration``."""
-    name = config.unsafe_variant
-    if config.protocol != "multi" or not name:
-        return Replica
-    variants = importlib.import_module(f"{_VARIANTS}._multi").VARIANTS
-    if name not in variants:
-        raise BadConfiguration(
-            f"PAXOS_UNSAFE_VARIANT: unknown Multi-Paxos variant {name!r}; "
-            f"choose from {', '.join(variants)}"
-        )
-    replica: type[Replica] = variants[name].replica
-    return replica
 
 
 def _load_classes(config: Config) -> NodeParts:

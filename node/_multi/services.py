@@ -22,7 +22,7 @@ from node.rpc.message_filter import Gate
 from node.rpc.paxos_service import PAXOS, Behaviour, Context
 from node.rpc.rejections import Refused
 from node.runtime.failpoints import Failpoints
-from node.state._voting import voting_disk_in
+from node.state._multi.voting_disks import voting_disk_in
 from node.state.files import RealFiles
 from node.wire import control_pb2 as wire
 from node.wire import paxos_pb2

@@ -14,7 +14,7 @@ from enum import StrEnum
 from pathlib import Path
 from typing import Any, Final, Self
 
-from node.state._voting import Claim, voters_among
+from node.state._multi.voting_disks import Claim, voters_among
 from node.state.files import LOCK, RealFiles
 from paxos import storage
 from paxos._protocols import protocol_info

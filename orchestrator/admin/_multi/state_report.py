@@ -6,7 +6,7 @@ from typing import Final
 from rich.console import Console
 from rich.text import Text
 
-from node.state._replacement import with_replace_advice
+from node.state._multi.disk_swap import with_replace_advice
 from orchestrator.admin._multi import replicas
 from orchestrator.admin.state import ClusterState, show_state
 from orchestrator.backends._ballots import promise_text

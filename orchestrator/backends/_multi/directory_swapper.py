@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from node.state._replacement import new_disk, restore_disk
+from node.state._multi.disk_swap import new_disk, restore_disk
 from orchestrator.backends.incarnations import highest_in_files, logs_of_runs
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places

@@ -4,7 +4,7 @@ from typing import Protocol, runtime_checkable
 
 
 class DiskSwapper(Protocol):
-    """Disk operations on a node that is down; see :mod:`node.state._replacement`.
+    """Disk operations on a node that is down; see :mod:`node.state._multi.disk_swap`.
 
     ``above`` is the highest incarnation of the node that the caller knows.
     """

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from node.__main__ import main
-from node.state._replacement import new_disk, restore_disk
+from node.state._multi.disk_swap import new_disk, restore_disk
 from node.state.files import InUse, RealFiles
 from node.state.formatting import format_all, owned, read_directory
 from node.state.inspection import Health, survey

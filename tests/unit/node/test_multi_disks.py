@@ -8,7 +8,7 @@ from itertools import count
 
 import pytest
 
-from node.state._replacement import new_disk
+from node.state._multi.disk_swap import new_disk
 from node.state.files import RealFiles
 from node.state.formatting import format_all, format_one, make_ready, read_directory
 from node.state.inspection import Health, read_steadily, survey

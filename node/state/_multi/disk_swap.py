@@ -9,17 +9,11 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
+from node.state._aside import last_aside, move_aside, swap_disk, why_not_replaceable
 from node.state.files import RealFiles, sync_folder
 from node.state.formatting import names_of, owned
 from node.state.inspection import Health, Survey, survey
-from node.state.recovery import (
-    ASIDE,
-    NotReplaced,
-    _last_aside,
-    _move_aside,
-    _need_replaceable,
-    _swap_disk,
-)
+from node.state.recovery import ASIDE, NotReplaced
 from paxos._multi.records import ORIGINAL_DISK
 from paxos.protocol import NodeId, node_name
 from paxos.storage import StorageError, open_storage, read_storage
@@ -71,7 +65,8 @@ def new_disk(
             f"and not the name {ORIGINAL_DISK!r}"
         )
     found = survey(root, cluster, members, protocol="multi")
-    _need_replaceable(found, node_id)
+    if reason := why_not_replaceable(found, node_id):
+        raise NotReplaced(reason)
     _need_known_identity(found, node_id)
     folder = root / node_name(node_id)
     with owned(folder) as files:
@@ -86,7 +81,7 @@ def new_disk(
             disk=disk,
             epoch=epoch,
         )
-        return _swap_disk(folder, files, record)
+        return swap_disk(folder, files, record)
 
 
 def _need_known_identity(found: Survey, node_id: NodeId) -> None:
@@ -114,13 +109,13 @@ def restore_disk(folder: Path, *, above: int) -> str:
         StorageError: the node is running, or its directory is not writable.
     """
     with owned(folder) as files:
-        previous = folder / f"{ASIDE}-{_last_aside(folder)}"
+        previous = folder / f"{ASIDE}-{last_aside(folder)}"
         if not previous.is_dir():
             raise NotReplaced(f"{folder.name} has no old disk to restore: none was set aside")
         starts = max(above, starts_of(files))
         # A node refuses to start while this file exists, so it never sees a half-moved disk.
         make_segment(files, RECOVERING, b"")
-        aside = _move_aside(folder, files)
+        aside = move_aside(folder, files)
         for path in sorted(previous.iterdir()):
             path.rename(folder / path.name)
         previous.rmdir()
