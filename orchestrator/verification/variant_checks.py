@@ -171,7 +171,7 @@ def fuzz(variant: Variant | None, seeds: int) -> Outcome | None:
     The first seed is normally 1. To save time, a variant whose bug the fuzzer rarely finds can
     name a higher first seed.
     """
-    first = 1 if variant is None or seeds < variant._first_seed else variant._first_seed
+    first = 1 if variant is None or seeds < variant.first_seed else variant.first_seed
     return find(
         filter(go_on, range(first, seeds + 1)), parts_of(None if variant is None else variant.name)
     )

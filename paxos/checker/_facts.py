@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from typing import Final
 
 from paxos.events import Line
 
@@ -19,3 +20,7 @@ class Remembered:
     ballot: str
     proposed: Line
     promises: Sequence[Line]
+
+
+REASON_FIELDS: Final = frozenset({"reported_by", "reported_ballot", "wanted"})
+"""The fields in which a proposer says why it sends this value in an Accept."""

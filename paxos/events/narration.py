@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from typing import Any, Final
 
 from paxos.events._slots import slot_name
+from paxos.events._wording import display_text
 from paxos.events.lines import CATALOGUE, Line, node_key
 
 _PLACEHOLDER: Final = re.compile(r"\{([a-z_.]+)\}")
@@ -20,8 +21,6 @@ _TURN_PLACEHOLDER: Final = re.compile(r"\{([A-Za-z_]+)\}")
 # to imitate one of these sentences.
 _QUOTED: Final = frozenset({"value", "wanted", "key"})
 _SLOTS: Final = frozenset({"slot", "last"})
-# A log is untrusted input, so bound the time that a regular expression can take.
-_MAX_REWORDED_CHARS: Final = 300
 
 
 def level_of(line: Line) -> str:
@@ -42,19 +41,11 @@ def weight_of(line: Line) -> int:
 def narrate(line: Line) -> str:
     """Return the sentence that describes one event, without markup."""
     return _PLACEHOLDER.sub(
-        lambda placeholder: _plain(placeholder[1], show(placeholder[1], _at(line, placeholder[1]))),
+        lambda placeholder: display_text(
+            placeholder[1], show(placeholder[1], _at(line, placeholder[1]))
+        ),
         _choice(line)["text"],
     )
-
-
-def _plain(path: str, text: str) -> str:
-    """Return the catalogue's display wording for a logged text, or else the text itself."""
-    if len(text) <= _MAX_REWORDED_CHARS:
-        for entry in CATALOGUE["plain"]["fields"].get(path, ()):
-            if match := re.fullmatch(entry["logged"], text):
-                shown: str = entry["shown"]
-                return shown.format(text, *match.groups())
-    return text
 
 
 def narrate_turn(kind: str, **facts: Any) -> str:

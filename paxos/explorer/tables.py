@@ -18,9 +18,10 @@ from dataclasses import dataclass, replace
 from typing import Final, Generic, NamedTuple, TypeVar
 
 from paxos.explorer import node as nodes
+from paxos.explorer._summaries import facts_key, premise_of, with_premise
 from paxos.explorer.model import Accused, Model
 from paxos.explorer.node import Local
-from paxos.explorer.rules import Facts, Outbox, _premise_of, broken_by_sending, broken_by_starting
+from paxos.explorer.rules import Facts, Outbox, broken_by_sending, broken_by_starting
 from paxos.protocol import Message, NodeId, Persist, Send, Stored
 from paxos.storage import LostDisk
 
@@ -453,9 +454,9 @@ class Tables:
                 bits | 1 << bit, outbox.plus(send.to, send.message, only_promises_bind=lenient)
             )
             leaves = table.more_sent[sent, bit] = table.sents.number(more)
-        if lenient and (premise := _premise_of(local, outbox, send.message, self.model.nodes)):
+        if lenient and (premise := premise_of(local, outbox, send.message, self.model.nodes)):
             bits, outbox = table.sents.items[leaves]
-            outbox = replace(outbox, _premises=outbox._premises | {premise})
+            outbox = with_premise(outbox, premise)
             leaves = table.sents.number(Sent(bits, outbox))
         return after, leaves, _bits(broken) if broken else 0
 
@@ -516,7 +517,7 @@ class Tables:
         if own is None:
             own = self.facts.number(Facts.of(table.locals.items[number]))
             table.own_facts[number] = own
-        key = own, outbox.accepted, outbox._proposed, outbox._premises
+        key = own, *facts_key(outbox)
         found = self._facts_with_sent.get(key)
         if found is None:
             found = self._facts_with_sent[key] = self.facts.number(

@@ -84,11 +84,17 @@ class Learner:
             tallies = [*others, Tally(proposal, acceptors)]
             tallies.sort(key=lambda tally: (tally.proposal.ballot, tally.proposal.value))
             return replace(self, tallies=tuple(tallies)), []
-        record = LearnedRecord(message.instance, message.ballot, message.value, acceptors)
+        return self._learn_and_announce(proposal, acceptors)
+
+    def _learn_and_announce(
+        self, proposal: Proposal, acceptors: tuple[NodeId, ...]
+    ) -> tuple["Learner", list[Effect]]:
+        record = LearnedRecord(self.config.instance, proposal.ballot, proposal.value, acceptors)
         learned, effects = self._learn(record)
         peers = self.config.peers
-        told = replace(learned, unanswered=peers)
-        return told, [*effects, *told._tell(peers), *([told._resend_timer()] if peers else [])]
+        announcing = replace(learned, unanswered=peers)
+        timers = [announcing._resend_timer()] if peers else []
+        return announcing, [*effects, *announcing._tell(peers), *timers]
 
     def counted(self, proposal: Proposal) -> tuple[NodeId, ...]:
         """Return the acceptors known to have accepted this proposal."""

@@ -127,7 +127,7 @@ def _explored(variant: Variant, parts: Parts) -> dict[str, Any] | None:
 
 
 def _fuzzed(variant: Variant, parts: Parts) -> dict[str, Any]:
-    seeds = range(variant._first_seed, variant.seeds + 1)
+    seeds = range(variant.first_seed, variant.seeds + 1)
     tally = Tally()
     outcome = find(seeds, parts, tally=tally)
     return {

@@ -48,7 +48,9 @@ class NoTextError(ScenarioError):
     If the value is a number, the YAML loader can retry with the number's text as it was written.
     """
 
-    _is_number = False
+
+class _NumberError(NoTextError):
+    """A string was expected, but a number was found."""
 
 
 class NotManualError(ScenarioError):
@@ -75,7 +77,7 @@ class Errors:
             key = NotManualError if isinstance(one, NotManualError) else (one.path, one.reason)
             # A number in place of a string does not count towards the limit on mistakes. The
             # YAML loader converts such numbers to strings, so it needs the complete list.
-            if key not in self._found and not (isinstance(one, NoTextError) and one._is_number):
+            if key not in self._found and not isinstance(one, _NumberError):
                 self._mistake_count += 1
             self._found.setdefault(key, one)
         error.others = ()
@@ -211,9 +213,8 @@ class DataNode:
         """Return the data as a non-empty string, which must be in ``among`` if that is given."""
         if not isinstance(self.data, str) or not self.data.strip():
             found = "but it is empty" if self.data is None else f"not {self.data!r}"
-            mistake = NoTextError(self.path, f"this must be a string, {found}")
-            mistake._is_number = isinstance(self.data, int | float)
-            raise mistake
+            mistake = _NumberError if isinstance(self.data, int | float) else NoTextError
+            raise mistake(self.path, f"this must be a string, {found}")
         if among and self.data not in among:
             advice = hint(self.data, among)
             if "," in self.data:

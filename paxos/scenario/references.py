@@ -17,13 +17,14 @@ class FileNames(Names):
     Attributes:
         doubtful: the words in steps that failed to parse. Any of them may have been meant to
             define a name, so using one is not reported as a second error.
+        requests: the operations of Multi-Paxos whose reply an expectation can name.
     """
 
     operations: set[str] = field(default_factory=set)
     faults: set[str] = field(default_factory=set)
     rows: set[str] = field(default_factory=set)
     doubtful: set[str] = field(default_factory=set)
-    _requests: set[str] = field(default_factory=set, init=False)
+    requests: set[str] = field(default_factory=set, init=False)
     _writes: set[str] = field(default_factory=set, init=False)
 
     @classmethod
@@ -65,7 +66,7 @@ class FileNames(Names):
             return
         self.operations.add(action.name)
         if isinstance(action, Request | Retry):
-            self._requests.add(action.name)
+            self.requests.add(action.name)
             if isinstance(action, Retry) or action.op != "get":
                 self._writes.add(action.name)
 
@@ -93,12 +94,6 @@ def _operation(node: DataNode, names: Names) -> str:
     return node.text()
 
 
-def _request(node: DataNode, names: Names) -> str:
-    file = FileNames.of(names)
-    file.need(node, file._requests, "put, get, delete, cas or retry", node.text())
-    return node.text()
-
-
 def _row(node: DataNode, names: Names) -> str:
     file = FileNames.of(names)
     file.need(node, file.rows, "measured row", node.text())
@@ -106,5 +101,4 @@ def _row(node: DataNode, names: Names) -> str:
 
 
 OPERATION: Final = replace(shapes.TEXT, read=_operation)
-_REQUEST: Final = replace(shapes.TEXT, read=_request)
 ROW: Final = replace(shapes.TEXT, read=_row)

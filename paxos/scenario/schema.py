@@ -8,8 +8,9 @@ import json
 from typing import Any
 
 from paxos._protocols import MULTI
+from paxos.scenario._file import MULTI_FILE
 from paxos.scenario._multi.verbs import OWN_VERBS
-from paxos.scenario.parse import _MULTI_FILE, FILE
+from paxos.scenario.parse import FILE
 from paxos.scenario.patterns import pattern_schema
 from paxos.scenario.steps import step_schema
 from paxos.scenario.verb import Place
@@ -34,7 +35,7 @@ def json_schema() -> dict[str, Any]:
 
 def _file() -> dict[str, Any]:
     """Return the top level, with the fields that depend on the protocol in two branches."""
-    single, multi = FILE.schema["properties"], _MULTI_FILE.schema["properties"]
+    single, multi = FILE.schema["properties"], MULTI_FILE.schema["properties"]
     differing = [name for name in single if single[name] != multi.get(name)]
     described = {name: {"description": single[name]["description"]} for name in differing}
     return {

@@ -7,6 +7,7 @@ from typing import Any, Final
 from paxos._protocols import PROTOCOL_NAMES, SINGLE, protocol_info
 from paxos.scenario import contents, reading, shapes, verbs
 from paxos.scenario import model as do
+from paxos.scenario._multi.fields import with_multi_steps
 from paxos.scenario._multi.protocols import verbs_of, wrong_protocol
 from paxos.scenario._size import MOST_TIMES, check_length
 from paxos.scenario.model import Step
@@ -54,9 +55,8 @@ _ROUNDS: Final = shapes.record(
     _TIMES, Field("steps", replace(STEPS, read=lambda node, _: node), "The steps to repeat.")
 )
 REPEAT: Final = Field("repeat", _ROUNDS, "Repeat a list of steps.", None)
-_MULTI_STEPS: Final = replace(STEPS, schema={**STEPS.schema, "items": shapes.defined("multi_step")})
 _MULTI_REPEAT: Final = replace(
-    REPEAT, shape=shapes.record(_TIMES, replace(_ROUNDS.fields[1], shape=_MULTI_STEPS))
+    REPEAT, shape=shapes.record(_TIMES, replace(_ROUNDS.fields[1], shape=with_multi_steps(STEPS)))
 )
 
 

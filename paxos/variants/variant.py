@@ -100,7 +100,7 @@ class Variant:
             the broken one is not a method.
         repairs: for each broken function that is not a method, a function with the same
             arguments that behaves like the correct protocol; a test verifies this.
-        _first_seed: the seed at which checks start, to save time if the bug is rare.
+        first_seed: the seed at which checks start, to save time if the bug is rare.
     """
 
     name: str
@@ -120,4 +120,4 @@ class Variant:
     settings: Mapping[str, Any] = field(default_factory=dict)
     shown: tuple[Callable[..., object] | None, Callable[..., object]] | None = None
     repairs: Mapping[Callable[..., object], Callable[..., object]] = field(default_factory=dict)
-    _first_seed: int = field(default=1, kw_only=True)
+    first_seed: int = field(default=1, kw_only=True)

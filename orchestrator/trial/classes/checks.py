@@ -28,7 +28,7 @@ from orchestrator.trial.targets.process import last_rows
 from orchestrator.utils.paths import Places
 from paxos import explorer
 from paxos.checker import check_lines
-from paxos.checker.rules.findings import _REASON
+from paxos.checker._facts import REASON_FIELDS
 from paxos.events import Line
 from paxos.events.rules import OWN_CLASSES, rule_label
 from paxos.explorer import schedule
@@ -271,7 +271,7 @@ def _story(record: RunRecord, run: writer.Result) -> list[str]:
     # a rule, that explanation is wrong, so leave it out.
     wrong = {request_of(violation.at) for violation in run.verdict.violations}
     lines = [
-        {name: field for name, field in line.items() if name not in _REASON}
+        {name: field for name, field in line.items() if name not in REASON_FIELDS}
         if line["event"] == "accept_sent" and request_of(line) in wrong
         else line
         for own in record.world.logs().values()

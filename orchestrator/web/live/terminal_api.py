@@ -23,7 +23,7 @@ from orchestrator.web.live.feed import Bells
 from orchestrator.web.security import Refusal, sentence
 from paxos._protocols import SINGLE
 from paxos.events._slots import slot_name
-from paxos.events.narration import _plain
+from paxos.events._wording import display_text
 from paxos.lab.script import row_names
 from paxos.scenario import model as do
 from paxos.scenario import verbs
@@ -257,7 +257,7 @@ def _describe(answer: Answer, details: Mapping[str, Any]) -> str:
         promised = f"{found['promise_count']} of {found['member_count']} promised"
         reason = f"no quorum ({promised} ballot {found['ballot']}; {found['quorum']} are needed)"
     else:
-        reason = _plain("reason", answer["reason"])
+        reason = display_text("reason", answer["reason"])
     if answer["outcome"] == "failed":
         return f"Proposal failed: {sentence(reason)} This request cannot get {wanted} chosen."
     return f"Outcome unknown: {sentence(reason)} {wanted} may still be chosen."

@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import Final, Protocol
 
+from paxos.checker._facts import REASON_FIELDS
 from paxos.checker.facts import Fact, Found, Tell
 from paxos.checker.gaps import Doubt
 from paxos.checker.history import BallotKey, Durable, History, InstanceHistory, quoted
@@ -12,8 +13,6 @@ from paxos.events.rules import RULEBOOK
 
 NO_BALLOT: Final[BallotKey] = (0, 0)
 """A key below every ballot, meaning that there is no ballot yet."""
-
-_REASON: Final = frozenset({"reported_by", "reported_ballot", "wanted"})
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,7 +45,7 @@ class Violation:
         Accept is the violation, that reason is invalid and is omitted.
         """
         if line["event"] == "accept_sent" and line_id(line) == line_id(self.at):
-            line = {name: field for name, field in line.items() if name not in _REASON}
+            line = {name: field for name, field in line.items() if name not in REASON_FIELDS}
         return narrate(line)
 
 

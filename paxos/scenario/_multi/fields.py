@@ -101,3 +101,8 @@ def _settings(node: DataNode, names: Names) -> tuple[tuple[str, Any], ...]:
 SETTINGS: Final = replace(
     _SETTINGS, kind="settings", read=_settings, write=lambda pairs, _: dict(pairs)
 )
+
+
+def with_multi_steps(steps: shapes.Shape) -> shapes.Shape:
+    """Return a list of steps whose schema allows the steps of Multi-Paxos."""
+    return replace(steps, schema={**steps.schema, "items": shapes.defined("multi_step")})

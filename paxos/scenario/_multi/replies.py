@@ -1,5 +1,6 @@
 """The expectation on a reply from the store: its fields, its description and its check."""
 
+from dataclasses import replace
 from typing import Final
 
 from paxos.events import Line, logged_value
@@ -8,11 +9,19 @@ from paxos.scenario import shapes
 from paxos.scenario._multi.actions import Reply
 from paxos.scenario._multi.fields import VALUE
 from paxos.scenario.pattern import Lines
-from paxos.scenario.references import _REQUEST
+from paxos.scenario.reading import DataNode, Names
+from paxos.scenario.references import FileNames
 from paxos.scenario.shapes import TEXT, TRUTH, Field
 
+
+def _request(node: DataNode, names: Names) -> str:
+    file = FileNames.of(names)
+    file.need(node, file.requests, "put, get, delete, cas or retry", node.text())
+    return node.text()
+
+
 REPLY: Final = shapes.record(
-    Field("of", _REQUEST, "The name of a put, get, delete, cas or retry."),
+    Field("of", replace(TEXT, read=_request), "The name of a put, get, delete, cas or retry."),
     Field(
         "outcome",
         shapes.several(shapes.choice(do.OUTCOMES)),

@@ -1,7 +1,6 @@
 """The broken variant ``accepted-counted-twice``."""
 
 from paxos.protocol import Accepted, Effect, Learner, NodeId, Proposal, Roles
-from paxos.variants.learners.small_quorum import _learn_and_announce
 from paxos.variants.variant import InMessages, Insight, Size, Variant
 
 
@@ -15,7 +14,7 @@ class CountsAcceptedTwice(Learner):
         proposal = Proposal(message.ballot, message.value)
         counted = self.counted(proposal)
         if self.learned is None and source in counted and len(counted) + 1 >= self.config.quorum:
-            return _learn_and_announce(self, proposal, counted)
+            return self._learn_and_announce(proposal, counted)
         return super().on_accepted(source, message)
 
 

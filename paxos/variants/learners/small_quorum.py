@@ -1,8 +1,6 @@
 """The broken variant ``small-quorum``."""
 
-from dataclasses import replace
-
-from paxos.protocol import Accepted, Effect, LearnedRecord, Learner, NodeId, Proposal, Roles
+from paxos.protocol import Accepted, Effect, Learner, NodeId, Proposal, Roles
 from paxos.variants.variant import TOLD, InMessages, Insight, Size, Variant
 
 
@@ -19,20 +17,7 @@ class LearnsTooEarly(Learner):
             return super().on_accepted(source, message)
         # Peers require a quorum as evidence and ignore this Learn, so only this node and its
         # client get the wrong result.
-        return _learn_and_announce(self, proposal, acceptors)
-
-
-def _learn_and_announce(
-    learner: Learner, proposal: Proposal, acceptors: tuple[NodeId, ...]
-) -> tuple[Learner, list[Effect]]:
-    record = LearnedRecord(learner.config.instance, proposal.ballot, proposal.value, acceptors)
-    learned, effects = learner._learn(record)
-    announcing = replace(learned, unanswered=learner.config.peers)
-    return announcing, [
-        *effects,
-        *announcing._tell(learner.config.peers),
-        announcing._resend_timer(),
-    ]
+        return self._learn_and_announce(proposal, acceptors)
 
 
 VARIANT = Variant(

@@ -34,7 +34,7 @@ VARIANT = Variant(
         "five, two reports of an old value can outvote the only report of the chosen one."
     ),
     seeds=4_200,
-    _first_seed=4_151,
+    first_seed=4_151,
     roles=Roles(proposer=TakesMostReported),
     shown=(Proposer.highest_report, TakesMostReported.highest_report),
 )

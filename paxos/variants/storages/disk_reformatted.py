@@ -4,13 +4,9 @@ from collections.abc import Collection
 
 from paxos.protocol import NodeId
 from paxos.storage import DiskFaults, Files, Keeping, LostDisk, Recovered, Storage, open_storage
-from paxos.storage.damage import STARTS
-from paxos.storage.records import FormatRecord, IncarnationRecord, encode_line
 from paxos.storage.recovery import located
-from paxos.storage.segments import make_segment, segment_name
+from paxos.variants.storages._reformatting import FIRST_SEGMENT, format_again
 from paxos.variants.variant import Insight, Size, Variant
-
-_FIRST = segment_name(1)
 
 
 def open_or_format(
@@ -18,8 +14,8 @@ def open_or_format(
 ) -> tuple[Storage, Recovered]:
     """Open the storage, treating a directory without state as that of a new node."""
     with located(files):
-        if _FIRST not in files.names():
-            _format_again(files, cluster, node_id, members)
+        if FIRST_SEGMENT not in files.names():
+            format_again(files, cluster, node_id, members)
     return open_storage(files, cluster, node_id, members)
 
 
@@ -28,17 +24,6 @@ def open_or_refuse(
 ) -> tuple[Storage, Recovered]:
     """Refuse to start if the directory has no state, which is the correct behaviour."""
     return open_storage(files, cluster, node_id, members)
-
-
-def _format_again(files: Files, cluster: str, node_id: NodeId, members: Collection[NodeId]) -> None:
-    """Format the disk but keep the incarnation count, so that event IDs stay unique."""
-    starts = int(files.read(STARTS)) if STARTS in files.names() else 0
-    entries: list[FormatRecord | IncarnationRecord] = [
-        FormatRecord(cluster, node_id, tuple(sorted(members))),
-        *(IncarnationRecord(start) for start in range(1, starts + 1)),
-    ]
-    lines = [encode_line(number, entry) for number, entry in enumerate(entries, 1)]
-    make_segment(files, _FIRST, b"".join(lines))
 
 
 REFORMATS = Keeping(open=open_or_format, faults=DiskFaults(lost=LostDisk.EMPTY))

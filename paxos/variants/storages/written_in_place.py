@@ -7,7 +7,7 @@ from paxos.storage import DiskFaults, Files, Keeping, Recovered, Storage, TornRe
 from paxos.storage.damage import STARTS
 from paxos.storage.recovery import located, read_disk
 from paxos.storage.segments import segment_name
-from paxos.variants.storages.disk_reformatted import _FIRST, _format_again
+from paxos.variants.storages._reformatting import FIRST_SEGMENT, format_again
 from paxos.variants.variant import Insight, Size, Variant
 
 
@@ -28,8 +28,8 @@ def open_in_place(
 ) -> tuple[Storage, Recovered]:
     """Open the storage, treating an empty or partly written file as that of a new node."""
     with located(files):
-        if _FIRST in files.names() and not files.read(_FIRST).endswith(b"\t\n"):
-            _format_again(files, cluster, node_id, members)
+        if FIRST_SEGMENT in files.names() and not files.read(FIRST_SEGMENT).endswith(b"\t\n"):
+            format_again(files, cluster, node_id, members)
     _, recovered = open_storage(files, cluster, node_id, members)
     with located(files):
         files.write(STARTS, 0, b"%d\n" % recovered.incarnation)

@@ -163,7 +163,7 @@ class TestCommands:
     def test_rare_variant_is_caught_without_running_all_earlier_seeds(self) -> None:
         """Thousands of seeds would take minutes, also for a repair in the web UI."""
         variant = VARIANTS["most-reported"]
-        assert variant.seeds - variant._first_seed < 200
+        assert variant.seeds - variant.first_seed < 200
         assert trials.try_variant(variant).caught
 
     def test_surviving_variant_exits_1(self, monkeypatch: pytest.MonkeyPatch) -> None:

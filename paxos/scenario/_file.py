@@ -1,0 +1,192 @@
+"""The fields of a scenario file, for the parser and for the schema."""
+
+from dataclasses import replace
+from typing import Final
+
+from paxos._protocols import PROTOCOL_NAMES, SINGLE
+from paxos.events.rules import RULEBOOK
+from paxos.scenario import contents, shapes
+from paxos.scenario import model as do
+from paxos.scenario._multi import fields as multi_fields
+from paxos.scenario._multi.replies import REPLY
+from paxos.scenario.patterns import SIGHT
+from paxos.scenario.reading import DataNode, Fields, Names
+from paxos.scenario.references import OPERATION, ROW
+from paxos.scenario.shapes import NUMBER, TEXT, TRUTH, Field, choice, listed, record, several
+from paxos.scenario.steps import STEPS
+
+NODE_COUNTS = (3, 4, 5, 7, 9)
+"""The supported cluster sizes. 4 shows the drawback of even sizes, and has no Docker set-up."""
+RULES = (*RULEBOOK, "liveness")
+"""The allowed values of ``breaks``."""
+
+
+def _node_counts(node: DataNode, _names: Names) -> tuple[int, ...]:
+    entries = list(node.items()) if isinstance(node.data, list) else [node]
+    counts = tuple(entry.whole(min(NODE_COUNTS), max(NODE_COUNTS)) for entry in entries)
+    for entry, count in zip(entries, counts, strict=True):
+        if count not in NODE_COUNTS:
+            raise entry.error(f"a cluster must have 3, 4, 5, 7 or 9 nodes, not {count}")
+    if not counts or len(set(counts)) != len(counts):
+        raise node.error("give one cluster size, or a list of different ones")
+    return counts
+
+
+def _check_bounds(given: Fields) -> None:
+    if "least" not in given and "most" not in given:
+        raise given.error("give `least`, `most` or both")
+
+
+def _check_expectation(given: Fields) -> None:
+    if sum(one.name in given for one in _EXPECTED) != 1:
+        raise given.error(f"give exactly one of {', '.join(one.name for one in _EXPECTED)}")
+
+
+def _check_file(top: Fields) -> None:
+    if "variant" in top and "breaks" not in top:
+        raise top.error("'breaks' is missing; name the rule that the `variant` violates first")
+    if "breaks" in top and "variant" not in top:
+        raise top["breaks"].error("only a scenario with a `variant` may have `breaks`")
+
+
+def _instances(node: DataNode, _names: Names) -> tuple[str, ...]:
+    found = node.texts()
+    if len(set(found)) != len(found):
+        raise node.error("two instances have the same name; rename one")
+    return found
+
+
+def _must_happen(node: DataNode, names: Names) -> tuple[do.MustHappen, ...]:
+    if not node.data:
+        raise node.error("list at least one event that must happen, or leave this field out")
+    return node.each(lambda entry: do.MustHappen(**MUST_HAPPEN.read(entry, names)))
+
+
+_ANSWER: Final = record(
+    Field("of", OPERATION, "The name of the proposal."),
+    Field(
+        "outcome",
+        several(choice(do.OUTCOMES)),
+        "The allowed outcomes. With unknown, the value may still be chosen later.",
+        kept_as="outcomes",
+    ),
+    Field("value", TEXT, "The chosen value in the reply.", None),
+    Field("yours", TRUTH, "Whether the chosen value is the one that this client proposed.", None),
+    Field("reason", TEXT, "A substring of the reason in the reply.", None),
+)
+_KNOWS: Final = record(
+    Field("by", shapes.NODES, "The nodes that must have learned it (default: all).", ()),
+    Field("value", TEXT, "The chosen value."),
+    shapes.IN_INSTANCE,
+)
+_MEASURED: Final = record(
+    Field("row", ROW, "The row name of a measure step."),
+    Field(
+        "figure", choice(do.FIGURES), "The statistic to check, as named in the run's figures.json."
+    ),
+    Field("least", NUMBER, "The lower bound, inclusive.", None),
+    Field("most", NUMBER, "The upper bound, inclusive.", None),
+    check=_check_bounds,
+    anyOf=[{"required": ["least"]}, {"required": ["most"]}],
+)
+_EXPECTED: Final = (
+    Field("answer", _ANSWER, "The reply that a client must receive.", None),
+    Field("learned", _KNOWS, "The value that nodes must have learned by the end.", None),
+    Field("measured", _MEASURED, "Bounds on a measured statistic.", None),
+)
+EXPECTATION: Final = record(
+    *_EXPECTED,
+    Field("fact", TEXT, "A description of the expectation, for the report.", ""),
+    check=_check_expectation,
+    oneOf=[{"required": [one.name]} for one in _EXPECTED],
+)
+MUST_HAPPEN: Final = record(
+    Field("fact", TEXT, "A description of the events, for the report."),
+    Field("lines", SIGHT, "The events that the log must contain, in order.", kept_as="sight"),
+)
+_COUNT: Final = shapes.Shape("whole", {"enum": list(NODE_COUNTS)}, _node_counts)
+_COUNTS: Final = replace(several(_COUNT, uniqueItems=True), read=_node_counts)
+_VERSION: Final = Field(
+    "version", shapes.whole(do.VERSION, do.VERSION), "The version of the file format.", do.VERSION
+)
+NODES: Final = Field(
+    "nodes",
+    _COUNTS,
+    "The number of nodes (default: 5). With a list, the scenario runs once for each size. "
+    "Docker does not support 4.",
+    (5,),
+    kept_as="node_counts",
+)
+INSTANCES: Final = Field(
+    "instances",
+    replace(several(TEXT, uniqueItems=True), read=_instances),
+    "Names for the instances, each of which chooses one value (default: fruit).",
+    ("fruit",),
+)
+MANUAL: Final = Field(
+    "manual", TRUTH, "Manual delivery: messages and timers wait for deliver and fire steps.", False
+)
+_PROTOCOL: Final = Field(
+    "protocol",
+    choice(PROTOCOL_NAMES),
+    "single for single-decree Paxos (the default), or multi for Multi-Paxos.",
+    SINGLE.name,
+)
+_STEPS: Final = replace(STEPS, schema={**STEPS.schema, "minItems": 1})
+FILE: Final = record(
+    _VERSION,
+    _PROTOCOL,
+    Field("title", TEXT, "A one-line description of the scenario."),
+    Field("predict", TEXT, "A question for the reader to answer before the run.", ""),
+    NODES,
+    INSTANCES,
+    Field("settings", contents.SETTINGS, "Protocol settings for the run, on every node.", ()),
+    Field("steps", _STEPS, "The steps to run, in order."),
+    Field("expectations", listed(EXPECTATION), "Conditions to check after the last step.", ()),
+    Field(
+        "must_happen",
+        replace(listed(MUST_HAPPEN, minItems=1), read=_must_happen),
+        "Events that the log must contain. The run fails without them.",
+        (),
+    ),
+    Field("notice", TEXT, "The lesson to print after the run.", ""),
+    Field("broken_by", several(TEXT), "The variants that break the property shown here.", ()),
+    Field("variant", TEXT, "The broken variant to run instead of the correct protocol.", None),
+    Field(
+        "breaks",
+        choice(RULES),
+        "The rule that the variant violates first. Required with variant.",
+        None,
+    ),
+    MANUAL,
+    Field(
+        "show",
+        listed(SIGHT),
+        "Event patterns. The terminal always shows the first events that match each entry, "
+        "even when it shortens a long run.",
+        (),
+    ),
+    check=_check_file,
+    dependencies={"variant": ["breaks"], "breaks": ["variant"]},
+)
+"""The fields of a scenario file. Only ``title`` and ``steps`` are required."""
+
+_MULTI_RULES: Final = tuple(dict.fromkeys((*RULES, "L1", "L2", "L3", "L4", "linearizable")))
+_MULTI_EXPECTATION: Final = record(
+    Field("answer", REPLY, "The reply that a client must receive."), EXPECTATION.fields[-1]
+)
+_MULTI_SHAPES: Final = {
+    "settings": multi_fields.SETTINGS,
+    "steps": multi_fields.with_multi_steps(_STEPS),
+    "expectations": listed(_MULTI_EXPECTATION),
+    "breaks": choice(_MULTI_RULES),
+}
+MULTI_FILE: Final = record(
+    *(
+        replace(one, shape=_MULTI_SHAPES.get(one.name, one.shape))
+        for one in FILE.fields
+        if one is not INSTANCES
+    ),
+    check=_check_file,
+    dependencies=FILE.schema["dependencies"],
+)
