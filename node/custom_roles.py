@@ -66,7 +66,8 @@ def _check_overrides(path: Path, own: type, base: type) -> None:
     """Reject a misspelt or missing override, because the built-in handler would run instead."""
     parents = [one for one in own.__mro__ if one not in base.__mro__]
     names = {name: thing for one in parents for name, thing in vars(one).items()}
-    known = [name for name in dir(base) if not name.startswith("__")]
+    # ``ABCMeta`` adds ``_abc_impl`` to every proposer class, so it is not an override.
+    known = [name for name in dir(base) if not name.startswith(("__", "_abc_"))]
     inherited = [name for name in known if name.startswith("on_") and name not in names]
     for name in sorted(names.keys() - set(known)):
         meant = difflib.get_close_matches(name.lower(), inherited, n=1, cutoff=0.85)

@@ -253,8 +253,8 @@ def _sent_line(
         assert report.accepted is not None, "proposer.reported must hold an accepted proposal"
         line["reported_by"] = protocol.node_name(report.node)
         line["reported_ballot"] = str(report.accepted.ballot)
-        if proposer.wishes and proposer.wishes[0].value != message.value:
-            line["wanted"] = logged_value(proposer.wishes[0].value)
+        if proposer.pending and proposer.pending[0].value != message.value:
+            line["wanted"] = logged_value(proposer.pending[0].value)
     return line
 
 
@@ -294,12 +294,12 @@ def _proposer(proposer: protocol.Proposer) -> Line:
         "refused_by": _names(proposer.refused_by),
         "wishes": [
             {
-                "request": wish.request,
-                "value": logged_value(wish.value),
-                "sent": wish.sent,
-                "answered": wish.answered,
+                "request": one.request,
+                "value": logged_value(one.value),
+                "sent": one.sent,
+                "answered": one.answered,
             }
-            for wish in proposer.wishes
+            for one in proposer.pending
         ],
         "pushing": _proposal(proposer.pushing),
     }

@@ -93,7 +93,7 @@ def _size_bytes(instance: protocol.Instance) -> int:
 
 def _values(instance: protocol.Instance) -> set[str]:
     proposer, learner = instance.proposer, instance.learner
-    holders = [instance.acceptor.accepted, learner.learned, proposer.pushing, *proposer.wishes]
+    holders = [instance.acceptor.accepted, learner.learned, proposer.pushing, *proposer.pending]
     if proposer.promises:
         holders += [report.accepted for report in proposer.promises]
     if learner.tallies:

@@ -73,7 +73,7 @@ def broken_by_first_accept(local: Local, value: str, members: int) -> list[str]:
     by_node: dict[protocol.NodeId, list[protocol.Proposal | None]] = {}
     for report in reports:
         by_node.setdefault(report.node, []).append(report.accepted)
-    requested = value in {wish.value for wish in local.memory.proposer.wishes}
+    requested = value in {one.value for one in local.memory.proposer.pending}
     pairs = pairs_of(*(report.accepted for report in reports))
     reported_at = [ballot for ballot, reported in pairs if reported == value]
     broken = [] if requested or reported_at else ["validity"]

@@ -483,12 +483,12 @@ def _accepted(acceptor: protocol.Acceptor, pair: protocol.Proposal) -> protocol.
 
 def _begun(proposer: protocol.Proposer, values: Sequence[str]) -> Iterator[protocol.Proposer]:
     """Yield the proposer after starting a ballot, for a waiting client or for a new client."""
-    if proposer.wishes and proposer.phase is not protocol.Phase.IDLE:
-        wishes = [proposer.wishes]
+    if proposer.pending and proposer.phase is not protocol.Phase.IDLE:
+        alternatives = [proposer.pending]
     else:
-        wishes = [(protocol.Wish(_REQUEST, value),) for value in values]
-    for wished in wishes:
-        begun, _ = replace(proposer, wishes=wished, attempt=0).begin()
+        alternatives = [(protocol.PendingRequest(_REQUEST, value),) for value in values]
+    for pending in alternatives:
+        begun, _ = replace(proposer, pending=pending, attempt=0).begin()
         if begun.phase is protocol.Phase.PREPARING and begun.ballot != proposer.ballot:
             # ``highest`` is reset, because ``_floors`` supplies it again for each new ballot.
             yield _at_start(begun)
@@ -496,7 +496,7 @@ def _begun(proposer: protocol.Proposer, values: Sequence[str]) -> Iterator[proto
 
 def _at_start(proposer: protocol.Proposer) -> protocol.Proposer:
     """Strip the fields that no choice depends on; the columns hold the received Promises."""
-    wishes = tuple(protocol.Wish(_REQUEST, wish.value) for wish in proposer.wishes[:1])
+    pending = tuple(protocol.PendingRequest(_REQUEST, one.value) for one in proposer.pending[:1])
     return replace(
         proposer,
         promises=(),
@@ -504,7 +504,7 @@ def _at_start(proposer: protocol.Proposer) -> protocol.Proposer:
         reported=None,
         highest=protocol.Ballot.ZERO,
         attempt=0,
-        wishes=wishes,
+        pending=pending,
     )
 
 

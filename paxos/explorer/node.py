@@ -208,11 +208,11 @@ def give_up(local: Local) -> Local | None:
         return None
     ballot, value = proposer.pushing.ballot, proposer.pushing.value
     # The model drops the ``sent`` flag, so restore it: this value has been sent.
-    wishes = tuple(replace(wish, sent=wish.value == value) for wish in proposer.wishes)
-    if not any(wish.sent for wish in wishes):
+    pending = tuple(replace(one, sent=one.value == value) for one in proposer.pending)
+    if not any(one.sent for one in pending):
         return None
-    asked = replace(memory, proposer=replace(proposer, wishes=wishes))
-    given = _fired(protocol.Timer.GIVE_UP, next(wish.request for wish in wishes if wish.sent))
+    asked = replace(memory, proposer=replace(proposer, pending=pending))
+    given = _fired(protocol.Timer.GIVE_UP, next(one.request for one in pending if one.sent))
     if not any(
         isinstance(effect, protocol.Answer) and effect.outcome is protocol.Outcome.FAILED
         for effect in asked.step(given)[1]
@@ -404,9 +404,9 @@ def _kept(effects: Iterable[protocol.Effect]) -> Iterable[protocol.Persist | pro
 def _projected(instance: protocol.Instance) -> protocol.Instance:
     """Return the instance without the fields that no message or record depends on."""
     proposer, learner = instance.proposer, instance.learner
-    if proposer.attempt > 1 or any(wish.sent or wish.answered for wish in proposer.wishes):
-        wishes = tuple(replace(wish, sent=False, answered=False) for wish in proposer.wishes)
-        proposer = replace(proposer, attempt=min(proposer.attempt, 1), wishes=wishes)
+    if proposer.attempt > 1 or any(one.sent or one.answered for one in proposer.pending):
+        pending = tuple(replace(one, sent=False, answered=False) for one in proposer.pending)
+        proposer = replace(proposer, attempt=min(proposer.attempt, 1), pending=pending)
     if learner.unanswered or learner.ask_ms or learner.own_ballot_planned:
         learner = replace(learner, unanswered=(), ask_ms=0, own_ballot_planned=False)
     if proposer is instance.proposer and learner is instance.learner:

@@ -96,7 +96,7 @@ from paxos.protocol.messages import (
     Promise,
     Status,
 )
-from paxos.protocol.proposer import Phase, Proposer, Report, Wish
+from paxos.protocol.proposer import PendingRequest, Phase, Proposer, Report, Wish
 from paxos.protocol.quorum import majority, tolerated
 
 __all__ = [
@@ -126,6 +126,7 @@ __all__ = [
     "NumberScheme",
     "Outcome",
     "Pass",
+    "PendingRequest",
     "Persist",
     "Phase",
     "Prepare",

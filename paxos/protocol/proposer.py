@@ -6,9 +6,11 @@ proposal that a Promise reported, or with the client's value if none reported
 one. If the ballot cannot reach a majority, it retries with a higher ballot.
 """
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import StrEnum
+from typing import TYPE_CHECKING
 
+from paxos.protocol._aliases import AcceptsWishes
 from paxos.protocol.ballot import Ballot, NodeId, Proposal, RangeExhausted, next_round, node_name
 from paxos.protocol.config import Config
 from paxos.protocol.copying import replace
@@ -39,7 +41,7 @@ class Phase(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Wish:
+class PendingRequest:
     """A pending client request to propose a value.
 
     Attributes:
@@ -65,7 +67,7 @@ class Report:
 
 
 @dataclass(frozen=True, slots=True)
-class Proposer:
+class Proposer(metaclass=AcceptsWishes):
     """The state of one proposer in one instance. Only ``last_round`` survives a crash.
 
     Attributes:
@@ -76,7 +78,7 @@ class Proposer:
         attempt: the number of ballots started for the pending requests.
         promises: the promises for ``ballot``, one per acceptor, sorted by node.
         refused_by: the acceptors that sent Nack for ``ballot``, sorted.
-        wishes: the pending client requests, oldest first. Empty if the ballot
+        pending: the pending client requests, oldest first. Empty if the ballot
             was started only to learn the chosen value.
         pushing: the proposal sent in phase 2, once that has started.
         reported: the Promise that determined the value of ``pushing``; ``None``
@@ -91,9 +93,11 @@ class Proposer:
     attempt: int = 0
     promises: tuple[Report, ...] = ()
     refused_by: tuple[NodeId, ...] = ()
-    wishes: tuple[Wish, ...] = ()
+    pending: tuple[PendingRequest, ...] = ()
     pushing: Proposal | None = None
     reported: Report | None = None
+    if TYPE_CHECKING:  # The name of ``pending`` in earlier releases, which still works.
+        wishes: tuple[PendingRequest, ...] = field(default=(), kw_only=True)
 
     def on_propose(self, wish: ProposeRequested) -> tuple["Proposer", list[Effect]]:
         """Handle a client request: start a ballot, or add the request to the running one.
@@ -102,13 +106,16 @@ class Proposer:
             The next state and the effects: ``SetTimer`` for the request's timeout,
             then the effects of :meth:`begin` if the proposer was idle.
         """
+        call = wish  # The parameter keeps its released name.
         # If an Accept for this value was already sent, this request counts as sent too.
-        sent = any(w.sent and w.value == wish.value for w in self.wishes) or (
-            self.pushing is not None and self.pushing.value == wish.value
+        sent = any(one.sent and one.value == call.value for one in self.pending) or (
+            self.pushing is not None and self.pushing.value == call.value
         )
-        joined = replace(self, wishes=(*self.wishes, Wish(wish.request, wish.value, sent)))
+        joined = replace(
+            self, pending=(*self.pending, PendingRequest(call.request, call.value, sent))
+        )
         timer = SetTimer(
-            wish.instance, Timer.GIVE_UP, wish.request, wish.timeout_ms, wish.timeout_ms
+            call.instance, Timer.GIVE_UP, call.request, call.timeout_ms, call.timeout_ms
         )
         if self.phase is not Phase.IDLE:
             return joined, [timer]
@@ -141,7 +148,7 @@ class Proposer:
                 self.highest,
             )
         except RangeExhausted as exhausted:
-            return self._end_wishes(str(exhausted))
+            return self._end_requests(str(exhausted))
         ballot = Ballot(round_, self.config.node_id)
         begun = replace(
             self,
@@ -205,10 +212,10 @@ class Proposer:
             # one. By induction, every later proposal carries the same value. So the value
             # of the highest reported proposal cannot contradict an earlier choice.
             value = reported.accepted.value
-        elif self.wishes:
+        elif self.pending:
             # A majority has accepted nothing below this ballot and has promised never to
             # do so. No lower ballot can choose a value, so the client's value is safe.
-            value = self.wishes[0].value
+            value = self.pending[0].value
         else:
             # The ballot was started only to learn the chosen value, and no Promise has
             # reported a value yet. A later Promise may still do so: this node's own
@@ -221,8 +228,8 @@ class Proposer:
             phase=Phase.ACCEPTING,
             pushing=pushing,
             reported=reported,
-            wishes=tuple(
-                replace(wish, sent=True) if wish.value == value else wish for wish in self.wishes
+            pending=tuple(
+                replace(one, sent=True) if one.value == value else one for one in self.pending
             ),
         )
         accept = Accept(self.config.instance, self.ballot, value)
@@ -294,26 +301,30 @@ class Proposer:
     def on_give_up(self, request: int) -> tuple["Proposer", list[Effect]]:
         """Handle a client request's timeout: reply ``FAILED`` or ``UNKNOWN``.
 
-        If the proposer has sent no Accept for the request (see ``Wish.sent``), it drops the request
-        and replies ``FAILED``. Otherwise the value may still be chosen, so the reply is ``UNKNOWN``
-        and the proposer keeps proposing the value.
+        If the proposer has sent no Accept for the request (see ``PendingRequest.sent``), it drops
+        the request and replies ``FAILED``. Otherwise the value may still be chosen, so the reply
+        is ``UNKNOWN`` and the proposer keeps proposing the value.
 
         Returns:
             The next state and the effects: the ``Answer``, then ``CancelTimer``
             if the proposer has no work left.
         """
-        wish = next((w for w in self.wishes if w.request == request and not w.answered), None)
-        if wish is None:
+        waiting = next(
+            (one for one in self.pending if one.request == request and not one.answered), None
+        )
+        if waiting is None:
             return self, [Ignore("the client has its answer")]
         instance = self.config.instance
-        if wish.sent:
-            updated = tuple(replace(w, answered=True) if w is wish else w for w in self.wishes)
-            return replace(self, wishes=updated), [
-                Answer(instance, request, Outcome.UNKNOWN, wish.value, None, self.lacking())
+        if waiting.sent:
+            updated = tuple(
+                replace(one, answered=True) if one is waiting else one for one in self.pending
+            )
+            return replace(self, pending=updated), [
+                Answer(instance, request, Outcome.UNKNOWN, waiting.value, None, self.lacking())
             ]
-        dropped = replace(self, wishes=tuple(w for w in self.wishes if w is not wish))
-        answer = Answer(instance, request, Outcome.FAILED, wish.value, None, self.lacking())
-        if dropped.wishes or self.phase not in (Phase.PREPARING, Phase.BACKING_OFF):
+        dropped = replace(self, pending=tuple(one for one in self.pending if one is not waiting))
+        answer = Answer(instance, request, Outcome.FAILED, waiting.value, None, self.lacking())
+        if dropped.pending or self.phase not in (Phase.PREPARING, Phase.BACKING_OFF):
             return dropped, [answer]
         stop = (
             self._cancel_patience()
@@ -335,13 +346,13 @@ class Proposer:
             effects.append(self._cancel_patience())
         if self.phase is Phase.BACKING_OFF:
             effects.append(CancelTimer(instance, Timer.RETRY, 0))
-        for wish in self.wishes:
-            if not wish.answered:
-                effects.append(CancelTimer(instance, Timer.GIVE_UP, wish.request))
+        for waiting in self.pending:
+            if not waiting.answered:
+                effects.append(CancelTimer(instance, Timer.GIVE_UP, waiting.request))
                 effects.append(
-                    Answer(instance, wish.request, Outcome.CHOSEN, wish.value, learned, "")
+                    Answer(instance, waiting.request, Outcome.CHOSEN, waiting.value, learned, "")
                 )
-        return replace(self, phase=Phase.DONE, wishes=()), effects
+        return replace(self, phase=Phase.DONE, pending=()), effects
 
     def lacking(self) -> str:
         """Explain to a client why the current ballot has not succeeded. The text is logged."""
@@ -358,12 +369,12 @@ class Proposer:
 
     def _back_off(self) -> tuple["Proposer", list[Effect]]:
         settings = self.config.settings
-        if not self.wishes or (
-            self.attempt >= settings.attempt_limit and all(wish.answered for wish in self.wishes)
+        if not self.pending or (
+            self.attempt >= settings.attempt_limit and all(one.answered for one in self.pending)
         ):
             # No client is waiting, so stop. If this node has accepted a proposal and
             # `own_ballots` is on, `Timer.OWN_BALLOT` starts another ballot later.
-            return replace(self, phase=Phase.IDLE, wishes=()), []
+            return replace(self, phase=Phase.IDLE, pending=()), []
         most_ms = 0
         if settings.backoff:
             doublings = min(self.attempt - 1, 20)
@@ -372,15 +383,17 @@ class Proposer:
         timer = SetTimer(self.config.instance, Timer.RETRY, 0, most_ms // 2, most_ms)
         return replace(self, phase=Phase.BACKING_OFF), [timer]
 
-    def _end_wishes(self, reason: str) -> tuple["Proposer", list[Effect]]:
+    def _end_requests(self, reason: str) -> tuple["Proposer", list[Effect]]:
         instance = self.config.instance
         effects: list[Effect] = []
-        for wish in self.wishes:
-            if not wish.answered:
-                outcome = Outcome.UNKNOWN if wish.sent else Outcome.FAILED
-                effects.append(CancelTimer(instance, Timer.GIVE_UP, wish.request))
-                effects.append(Answer(instance, wish.request, outcome, wish.value, None, reason))
-        return replace(self, phase=Phase.IDLE, wishes=()), effects or [Ignore(reason)]
+        for waiting in self.pending:
+            if not waiting.answered:
+                outcome = Outcome.UNKNOWN if waiting.sent else Outcome.FAILED
+                effects.append(CancelTimer(instance, Timer.GIVE_UP, waiting.request))
+                effects.append(
+                    Answer(instance, waiting.request, outcome, waiting.value, None, reason)
+                )
+        return replace(self, phase=Phase.IDLE, pending=()), effects or [Ignore(reason)]
 
     def _patience(self) -> SetTimer:
         patience_ms = self.config.settings.patience_ms
@@ -394,3 +407,8 @@ class Proposer:
 
 def _names(nodes: tuple[NodeId, ...]) -> str:
     return ", ".join(node_name(node) for node in nodes) or "nobody"
+
+
+# The names in earlier releases.
+Wish = PendingRequest
+Proposer.wishes = Proposer.pending  # type: ignore[misc]

@@ -27,7 +27,7 @@ from paxos.protocol.effects import (
     Timer,
 )
 from paxos.protocol.messages import Accept, Prepare
-from paxos.protocol.proposer import Proposer, Wish
+from paxos.protocol.proposer import PendingRequest, Proposer
 
 _NO_VOTE: Final = Ignore("it lost its disk once, and never votes again")
 
@@ -52,7 +52,7 @@ class Relay(Proposer):
     It keeps forwarding until its own learner learns the value. It discards the
     voters' replies: a ``FAILED`` concerns only one copy of the request, and another
     copy may still succeed. In this class, ``attempt`` counts the forwarded copies, and
-    ``Wish.sent`` means that the request was forwarded.
+    ``PendingRequest.sent`` means that the request was forwarded.
     """
 
     def begin(self) -> tuple[Proposer, list[Effect]]:
@@ -64,9 +64,10 @@ class Relay(Proposer):
 
         The timer is needed because only ``TimeoutFired`` lists the reachable voters.
         """
-        return replace(self, wishes=(*self.wishes, Wish(wish.request, wish.value))), [
-            self._timer(Timer.PASS, wish.request, 0),
-            self._timer(Timer.GIVE_UP, wish.request, wish.timeout_ms),
+        call = wish  # The parameter keeps its released name.
+        return replace(self, pending=(*self.pending, PendingRequest(call.request, call.value))), [
+            self._timer(Timer.PASS, call.request, 0),
+            self._timer(Timer.GIVE_UP, call.request, call.timeout_ms),
         ]
 
     def on_pass(self, request: int, voters: tuple[NodeId, ...]) -> tuple[Proposer, list[Effect]]:
@@ -78,40 +79,42 @@ class Relay(Proposer):
             The next state and the effects: ``Pass`` if a voter is reachable, then
             the timer for the next attempt.
         """
-        wish, settings = self._wish(request), self.config.settings
-        if wish is None:
+        waiting, settings = self._find(request), self.config.settings
+        if waiting is None:
             return self, [Ignore("the client has its answer")]
         if not voters:
             again = self._timer(Timer.PASS, request, settings.learn_interval_ms)
             return self, [Ignore("no voter can be reached"), again]
         voter, turn_ms = voters[self.attempt % len(voters)], 2 * settings.patience_ms
-        wishes = tuple(replace(one, sent=True) if one is wish else one for one in self.wishes)
-        return replace(self, wishes=wishes, attempt=self.attempt + 1), [
-            Pass(self.config.instance, request, voter, wish.value, turn_ms),
+        pending = tuple(replace(one, sent=True) if one is waiting else one for one in self.pending)
+        return replace(self, pending=pending, attempt=self.attempt + 1), [
+            Pass(self.config.instance, request, voter, waiting.value, turn_ms),
             self._timer(Timer.PASS, request, turn_ms),
         ]
 
     def on_give_up(self, request: int) -> tuple[Proposer, list[Effect]]:
         """Handle a request's timeout: ``FAILED`` if it was never forwarded, else ``UNKNOWN``."""
-        wish, instance = self._wish(request), self.config.instance
-        if wish is None:
+        waiting, instance = self._find(request), self.config.instance
+        if waiting is None:
             return self, [Ignore("the client has its answer")]
         outcome, reason = Outcome.FAILED, "could reach no node that has one"
-        if wish.sent:
+        if waiting.sent:
             outcome, reason = Outcome.UNKNOWN, "has heard of no choice since it passed the wish on"
-        return replace(self, wishes=tuple(one for one in self.wishes if one is not wish)), [
-            Answer(instance, request, outcome, wish.value, None, f"it has no vote, and {reason}"),
+        return replace(self, pending=tuple(one for one in self.pending if one is not waiting)), [
+            Answer(
+                instance, request, outcome, waiting.value, None, f"it has no vote, and {reason}"
+            ),
             CancelTimer(instance, Timer.PASS, request),
         ]
 
     def on_learned(self, learned: Proposal) -> tuple[Proposer, list[Effect]]:
         """Stop forwarding, because a value is chosen, and report it to every waiting client."""
         done, answers = Proposer.on_learned(self, learned)
-        ends = [CancelTimer(self.config.instance, Timer.PASS, one.request) for one in self.wishes]
+        ends = [CancelTimer(self.config.instance, Timer.PASS, one.request) for one in self.pending]
         return done, [*ends, *answers]
 
-    def _wish(self, request: int) -> Wish | None:
-        return next((wish for wish in self.wishes if wish.request == request), None)
+    def _find(self, request: int) -> PendingRequest | None:
+        return next((one for one in self.pending if one.request == request), None)
 
     def _timer(self, timer: Timer, request: int, after_ms: int) -> SetTimer:
         return SetTimer(self.config.instance, timer, request, after_ms, after_ms)

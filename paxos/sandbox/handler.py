@@ -215,7 +215,7 @@ def _check_names(tree: ast.Module, variant: Variant, module: ModuleType, owner: 
                 )
         home = getattr(module, owner)
         called |= set(dir(home))
-        broken = [name for name in vars(home) if not name.startswith("__")]
+        broken = [name for name in vars(home) if not name.startswith(("__", "_abc_"))]
     if not any(node.name in called for node in named):
         raise SandboxError(
             f"line {named[0].lineno}: nothing calls {named[0].name!r}, so it repairs nothing; "

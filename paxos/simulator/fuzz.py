@@ -370,7 +370,7 @@ class _Run(Player):
 def _pursues(node: Node, instance: int) -> bool:
     """Return whether a node has sent a client's value in an Accept and must keep trying."""
     state = node.states.get(instance)
-    return state is not None and any(request.sent for request in state.instance.proposer.wishes)
+    return state is not None and any(request.sent for request in state.instance.proposer.pending)
 
 
 def _knows(node: Node, instances: Iterable[int]) -> bool:

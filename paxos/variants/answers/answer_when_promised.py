@@ -17,14 +17,12 @@ class AnswersWhenPromised(Proposer):
         if pushed.pushing is None:
             return pushed, effects
         answers: list[Effect] = [
-            Answer(
-                self.config.instance, wish.request, Outcome.CHOSEN, wish.value, pushed.pushing, ""
-            )
-            for wish in pushed.wishes
-            if not wish.answered
+            Answer(self.config.instance, one.request, Outcome.CHOSEN, one.value, pushed.pushing, "")
+            for one in pushed.pending
+            if not one.answered
         ]
-        wishes = tuple(replace(wish, answered=True) for wish in pushed.wishes)
-        return replace(pushed, wishes=wishes), [*effects, *answers]
+        pending = tuple(replace(one, answered=True) for one in pushed.pending)
+        return replace(pushed, pending=pending), [*effects, *answers]
 
 
 VARIANT = Variant(

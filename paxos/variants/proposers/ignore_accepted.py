@@ -11,7 +11,7 @@ class IgnoresReports(Proposer):
 
     def highest_report(self) -> Report | None:
         """Ignore all reported proposals while there is a client request."""
-        return None if self.wishes else super().highest_report()
+        return None if self.pending else super().highest_report()
 
 
 VARIANT = Variant(

@@ -12,7 +12,7 @@ class SkipsPhase1(Proposer):
     def begin(self) -> tuple[Proposer, list[Effect]]:
         """Choose a ballot and send Accept immediately."""
         begun, effects = super().begin()
-        if begun.phase is not Phase.PREPARING or not self.wishes:
+        if begun.phase is not Phase.PREPARING or not self.pending:
             return begun, effects
         pushed, accepts = begun._push()
         return pushed, [*(e for e in effects if isinstance(e, Persist)), *accepts]

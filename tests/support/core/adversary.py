@@ -378,7 +378,7 @@ class Chaos:
             if isinstance(effect, Ignore):
                 self.seen["an input was ignored"] += 1
         if any(_is_send_of(effect, Accept) for effect in effects):
-            wishes, pushing = after.proposer.wishes, after.proposer.pushing
+            wishes, pushing = after.proposer.pending, after.proposer.pushing
             assert pushing is not None, "an Accept pushes something"
             if after.proposer.reported is not None:
                 self.seen["a reported value was pushed"] += 1

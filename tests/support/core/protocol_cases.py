@@ -167,7 +167,7 @@ class Timers:
         due = {
             Timer.PATIENCE: {proposer.ballot.round} if at_work else set(),
             Timer.RETRY: {0} if proposer.phase is Phase.BACKING_OFF else set(),
-            Timer.GIVE_UP: {wish.request for wish in proposer.wishes if not wish.answered},
+            Timer.GIVE_UP: {wish.request for wish in proposer.pending if not wish.answered},
             Timer.ASK: {0} if learner.ask_ms else set(),
             Timer.OWN_BALLOT: {0} if learner.own_ballot_planned else set(),
         }
@@ -193,8 +193,8 @@ def check_step(
     assert hash(again) == hash(after), "equal states have equal hashes"
     assert after.config == before.config, "a step changes no configuration"
     idle = after.proposer.phase in {Phase.IDLE, Phase.DONE}
-    assert not (idle and after.proposer.wishes), "a wish is pursued until it is answered"
-    assert (after.learner.learned is None) or not after.proposer.wishes, "all clients are told"
+    assert not (idle and after.proposer.pending), "a wish is pursued until it is answered"
+    assert (after.learner.learned is None) or not after.proposer.pending, "all clients are told"
 
 
 def _check_acceptor(before: Instance, after: Instance) -> None:
@@ -258,7 +258,7 @@ def _check_ignored(
     assert (after.acceptor, after.learner) == (before.acceptor, plan), f"{given}: {reasons}"
     if after.proposer != before.proposer:
         assert re.search("is blocked by|no number left", reasons[0]), f"{given}: {reasons}"
-        rest = replace(before.proposer, phase=Phase.IDLE, wishes=(), attempt=0)
+        rest = replace(before.proposer, phase=Phase.IDLE, pending=(), attempt=0)
         assert replace(after.proposer, attempt=0) == rest, f"{given}: {reasons}"
 
 

@@ -155,11 +155,11 @@ class RealNode:
 
 def without_small_talk(instance: Instance) -> Instance:
     """The same without the fields that the model leaves out."""
-    wishes = tuple(replace(wish, sent=False, answered=False) for wish in instance.proposer.wishes)
+    wishes = tuple(replace(wish, sent=False, answered=False) for wish in instance.proposer.pending)
     attempt = min(instance.proposer.attempt, 1)
     return replace(
         instance,
-        proposer=replace(instance.proposer, wishes=wishes, attempt=attempt),
+        proposer=replace(instance.proposer, pending=wishes, attempt=attempt),
         learner=replace(instance.learner, unanswered=(), ask_ms=0, own_ballot_planned=False),
     )
 

@@ -34,7 +34,7 @@ from paxos.protocol import (
     Settings,
     Stored,
 )
-from paxos.protocol.proposer import Wish
+from paxos.protocol.proposer import PendingRequest
 from tests.support.core.explorer_cases import accused_of, visited
 from tests.support.core.protocol_cases import (
     accept,
@@ -308,7 +308,7 @@ def sender(
         node.proposer,
         phase=Phase.PREPARING,
         promises=promises,
-        wishes=tuple(Wish(number, value) for number, value in enumerate(wishes, 1)),
+        pending=tuple(PendingRequest(number, value) for number, value in enumerate(wishes, 1)),
     )
     return Local(
         replace(node, proposer=proposer), disk=DiskState(disk, disk), ghost=ghost or Ghost()

@@ -294,7 +294,7 @@ def check_end(chaos: Chaos) -> None:
     assert len(known) == 1, f"they know {known}"
     assert known <= held if held else known == {None}, f"they know {known}, of {held}"
     for node, process in chaos.running.items():
-        assert not process.state.proposer.wishes, f"n{node} owes its clients an answer"
+        assert not process.state.proposer.pending, f"n{node} owes its clients an answer"
         assert set(process.answered) == set(range(1, process.requests + 1)), node
         process.timers.check(process.state)
 

@@ -293,7 +293,7 @@ class TestAnswers:
         node = Node(1).hears(2, learn("1.n2 apple", 2, 3)).wishes("pear")
         node.assert_answers((1, CHOSEN, "apple"))
         node.assert_sends_nothing()
-        assert not node.state.proposer.wishes
+        assert not node.state.proposer.pending
 
     def test_request_fails_if_no_accept_was_sent(self) -> None:
         """Definite: "did not and never will happen". The value is dropped and the ballot ends."""

@@ -121,7 +121,7 @@ class TestEveryStep:
         # `attempt` and the like are in the line; `reported` stands in accept_sent.
         if "proposer" not in shown:
             assert node.proposer.phase == after.proposer.phase
-            assert node.proposer.wishes == after.proposer.wishes
+            assert node.proposer.pending == after.proposer.pending
         if "learner" not in shown:
             assert node.learner.learned == after.learner.learned
             assert node.learner.tallies == after.learner.tallies

@@ -38,7 +38,7 @@ from paxos.protocol import (
     Send,
 )
 from paxos.protocol.learner import Tally
-from paxos.protocol.proposer import Wish
+from paxos.protocol.proposer import PendingRequest
 from tests.support.core.protocol_cases import (
     INSTANCE,
     ballots,
@@ -93,7 +93,7 @@ def proposers(draw: st.DrawFn, config: Config, *, has_learned: bool) -> Proposer
     ballot = Ballot(draw(st.integers(1, 5)), config.node_id)
     count, quorum = len(config.members), config.quorum
     wishes = tuple(
-        Wish(number, draw(values), sent=draw(st.booleans()))
+        PendingRequest(number, draw(values), sent=draw(st.booleans()))
         for number in range(1, draw(st.integers(0, 3)) + 1)
     )
     wishes = tuple(replace(wish, answered=wish.sent and draw(st.booleans())) for wish in wishes)
@@ -205,7 +205,7 @@ class TestAllStates:
     @given(states(), st.data())
     def test_only_waiting_clients_get_an_answer(self, state: Instance, data: st.DataObject) -> None:
         one = data.draw(inputs(state, NEXT_REQUEST))
-        waiting = {wish.request: wish.value for wish in state.proposer.wishes if not wish.answered}
+        waiting = {wish.request: wish.value for wish in state.proposer.pending if not wish.answered}
         if isinstance(one, ProposeRequested):
             waiting[one.request] = one.value
         answers = [effect for effect in state.step(one)[1] if isinstance(effect, Answer)]
@@ -229,10 +229,10 @@ class TestAllStates:
     def test_value_renaming_helper_changes_values(self) -> None:
         """Otherwise the previous test could never fail."""
         pair = Proposal(Ballot(1, 1), "apple")
-        renamed = rename((Report(2, pair), Wish(1, "fig"), pair.ballot))
+        renamed = rename((Report(2, pair), PendingRequest(1, "fig"), pair.ballot))
         assert renamed == (
             Report(2, replace(pair, value="no apple")),
-            Wish(1, "no fig"),
+            PendingRequest(1, "no fig"),
             pair.ballot,
         )
 
