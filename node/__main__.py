@@ -112,8 +112,8 @@ def _serve(arguments: list[str]) -> int:
     config = read_config(arguments, os.environ)
     if config.identity_file and not config.identity:
         config = replace(config, identity=read_identity(Path(config.identity_file)))
-    played = unsafe.played_by(config)
-    config = config.with_core(played.settings)
+    parts = unsafe.played_by(config)
+    config = config.with_core(parts.settings)
     # Libraries log to standard error, because standard output carries the event log.
     logging.basicConfig(level=logging.WARNING, stream=sys.stderr)
     # gRPC wakes the event loop from its own thread, which must first acquire the GIL.
@@ -122,7 +122,7 @@ def _serve(arguments: list[str]) -> int:
     gc.freeze()
     gc.set_threshold(COLLECTION_THRESHOLD_COUNT)
     try:
-        return asyncio.run(serve(config, played))
+        return asyncio.run(serve(config, parts))
     except (NotFormatted, Damaged) as error:
         if config.protocol == "multi":
             error.args = (with_replace_advice(advised(error), node_name(config.node)),)

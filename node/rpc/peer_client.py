@@ -328,12 +328,12 @@ class Carrier:
         turn_ms = self._served.next_turn_ms(wish)
         self._tasks.spawn(self._forward_proposal(replace(wish, timeout_ms=turn_ms), line))
 
-    async def _forward_proposal(self, wish: Pass, line: LineName) -> None:
-        passage = Passage(self._node_id, wish.to, "propose", wish.instance, str(line))
+    async def _forward_proposal(self, request: Pass, line: LineName) -> None:
+        passage = Passage(self._node_id, request.to, "propose", request.instance, str(line))
 
         async def call() -> None:
             try:
-                await self._peers[wish.to].call(self._codec.passed_wish(wish, line))
+                await self._peers[request.to].call(self._codec.passed_wish(request, line))
             except CallFailed as error:
                 self._failed(passage, error)
 

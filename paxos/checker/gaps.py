@@ -105,23 +105,23 @@ class Gaps:
         return own is None or own.last_named is None or key_of(line) <= own.last_named
 
     def _find_members(self) -> tuple[str, ...]:
-        said: dict[tuple[str, ...], str] = {}
+        listed: dict[tuple[str, ...], str] = {}
         clusters: dict[str, str] = {}
         if self._log.run is not None and self._manifest.is_final:
-            said[self._log.run.members] = "run.json"
+            listed[self._log.run.members] = "run.json"
         for line in self._order.of_events("node_started", "run_started"):
             name = line_id(line)
-            said.setdefault(tuple(line["members"]), name)
+            listed.setdefault(tuple(line["members"]), name)
             if line["event"] == "node_started":
                 clusters.setdefault(line["cluster"], name)
-        if not said:
+        if not listed:
             self._doubt(_QUORUM_RULES, "no event lists the cluster's members")
             return ()
-        for what, places in (("members", said), ("clusters", clusters)):
+        for what, places in (("members", listed), ("clusters", clusters)):
             if len(places) > 1:
                 first, second, *_ = places.values()
                 self._doubt(ALL_RULES, f"{first} and {second} name different {what}")
-        return next(iter(said))
+        return next(iter(listed))
 
     def _node_logs(self) -> dict[str, NodeLog]:
         names = dict.fromkeys([*self.members, *self._log.spans])

@@ -133,18 +133,18 @@ def _compare(
             its = quotes.get((sender, node))
             if its is None:
                 its = quotes[sender, node] = _Quotes()
-            said = sent[sender].get(key)
-            if said is None:
+            send = sent[sender].get(key)
+            if send is None:
                 # A missing event proves nothing, because the log may be truncated.
                 wrong, early = is_there(sender, key), False
             else:
-                wrong = not _is_same(said, line, node, kind)
-                early = set_back is not None and said["at_ns"] > line["at_ns"] + set_back
+                wrong = not _is_same(send, line, node, kind)
+                early = set_back is not None and send["at_ns"] > line["at_ns"] + set_back
             its.wrong += wrong
             its.early += early
             if wrong or early:
                 what = "which is a different event" if wrong else "which was written later"
-            elif said is None:
+            elif send is None:
                 its.lost += 1
                 its.missed = its.missed or f"{line_id(line)} refers to {cause}, which is missing"
                 continue
@@ -155,14 +155,14 @@ def _compare(
     return quotes
 
 
-def _is_same(said: Line, line: Line, node: str, kind: tuple[str, tuple[str, ...]]) -> bool:
+def _is_same(send: Line, line: Line, node: str, kind: tuple[str, tuple[str, ...]]) -> bool:
     event, fields = kind
     return (
-        said["event"] == event
-        and said["to"] == node
-        and said["instance"] == line["instance"]
+        send["event"] == event
+        and send["to"] == node
+        and send["instance"] == line["instance"]
         and all(
-            said.get(name) == line.get(name) or _logged(said.get(name)) == _logged(line.get(name))
+            send.get(name) == line.get(name) or _logged(send.get(name)) == _logged(line.get(name))
             for name in fields
         )
     )

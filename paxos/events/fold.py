@@ -319,12 +319,12 @@ def _with_memory(state: State, line: Line) -> State:
         disk = _acceptor_of(state, instance, node)["disk"]
         state = _with_acceptor(state, instance, node, {"memory": acceptor, "disk": disk})
     if (proposer := after.get("proposer")) is not None:
-        wishes = proposer.get("wishes") or []
+        pending = proposer.get("wishes") or []
         view = {
             "phase": proposer["phase"],
             "ballot": proposer["ballot"],
             "attempt": proposer["attempt"],
-            "wanted": wishes[0]["value"] if wishes else None,
+            "wanted": pending[0]["value"] if pending else None,
         }
         proposers = {**_instance_of(state, instance)["proposers"], node: view}
         state = _with_instance(state, instance, proposers=proposers)

@@ -183,7 +183,7 @@ def steps(
         NotPlayable: a move cannot be expressed as a scenario step.
     """
     found: list[StepData] = []
-    wishes = 0
+    request_count = 0
     delivered = set(received)
     for turn in turns(trace, model, accused, starts):
         name = node_name(turn.node)
@@ -192,8 +192,8 @@ def steps(
             found += _before_cut(turn, name, *cut)
         match turn.action.verb:
             case "start_ballot" if turn.action.value is not None:
-                wishes += 1
-                propose = {"name": f"{wish}{wishes}", "at": name, "value": turn.action.value}
+                request_count += 1
+                propose = {"name": f"{wish}{request_count}", "at": name, "value": turn.action.value}
                 found.append({"propose": propose})
             case "start_ballot":
                 found += _fires(turn, name)
@@ -397,9 +397,9 @@ def told_at_a_start(node: NodeId, accused: Accused) -> Iterator[StepData]:
         yield {"start": node_name(node)}
 
 
-def _last_step_fact(played: Sequence[Turn]) -> StepData:
+def _last_step_fact(turns: Sequence[Turn]) -> StepData:
     """Return the ``must_happen`` entry which proves that the run reached its last step."""
-    lines = [_event_pattern(turn) for turn in played]
+    lines = [_event_pattern(turn) for turn in turns]
     line = lines[-1]
     if lines.count(line) > 1:
         line = {**line, "count": lines.count(line)}

@@ -46,16 +46,16 @@ def _names(file: DataNode) -> FileNames:
     """
     top = file.fields_as_meant(tuple(one.name for one in FILE.fields), Errors())
 
-    def said(one: Field) -> Any:
+    def value_of(one: Field) -> Any:
         with suppress(ScenarioError):
             return one.read(top, Names((), ()), {})
         return None
 
-    count, manual = min(said(NODES) or NODE_COUNTS[-1:]), said(MANUAL)
+    count, manual = min(value_of(NODES) or NODE_COUNTS[-1:]), value_of(MANUAL)
     protocol = MULTI if str(top.data.get("protocol")).lower().startswith("mu") else SINGLE
     return FileNames(
         tuple(f"n{number}" for number in range(1, count + 1)),
-        (said(INSTANCES) or tuple(sorted(file.words()))) if protocol.has_instances else (),
+        (value_of(INSTANCES) or tuple(sorted(file.words()))) if protocol.has_instances else (),
         bool(file.words() & {"deliver", "fire"}) if manual is None else manual,
         doubtful=set() if isinstance(top.data.get("steps"), list) else file.words(),
         protocol=protocol.name,

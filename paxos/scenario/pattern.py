@@ -239,7 +239,9 @@ def sentence(sight: Sequence[Pattern]) -> str:
     """Describe patterns for a logged failure, for example ``nack_sent (node n2) x 3``."""
     parts = []
     for pattern in sight:
-        fields = ", ".join(f"{path} {_words(condition)}" for path, condition in pattern.conditions)
+        fields = ", ".join(
+            f"{path} {_condition_text(condition)}" for path, condition in pattern.conditions
+        )
         text = pattern.event + (f" ({fields})" if fields else "")
         if pattern.count > 1:
             text += f" x {pattern.count}"
@@ -247,7 +249,7 @@ def sentence(sight: Sequence[Pattern]) -> str:
     return ", then ".join(parts)
 
 
-def _words(condition: Condition) -> str:
+def _condition_text(condition: Condition) -> str:
     match condition:
         case Is(values):
             return " or ".join("none" if value is None else str(value) for value in values)

@@ -112,10 +112,10 @@ def closest(word: object, known: Iterable[str]) -> str | None:
 
 def hint(word: object, known: Iterable[str], *, else_all: bool = False) -> str:
     """Return a suffix such as "; did you mean kill?". ``else_all`` falls back to all choices."""
-    words = list(known)
-    if meant := closest(word, words):
+    choices = list(known)
+    if meant := closest(word, choices):
         return f"; did you mean {meant}?"
-    return f"; choose from {', '.join(words)}" if else_all and words else ""
+    return f"; choose from {', '.join(choices)}" if else_all and choices else ""
 
 
 def dotted(path: Path) -> str:

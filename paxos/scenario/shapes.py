@@ -167,8 +167,8 @@ def whole(least: int, most: int) -> Shape:
 
 def choice(among: Iterable[str]) -> Shape:
     """Return the shape of a string from a fixed set."""
-    words = tuple(among)
-    return Shape("choice", {"enum": list(words)}, lambda node, _: node.text(among=words))
+    choices = tuple(among)
+    return Shape("choice", {"enum": list(choices)}, lambda node, _: node.text(among=choices))
 
 
 def listed(shape: Shape, **keywords: Any) -> Shape:

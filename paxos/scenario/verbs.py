@@ -64,7 +64,9 @@ def _label(name: str) -> str:
     return name.replace("_", " ").capitalize()
 
 
-def _process(name: str, does: str, needs: tuple[str, ...], told: str = "", **button: Any) -> Verb:
+def _process(
+    name: str, does: str, needs: tuple[str, ...], template: str = "", **button: Any
+) -> Verb:
     """Define a step that acts on node processes."""
     return Verb(
         name,
@@ -73,19 +75,19 @@ def _process(name: str, does: str, needs: tuple[str, ...], told: str = "", **but
         _NODES,
         do.Command,
         {"verb": name},
-        told=f"{told or name} {{nodes}}",
+        told=f"{template or name} {{nodes}}",
         button=Button("node", _label(name), **button),
         needs=needs,
     )
 
 
-def _cut(name: str, does: str, content: Field, told: str, button: Button) -> Verb:
+def _cut(name: str, does: str, content: Field, template: str, button: Button) -> Verb:
     """Define a step that cuts links. The cut is named after the step."""
     groups, fixed = replace(content, kept_as="groups"), {"fault": name, "name": name}
-    return Verb(name, Role.FAULT, does, groups, do.Cut, fixed, told, button, manual=False)
+    return Verb(name, Role.FAULT, does, groups, do.Cut, fixed, template, button, manual=False)
 
 
-def _rule(name: str, does: str, told: str, *own: Field, ask: tuple[Input, ...] = ()) -> Verb:
+def _rule(name: str, does: str, template: str, *own: Field, ask: tuple[Input, ...] = ()) -> Verb:
     """Define a step that adds a message filter rule."""
     content = record(
         Field("name", TEXT, "A name for this message filter, used by release and heal."),
@@ -103,12 +105,14 @@ def _rule(name: str, does: str, told: str, *own: Field, ask: tuple[Input, ...] =
     )
     fixed = {"action": name.removesuffix("_one_way")}
     button = Button("rule", _label(name), inputs=(*way, *ask))
-    return Verb(name, Role.FAULT, does, content, do.GateRule, fixed, told, button, manual=False)
+    return Verb(name, Role.FAULT, does, content, do.GateRule, fixed, template, button, manual=False)
 
 
-def _in_flight(name: str, does: str, told: str, content: shapes.Shape | Field = _MESSAGE) -> Verb:
+def _in_flight(
+    name: str, does: str, template: str, content: shapes.Shape | Field = _MESSAGE
+) -> Verb:
     """Define a step for one message in flight, which only the sandbox can identify."""
-    return Verb(name, Role.FAULT, does, content, told=told, manual=False, only=(Place.RECIPE,))
+    return Verb(name, Role.FAULT, does, content, told=template, manual=False, only=(Place.RECIPE,))
 
 
 def _setting(name: str, label: str, options: tuple[Option, ...] = ()) -> Input:
@@ -225,7 +229,7 @@ _TABLE: Final = (
         "power_loss",
         "Kill nodes and discard their unsynced writes.",
         UP,
-        told="cut the power of",
+        template="cut the power of",
         hint="The node loses its memory and its unsynced writes.",
         confirmed=True,
     ),

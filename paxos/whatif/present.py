@@ -87,7 +87,7 @@ class _Past:
     replay: NodeReplay
     disk: DiskState = field(default_factory=DiskState)
     # The messages that the node has sent.
-    told: list[Envelope] = field(default_factory=list)
+    all_sent: list[Envelope] = field(default_factory=list)
     received: set[Envelope] = field(default_factory=set)
     ever_durable: set[Pair] = field(default_factory=set)
     # The Promises received in the current incarnation, by ballot.
@@ -110,8 +110,10 @@ class _Past:
 
 def accepted_in(told: Iterable[Envelope]) -> frozenset[Pair]:
     """Return the (ballot, value) pair of each Accepted message in ``told``."""
-    said = (envelope.message for envelope in told)
-    return frozenset((one.ballot, one.value) for one in said if isinstance(one, protocol.Accepted))
+    messages = (envelope.message for envelope in told)
+    return frozenset(
+        (one.ballot, one.value) for one in messages if isinstance(one, protocol.Accepted)
+    )
 
 
 def reconstruct(moment: Moment, accused: Accused) -> Now:
@@ -203,7 +205,7 @@ class _Reconstruction:
         elif event in messages.SENT:
             envelope = self._envelope(line, line["node"], line["to"])
             if envelope is not None:
-                past.told.append(envelope)
+                past.all_sent.append(envelope)
         elif event.endswith("_received") and "source" in line:
             envelope = self._envelope(line, line["source"], line["node"])
             if envelope is not None:
@@ -319,8 +321,8 @@ class _Reconstruction:
         if past.damage and status == "down":
             damage = nodes.corrupt if past.damage == "corrupt" else nodes.lose_disk
             local = damage(local, self._accused)
-        told = tuple(past.told)
-        start = Start(local, tuple(dict.fromkeys(told)), told)
+        all_sent = tuple(past.all_sent)
+        start = Start(local, tuple(dict.fromkeys(all_sent)), all_sent)
         return NodeNow(name, status, start, memory, awaited, frozenset(past.received))
 
     def _memory(
@@ -380,7 +382,7 @@ class _Reconstruction:
 
     def _ghost(self, past: _Past, memory: protocol.Instance | None) -> Ghost:
         durable = nodes.pairs_of(past.disk.durable.accepted)
-        accepted = frozenset(past.ever_durable - accepted_in(past.told) - durable)
+        accepted = frozenset(past.ever_durable - accepted_in(past.all_sent) - durable)
         if memory is None or memory.proposer.phase is not protocol.Phase.PREPARING:
             return Ghost(accepted)
         counted = frozenset(memory.proposer.promises)

@@ -83,13 +83,13 @@ def _wrong(now: Now, model: Onward, searched: Explored, broken: str) -> dict[str
         }
     starts = [node.start for node in now.nodes]
     received = [envelope for node in now.nodes for envelope in node.received]
-    played: list[dict[str, Any]] = []
+    step_data: list[dict[str, Any]] = []
     reason = None
     try:
         # `copies` allows a step in which a node with a broken storage copies a peer's promise. A
         # real node may copy a different promise than the model did, so the steps may not reproduce
         # the violation. That is acceptable, because the steps are run before they are reported.
-        played = steps(
+        step_data = steps(
             trace,
             model,
             now.accused,
@@ -98,7 +98,7 @@ def _wrong(now: Now, model: Onward, searched: Explored, broken: str) -> dict[str
             wish=_REQUEST_PREFIX,
             copies=True,
         )
-        played += told_by_a_log(trace, now.accused)
+        step_data += told_by_a_log(trace, now.accused)
     except NotPlayable as error:
         reason = str(error)
     count = counted(len(trace), "further step")
@@ -106,6 +106,6 @@ def _wrong(now: Now, model: Onward, searched: Explored, broken: str) -> dict[str
         "verdict": WRONG,
         "sentence": f"{broken} ({TITLES[broken]}) can be violated from here, within {count}",
         "way": [told_move(move) for move in trace],
-        "steps": played,
+        "steps": step_data,
         "not_playable": reason,
     }

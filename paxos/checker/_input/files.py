@@ -46,7 +46,7 @@ _EVENT_START: Final = re.compile(
     rb"(?:\d{4}-\d\d-\d\dT[\d:.]++Z )? *+\{"
 )
 # A container's other output and the messages of compose itself are not events.
-_SAID_BESIDE: Final = re.compile(_CONTAINER + rb"|[\w.-]++ exited with code |Attaching to ")
+_OTHER_OUTPUT: Final = re.compile(_CONTAINER + rb"|[\w.-]++ exited with code |Attaching to ")
 
 _UNPACK: Final = "unpack it, then check the directory or the .jsonl files in it"
 _PACKED: Final = {
@@ -181,7 +181,7 @@ def unwrapped(raw: bytes) -> bytes:
         return raw[at:] if at >= 0 else b""
     if at >= 0 and _PREFIX.fullmatch(before):
         return raw[at:]
-    return b"" if raw.endswith(b"\n") and _SAID_BESIDE.match(before) else raw
+    return b"" if raw.endswith(b"\n") and _OTHER_OUTPUT.match(before) else raw
 
 
 def _look_for_other_form(path: Path, begin: bytes, line: bytes) -> None:

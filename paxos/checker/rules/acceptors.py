@@ -186,22 +186,24 @@ def _check_other_implementation(
     acceptor may omit pairs at or above the ballot that it promises, because §2.2 of the paper
     asks for "the proposal with the highest number less than n".
     """
-    said: dict[Pair, Line] = {}
+    claimed: dict[Pair, Line] = {}
     guessed: dict[Pair, Line] = {}
     for step in steps:
         if type(step) is Durable:
             if step.accepted is not None:
                 guessed.setdefault(pair_of(step.accepted), step.line)
         elif step["event"] == "accepted_sent":
-            said.setdefault(pair_of(step), step)
+            claimed.setdefault(pair_of(step), step)
         elif step["event"] == "promise_sent":
             found.judged += 1
             report = step["accepted"] and pair_of(step["accepted"])
             if report in guessed:
-                said.setdefault(report, guessed[report])
-            due = [pair[0] for pair in said if pair == report or pair[0] < order_of(step["ballot"])]
+                claimed.setdefault(report, guessed[report])
+            due = [
+                pair[0] for pair in claimed if pair == report or pair[0] < order_of(step["ballot"])
+            ]
             highest = max(due, default=NO_BALLOT)
-            accepted = {value: line for (at, value), line in said.items() if at == highest}
+            accepted = {value: line for (at, value), line in claimed.items() if at == highest}
             if _check_report(found, instance, node, step, highest, accepted) and found.tell is None:
                 return
 
@@ -226,8 +228,8 @@ def _check_report(
             line = accepted[value_key(report["value"])] if report is not None else None
             found.told(instance, promise, Reported(line))
         return False
-    said = proposal_text(report) if report is not None else "nothing"
-    subject = f"{node}'s Promise of {promise['ballot']} ({line_id(promise)}) reports {said}"
+    report_text = proposal_text(report) if report is not None else "nothing"
+    subject = f"{node}'s Promise of {promise['ballot']} ({line_id(promise)}) reports {report_text}"
     evidence = list(accepted.values())
     if ballot < highest:
         value, proof = next(iter(accepted.items()))

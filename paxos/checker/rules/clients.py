@@ -69,13 +69,13 @@ class _Answer:
         line: the event that records the reply, from a node or the orchestrator.
         outcome: ``chosen``, ``failed`` or ``unknown``.
         request: the event at which the node received the request, if the log has it.
-        said: if ``line`` is from the orchestrator, the event in which the node sent the reply.
+        node_reply: if ``line`` is from the orchestrator, the event in which the node replied.
     """
 
     line: Line
     outcome: str
     request: Line | None
-    said: Line | None
+    node_reply: Line | None
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,27 +89,27 @@ class _Wrong:
 
 def _answers(instance: InstanceHistory) -> list[_Answer]:
     """Return all replies with their requests: the nodes' events, then the orchestrator's."""
-    wishes: dict[Request, Line] = {}
+    received: dict[Request, Line] = {}
     by_cause: dict[str, Line] = {}
     invoked: dict[int, Line] = {}
     for line in instance.wishes:
         if line["event"] == "propose_received":
-            wishes[_request(line)] = line
+            received[_request(line)] = line
             if "cause" in line:
                 by_cause[line["cause"]] = line
         else:
             invoked[line["operation"]] = line
-    said: dict[Request, Line] = {}
+    replies: dict[Request, Line] = {}
     answers = []
     for line in instance.learned:
         if line["event"] == "propose_answered":
-            said[_request(line)] = line
-            answers.append(_Answer(line, line["outcome"], wishes.get(_request(line)), None))
+            replies[_request(line)] = line
+            answers.append(_Answer(line, line["outcome"], received.get(_request(line)), None))
     for line in instance.learned:
         if line["event"] == "propose_completed":
             began = invoked.get(line["operation"])
             request = None if began is None else by_cause.get(line_id(began))
-            own = None if request is None else said.get(_request(request))
+            own = None if request is None else replies.get(_request(request))
             outcome = "chosen" if line["outcome"] == "ok" else line["outcome"]
             answers.append(_Answer(line, outcome, request, own))
     return answers
@@ -120,10 +120,10 @@ def _request(line: Line) -> Request:
 
 
 def _check_answer(found: Findings, instance: InstanceHistory, answer: _Answer) -> _Wrong | None:
-    line, said = answer.line, answer.said
-    if said is not None:
+    line, node_reply = answer.line, answer.node_reply
+    if node_reply is not None:
         # The node's own event is checked separately; the client must have received the same.
-        return _check_received(answer, said)
+        return _check_received(answer, node_reply)
     if answer.outcome == "failed":
         return _check_failed(found, instance, answer)
     if answer.outcome != "chosen" or line["event"] != "propose_answered":
@@ -138,17 +138,19 @@ def _check_answer(found: Findings, instance: InstanceHistory, answer: _Answer) -
     return _check_chosen(found, instance, line)
 
 
-def _check_received(answer: _Answer, said: Line) -> _Wrong | None:
+def _check_received(answer: _Answer, node_reply: Line) -> _Wrong | None:
     line = answer.line
     # A client that timed out or lost its connection learns nothing, which is not a false reply.
-    same = answer.outcome == said["outcome"] and (
-        answer.outcome != "chosen" or value_key(line["value"]) == value_key(said["value"])
+    same = answer.outcome == node_reply["outcome"] and (
+        answer.outcome != "chosen" or value_key(line["value"]) == value_key(node_reply["value"])
     )
     if same or answer.outcome == "unknown":
         return None
     heard = quoted(line["value"]) if answer.outcome == "chosen" else "a failure"
-    sentence = f"a client received {heard} ({line_id(line)}), but {said['node']} replied otherwise"
-    return _Wrong(line, f"{sentence} ({line_id(said)})", [said])
+    sentence = (
+        f"a client received {heard} ({line_id(line)}), but {node_reply['node']} replied otherwise"
+    )
+    return _Wrong(line, f"{sentence} ({line_id(node_reply)})", [node_reply])
 
 
 # --- chosen -----------------------------------------------------------------------------------
@@ -215,15 +217,15 @@ def _named_pair(line: Line) -> Pair:
 
 def _compare(found: Findings, instance: InstanceHistory, answers: Iterable[_Answer]) -> None:
     """Report two clients that received different values."""
-    told = [answer.line for answer in answers if answer.outcome == "chosen"]
-    for line in told[1:]:
-        if value_key(line["value"]) != value_key(told[0]["value"]):
+    chosen_replies = [answer.line for answer in answers if answer.outcome == "chosen"]
+    for line in chosen_replies[1:]:
+        if value_key(line["value"]) != value_key(chosen_replies[0]["value"]):
             found.broken(
                 instance,
-                max(line, told[0], key=found.history.order.place),
-                f"two clients received different values: {quoted(told[0]['value'])} "
-                f"({line_id(told[0])}) and {quoted(line['value'])} ({line_id(line)})",
-                [line, told[0]],
+                max(line, chosen_replies[0], key=found.history.order.place),
+                f"two clients received different values: {quoted(chosen_replies[0]['value'])} "
+                f"({line_id(chosen_replies[0])}) and {quoted(line['value'])} ({line_id(line)})",
+                [line, chosen_replies[0]],
             )
             return
 

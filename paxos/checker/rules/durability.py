@@ -27,11 +27,11 @@ from paxos.events import Line, line_id
 @judges("R6")
 def durable_before_reply(history: History, tell: Tell | None = None) -> Findings:
     """Check both parts of R6: (a) state is synced before a reply, (b) a restart recovers it."""
-    said, recovered = reply_was_durable(history, tell), disk_is_honest(history, tell)
-    said.judged += recovered.judged
-    said.violations += recovered.violations
-    said.doubts += recovered.doubts
-    return said
+    found, recovered = reply_was_durable(history, tell), disk_is_honest(history, tell)
+    found.judged += recovered.judged
+    found.violations += recovered.violations
+    found.doubts += recovered.doubts
+    return found
 
 
 def reply_was_durable(history: History, tell: Tell | None = None) -> Findings:

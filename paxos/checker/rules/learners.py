@@ -20,10 +20,10 @@ def justified_learning(history: History, tell: Tell | None = None) -> Findings:
     if not history.quorum:
         return found
     for instance in history.instances.values():
-        told: dict[str, set[Pair]] = {}
+        learned_pairs: dict[str, set[Pair]] = {}
         for line in lines_of(instance.learned, "value_learned", "state_recovered"):
             known = line if line["event"] == "value_learned" else line["learned"]
-            own = told.setdefault(line["node"], set())
+            own = learned_pairs.setdefault(line["node"], set())
             # A recovered value that the node logged as learned earlier is already checked.
             if line["event"] == "state_recovered" and pair_of(known) in own:
                 continue

@@ -137,12 +137,12 @@ def _check_origin(found: Findings, instance: InstanceHistory, key: ValueKey) -> 
     dated = [line for line in acceptances if line["event"] != "disk_read"]
     first = min(dated or requests or acceptances, key=order.place)
     passed = {line_id(line) for line in instance.passed}
-    wishes = [
+    client_requests = [
         line
         for line in instance.wishes
         if value_key(line["value"]) == key and line.get("cause") not in passed
     ]
-    for client_request in wishes:
+    for client_request in client_requests:
         if order.before(client_request, first):
             if found.tell is not None:
                 found.told(instance, first, Wished(client_request, shown_value(key)))
@@ -161,20 +161,20 @@ def _check_origin(found: Findings, instance: InstanceHistory, key: ValueKey) -> 
     # The request may be among the missing events, or may have reached the acceptor through
     # messages that the log cannot trace.
     is_order_known = not history.witnessed and all("cause" in line for line in requests)
-    is_after = all(order.before(first, client_request) for client_request in wishes)
+    is_after = all(order.before(first, client_request) for client_request in client_requests)
     if not history.all_whole or not (is_order_known or is_after):
         return
     # The request may also have reached a node whose log ends earlier than the acceptor's.
     if found.lacks_what_led_to(instance, first, () if is_order_known else history.nodes):
         return
     known = f"an acceptor knew of it ({line_id(first)})"
-    if not wishes:
+    if not client_requests:
         sentence = f"{value} is chosen and no client proposed it; {known}"
-    elif any(order.place(line) < order.place(first) for line in wishes):
+    elif any(order.place(line) < order.place(first) for line in client_requests):
         sentence = f"{value} is chosen, but {known} before a client's request could reach it"
     else:
         sentence = f"{value} is chosen, but no client had proposed it when {known}"
-    found.broken(instance, first, sentence, [first, *wishes[:1]])
+    found.broken(instance, first, sentence, [first, *client_requests[:1]])
 
 
 def _choice(ballot: str, value: str | Line, acceptances: Mapping[str, Line]) -> str:

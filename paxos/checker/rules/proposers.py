@@ -293,8 +293,8 @@ def _unseen_reports(instance: InstanceHistory, node: str, accept: Line) -> list[
     which the node had received a Promise.
     """
     ballot = order_of(accept["ballot"])
-    said = lines_of(instance.acceptors.get(node, ()), "accepted_sent")
-    below = [line for line in said if order_of(line["ballot"]) < ballot]
+    replies = lines_of(instance.acceptors.get(node, ()), "accepted_sent")
+    below = [line for line in replies if order_of(line["ballot"]) < ballot]
     known = max(below, key=lambda line: order_of(line["ballot"]), default=None)
     least = NO_BALLOT if known is None else order_of(known["ballot"])
     unseen = [

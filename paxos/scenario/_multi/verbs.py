@@ -29,11 +29,11 @@ _CLIENT: Final = (
 )
 
 
-def _request(op: str, does: str, content: Shape, told: str) -> Verb:
+def _request(op: str, does: str, content: Shape, template: str) -> Verb:
     """Define a client's request. The web UI has its own form for the requests."""
     button = Button("node", f"{op.capitalize() if op != 'cas' else 'CAS'}…", shown=UP)
-    told += "[ at {at}]"
-    return Verb(op, Role.COMMAND, does, content, actions.Request, {"op": op}, told, button)
+    template += "[ at {at}]"
+    return Verb(op, Role.COMMAND, does, content, actions.Request, {"op": op}, template, button)
 
 
 _TABLE: Final = (
