@@ -23,6 +23,7 @@ from paxos.explorer._summaries import (
     premises_hold,
 )
 from paxos.explorer.node import Local, Pair
+from paxos.explorer.node import heard as heard  # noqa: PLC0414 - it was released here
 
 ALWAYS: Final = ("R1", "R2", "R3", "R4", "R5", "R6", "R7", "agreement", "validity")
 """The safety properties, which must hold in every state, in display order.
