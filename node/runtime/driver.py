@@ -20,7 +20,7 @@ The order enforces two invariants:
   Nacks, because they may reveal state that an earlier input of the batch created.
 
 Work that no client waits for, such as helping a peer to catch up, enters the queue in small
-portions. ``node/runtime/_pacing.py`` decides when.
+portions. ``node/runtime/_background/pacing.py`` decides when.
 
 RPC handlers never step the core. They queue inputs with :meth:`Driver.put` and await the reply
 behind ``asyncio.shield``. The reason is that grpc.aio cancels a handler whose client has
@@ -37,7 +37,7 @@ from typing import Final
 from node.log import LineName, Log
 from node.runtime import faulty_effects
 from node.runtime._answers import with_facts
-from node.runtime._pacing import Pacing
+from node.runtime._background.pacing import Pacing
 from node.runtime._timeouts import Timeouts
 from node.runtime.effects import OpenStep, Transport, Voters
 from node.runtime.failpoints import Failpoints

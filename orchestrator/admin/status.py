@@ -37,7 +37,7 @@ from orchestrator.utils.locks import in_use
 from orchestrator.utils.paths import Places
 from paxos._protocols import MULTI, SINGLE, protocol_info
 from paxos.events import node_key
-from paxos.events._slots import slot_name
+from paxos.events._multi.slots import slot_name
 
 _OUT = "unavailable"
 _STYLES = {

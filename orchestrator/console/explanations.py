@@ -12,7 +12,7 @@ from paxos.checker import LogFormatError
 from paxos.checker._multi.kinds import is_multi
 from paxos.checker.reader import load
 from paxos.checker.why import ALSO, explain_log
-from paxos.events._slots import EPOCH_SLOT_COUNT, slot_name
+from paxos.events._multi.slots import EPOCH_SLOT_COUNT, slot_name
 from paxos.events.rules import rule_label
 
 ALL: Final = "all"

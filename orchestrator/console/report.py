@@ -20,7 +20,7 @@ from orchestrator.utils.paths import Places
 from orchestrator.utils.wrapping import wrapped
 from paxos.checker import OK, RULES, UNKNOWN, VIOLATED
 from paxos.events import line_id
-from paxos.events._log_rules import LOG_RULES
+from paxos.events._multi.rules import LOG_RULES
 from paxos.events.rules import rule_label
 from paxos.scenario import Scenario
 

@@ -18,7 +18,7 @@ from orchestrator.backends.base import Cluster, Condition
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent
 from orchestrator.utils.errors import LabError
 from paxos.events import node_key
-from paxos.events._slots import slot_name
+from paxos.events._multi.slots import slot_name
 from paxos.recorder import carried_by
 from paxos.scenario.model import Deliver, Fire
 

@@ -7,12 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final, Protocol
 
-from orchestrator.results._run_folder import (
-    ALL_UNDONE,
-    LONG_COUNT,
-    new_folder,
-    write_verdict,
-)
+from orchestrator.results._run_folder import ALL_UNDONE, LONG_COUNT, new_folder, write_verdict
 from orchestrator.results.checking import begun, judge_and_explain
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.metrics import Figures, figures
@@ -22,7 +17,7 @@ from orchestrator.utils.json_io import compact, indented
 from orchestrator.utils.paths import Places
 from paxos.checker import OK, RULES, VIOLATED, Verdict, merge
 from paxos.events import Line, encode
-from paxos.events._log_rules import LOG_RULES
+from paxos.events._multi.rules import LOG_RULES
 from paxos.lab.run import RunRecord
 from paxos.scenario import Finding, Lines, Run, judge
 

@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import Any, Final
 
-from paxos.events._slots import slot_name
+from paxos.events._multi.slots import slot_name
 from paxos.events._wording import display_text
 from paxos.events.lines import CATALOGUE, Line, node_key
 

@@ -16,7 +16,7 @@ from orchestrator.console.report import new_table, paragraph, show_table
 from orchestrator.utils.command_hints import typed
 from paxos._multi.commands import InvalidCommand, decode_batch
 from paxos._protocols import MULTI
-from paxos.events._slots import slot_name
+from paxos.events._multi.slots import slot_name
 
 _SHOWN_KEY_COUNT: Final = 20
 _TEXT_WIDTH: Final = 40

@@ -6,7 +6,7 @@ from typing import Final
 
 from orchestrator.console._multi.labels import batch_label, counted, slot_range
 from paxos.events import Line, line_id
-from paxos.events._slots import slot_name
+from paxos.events._multi.slots import slot_name
 from paxos.lab._multi.replace_interface import READ_KEY
 from paxos.lab._multi.workload import CLIENT_PREFIX
 

@@ -21,7 +21,7 @@ from orchestrator.console._multi.texts import (
     replacement_text,
 )
 from paxos.events import Line, line_id, narrate
-from paxos.events._slots import slot_name
+from paxos.events._multi.slots import slot_name
 
 _REPLIES: Final = frozenset({"promise", "accepted", "nack"})
 _PHASE_2: Final = frozenset({"accept", "accepted", "commit"})

@@ -6,7 +6,7 @@ from typing import Final
 
 from paxos._multi.records import ORIGINAL_DISK
 from paxos.events import Line
-from paxos.events._slots import slot_name
+from paxos.events._multi.slots import slot_name
 from paxos.events.narration import show
 
 _BARE: Final = re.compile(r"[A-Za-z0-9_./-]+")

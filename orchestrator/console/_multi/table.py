@@ -15,7 +15,7 @@ from paxos._multi.commands import Command
 from paxos._multi.messages import epoch_of
 from paxos._multi.store import Store
 from paxos.events import Line
-from paxos.events._slots import slot_name
+from paxos.events._multi.slots import slot_name
 
 _MAX_ROW_COUNT: Final = 12
 """With more rows than this, consecutive slots share a row if their cells are the same."""

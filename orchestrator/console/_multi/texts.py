@@ -5,7 +5,7 @@ from typing import Final
 from orchestrator.console._multi import labels
 from orchestrator.console._multi.facts import Facts
 from paxos.events import Line, narrate
-from paxos.events._slots import slot_name
+from paxos.events._multi.slots import slot_name
 from paxos.events.narration import show
 
 _MAX_REPORTED_COUNT: Final = 3

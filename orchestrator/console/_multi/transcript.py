@@ -18,7 +18,7 @@ from orchestrator.console._multi.table import closing_table
 from orchestrator.utils.wrapping import wrapped
 from paxos.checker import merge
 from paxos.events import Line, line_id
-from paxos.events._slots import slot_name
+from paxos.events._multi.slots import slot_name
 from paxos.scenario import Scenario
 
 

@@ -16,11 +16,7 @@ from rich.table import Column
 from rich.text import Text
 
 from orchestrator.console.narrator import make_console
-from orchestrator.console.report import (
-    new_table,
-    paragraph,
-    show_table,
-)
+from orchestrator.console.report import new_table, paragraph, show_table
 from orchestrator.harness.session import SCREEN, Session, show_end
 from orchestrator.harness.variants import parts_of
 from orchestrator.scenarios.files import find_scenario, read_scenario
@@ -33,7 +29,7 @@ from orchestrator.verification._source_diff import source_diff
 from orchestrator.verification.variant_docs import bare_source
 from paxos._multi.replica import Replica
 from paxos.checker import Verdict, check_lines
-from paxos.events._log_rules import LOG_RULES
+from paxos.events._multi.rules import LOG_RULES
 from paxos.events.rules import RULEBOOK, rule_label
 from paxos.simulator._multi.fuzz import run_seed
 from paxos.simulator.player import play

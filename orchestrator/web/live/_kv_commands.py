@@ -8,7 +8,7 @@ from typing import Any, Final
 from orchestrator.backends._multi.client import replica_state
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
 from orchestrator.web.security import sentence
-from paxos.events._slots import slot_name
+from paxos.events._multi.slots import slot_name
 from paxos.lab._multi.kv_interface import KvReply, KvRequest
 from paxos.lab._multi.kv_operations import KvOperation
 from paxos.scenario._multi.actions import Applied

@@ -22,7 +22,7 @@ from orchestrator.web.live.controller import AtWork, LiveController, Offer
 from orchestrator.web.live.feed import Bells
 from orchestrator.web.security import Refusal, sentence
 from paxos._protocols import SINGLE
-from paxos.events._slots import slot_name
+from paxos.events._multi.slots import slot_name
 from paxos.events._wording import display_text
 from paxos.lab.script import row_names
 from paxos.scenario import model as do

@@ -33,7 +33,7 @@ from paxos.checker.log import ORCHESTRATOR, Log
 from paxos.checker.order import Order, name_at
 from paxos.checker.rules.findings import Violation
 from paxos.events import Line, line_id, show
-from paxos.events._log_rules import LOG_RULES
+from paxos.events._multi.rules import LOG_RULES
 
 RULE_NAMES: Final = (*SLOT_RULES, *LOG_RULES)
 

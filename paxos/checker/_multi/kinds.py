@@ -3,7 +3,7 @@
 from typing import Final
 
 from paxos.checker.log import Log
-from paxos.events._slots import EPOCH_SLOT_COUNT
+from paxos.events._multi.slots import EPOCH_SLOT_COUNT
 
 ORIGINAL_DISK: Final = "original"
 NO_PROMISE: Final = "0.n0"

@@ -5,7 +5,7 @@ from paxos.checker._multi.projection import Placed
 from paxos.checker._multi.tally import Tally
 from paxos.checker.history import order_of
 from paxos.events import Line, line_id
-from paxos.events._slots import EPOCH_SLOT_COUNT, slot_name
+from paxos.events._multi.slots import EPOCH_SLOT_COUNT, slot_name
 
 
 class NodeRules:

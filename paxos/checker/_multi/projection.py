@@ -16,7 +16,7 @@ from paxos.checker._multi.kinds import NO_PROMISE, PHASE_1, PHASE_2, WHOLE_DISK,
 from paxos.checker._multi.log_facts import LogFacts, Process, process_of
 from paxos.checker.history import order_of
 from paxos.events import Line
-from paxos.events._slots import EPOCH_SLOT_COUNT
+from paxos.events._multi.slots import EPOCH_SLOT_COUNT
 
 Placed = tuple[int, Line]
 """An event's index in the merged log, and the event."""

@@ -19,7 +19,7 @@ from paxos.checker.log import Log
 from paxos.checker.rules import Violation
 from paxos.checker.stuck import find_stuck
 from paxos.events import Line, line_id
-from paxos.events._log_rules import LOG_RULES
+from paxos.events._multi.rules import LOG_RULES
 from paxos.events.rules import RULEBOOK
 
 SCHEMA_VERSION: Final = 1

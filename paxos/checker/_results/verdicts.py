@@ -19,8 +19,8 @@ from paxos.checker.order import Order
 from paxos.checker.rules import RULES, Violation
 from paxos.checker.sight import why_not_judged
 from paxos.events import line_id, node_key, show
-from paxos.events._log_rules import LOG_RULES
-from paxos.events._slots import slot_name
+from paxos.events._multi.rules import LOG_RULES
+from paxos.events._multi.slots import slot_name
 from paxos.events.rules import rule_label
 from paxos.events.witnessed import NOT_JUDGED
 

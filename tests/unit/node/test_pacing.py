@@ -8,9 +8,10 @@ import pytest
 
 from node.rpc.outbox import Outbox
 from node.rpc.stream import Stream
-from node.runtime import _pacing, _resends
-from node.runtime._pacing import PORTION_COUNT
-from node.runtime._resends import WINDOW_COUNT, Resends
+from node.runtime._background import pacing as pacing_module
+from node.runtime._background import resends as resends_module
+from node.runtime._background.pacing import PORTION_COUNT
+from node.runtime._background.resends import WINDOW_COUNT, Resends
 from node.runtime.inputs import Arrival
 from node.wire.peers_pb2 import Parcel
 from paxos.protocol import Accepted, Ballot, Learn, Learned, Received, Settings, Status, Stored
@@ -107,8 +108,8 @@ def test_window_halves_then_the_interval_doubles_until_an_acknowledgement(monkey
     """The test controls the clock, and expires the timer of each Learn in every interval."""
     clock = SimpleNamespace(now_s=0.0, planned=[])
     loop = SimpleNamespace(call_later=lambda _, *call: clock.planned.append(call) or call)
-    monkeypatch.setattr(_resends, "time", SimpleNamespace(monotonic=lambda: clock.now_s))
-    monkeypatch.setattr(_resends, "asyncio", SimpleNamespace(get_running_loop=lambda: loop))
+    monkeypatch.setattr(resends_module, "time", SimpleNamespace(monotonic=lambda: clock.now_s))
+    monkeypatch.setattr(resends_module, "asyncio", SimpleNamespace(get_running_loop=lambda: loop))
     sent, counts = [], []
     resends = Resends([3], lambda number, _: sent.append(number), lambda: (3,))
     resends.on_link_up(3, MANY)
@@ -177,7 +178,7 @@ def test_restart_with_many_open_instances_serves_a_request_first(tmp_path):
 
 def test_open_instances_ask_their_peers_in_portions(tmp_path, monkeypatch):
     """The pause after the first portion never ends in this test."""
-    monkeypatch.setattr(_pacing, "QUERY_PAUSE_S", 3600)
+    monkeypatch.setattr(pacing_module, "QUERY_PAUSE_S", 3600)
 
     async def play(bench):
         bench.driver.recover({number: Stored(promised=BALLOT) for number in MANY})

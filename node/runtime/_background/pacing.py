@@ -8,8 +8,8 @@ only delays their inputs, as a slow network or a late timer could, so it cannot 
 from collections.abc import Callable, Iterable, Mapping
 from typing import Final
 
-from node.runtime._resends import Resends
-from node.runtime._throttle import Throttle
+from node.runtime._background.resends import Resends
+from node.runtime._background.throttle import Throttle
 from node.runtime.inputs import Arrival
 from node.runtime.timers import TimerKey, Timers
 from paxos.protocol import Instance, LinkUp, NodeId, Received, Started, Status, Timer

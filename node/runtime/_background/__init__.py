@@ -1,0 +1,1 @@
+"""Flow control for the background work of a single-decree node. Start with ``pacing``."""

@@ -1,0 +1,1 @@
+"""The names that only the logs of Multi-Paxos need: those of its slots and of its rules."""
