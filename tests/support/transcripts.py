@@ -8,6 +8,7 @@ import difflib
 import io
 import re
 import shlex
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -72,4 +73,10 @@ def shell(tmp_path, monkeypatch):
     monkeypatch.setenv(HOME_VARIABLE, str(tmp_path))
     monkeypatch.setenv("COLUMNS", "80")
     monkeypatch.setenv("DOCKER_HOST", "unix:///nowhere/docker.sock")
+    # A command that escapes a test's stand-ins would otherwise leave a real cluster running.
+    monkeypatch.setattr(subprocess.Popen, "__init__", _refuse_process)
     return Shell()
+
+
+def _refuse_process(_process, words, **_options):
+    pytest.fail(f"a command in a transcript must start no process, but it tried to run {words}")

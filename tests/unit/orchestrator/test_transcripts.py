@@ -106,7 +106,7 @@ def test_next_steps_after_up_match_their_transcript(shell, monkeypatch, protocol
         return Membership("docker", tuple(f"n{n + 1}" for n in range(count)), protocol=protocol)
 
     monkeypatch.setattr("orchestrator.backends.docker.provision.start_majority", roster)
-    monkeypatch.setattr("orchestrator.admin.live_client.keep", lambda *_: daemon(protocol))
+    monkeypatch.setattr("orchestrator.admin.live_client.ensure_daemon", lambda *_: daemon(protocol))
     monkeypatch.setattr(LiveClient, "look", lambda _: {"standing": []})
     monkeypatch.setattr(LiveClient, "state", lambda _: {"why": "[The daemon describes its run.]"})
     local = "--nodes 3 --world local"
