@@ -45,7 +45,7 @@ def run(site: Page) -> Iterator[str]:
 
 
 @contextlib.contextmanager
-def stranger(lab: Lab, name: str) -> Iterator[str]:
+def foreign_container(lab: Lab, name: str) -> Iterator[str]:
     """A container that is not the lab's, whatever it is called; its id."""
     image = lab.inspect(1)["Image"]
     made = lab.api.create_container(image, entrypoint=["sleep", "600"], name=name)["Id"]
@@ -180,7 +180,7 @@ def test_container_without_our_label_is_refused_and_left_alone(
     lab: Lab, site: Page, run: str
 ) -> None:
     assert run
-    with stranger(lab, f"{lab.layout.project}_n9") as foreign:
+    with foreign_container(lab, f"{lab.layout.project}_n9") as foreign:
         for name in ("n9", f"{lab.layout.project}_n9", foreign):
             status, told = site.post("live/commands", {"kill": name})
             assert status == 400
@@ -197,7 +197,7 @@ def test_foreign_container_with_the_name_of_a_removed_node_is_left_alone(
     name = lab.layout.container_name(3)
     site.command(kill="n3")
     lab.api.remove_container(name, force=True)
-    with stranger(lab, name) as foreign:
+    with foreign_container(lab, name) as foreign:
         for step in ({"start": "n3"}, {"kill": "n3"}, {"pause": "n3"}, {"isolate": "n3"}):
             status, told = site.post("live/commands", step)
             assert status == 503, told

@@ -13,7 +13,7 @@ from orchestrator.verification.fuzz_batches import FuzzOrder, FuzzResult, fuzz
 from paxos.simulator.fuzz import SOMETIMES
 
 
-def wish(**changes: object) -> FuzzOrder:
+def small_order(**changes: object) -> FuzzOrder:
     """A small fuzz."""
     return replace(FuzzOrder(1, 40, (), None, None, 1), **changes)  # type: ignore[arg-type]
 
@@ -24,8 +24,8 @@ def ignore(_: FuzzResult) -> None:
 
 def test_result_does_not_depend_on_process_count() -> None:
     """Blocks return in order, so the lowest failing seed is reported."""
-    alone = fuzz(wish(variant="ignore-accepted"), ignore)
-    together = fuzz(wish(variant="ignore-accepted", jobs=2), ignore)
+    alone = fuzz(small_order(variant="ignore-accepted"), ignore)
+    together = fuzz(small_order(variant="ignore-accepted", jobs=2), ignore)
     assert alone.seed is not None
     assert together.seed == alone.seed
     assert together.tally.seed_count == alone.tally.seed_count
@@ -37,14 +37,14 @@ def test_ctrl_c_returns_partial_result() -> None:
         if found.tally.seed_count >= 20:
             raise KeyboardInterrupt
 
-    found = fuzz(wish(), interrupt)
+    found = fuzz(small_order(), interrupt)
     assert found.interrupted
     assert found.tally.seed_count == 20
     assert found.tally.seen[SOMETIMES[0]] > 0
 
 
 def test_fuzzing_stops_at_time_limit() -> None:
-    found = fuzz(wish(count=1_000_000, seconds=0.0), ignore)
+    found = fuzz(small_order(count=1_000_000, seconds=0.0), ignore)
     assert found.tally.seed_count <= 10
 
 

@@ -32,8 +32,8 @@ def call(home: Path, *words: str) -> Result:
     return CliRunner(env={HOME_VARIABLE: str(home)}).invoke(app, list(words))
 
 
-def before_the_breach() -> str:
-    """The number of a line shortly before n5 pushes pear."""
+def before_the_violation() -> str:
+    """The number of a line shortly before n5 proposes pear."""
     raw = story_files("broken--ignore-accepted")["events.jsonl"].splitlines()
     lines = [json.loads(line) for line in raw]
     return str(
@@ -59,7 +59,13 @@ def test_chosen_value_is_safe(home: Path) -> None:
 def test_counterexample_is_printed_replayed_and_saved(home: Path, tmp_path: Path) -> None:
     way = tmp_path / "way.yaml"
     result = call(
-        home, "whatif", "broken--ignore-accepted", "--at", before_the_breach(), "--save", str(way)
+        home,
+        "whatif",
+        "broken--ignore-accepted",
+        "--at",
+        before_the_violation(),
+        "--save",
+        str(way),
     )
     assert result.exit_code == 1, result.output
     told = " ".join(result.output.split())
@@ -137,7 +143,7 @@ def test_state_limit_gives_unknown(home: Path) -> None:
 
 
 def test_json_includes_the_replay_result(home: Path) -> None:
-    at = before_the_breach()
+    at = before_the_violation()
     result = call(home, "whatif", "broken--ignore-accepted", "--at", at, "--json")
     assert result.exit_code == 1
     found = json.loads(result.output)

@@ -125,7 +125,7 @@ def faults(cluster: LocalCluster, clients: Clients, told: Told) -> Faults:
     return Faults(cluster, clients, Journal(told), {"fruit": 1}, lambda _node: None)
 
 
-def hurt_and_raise(faults: Faults) -> None:
+def inject_and_raise(faults: Faults) -> None:
     """Apply a fault of every kind, and then meet something unforeseen."""
     faults.network.rule(GateRule("hold", "late", sources=("n1",), kinds=("accept",)))
     faults.network.rule(GateRule("delay", "slow", delay_ms=5, delay_most_ms=9))
@@ -187,7 +187,7 @@ def test_every_fault_is_undone_when_a_step_raises(
     # As on containers, which run on when the lab ends.
     monkeypatch.setattr(cluster, "outlives_run", True)
     with pytest.raises(Boom), faults:
-        hurt_and_raise(faults)
+        inject_and_raise(faults)
     assert is_sound(cluster, clients)
     applied = [line["fault"] for line in told.of("fault_applied")]
     undone = [line["fault"] for line in told.of("fault_undone")]

@@ -24,7 +24,7 @@ from tests.support.paths import ROOT
 from tests.support.terminal import terminal_in
 
 
-class Stranger:
+class ExternalClient:
     """An external client that gets all message types from the server's reflection service."""
 
     def __init__(self, channel: grpc.Channel) -> None:
@@ -53,14 +53,14 @@ class Stranger:
 
 
 @pytest.fixture
-def strangers(tmp_path: Path) -> Iterator[dict[str, Stranger]]:
+def clients(tmp_path: Path) -> Iterator[dict[str, ExternalClient]]:
     """Clients of the documented cluster, keyed by documented address. The real ports differ."""
     text = (ROOT / "docs/reference/grpc.md").read_text(encoding="utf-8")
     with terminal_in(tmp_path) as terminal, contextlib.ExitStack() as stack:
         for words in re.findall(r"^paxos-lab (.*)", text, flags=re.MULTILINE):
             terminal.done(words)
         yield {
-            f"127.0.0.1:{PORT_BASE + number}": Stranger(
+            f"127.0.0.1:{PORT_BASE + number}": ExternalClient(
                 stack.enter_context(
                     grpc.insecure_channel(
                         f"127.0.0.1:{terminal.port_base + number}", [("grpc.enable_http_proxy", 0)]
@@ -93,40 +93,40 @@ def documented_session() -> list[tuple[list[str], str]]:
     return session
 
 
-def test_documented_session_matches_the_replies(strangers: dict[str, Stranger]) -> None:
+def test_documented_session_matches_the_replies(clients: dict[str, ExternalClient]) -> None:
     session = documented_session()
     assert len(session) >= 10
     for command, printed in session:
         assert command[:2] == ["grpcurl", "-plaintext"]
         if command[-1] == "list":
-            assert strangers[command[2]].services() == printed.split()
+            assert clients[command[2]].services() == printed.split()
             continue
         assert command[2] == "-d"
         request, address, method = json.loads(command[3]), command[4], command[5]
         if printed.startswith("ERROR:"):
             with pytest.raises(grpc.RpcError) as caught:
-                strangers[address].call(method, request)
+                clients[address].call(method, request)
             assert printed == (
                 "ERROR:\n"
                 f"  Code: {caught.value.code().name.title().replace('_', '')}\n"
                 f"  Message: {caught.value.details()}\n"
             )
         else:
-            reply = strangers[address].call(method, request)
+            reply = clients[address].call(method, request)
             assert _without_seq(reply) == _without_seq(json.loads(printed)), command
 
 
 def test_guest_request_is_logged_without_a_cause(three: Cluster) -> None:
     """A guest has no log, so an event ID that it sends is ignored."""
     n1 = three["n1"]
-    stranger = Stranger(n1.channel(n1.address))
+    client = ExternalClient(n1.channel(n1.address))
     request = {
         "instance": 5,
         "source": 109,
         "ballot": {"round": 4, "node_id": 109},
         "line": {"incarnation": 1, "seq": 1},
     }
-    stranger.call("paxos.v1.Paxos/Prepare", request)
+    client.call("paxos.v1.Paxos/Prepare", request)
     line = n1.wait_for("prepare_received", instance=5, source="g9", ballot="4.g9")
     assert "cause" not in line
 
@@ -135,11 +135,11 @@ def test_cluster_learns_a_value_chosen_by_a_guest(three: Cluster) -> None:
     """The guest never sends Learn, so the acceptors must find out themselves."""
     for name in ("n1", "n2"):
         node = three[name]
-        stranger = Stranger(node.channel(node.address))
+        client = ExternalClient(node.channel(node.address))
         ballot = {"round": 1, "node_id": 101}
         common = {"instance": 3, "source": 101, "ballot": ballot}
-        stranger.call("paxos.v1.Paxos/Prepare", common)
-        stranger.call("paxos.v1.Paxos/Accept", {**common, "value": "YXBwbGU="})
+        client.call("paxos.v1.Paxos/Prepare", common)
+        client.call("paxos.v1.Paxos/Accept", {**common, "value": "YXBwbGU="})
     for node in three.nodes.values():
         node.wait_for("value_learned", instance=3, value="apple")
 
@@ -152,9 +152,11 @@ def test_both_addresses_serve_reflection_and_health(three: Cluster) -> None:
         (n1.control_address, [*common, "paxos.v1.Control", "paxos.v1.Paxos"]),
     ):
         channel = n1.channel(address)
-        assert Stranger(channel).services() == services
+        assert ExternalClient(channel).services() == services
         for service in ("", "paxos.v1.Paxos"):
-            reply = Stranger(channel).call("grpc.health.v1.Health/Check", {"service": service})
+            reply = ExternalClient(channel).call(
+                "grpc.health.v1.Health/Check", {"service": service}
+            )
             assert reply == {"status": "SERVING"}
 
 

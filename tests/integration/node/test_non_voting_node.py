@@ -87,6 +87,6 @@ def test_proposal_is_not_forwarded_to_a_non_voting_node(tmp_path):
         made.start("n1", "n2")
         assert made["n1"].propose(1, "apple", 100).outcome == Reply.FAILED
         for source, refusal in ((1, "passed on only once"), (77, "must be a peer")):
-            wish = paxos_pb2.ProposeRequest(instance=1, passed_by={"source": source})
+            request = paxos_pb2.ProposeRequest(instance=1, passed_by={"source": source})
             with pytest.raises(grpc.RpcError, match=refusal):
-                made["n2"].paxos.Propose(wish, timeout=PATIENCE_S)
+                made["n2"].paxos.Propose(request, timeout=PATIENCE_S)

@@ -216,7 +216,7 @@ def test_proposals_create_the_instances_they_name(site: Page, run: str) -> None:
     assert run
     assert site.live()["instances"] == {"live-1": 1}
     with Listener(site) as listener:
-        for wish, number in (
+        for fields, number in (
             ({}, 1),
             ({"instance": "new"}, 2),
             ({}, 2),
@@ -224,7 +224,7 @@ def test_proposals_create_the_instances_they_name(site: Page, run: str) -> None:
             ({"instance": "fruit"}, 3),
             ({"instance": "new"}, 4),
         ):
-            site.command(propose={"at": "n1", "value": "fig", **wish})
+            site.command(propose={"at": "n1", "value": "fig", **fields})
             assert listener.until("propose_invoked")["instance"] == number
     live = site.live()
     assert live["instances"] == {"live-1": 1, "live-2": 2, "fruit": 3, "live-4": 4}

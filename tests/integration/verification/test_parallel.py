@@ -95,14 +95,14 @@ def test_cluster_gives_same_result_as_one_process(lab, client, address, words, c
 
 def test_killed_worker_loses_no_seed(client, address, monkeypatch):
     monkeypatch.setattr("orchestrator.verification.fuzz_batches.CLUSTER_BLOCK", 1)
-    wish, before = replace(BILLION, count=30), client.run(os.getpid)
+    order, before = replace(BILLION, count=30), client.run(os.getpid)
 
     def kill(found):
         if found.tally.seed_count == 1:
             busy = client.processing()
             os.kill(before[max(busy, key=lambda worker: len(busy[worker]))], 9)
 
-    assert fuzz(replace(wish, scheduler=address), kill).tally == fuzz(wish, id).tally
+    assert fuzz(replace(order, scheduler=address), kill).tally == fuzz(order, id).tally
     client.wait_for_workers(2)
     assert len(client.nthreads().keys() & before.keys()) == 1
 
