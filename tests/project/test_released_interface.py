@@ -13,9 +13,9 @@ from tests.released.interface_kept import lost
 
 RECORD = write_interface.read_record()
 
-# What may come, and what may not: a section of a release, the same later, and
-# what a program misses then.
-MAY: dict[str, tuple[dict[str, Any], dict[str, Any]]] = {
+# Each case has a section of a release's record and the same section after a change. A breaking
+# change also has the expected messages.
+COMPATIBLE: dict[str, tuple[dict[str, Any], dict[str, Any]]] = {
     "a command, a flag and another spelling": (
         {"lab check": {}, "lab check --why": {"takes": "text"}},
         {
@@ -83,13 +83,13 @@ MAY: dict[str, tuple[dict[str, Any], dict[str, Any]]] = {
     ),
 }
 
-MAY_NOT: dict[str, tuple[dict[str, Any], dict[str, Any], list[str]]] = {
+BREAKING: dict[str, tuple[dict[str, Any], dict[str, Any], list[str]]] = {
     "a flag gone": (
         {"lab check": {}, "lab check --why": {"takes": "text"}},
         {"lab check": {}},
         ["lab check --why is gone"],
     ),
-    "a command gone, told once": (
+    "a command gone, reported once": (
         {"lab check": {}, "lab check --why": {"takes": "text"}, "lab checks": {}},
         {"lab checks": {}},
         ["lab check is gone"],
@@ -173,7 +173,7 @@ MAY_NOT: dict[str, tuple[dict[str, Any], dict[str, Any], list[str]]] = {
         {"v1.Ballot": []},
         ["v1.Ballot: reserved 3 to 4 is gone"],
     ),
-    "a class gone, told once": (
+    "a class gone, reported once": (
         {"lib.World": "(seed)", "lib.World.run": "()", "lib.Worlds": ""},
         {"lib.Worlds": ""},
         ["lib.World is gone"],
@@ -222,23 +222,20 @@ MAY_NOT: dict[str, tuple[dict[str, Any], dict[str, Any], list[str]]] = {
 
 
 @pytest.mark.parametrize("section", RECORD)
-def test_all_that_the_last_release_offered_is_there(section: str) -> None:
-    """A later release may offer more, and ask for less."""
+def test_the_released_interface_is_intact(section: str) -> None:
     if missing := lost(RECORD[section], read_section(section)):
         pytest.fail("\n".join(["Programs of the last release lose:", *missing]), pytrace=False)
 
 
-@pytest.mark.parametrize("what", MAY)
-def test_what_may_come(what: str) -> None:
-    """No program of the release notices."""
-    was, now = MAY[what]
+@pytest.mark.parametrize("what", COMPATIBLE)
+def test_a_compatible_change_passes(what: str) -> None:
+    was, now = COMPATIBLE[what]
     assert lost(was, now) == []
 
 
-@pytest.mark.parametrize("what", MAY_NOT)
-def test_what_may_not_come(what: str) -> None:
-    """Somebody's program would fail, and the sentence says at what."""
-    was, now, sentences = MAY_NOT[what]
+@pytest.mark.parametrize("what", BREAKING)
+def test_a_breaking_change_is_reported(what: str) -> None:
+    was, now, sentences = BREAKING[what]
     assert lost(was, now) == sentences
 
 
@@ -253,15 +250,13 @@ class TestWriting:
         monkeypatch.setattr(write_interface, "read_interface", lambda: now)
         return path
 
-    def test_the_record_is_a_line_a_fact(self, record: Path) -> None:
-        """So that its diff lists what has come."""
+    def test_the_record_has_one_fact_per_line(self, record: Path) -> None:
         write_interface.main()
         assert record.read_text(encoding="utf-8") == (
             '{\n "make": {\n  "make all": [],\n  "make up": [],\n  "make web": ["PORT"]\n }\n}\n'
         )
 
-    def test_no_release_forgets_what_one_before_it_offered(self, record: Path) -> None:
-        """Writing the record anew is no way round the test."""
+    def test_a_record_that_would_lose_a_fact_is_not_written(self, record: Path) -> None:
         before = '{"make": {"make down": []}}'
         record.write_text(before, encoding="utf-8")
         with pytest.raises(SystemExit, match="make down is gone"):
@@ -279,5 +274,5 @@ class TestWriting:
     ],
 )
 def test_a_function_that_has_moved_takes_its_released_call(name, argument_count, keywords):
-    """These are in no ``__all__``, so the record does not know them."""
+    """These are in no ``__all__``, so ``interface.json`` does not list them."""
     assert signature(resolve_name(name)).bind(*range(argument_count), **dict.fromkeys(keywords))

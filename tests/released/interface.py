@@ -15,9 +15,11 @@ import argparse
 import dataclasses
 import enum
 import inspect
+import io
+import json
 import re
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import suppress
+from contextlib import redirect_stdout, suppress
 from importlib import import_module
 from pathlib import Path
 from typing import Any, Final
@@ -35,21 +37,26 @@ from ruamel.yaml import YAML
 from node import ending
 from node.__main__ import USAGE
 from node.__main__ import main as node_main
+from node._multi import codec as multi_codec
+from node._multi import kv_names
 from node.config import BadConfiguration, Config, setting_docs
-from node.wire import control_pb2, paxos_pb2
+from node.wire import _kv_pb2, control_pb2, paxos_pb2, peers_pb2
 from orchestrator.__main__ import app
 from orchestrator.base_image import BASE_IMAGE, IMAGE_OF_TARGET
 from orchestrator.compose import NODE_COUNTS, Layout
 from orchestrator.explore import MESSAGES
 from orchestrator.places import PROJECT
+from orchestrator.scenarios.catalog import print_scenarios
 from orchestrator.web import create_app
+from orchestrator.web.assets.stories import list_stories
 from orchestrator.web.derived import NAMES
 from orchestrator.web.files import page_files
 from orchestrator.web.safety import TOKEN_HEADER
-from orchestrator.yaml_file import broken_names, scenario_names
+from paxos.events import CATALOGUE
 from paxos.explorer import MODELS
 from paxos.variants import VARIANTS
-from tests.released.python_api import SPECIAL_METHODS, signature_text
+from paxos.variants._multi import VARIANTS as MULTI_VARIANTS
+from tests.released.python_api import SPECIAL_METHODS, is_private, signature_text
 
 Facts = dict[str, Any]
 Found = Iterator[tuple[str, Any]]
@@ -167,8 +174,12 @@ def _said(fact: Facts) -> Facts:
 
 
 def _names() -> Found:
-    for name in (*scenario_names(), *broken_names()):
-        yield f"paxos-lab scenario {name}", ""
+    with redirect_stdout(io.StringIO()) as listed:
+        print_scenarios(as_json=True)
+    for scenario in json.loads(listed.getvalue()):
+        yield f"paxos-lab scenario {scenario['name']}", ""
+    for name in MULTI_VARIANTS:
+        yield f"paxos-lab up --protocol multi --variant {name}", ""
     for name in VARIANTS:
         yield f"paxos-lab variant {name}", ""
     for name in (*MODELS, MESSAGES):
@@ -219,6 +230,9 @@ def _containers() -> Found:
                     yield f"{place} {key}", list(body[key])
             if "image" in body:
                 yield f"{place} image", body["image"]
+    multi = YAML(typ="safe", pure=True).load(_text(PROJECT / "docker-compose.multi.yml"))
+    for name, body in multi["volumes"].items():
+        yield f"Multi-Paxos volume {name}", body["name"]
     for count in NODE_COUNTS:
         layout = Layout(count)
         ports = f"control {layout.control_port(1)}, public {layout.paxos_port(1)}"
@@ -250,10 +264,16 @@ def _page() -> Found:
         if name.endswith(".js") and not name.startswith(("vendor/", "pyodide/")):
             for key in re.findall(r'\bfields\.(?:get|has)\("(\w+)"\)', _text(path)):
                 yield f"#{key}", ""
-    for name in re.findall(
-        r'^    id: "([\w-]+)"', _text(files["learn/single_lessons.js"]), re.MULTILINE
-    ):
-        yield f"#exhibit={name}", ""
+    for lessons in ("learn/single_lessons.js", "learn/multi/lessons.js"):
+        for name in re.findall(r'^    id: "([\w-]+)"', _text(files[lessons]), re.MULTILINE):
+            yield f"#exhibit={name}", ""
+    for story in list_stories():
+        yield f"#story={story['name']}", ""
+
+
+def _events() -> Found:
+    for name, event in CATALOGUE["events"].items():
+        yield name, [field.removesuffix("?") for field in event["fields"]]
 
 
 def _text(path: Path) -> str:
@@ -264,7 +284,7 @@ def _text(path: Path) -> str:
 
 
 def _wire() -> Found:
-    for module in (paxos_pb2, control_pb2):
+    for module in (paxos_pb2, control_pb2, peers_pb2):
         file = FileDescriptorProto()
         module.DESCRIPTOR.CopyToProto(file)
         for service in file.service:
@@ -278,6 +298,25 @@ def _wire() -> Found:
             yield from _message(file.package, message)
         for values in file.enum_type:
             yield from _enum(file.package, values)
+
+
+def _etcd_api() -> Found:
+    """Yield the methods, metadata keys and messages of the Multi-Paxos client API."""
+    for name, text in vars(kv_names).items():
+        if name.isupper():
+            yield text if text.startswith("/") else f"metadata {text}", ""
+    file = FileDescriptorProto()
+    _kv_pb2.DESCRIPTOR.CopyToProto(file)
+    # The name of our protobuf package is not on the wire, so it may change.
+    for message in file.message_type:
+        for name, fact in _message("etcd", message):
+            yield name, fact.replace(file.package, "etcd") if isinstance(fact, str) else fact
+
+
+def _peer_messages() -> Found:
+    """Yield the fields of each kind of Multi-Paxos message, which travels as JSON in a OneWay."""
+    for kind, fields in multi_codec._FIELDS.items():
+        yield kind, sorted({"slot", *fields})
 
 
 def _message(place: str, message: DescriptorProto) -> Found:
@@ -317,6 +356,8 @@ def _python() -> Found:
         if "\n__all__ = " in _text(path):
             place = path.relative_to(PROJECT).with_suffix("")
             module = ".".join(part for part in place.parts if part != "__init__")
+            if is_private(module):
+                continue
             library = import_module(module)
             for name in library.__all__:
                 yield from _object(f"{module}.{name}", getattr(library, name))
@@ -391,6 +432,9 @@ _SECTIONS: Final[Mapping[str, Callable[[], Found]]] = {
     "containers": _containers,
     "server": _server,
     "page": _page,
+    "events": _events,
     "wire": _wire,
+    "etcd API": _etcd_api,
+    "Multi-Paxos messages": _peer_messages,
     "python": _python,
 }

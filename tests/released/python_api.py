@@ -175,7 +175,7 @@ def read_api(checkout: Path) -> Facts:
         for path in (checkout / package).rglob("*.py"):
             parts = path.relative_to(checkout).with_suffix("").parts
             name = ".".join(part for part in parts if part != "__init__")
-            if _is_private(name):
+            if is_private(name):
                 continue
             module = import_module(name)
             if Path(module.__file__ or "") != path:
@@ -199,12 +199,13 @@ def module_facts(module: ModuleType) -> Facts:
                 f"{base.__module__}:{base.__name__}"
                 for base in found.__mro__[1:]
                 if issubclass(base, BaseException)
-                and not _is_private(f"{base.__module__}.{base.__name__}")
+                and not is_private(f"{base.__module__}.{base.__name__}")
             ]
     return dict(sorted(facts.items()))
 
 
-def _is_private(dotted_name: str) -> bool:
+def is_private(dotted_name: str) -> bool:
+    """Return whether any part of a name starts with an underscore, apart from ``__main__``."""
     return any(part.startswith("_") and part != "__main__" for part in dotted_name.split("."))
 
 
