@@ -70,7 +70,6 @@ def test_tie_to_kills_the_process_when_its_parent_exits(root):
 
 
 def test_tie_to_kills_the_process_if_its_parent_is_already_gone(root):
-    """The given process ID is not that of the parent."""
     program = "from orchestrator.tether import tie_to; tie_to(-1)"
     run = subprocess.run([sys.executable, "-c", program], check=False, cwd=root)
     assert run.returncode == -signal.SIGKILL
@@ -100,7 +99,6 @@ def test_as_text_describes_a_rule(rule, real, simulated):
 
 
 def test_a_ledger_logs_to_its_journal_and_reports_a_failed_undo():
-    """``Ledger(journal)`` raises ``LabError``."""
     lines = []
     journal = old("orchestrator.journal:Journal")(lines.extend)
     ledger = old("orchestrator.ledger:Ledger")(journal=journal)
@@ -128,8 +126,7 @@ def test_judgement_reads_without_a_time(tmp_path):
     assert judgement.judge(table, lines[0]["at_ns"]) == {"judged_count": 0, "has_more": True}
 
 
-def test_replay_has_its_identity():
-    """The first field is readable under its old name."""
+def test_the_first_field_of_replay_is_readable_as_identity():
     record = object()
     assert old("paxos.storage.recovery:Replay")(record).identity is record
 
@@ -142,8 +139,7 @@ class TestSimulator:
         world.run()
         return world
 
-    def test_begin_fields(self, world):
-        """The result is a part of the ``run_started`` event."""
+    def test_begin_fields_returns_a_part_of_run_started(self, world):
         found = old("paxos.simulator.player:begin_fields")(world, {"n1": (1, 4)}, {"n1": {}})
         assert found == {"begins": {"n1": "n1/1/4"}, "settings": {"n1": {}}}
 
@@ -178,14 +174,12 @@ class TestSimulator:
         assert faults.refuse(name="n1") is False
 
     def test_an_armed_failpoint_is_matched_by_name(self):
-        """``point`` is the name that a scenario uses."""
         armed = old("paxos.simulator.failpoints:Armed")("after_sync", 2)
         assert armed.point == "after_sync"
         assert armed.fits("after_sync", 2, "accept")
         assert not armed.fits("before_sync", 2, "accept")
 
     def test_a_gate_rule_keeps_the_scenario_rule(self):
-        """``rules_of`` returns objects of the class ``Rule``."""
         rule = do.GateRule("cut", "r", ("n1",), ("n2",))
         (part,) = old("paxos.simulator.gate:rules_of")(rule, 0)
         assert part == old("paxos.simulator.gate:Rule")("r", rule, 1, 2, 0)
@@ -253,8 +247,7 @@ class TestCallsOfBothReleases:
             assert isinstance(base, old(name))
             assert not isinstance(base, type("Subclass", (old(name),), {}))
 
-    def test_a_ledger_takes_error_classes(self):
-        """It raises the first of them."""
+    def test_a_ledger_raises_the_first_of_its_error_classes(self):
         ledger = old("orchestrator.ledger:Ledger")(errors=(KeyError,))
         ledger.enter("the cut", lambda: 1 / 0)
         with pytest.raises(KeyError):
