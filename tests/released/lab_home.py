@@ -39,21 +39,24 @@ def lab(
 
 
 @contextmanager
-def live_cluster(home: Path, *flags: str) -> Iterator[None]:
+def live_cluster(
+    home: Path, *flags: str, down_exit_codes: Collection[int] = (0,), **variables: str
+) -> Iterator[None]:
     """Run ``up`` for three local nodes on free ports, and ``down`` on exit."""
     which = ("--world", "local", "--nodes", "3")
     with terminal_in(home) as terminal:
-        lab(home, "up", *which, *flags, PAXOS_LAB_PORT_BASE=str(terminal.port_base))
+        lab(home, "up", *which, *flags, PAXOS_LAB_PORT_BASE=str(terminal.port_base), **variables)
         try:
             yield
         finally:
-            lab(home, "down", *which)
+            lab(home, "down", *which, exit_codes=down_exit_codes)
 
 
 def install_runs(release: Path, logs: Path) -> dict[str, str]:
     """Copy a release's runs into a log folder, and map each recorded name to the new name.
 
     Archived runs are unpacked. Each new name starts with a timestamp, as ``runs`` requires.
+    The parts of a live run get their original names, by which they refer to each other.
     """
     names = {}
     for source in sorted((release / "runs").iterdir()):
@@ -62,6 +65,8 @@ def install_runs(release: Path, logs: Path) -> dict[str, str]:
             shutil.copytree(source, folder)
         else:
             shutil.unpack_archive(source, folder)
-        day, time, _ = json.loads((folder / "run.json").read_bytes())["run"].split("-", 2)
-        names[source.stem] = folder.rename(logs / f"{day}-{time}-{source.stem}").name
+        table = json.loads((folder / "run.json").read_bytes())
+        day, time, _ = table["run"].split("-", 2)
+        name = table["run"] if "part" in table else f"{day}-{time}-{source.stem}"
+        names[source.stem] = folder.rename(logs / name).name
     return names

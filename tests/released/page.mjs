@@ -9,14 +9,15 @@ import { packRecipe, unpackRecipe } from "../../web/sandbox/recipe.js";
 const { moments = [], links = [], runs = [] } = JSON.parse(readFileSync(0, "utf-8"));
 const catalogue = JSON.parse(readFileSync(new URL("../../paxos/events/catalogue.json", import.meta.url), "utf-8"));
 
-const written = moments.map(async ({ recipe, source = null, at, instance }) => {
-  const app = { source, instance, cursor: 1, timeline: { nameOf: () => at } };
+const written = moments.map(async ({ recipe, source = null, at, instance, slot }) => {
+  const multi = slot === undefined ? null : { name: slot, linkedAt: () => at };
+  const app = { source, instance, cursor: 1, timeline: { nameOf: () => at, multi } };
   return recipe ? momentHash(app, `sandbox=${await packRecipe(recipe)}`) : hashOf(app);
 });
 const read = links.map(async (link) => {
-  const { fields, at, instance } = momentOf(link);
+  const { fields, at, instance, slot } = momentOf(link);
   const [run, story, sandbox] = ["run", "story", "sandbox"].map((name) => fields.get(name));
-  return { run, story, at, instance, recipe: sandbox === null ? null : await unpackRecipe(sandbox) };
+  return { run, story, at, instance, slot, recipe: sandbox === null ? null : await unpackRecipe(sandbox) };
 });
 const folded = runs.map((lines) => ({
   problems: lines.map((line) => problem(catalogue, line)).filter((found) => found),

@@ -45,6 +45,12 @@ Digests do cover ``reason`` and ``evidence``, because stored scenarios match the
 _encode = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), sort_keys=True).encode
 
 
+def recorded(folder: Path, name: str) -> dict[str, Any]:
+    """Read a JSON file that a release wrote."""
+    found: dict[str, Any] = json.loads((folder / f"{name}.json").read_text(encoding="utf-8"))
+    return found
+
+
 # --- digests -------------------------------------------------------------------------------
 
 

@@ -244,6 +244,18 @@ LIVE_MANUAL: Final = (
 )
 """The commands of a live run with manual delivery."""
 
+LIVE_PARTS: Final = (
+    "propose n1 apple --instance fruit",
+    "isolate n3",
+    "propose n1 pear --instance new",
+    "propose n2 plum --instance new",
+    "propose n1 fig --instance new",
+    "heal",
+    "propose n3 lime --instance fruit",
+    "learned --value apple --instance fruit",
+)
+"""The commands of a live run in several parts. A fault and an instance span parts."""
+
 WRONG_ACCEPTOR: Final = """\
 import paxos
 
@@ -280,10 +292,11 @@ def recipes() -> dict[str, Recipe]:
         "fork in the past": fork(crashes, 60, {"isolate": "n5"}),
         "fork of a fork": fork(fork(crashes, 60, {"isolate": "n5"}), 25, {"by_hand": True}),
     }
-    return {name: _in_full(made) for name, made in found.items()}
+    return {name: in_full(made) for name, made in found.items()}
 
 
-def _in_full(made: Recipe) -> Recipe:
+def in_full(made: Recipe) -> Recipe:
+    """Add the fields that the web UI writes even if they have their defaults."""
     story = scenario_data().get(made.get("scenario", ""), {})
     page = ("v", "seed", "nodes", "variant", "manual", "scenario", "settings", "commands")
     bare = {**dict.fromkeys(page), "manual": story.get("manual", False), "settings": {}}

@@ -11,6 +11,7 @@ each time; everything else is reproducible byte for byte.
 
 The files are stored as the release wrote them, with two exceptions: the schema comment of
 a scenario file gets a neutral path, and the record of a live run loses its port and token.
+The Multi-Paxos data is in the subfolder ``multi``. Its disks, and all runs, are ZIP archives.
 """
 
 import argparse
@@ -19,8 +20,7 @@ import re
 import shutil
 import sys
 import tempfile
-from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
+from collections.abc import Mapping
 from importlib.metadata import version
 from pathlib import Path
 from typing import Any, Final
@@ -34,7 +34,7 @@ from paxos.judging import judge_path
 from paxos.scenario.steps import VERBS
 from paxos.simulator.fuzz import rare_collections
 from tests.released import stored
-from tests.released.lab_home import install_runs, lab, live_cluster
+from tests.released.lab_home import lab, live_cluster
 from tests.released.played import (
     Fields,
     judged,
@@ -45,8 +45,18 @@ from tests.released.played import (
     play_seed,
     story_lines,
 )
+from tests.released.recording import (
+    copy_latest_run,
+    recording,
+    run_to_verdict,
+    write_disk_contents,
+    write_links,
+    write_parts,
+    write_rows,
+    write_run_list,
+)
+from tests.released.write_multi_data import write_multi_data
 from tests.support.node_cluster import accept, cluster
-from tests.support.web.nodejs import ask_node
 
 Played = dict[str, tuple[list[Line], Mapping[str, Any]]]
 """The events of each run, and further facts to record about it, by the run's name."""
@@ -82,23 +92,28 @@ def main() -> None:
         _write_scenarios(made, home)
         _write_runs(made, home)
         _write_live_runs(made, home)
+        write_parts(made, home / "parts", stored.LIVE_PARTS)
         _write_recovered_cluster(made, home / "recovered")
         _write_upgraded_disk(made, home / "upgraded")
         _write_trials(made, home)
-        _write_disk_contents(made)
+        write_disk_contents(made)
+        write_multi_data(made / "multi", home / "multi")
         _replace_schema_paths(made)
-        _write_run_list(made, home / "listed")
+        write_run_list(made, home / "listed")
+        write_run_list(made / "multi", home / "multi" / "listed")
         _write_played(made, home)
         found = [path for path in made.rglob("*") if path.is_file() and _has_local_path(path, home)]
         assert not found, f"these files contain a path of this machine: {found}"
-        _archive(made / "runs" / "try-program-passed")
+        for pattern in ("runs/*", "multi/runs/*", "multi/disks/*"):
+            for large in sorted(made.glob(pattern)):
+                _archive(large)
         shutil.copytree(made, folder)
 
 
-def _archive(run: Path) -> None:
-    """Replace a large run folder with a ZIP archive, to keep the checkout small."""
-    shutil.make_archive(str(run), "zip", run)
-    shutil.rmtree(run)
+def _archive(folder: Path) -> None:
+    """Replace a folder with a ZIP archive, to keep the checkout small."""
+    shutil.make_archive(str(folder), "zip", folder)
+    shutil.rmtree(folder)
 
 
 def _has_local_path(path: Path, home: Path) -> bool:
@@ -114,15 +129,6 @@ def _replace_schema_paths(made: Path) -> None:
         path.write_bytes(path.read_bytes().replace(local, b"$schema=file:///paxos-lab/"))
 
 
-def _lab(home: Path, *words: str) -> None:
-    """Run a command that may report a violation (exit code 1) or an unknown verdict (3)."""
-    lab(home, *words, exit_codes=(0, 1, 3))
-
-
-def _copy_latest_run(home: Path, made: Path, name: str) -> None:
-    shutil.copytree(home / "logs" / "latest", made / "runs" / name)
-
-
 def _write_scenarios(made: Path, home: Path) -> None:
     """Record scenarios that use every verb, and those that ``explore`` and ``fuzz`` save."""
     used = {verb for data in stored.SCENARIOS.values() for step in data["steps"] for verb in step}
@@ -132,7 +138,7 @@ def _write_scenarios(made: Path, home: Path) -> None:
     for name, data in stored.SCENARIOS.items():
         write_scenario(folder / f"{name}.yaml", data)
     for words in (["explore"], ["fuzz", "--seeds", "1..60", "--nodes", "3", "--jobs", "1"]):
-        _lab(home, *words, "--variant", VARIANT)
+        run_to_verdict(home, *words, "--variant", VARIANT)
         (saved,) = (home / "logs" / "latest").glob("*.yaml")
         shutil.copy(saved, folder)
 
@@ -152,9 +158,9 @@ def _write_runs(made: Path, home: Path) -> None:
         seed = ["--seed", str(SEED)] if world == "sim" else []
         # A separate home gives each run new disks.
         own = home / f"{name}-{world}"
-        _lab(own, "scenario", str(file), "--world", world, "--nodes", "3", *seed)
+        run_to_verdict(own, "scenario", str(file), "--world", world, "--nodes", "3", *seed)
         if name != "long-values":
-            _copy_latest_run(own, made, own.name)
+            copy_latest_run(own, made, own.name)
         for node in DISKS.get(name, ()):
             (disk,) = (own / "state" / "local").glob(f"*/{node}")
             shutil.copytree(disk, made / "disks" / name / node)
@@ -164,22 +170,13 @@ def _write_live_runs(made: Path, home: Path) -> None:
     """Record live runs: without a proposal (verdict unknown), with faults, and manual."""
     with live_cluster(home / "live-idle"):
         lab(home / "live-idle", "restart", "n2")
-    _copy_latest_run(home / "live-idle", made, "live-idle")
-    with _recording(made, home / "live-faults", "live-faults") as own:
+    copy_latest_run(home / "live-idle", made, "live-idle")
+    with recording(made, home / "live-faults", "live-faults") as own:
         for command in stored.LIVE_FAULTS:
             lab(own, *command.split())
-    with _recording(made, home / "live-manual", "live-manual", "--manual") as own:
+    with recording(made, home / "live-manual", "live-manual", "--manual") as own:
         for command in stored.LIVE_MANUAL:
             lab(own, *command.split())
-
-
-@contextmanager
-def _recording(made: Path, home: Path, name: str, *flags: str) -> Iterator[Path]:
-    """Start a live run in ``home``; afterwards record its folder and its exported scenario."""
-    with live_cluster(home, *flags):
-        yield home
-    _copy_latest_run(home, made, name)
-    shutil.copy(made / "runs" / name / "scenario.yaml", made / "scenarios" / f"{name}.yaml")
 
 
 def _write_recovered_cluster(made: Path, home: Path) -> None:
@@ -191,12 +188,12 @@ def _write_recovered_cluster(made: Path, home: Path) -> None:
     segment = state / "n3" / "segment-000001.jsonl"
     segment.write_bytes(segment.read_bytes().replace(b"apple", b"ample", 1))
     lab(home, "recover", "n3", "--world", "local", "--nodes", "3")
-    with _recording(made, home, "live-recovered"):
+    with recording(made, home, "live-recovered"):
         lab(home, "propose", "n3", "pear")
         lab(home, "learned")
         # This file stays behind if the machine restarts during a live run.
         (record,) = (home / "state" / "live").glob("*.json")
-        _write_rows(made / "live.json", json.loads(record.read_bytes()) | {"port": 0, "token": ""})
+        write_rows(made / "live.json", json.loads(record.read_bytes()) | {"port": 0, "token": ""})
     shutil.copytree(state, made / "disks" / "recovered")
 
 
@@ -232,22 +229,7 @@ def _write_trials(made: Path, home: Path) -> None:
         ("class-failed", work, 1, ["wrong.py"]),
     ):
         lab(work / name, "try", "--time", "300", *words, exit_codes=(exit_code,), cwd=folder)
-        _copy_latest_run(work / name, made, f"try-{name}")
-
-
-def _write_disk_contents(made: Path) -> None:
-    """Record what this release reads from each recorded state directory."""
-    disks = made / "disks"
-    folders = sorted(disks.glob("*/n*/"))
-    contents = {path.relative_to(disks).as_posix(): read_directory(path) for path in folders}
-    _write_rows(made / "disks.json", contents)
-
-
-def _write_run_list(made: Path, home: Path) -> None:
-    """Record what ``paxos-lab runs --json`` reports about each recorded run."""
-    names = install_runs(made, home / "logs")
-    listed = {run["run"]: run for run in json.loads(lab(home, "runs", "--json"))}
-    _write_rows(made / "runs.json", {name: listed[run] for name, run in names.items()})
+        copy_latest_run(work / name, made, f"try-{name}")
 
 
 def _write_played(made: Path, home: Path) -> None:
@@ -271,10 +253,10 @@ def _write_played(made: Path, home: Path) -> None:
     for found in played.values():
         for lines, _ in found.values():
             note_fields(fields, lines)
-    _write_rows(made / "fields.json", fields)
+    write_rows(made / "fields.json", fields)
     for kind, found in played.items():
         pins = {name: {**pin(lines, fields), **told} for name, (lines, told) in found.items()}
-        _write_rows(made / f"{kind}.json", pins)
+        write_rows(made / f"{kind}.json", pins)
 
     _write_links(made, recipes, {**runs, "tour": stories["story tour"]})
     exported = {}
@@ -283,7 +265,7 @@ def _write_played(made: Path, home: Path) -> None:
         path = made / "exported" / f"{name.replace(' ', '-')}.jsonl"
         path.write_bytes(b"".join(map(encode, runs[name][0])))
         exported[path.name] = judged(judge_path(path).as_json())
-    _write_rows(made / "exported.json", exported)
+    write_rows(made / "exported.json", exported)
 
 
 def _seed_of(scenario: Path) -> int:
@@ -299,18 +281,7 @@ def _write_links(made: Path, recipes: dict[str, Any], runs: Played) -> None:
         story = {"source": {"kind": "story", "name": name}}
         shown = {"recipe": recipes[name]} if name in recipes else story
         moments[name] = {**shown, "at": line_id(lines[len(lines) // 2]), "instance": 1}
-    written = ask_node("../../released/page.mjs", {"moments": list(moments.values())})["written"]
-    links = {
-        name: {"link": link, **moment}
-        for (name, moment), link in zip(moments.items(), written, strict=True)
-    }
-    _write_rows(made / "links.json", links)
-
-
-def _write_rows(path: Path, data: Mapping[str, Any]) -> None:
-    """Write an object as JSON, one line per key, so that diffs are easy to read."""
-    rows = [f"{json.dumps(name)}: {json.dumps(entry)}" for name, entry in data.items()]
-    path.write_text("{\n" + ",\n".join(rows) + "\n}\n", encoding="utf-8")
+    write_links(made, moments)
 
 
 if __name__ == "__main__":

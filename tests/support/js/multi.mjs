@@ -22,6 +22,7 @@ const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalog
 const request = JSON.parse(readFileSync(0, "utf-8"));
 const files = new Map([["events.jsonl", request.text]]);
 if (request.verdict) files.set("verdict.json", JSON.stringify(request.verdict));
+if (request.run) files.set("run.json", JSON.stringify(request.run));
 
 const read = () => openFiles(catalogue, files, "run");
 const inMemory = () => openLines(catalogue, read(), files, "run");

@@ -1,0 +1,183 @@
+"""Multi-Paxos data that users stored with a release still opens: disks, runs, scenarios and links.
+
+These tests pin contents and outcomes. Unlike those of single-decree Paxos, they allow a simulated
+run to take another course. ``test_released_data.py`` also lists and serves the stored runs.
+"""
+
+import json
+import shutil
+
+import pytest
+
+from node.state.formatting import read_directory
+from orchestrator.web.assets.stories import story_files
+from paxos.events import encode
+from paxos.judging import judge_path
+from tests.released.lab_home import install_runs, lab, live_cluster
+from tests.released.played import as_released, recorded
+from tests.released.played_multi import recipe_outcome, scenario_outcome
+from tests.support.multi.nodes import get, multi_cluster, put, state, verdict_of
+from tests.support.paths import RELEASED
+from tests.support.web.nodejs import ask_node
+
+FOLDERS = sorted(RELEASED.glob("[0-9]*/multi/"))
+
+
+@pytest.fixture(scope="module", params=FOLDERS, ids=lambda path: path.parent.name)
+def release(request):
+    """Return the folder with the Multi-Paxos data of each release in turn."""
+    return request.param
+
+
+@pytest.fixture(scope="module")
+def runs(release, tmp_path_factory):
+    """Return the folder of each stored run, by its recorded name. Tests must not change them."""
+    logs = tmp_path_factory.mktemp("logs")
+    return {name: logs / run for name, run in install_runs(release, logs).items()}
+
+
+@pytest.fixture(scope="module")
+def played_recipes(release):
+    """Return the events and the outcome of the recipe in each stored link, by name."""
+    links = recorded(release, "links").items()
+    return {name: recipe_outcome(link["recipe"]) for name, link in links if "recipe" in link}
+
+
+# --- disks ---------------------------------------------------------------------------------
+
+
+def unpack_disks(release, name, root):
+    """Unpack the state directories of a stored cluster, and return their root."""
+    shutil.unpack_archive(release / "disks" / f"{name}.zip", root)
+    return root
+
+
+def test_state_directories_open_with_the_same_contents(release, tmp_path):
+    for name in recorded(release, "stores"):
+        unpack_disks(release, name, tmp_path / name)
+    disks = recorded(release, "disks")
+    for name, then in disks.items():
+        assert as_released(then, read_directory(tmp_path / name)) == then, name
+    assert disks["new/n1"]["checkpoint"] is None
+    assert disks["checkpoint/n1"]["checkpoint"]["store"]["entries"]
+    assert disks["checkpoint/n1"]["recovered"]["accepted"]
+    assert disks["replaced/n3"]["disk"] != "original"
+
+
+@pytest.mark.parametrize("name", ["new", "checkpoint", "replaced"])
+def test_nodes_serve_the_stored_keys_and_commit_a_write(release, name, tmp_path):
+    """Without n2, every request needs the vote of n3, which may have a replacement disk."""
+    then, disk = recorded(release, "stores")[name], recorded(release, "disks")[f"{name}/n3"]
+    with multi_cluster(tmp_path, PAXOS_CLUSTER=disk["cluster"]) as made:
+        for node in made.nodes.values():
+            shutil.rmtree(node.state_dir)
+        unpack_disks(release, name, tmp_path)
+        made.start("n1", "n3")
+        for entry in then["entries"]:
+            assert get(made["n3"], entry["key"]) == entry["value"]
+        replica = state(made["n3"])
+        assert (replica.key_count, replica.disk) == (
+            len(then["entries"]),
+            then["voting_disks"]["n3"],
+        )
+        last_revision = max(entry["modified"] for entry in then["entries"])
+        assert put(made["n1"], "fruit", "quince") == last_revision + 1
+        made.start("n2")
+        assert get(made["n2"], "fruit") == "quince"
+        assert verdict_of(made).violations == ()
+
+
+def test_up_continues_from_a_cluster_with_a_replaced_disk(release, tmp_path):
+    then = recorded(release, "stores")["replaced"]
+    unpack_disks(release, "replaced", tmp_path / "state" / "local" / "3-multi")
+    # A run on kept disks may end with an unknown verdict, which has exit code 3.
+    with live_cluster(tmp_path, "--protocol", "multi", down_exit_codes=(0, 3)):
+        # No node knows which of the slots after its checkpoint are chosen until it has a leader.
+        lab(tmp_path, "get", "fruit")
+        now = json.loads(lab(tmp_path, "state", "--json"))
+    assert (now["voting_disks"], now["non_voting"]) == (then["voting_disks"], [])
+    assert as_released(then["entries"], now["store"]["entries"]) == then["entries"]
+
+
+# --- runs ----------------------------------------------------------------------------------
+
+
+def violated_rules(verdict):
+    return {violation["rule"] for violation in verdict["violations"]}
+
+
+def assert_same_findings(then, now, name):
+    """Assert that the checker reads as many events, and finds the same values and violations."""
+    assert now["lines"] == then["lines"], name
+    assert now["rules"].keys() >= then["rules"].keys(), name
+    for slot, chosen in then["chosen"].items():
+        if chosen is not None:
+            assert now["chosen"][slot]["value"] == chosen["value"], (name, slot)
+    assert violated_rules(now) >= violated_rules(then), name
+
+
+def test_runs_get_the_same_verdict(runs):
+    """A log that lacks the start or the end of the history may change from ok to unknown."""
+    seen = set()
+    for name, folder in runs.items():
+        then, now = recorded(folder, "verdict"), judge_path(folder).as_json()
+        assert_same_findings(then, now, name)
+        is_complete = name == "live-new" or not name.startswith("live-")
+        assert now["verdict"] in ({then["verdict"]} if is_complete else {"ok", "unknown"}), name
+        seen.add(then["verdict"])
+    assert seen == {"ok", "violated"}
+
+
+def test_exported_logs_get_the_same_verdict(release):
+    for name, then in recorded(release, "exported").items():
+        now = judge_path(release / "exported" / name).as_json()
+        assert_same_findings(then, now, name)
+        assert now["verdict"] == then["verdict"], name
+
+
+def test_web_ui_shows_every_chosen_slot_and_violation(runs):
+    for name, folder in runs.items():
+        verdict = recorded(folder, "verdict")
+        text = (folder / "events.jsonl").read_text(encoding="utf-8")
+        request = {"text": text, "verdict": verdict, "run": recorded(folder, "run")}
+        assert ask_node("multi.mjs", {"ask": "notices", **request}) == [None, None], name
+        slots = ask_node("multi.mjs", {"ask": "slots", **request}).values()
+        chosen = [one for one in verdict["chosen"].values() if one is not None]
+        assert sum(bool(slot["chosen"]) for slot in slots) >= len(chosen), name
+        shown = {rule for slot in slots for rule, _ in slot["violations"]}
+        assert shown == violated_rules(verdict), name
+
+
+# --- scenarios, recipes and links ------------------------------------------------------------
+
+
+def test_scenario_files_have_the_same_outcome(release, tmp_path):
+    """The files cover every step, and the exports of the sandbox and of live runs."""
+    for name, then in recorded(release, "scenarios").items():
+        assert scenario_outcome(release / "scenarios" / name, tmp_path) == then, name
+
+
+def test_recipes_have_the_same_outcome(release, played_recipes):
+    now = {name: outcome for name, (_, outcome) in played_recipes.items()}
+    assert now == recorded(release, "recipes")
+
+
+def test_links_open_the_same_slot(release, runs, played_recipes):
+    """A link to a stored run also finds its event. In a simulated run the IDs may change."""
+    links = recorded(release, "links")
+    read = ask_node("../../released/page.mjs", {"links": [link["link"] for link in links.values()]})
+    for (name, then), now in zip(links.items(), read["read"], strict=True):
+        moment = {"at": now["at"], "slot": now["slot"]}
+        assert moment == {"at": then["at"], "slot": then["slot"]}, name
+        if "recipe" in then:
+            assert as_released(then["recipe"], now["recipe"]) == then["recipe"], name
+            log = b"".join(map(encode, played_recipes[name][0]))
+        elif now["story"] is not None:
+            log = story_files(now["story"])["events.jsonl"]
+        else:
+            (folder,) = [folder for folder in runs.values() if folder.name == now["run"]]
+            log = (folder / "events.jsonl").read_bytes()
+        found = ask_node("multi.mjs", {"ask": "located", "text": log.decode(), "moment": moment})
+        assert (found["slot"], found["notice"]) == (then["slot"], None), name
+        if now["run"] is not None:
+            assert found["at"] == then["at"]

@@ -1,0 +1,63 @@
+"""The outcomes of Multi-Paxos scenarios and recipes, which later releases must reproduce.
+
+An outcome is what the clients and the user see. It leaves out the number and order of events,
+so that the protocol can be improved.
+"""
+
+import re
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import Any, Final
+
+from orchestrator.web.assets.core_archive import scenario_data
+from orchestrator.web.assets.stories import SEED
+from paxos.events import Line
+from paxos.sandbox import run
+from tests.released.played import lines_of, play_scenario
+
+Outcome = dict[str, Any]
+
+_WORKLOAD_KEY: Final = re.compile(r"k\d+")
+
+
+def scenario_outcome(path: Path, home: Path) -> Outcome:
+    """Simulate a scenario file, and return its outcome."""
+    lines, facts = play_scenario(path, SEED, home)
+    violated = [rule for rule, _ in facts["verdict"]["broken"]]
+    return {"replies": replies(lines), "first_violation": violated[:1], "met": facts["met"]}
+
+
+def recipe_outcome(recipe: Mapping[str, Any]) -> tuple[list[Line], Outcome]:
+    """Run a recipe, and return its events and its outcome."""
+    result = run(recipe, scenario_data())
+    lines = lines_of(result["lines"].encode())
+    # drop_message names an event by its ID, which changes if a node logs more events before it.
+    steps = [command["do"] for command in recipe["commands"]]
+    refused = [one["command"] for one in result["refused"]]
+    return lines, {
+        "replies": replies(lines),
+        "verdict": result["verdict"]["verdict"],
+        "refused": [index for index in refused if "drop_message" not in steps[index]],
+        "stopped": result["stopped"],
+        "failure": result["failure"],
+    }
+
+
+def replies(lines: Sequence[Line]) -> list[list[Any]]:
+    """Return each successful request with its result, in the order of the requests.
+
+    The requests of a workload are left out, because their results depend on races. So are failed
+    attempts, which a client repeats at another node.
+    """
+    results = {
+        line["operation"]: [line["status"], line.get("value")]
+        for line in lines
+        if line["event"] == "command_completed" and line["outcome"] == "ok"
+    }
+    return [
+        [line["op"], line["key"], *results[line["operation"]]]
+        for line in lines
+        if line["event"] == "command_invoked"
+        and line["operation"] in results
+        and not _WORKLOAD_KEY.fullmatch(line["key"])
+    ]

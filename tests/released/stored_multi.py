@@ -1,0 +1,258 @@
+"""Multi-Paxos inputs for ``write_multi_data.py``: scenarios, recipes and live commands.
+
+When a format gains a feature, use the feature here, so that the next release records it.
+The outcome of a request must follow from the steps before it, and never from a race.
+"""
+
+from typing import Any, Final
+
+from paxos.events import line_id
+from paxos.sandbox.recipe import MOST_LINES
+from tests.released.stored import Recipe, Scenario, in_full
+from tests.support.core.sandbox_recipes import fork, lines_of, played, recipe
+
+VARIANT: Final = "no-sessions"
+"""The broken variant that a scenario, a recipe and the fuzzer run."""
+
+
+def _put(key: str, value: str, at: str = "n1", **more: Any) -> dict[str, Any]:
+    return {"put": {"key": key, "value": value, "at": at, **more}}
+
+
+def _deliver(kind: str, source: str, to: str, **more: Any) -> dict[str, Any]:
+    return {"deliver": {"kind": kind, "from": source, "to": to, **more}}
+
+
+_PHASES: Final = [
+    _deliver(kind, *ends, slot=1, ballot="1.n1")
+    for request, reply in (("prepare", "promise"), ("accept", "accepted"))
+    for node in ("n2", "n3")
+    for kind, ends in ((request, ("n1", node)), (reply, (node, "n1")))
+]
+"""The deliveries with which n1 becomes the leader and gets slot 1 chosen."""
+
+STORE: Final[Scenario] = {
+    "version": 1,
+    "protocol": "multi",
+    "title": "Every request, a checkpoint and a restart",
+    "nodes": 3,
+    "settings": {"checkpoint_slot_count": 4, "election_timeout_ms": 5_000},
+    "steps": [
+        {"say": "n1 becomes the leader.", **_put("fruit", "apple", name="apple")},
+        {"cas": {"name": "swap", "key": "fruit", "expected": "apple", "value": "pear", "at": "n2"}},
+        {"cas": {"name": "taken", "key": "fruit", "expected": None, "value": "plum", "at": "n1"}},
+        {"retry": {"name": "again", "of": "apple", "at": "n3"}},
+        {"delete": {"name": "missing", "key": "nut", "at": "n1"}},
+        {"applied": {}},
+        {"kill": "n3"},
+        {"start": "n3"},
+        {"get": {"name": "read", "key": "fruit", "at": "n1", "timeout_ms": 60_000}},
+        {"applied": {"by": ["n3"]}, "limit_s": 60},
+    ],
+    "expectations": [
+        {"answer": {"of": "swap", "swapped": True, "value": "apple", "revision": 3}},
+        {"answer": {"of": "taken", "swapped": False}, "fact": "the key already exists"},
+        {"answer": {"of": "missing", "found": False}},
+        {"answer": {"of": "read", "outcome": ["ok"], "value": "pear"}},
+    ],
+    "must_happen": [
+        {"fact": "n1 compacted", "lines": {"event": "checkpoint_persisted", "node": "n1"}}
+    ],
+    "notice": "The retry does not bring apple back.",
+}
+
+FAULTS: Final[Scenario] = {
+    "version": 1,
+    "protocol": "multi",
+    "title": "Every fault, and every change of a disk",
+    "predict": "Is a write lost?",
+    "nodes": [3, 5],
+    "settings": {
+        "election_timeout_ms": 500,
+        "resend_interval_ms": 50,
+        "window_slot_count": 4,
+        "batch_command_count": 8,
+        "message_value_count": 2,
+        "checkpoint_slot_count": 4,
+        "checkpoint_bytes": 65_536,
+    },
+    "steps": [
+        {"hold": {"name": "late", "from": "n1", "to": "n3", "kinds": ["accept"], "slot": 1}},
+        _put("fruit", "apple", name="first", background=True),
+        {"wait": {"event": "multi_accepted_sent", "node": "n2", "slot": 1}},
+        {"await": ["first"]},
+        {"release": {"name": "late"}},
+        {"applied": {"slot": 1}},
+        {"drop": {"name": "loss", "from": "n1", "kinds": "commit", "percent": 40}},
+        {"delay": {"name": "slow", "delay_ms": 2, "delay_most_ms": 9}},
+        {"duplicate": {"name": "twice", "kinds": ["accepted", "forward"], "percent": 90}},
+        {"reorder": {"name": "mixed", "percent": 50, "delay_most_ms": 20}},
+        {"cut_one_way": {"name": "one-way", "from": "n3", "to": "n2"}},
+        {"workload": {"name": "load", "clients": 2, "operations": 6, "keys": 2, "seed": 3}},
+        {"heal": "all"},
+        {"configure": {"checkpoint_slot_count": 2}},
+        {"partition": [["n1", "n2"], ["n3"]]},
+        _put("fruit", "pear"),
+        {"heal": "all"},
+        {"isolate": "n3"},
+        {"heal": ["isolate"]},
+        {"cut": ["n2", "n3"]},
+        {"heal": ["cut"]},
+        {"repeat": {"times": 2, "steps": [{"pause": "n2"}, {"resume": "n2"}]}},
+        {"stop": "n3"},
+        {"start": "n3"},
+        {"power_loss": "all"},
+        {"start": "all"},
+        {"failpoint": {"node": "n3", "point": "before_sync", "kind": "accept", "power": True}},
+        _put("nut", "pecan"),
+        {"exits": {"node": "n3", "code": 137}},
+        {"disk_fault": {"node": "n3", "fault": "corrupt"}},
+        {"refuses": "n3"},
+        {"replace": {"node": "n3", "name": "swap", "timeout_ms": 60_000}},
+        {"new_disk": "n3"},
+        {"kill": "n3"},
+        {"restore_disk": "n3"},
+        {"start": "n3"},
+        {"get": {"name": "read", "key": "fruit", "at": "n2"}},
+        {"delete": "nut"},
+        {"applied": {}},
+    ],
+    "expectations": [{"answer": {"of": "read", "value": "pear"}}],
+    "must_happen": [
+        {
+            "fact": "n3 was replaced",
+            "lines": {"event": "replacement_finished", "of": "n3", "outcome": "ok"},
+        }
+    ],
+    "show": [[{"event": "disk_changed", "change": "new"}, {"event": "replacement_finished"}]],
+    "notice": "No write is lost.",
+}
+
+MANUAL: Final[Scenario] = {
+    "version": 1,
+    "protocol": "multi",
+    "title": "Manual delivery",
+    "nodes": 3,
+    "manual": True,
+    "steps": [
+        _put("fruit", "apple", name="apple"),
+        *_PHASES,
+        _deliver("accept", "n1", "n2", slot=1, again=True),
+        {"await": "apple"},
+        {"fire": {"node": "n1", "timer": "resend"}},
+    ],
+    "expectations": [{"answer": {"of": "apple", "found": False}}],
+    "must_happen": [{"fact": "n1 applied it", "lines": {"event": "slot_applied", "node": "n1"}}],
+    "notice": "A write needs both phases.",
+}
+
+BROKEN: Final[Scenario] = {
+    "version": 1,
+    "protocol": "multi",
+    "title": "A retried write is applied twice",
+    "variant": VARIANT,
+    "breaks": "L3",
+    "nodes": 3,
+    "steps": [
+        _put("fruit", "apple", name="apple"),
+        _put("fruit", "pear"),
+        {"retry": {"of": "apple", "at": "n1"}},
+        {"get": {"name": "read", "key": "fruit", "at": "n1"}},
+        {"applied": {}},
+    ],
+    "expectations": [{"answer": {"of": "read", "value": "apple"}}],
+    "notice": "The write of pear is lost.",
+}
+
+SCENARIOS: Final = {"store": STORE, "faults": FAULTS, "manual": MANUAL, "broken": BROKEN}
+"""The scenarios, by file name."""
+
+LIVE_ON_THE_SAME_DISKS: Final = {
+    "new": (
+        "put fruit apple --at n1",
+        "put nut pecan --at n2",
+        "cas fruit apple pear",
+        "applied",
+    ),
+    "checkpoint": (
+        "configure --checkpoint-slot-count 4",
+        "put grüße 你好",
+        "delete nut",
+        "cas lock mine --absent",
+        "get fruit",
+        "put berry currant",
+        "applied",
+    ),
+    "replaced": (
+        "replace n3",
+        "kill n2",
+        "put fruit plum --at n1",
+        "start n2",
+        "get lock --at n1",
+        "applied",
+    ),
+}
+"""The commands of consecutive live runs. The disks are recorded after each, under its name."""
+
+LIVE_PARTS: Final = (
+    "put fruit apple --at n1",
+    "isolate n3",
+    "workload --clients 1 --operations 8 --at n1",
+    "put nut pecan --at n1",
+    "heal",
+    "workload --clients 1 --operations 8 --at n1",
+    "get fruit --at n1",
+    "applied",
+)
+"""The commands of a live run in several parts. A fault is active when a part ends."""
+
+
+def recipes() -> dict[str, Recipe]:
+    """Return recipes by name, with every field that the web UI writes."""
+    apple, pear = _put("fruit", "apple", name="apple"), _put("fruit", "pear", "n2")
+    read = {"get": {"key": "fruit", "at": "n2"}}
+    requests = _when_idle(
+        apple,
+        {"cas": {"key": "fruit", "expected": "apple", "value": "pear", "at": "n3"}},
+        {"retry": {"of": "apple", "at": "n2"}},
+        {"workload": {"clients": 2, "operations": 4}},
+        {"delete": {"key": "fruit", "at": "n1"}},
+        read,
+    )
+    found = {
+        "requests": requests,
+        "leader crash": _when_idle(apple, {"kill": "n1"}, pear, {"start": "all"}, read, nodes=5),
+        "replace": _when_idle(
+            apple,
+            {"replace": "n3"},
+            {"restart": "n1"},
+            pear,
+            settings={"checkpoint_slot_count": 2},
+        ),
+        "not possible": _when_idle(apple, {"start": "n1"}, {"resume": "n2"}, read),
+        "manual": _when_idle(apple, *_PHASES, {"automatic": True}, read, manual=True),
+        "manual from there": _when_idle(apple, {"by_hand": True}, pear, {"automatic": True}, read),
+        "variant": _when_idle(apple, pear, {"retry": {"of": "apple"}}, read, variant=VARIANT),
+        "mid-flight": _mid_flight(),
+        "fork": fork(requests, 20, {"isolate": "n3"}),
+        "scenario": recipe(scenario="multi/retried-write", nodes=3),
+    }
+    return {name: in_full(made) for name, made in found.items()}
+
+
+def _mid_flight() -> Recipe:
+    """Build a recipe that drops an Accept, and writes another key before the first reply."""
+    write, fields = (4, _put("fruit", "apple")), {"nodes": 3, "protocol": "multi"}
+    after, accept = next(
+        (count, line)
+        for count, line in enumerate(lines_of(played(write, **fields)), start=1)
+        if line["event"] == "multi_accept_sent" and line["to"] == "n3"
+    )
+    drop = {"drop_message": line_id(accept)}
+    return recipe(write, (after, drop), (after, _put("nut", "pecan")), **fields)
+
+
+def _when_idle(*steps: dict[str, Any], **fields: Any) -> Recipe:
+    """Build a recipe whose commands are each given when the cluster is idle."""
+    commands = [(MOST_LINES, step) for step in steps]
+    return recipe(*commands, **{"nodes": 3, "protocol": "multi", **fields})

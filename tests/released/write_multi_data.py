@@ -1,0 +1,111 @@
+"""The Multi-Paxos half of ``write_data.py``. It fills the folder ``multi`` of a release."""
+
+import json
+import shutil
+from pathlib import Path
+from typing import Any, Final
+
+from orchestrator.verification.explore import write_scenario
+from orchestrator.web.assets.core_archive import scenario_data
+from orchestrator.web.assets.stories import SEED, story_files
+from paxos.events import Line, encode, line_id
+from paxos.sandbox import run
+from tests.released import stored_multi
+from tests.released.lab_home import install_runs, lab
+from tests.released.played import lines_of
+from tests.released.played_multi import recipe_outcome, scenario_outcome
+from tests.released.recording import (
+    copy_latest_run,
+    recording,
+    run_to_verdict,
+    write_disk_contents,
+    write_links,
+    write_parts,
+    write_rows,
+)
+
+MULTI: Final = ("--protocol", "multi")
+EXPORTED: Final = "variant"
+"""The recipe whose log and scenario are recorded as the web UI exports them."""
+STORY: Final = "multi-leader-crash"
+EPOCH_SLOT_COUNT: Final = 1_000_000_000
+
+
+def write_multi_data(made: Path, home: Path) -> None:
+    """Record the Multi-Paxos data in the new folder ``made``."""
+    (made / "scenarios").mkdir(parents=True)
+    for name, data in stored_multi.SCENARIOS.items():
+        write_scenario(made / "scenarios" / f"{name}.yaml", data)
+    _write_exports(made)
+    _write_runs(made, home)
+    _write_live_runs(made, home / "live")
+    write_parts(made, home / "parts", stored_multi.LIVE_PARTS, *MULTI)
+    write_disk_contents(made)
+    files = sorted((made / "scenarios").iterdir())
+    outcomes = {path.name: scenario_outcome(path, home / "played") for path in files}
+    write_rows(made / "scenarios.json", outcomes)
+    _write_recipes_and_links(made, home / "linked")
+
+
+def _write_exports(made: Path) -> None:
+    """Record the log and the scenario that the sandbox exports."""
+    result = run(stored_multi.recipes()[EXPORTED], scenario_data())
+    write_scenario(made / "scenarios" / "sandbox.yaml", result["scenario"])
+    (made / "exported").mkdir()
+    lines = lines_of(result["lines"].encode())
+    (made / "exported" / "sandbox.jsonl").write_bytes(b"".join(map(encode, lines)))
+    write_rows(made / "exported.json", {"sandbox.jsonl": result["verdict"]})
+
+
+def _write_runs(made: Path, home: Path) -> None:
+    """Record the runs of scenarios, and a counterexample of the fuzzer, which is a run too."""
+    worlds = {"store": "local", "faults": "sim", "manual": "sim", "broken": "local"}
+    for name, world in worlds.items():
+        file = made / "scenarios" / f"{name}.yaml"
+        seed = ["--seed", str(SEED)] if world == "sim" else []
+        own = home / f"{name}-{world}"
+        words = ("scenario", str(file), "--world", world, "--nodes", "3", *seed)
+        lab(own, *words, exit_codes=(1,) if name == "broken" else (0,))
+        copy_latest_run(own, made, own.name)
+    search = ("--seeds", "1..60", "--nodes", "3", "--jobs", "1")
+    run_to_verdict(home / "fuzz", "fuzz", *MULTI, "--variant", stored_multi.VARIANT, *search)
+    copy_latest_run(home / "fuzz", made, "fuzz-counterexample")
+
+
+def _write_live_runs(made: Path, home: Path) -> None:
+    """Record live runs that each keep the disks of the last, and the disks and store after each."""
+    stores = {}
+    for name, commands in stored_multi.LIVE_ON_THE_SAME_DISKS.items():
+        with recording(made, home, f"live-{name}", *MULTI):
+            for command in commands:
+                lab(home, *command.split())
+            state = json.loads(lab(home, "state", "--json"))
+        stores[name] = {"voting_disks": state["voting_disks"], "entries": state["store"]["entries"]}
+        # The nodes' logs are already in the run.
+        logs = shutil.ignore_patterns("*.log*", "*.stderr")
+        shutil.copytree(home / "state/local/3-multi", made / "disks" / name, ignore=logs)
+    write_rows(made / "stores.json", stores)
+
+
+def _write_recipes_and_links(made: Path, logs: Path) -> None:
+    """Record the outcome of each recipe, and links into the recipes, a story and a stored run."""
+    outcomes, moments = {}, {}
+    for name, recipe in stored_multi.recipes().items():
+        lines, outcomes[name] = recipe_outcome(recipe)
+        moments[name] = {"recipe": recipe, **_moment(lines)}
+    stored = install_runs(made, logs)["live-replaced"]
+    for kind, name, log in (
+        ("story", STORY, story_files(STORY)["events.jsonl"]),
+        ("run", stored, (logs / stored / "events.jsonl").read_bytes()),
+    ):
+        moments[kind] = {"source": {"kind": kind, "name": name}, **_moment(lines_of(log))}
+    write_rows(made / "recipes.json", outcomes)
+    write_links(made, moments)
+
+
+def _moment(lines: list[Line]) -> dict[str, Any]:
+    """Return the event that first applies the first slot of the last epoch, and the slot's name."""
+    applied = [line for line in lines if line["event"] == "slot_applied"]
+    first = min(applied, key=lambda line: (-(line["slot"] // EPOCH_SLOT_COUNT), line["slot"]))
+    epoch, slot = divmod(first["slot"], EPOCH_SLOT_COUNT)
+    return {"at": line_id(first), "slot": f"{epoch}.{slot}" if epoch else str(slot)}
