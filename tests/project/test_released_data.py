@@ -50,7 +50,7 @@ SINCE_0_2: Final = RELEASES[1:]
 MULTI: Final = sorted(RELEASED.glob("[0-9]*/multi/"))
 """The folders with Multi-Paxos data, which have the same layout as a release's folder."""
 SIMULATED: Final = RELEASES if THOROUGH else RELEASES[-1:]
-"""The releases whose seeds and stories run again. The last one covers those of the others."""
+"""The releases whose seeds, stories and recipes run again. The last one covers the others."""
 SHOWN: Final = 10
 """The number of differences that a failure lists. Most share one cause."""
 HIGHER: Final = 1_000
@@ -101,6 +101,7 @@ def test_stories_produce_the_same_events(release: Path) -> None:
         )
 
 
+@only(SIMULATED)
 def test_recipes_produce_the_same_events_and_command_positions(release: Path) -> None:
     """A recipe positions commands by event count, so an extra event would shift them."""
     links = {

@@ -60,7 +60,8 @@ def test_state_directories_open_with_the_same_contents(release, tmp_path):
         assert as_released(then, read_directory(tmp_path / name)) == then, name
     assert disks["new/n1"]["checkpoint"] is None
     assert disks["checkpoint/n1"]["checkpoint"]["store"]["entries"]
-    assert disks["checkpoint/n1"]["recovered"]["accepted"]
+    assert disks["replaced/n1"]["checkpoint"]
+    assert disks["replaced/n1"]["recovered"]["accepted"]
     assert disks["replaced/n3"]["disk"] != "original"
 
 

@@ -5,9 +5,9 @@ Run it in the root of a clean checkout of the release, with Node.js on the path:
     .venv/bin/python -m tests.released.write_data [VERSION]
 
 VERSION names the new folder and defaults to the installed package's version. An existing
-folder is never overwritten. If the release's checkout lacks this script, copy the scripts
-of this folder into it first. The output of real processes and the names of runs differ
-each time; everything else is reproducible byte for byte.
+folder is never overwritten. If the release's checkout has older scripts, copy those of this
+folder into it first. The output of real processes, the names of runs and the timestamps in
+archives differ each time; everything else is reproducible byte for byte.
 
 The files are stored as the release wrote them, with two exceptions: the schema comment of
 a scenario file gets a neutral path, and the record of a live run loses its port and token.

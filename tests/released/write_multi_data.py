@@ -2,6 +2,7 @@
 
 import json
 import shutil
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, Final
 
@@ -10,6 +11,8 @@ from orchestrator.web.assets.core_archive import scenario_data
 from orchestrator.web.assets.stories import SEED, story_files
 from paxos.events import Line, encode, line_id
 from paxos.sandbox import run
+from paxos.scenario._multi.protocols import verbs_of
+from paxos.scenario.verb import Place
 from tests.released import stored_multi
 from tests.released.lab_home import install_runs, lab
 from tests.released.played import lines_of
@@ -33,6 +36,9 @@ EPOCH_SLOT_COUNT: Final = 1_000_000_000
 
 def write_multi_data(made: Path, home: Path) -> None:
     """Record the Multi-Paxos data in the new folder ``made``."""
+    used = {verb for data in stored_multi.SCENARIOS.values() for verb in _verbs(data["steps"])}
+    unused = verbs_of("multi", Place.FILE).keys() - used
+    assert not unused, f"no Multi-Paxos scenario uses {unused}"
     (made / "scenarios").mkdir(parents=True)
     for name, data in stored_multi.SCENARIOS.items():
         write_scenario(made / "scenarios" / f"{name}.yaml", data)
@@ -45,6 +51,13 @@ def write_multi_data(made: Path, home: Path) -> None:
     outcomes = {path.name: scenario_outcome(path, home / "played") for path in files}
     write_rows(made / "scenarios.json", outcomes)
     _write_recipes_and_links(made, home / "linked")
+
+
+def _verbs(steps: list[dict[str, Any]]) -> Iterator[str]:
+    for step in steps:
+        yield from step
+        if "repeat" in step:
+            yield from _verbs(step["repeat"]["steps"])
 
 
 def _write_exports(made: Path) -> None:
