@@ -75,7 +75,7 @@ export function toolbar(app, state, world, act, status) {
     if (open === "partition") return sidePicker(app, world, act);
     if (open !== undefined) return nodePicker(app, world, act, open, isDown);
     const latest = reply(app);
-    if (status === nothing && latest === nothing) return html`<p class="muted">${world.knows("partition") ? texts.dragHint : texts.clickHint}</p>`;
+    if (status === nothing && latest === nothing) return html`<p class="muted" data-hint=${world.knows("partition") ? "drag" : "click"}>${world.knows("partition") ? texts.dragHint : texts.clickHint}</p>`;
     return html`${latest} ${status}`;
   }
 

@@ -36,7 +36,7 @@ function card(app, acts, id, number) {
   const { title, insight, section } = words.lessons[id];
   const isAnswered = Object.keys(app.learn.answers).some((key) => key.startsWith(`exhibit/${id}/`));
   return html`<li>
-    <button class="run lesson" @click=${() => acts.update((now) => guided(now, "exhibit", id, 0))}>
+    <button class="run lesson" data-lesson=${id} ?data-answered=${isAnswered} @click=${() => acts.update((now) => guided(now, "exhibit", id, 0))}>
       <span class="lesson-number" aria-hidden="true">${number}</span>
       <strong>${title}</strong>
       <span>${insight}</span>

@@ -39,7 +39,7 @@ export function learnPanel(app, acts) {
           ${LESSONS.map(({ id }) => {
             const current = page === "exhibit" && guideId === id;
             return html`<li>
-              <button class="link ${current ? "current" : ""}" aria-current=${current ? "true" : "false"} @click=${go("exhibit", id, 0)}>
+              <button class="link ${current ? "current" : ""}" aria-current=${current ? "true" : "false"} data-lesson=${id} @click=${go("exhibit", id, 0)}>
                 ${words.lessons[id].title}
               </button>
               ${seen(`exhibit/${id}/`) ? html`<span class="small good" title=${words.seen}>✓<span class="visually-hidden"> ${words.seen}</span></span>` : nothing}

@@ -57,7 +57,7 @@ function description(app, acts, variant) {
 /** @param {Acts} acts @param {string} lesson its ID */
 function lessonLink(acts, lesson) {
   const openLesson = () => acts.update((now) => guided(now, "exhibit", lesson, 0));
-  return html`<p class="small"><button class="link" @click=${openLesson}>${words.relatedLesson(words.lessons[lesson].title)}</button></p>`;
+  return html`<p class="small"><button class="link" data-lesson=${lesson} @click=${openLesson}>${words.relatedLesson(words.lessons[lesson].title)}</button></p>`;
 }
 
 /** The sign and the screen-reader text of each kind of diff row, so that colour is not the only cue. @type {Record<DiffRow[0], [string, string]>} */
@@ -165,7 +165,7 @@ function evidence(app, acts) {
     <h3>${words.quotedTitle}</h3>
     <ul class="plain violations">
       ${violations.slice(0, SHOWN).map(
-        (violation) => html`<li>
+        (violation) => html`<li data-rule=${violation.rule}>
           <strong>${ruleLabel(timeline, violation.rule)}</strong> ${violation.text}
           <ol class="plain">
             ${violation.events.map(

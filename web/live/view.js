@@ -25,8 +25,8 @@ export function liveBeside(app, act) {
     ${busy !== null
       ? html`<span class="muted small" role="status">${busy}</span>`
       : going
-        ? live.token ? html`<button @click=${act.end}>${texts.end}</button>` : nothing
-        : live.info?.available && live.token ? html`<button class="primary" @click=${act.begin}>${beginLabel(live.info)}</button>` : nothing}
+        ? live.token ? html`<button data-action="end-run" @click=${act.end}>${texts.end}</button>` : nothing
+        : live.info?.available && live.token ? html`<button class="primary" data-action="begin-run" @click=${act.begin}>${beginLabel(live.info)}</button>` : nothing}
   `;
 }
 
@@ -39,11 +39,11 @@ function beginLabel(info) {
 function now(app, act) {
   const { live, timeline } = app;
   if (live.feed === "connecting" || live.feed === "lost") {
-    return html`<span class="chip warn" role="status">${live.feed === "lost" ? texts.lost : texts.connecting}</span>`;
+    return html`<span class="chip warn" role="status" data-feed=${live.feed}>${live.feed === "lost" ? texts.lost : texts.connecting}</span>`;
   }
   if (live.following) return html`<span class="chip now"><span class="dot" aria-hidden="true"></span>${texts.live}</span>`;
   return html`
-    <span class="chip">${texts.behind(timeline === null ? words.ms(0) : timeOf(timeline, Math.max(app.cursor, 0)))}</span>
+    <span class="chip" data-feed="behind">${texts.behind(timeline === null ? words.ms(0) : timeOf(timeline, Math.max(app.cursor, 0)))}</span>
     <button class="primary go-live" aria-keyshortcuts="g" @click=${act.goLive}>${texts.goLive} <kbd>g</kbd></button>
   `;
 }
@@ -72,22 +72,22 @@ export function liveStage(app, act) {
   const { live, timeline } = app;
   const { info, busy, ended, token } = live;
   if (ended !== null) {
-    return html`<div class="card ended">
-      <p role="status">${texts.ended(ended)} <button class="link" @click=${() => act.open(ended)}>${texts.open}</button></p>
+    return html`<div class="card ended" data-run=${ended}>
+      <p role="status">${texts.ended(ended)} <button class="link" data-action="open-run" @click=${() => act.open(ended)}>${texts.open}</button></p>
       ${choices(app, act.choose)}
     </div>`;
   }
   if (timeline !== null) {
     const part = info?.part;
     return html`
-      ${part === undefined ? nothing : html`<p class="card part" role="status">${texts.part(part)} <strong>${texts.earlier[part.verdict] ?? nothing}</strong></p>`}
+      ${part === undefined ? nothing : html`<p class="card part" role="status" data-part=${part.number}>${texts.part(part)} <strong>${texts.earlier[part.verdict] ?? nothing}</strong></p>`}
       ${token ? nothing : html`<p class="card notice">${texts.noToken}</p>`}
     `;
   }
   const waits = info === null ? texts.asking : (busy ?? (info.run ? texts.waiting : null));
-  const begin = token ? html`<button class="primary" @click=${act.begin}>${beginLabel(info)}</button>` : html`<p class="notice">${texts.noToken}</p>`;
+  const begin = token ? html`<button class="primary" data-action="begin-run" @click=${act.begin}>${beginLabel(info)}</button>` : html`<p class="notice">${texts.noToken}</p>`;
   return html`
-    <section class="card start" aria-labelledby="live-title">
+    <section class="card start" aria-labelledby="live-title" data-world=${info?.world ?? nothing} data-nodes=${info?.members?.length ?? nothing}>
       <h2 id="live-title">${texts.startTitle}</h2>
       <p>${texts.startHow}</p>
       ${info === null ? nothing : html`<p class=${info.available ? "muted" : "notice"}>${prose(info.why)}</p>`}

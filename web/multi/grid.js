@@ -84,7 +84,7 @@ export function slotGrid(app, acts) {
           <tr>
             <th scope="col" class="muted">${words.slot}</th>
             ${columns.map(
-              (column) => html`<th scope="col" class=${look(column)} title=${column.endsEpoch ? words.epochEnd : nothing}>
+              (column) => html`<th scope="col" class=${look(column)} data-slot=${column.slot} title=${column.endsEpoch ? words.epochEnd : nothing}>
                 <button aria-label=${column.isFolded ? words.folded(column.name) : multiWords.slotTitle(column.name)} aria-pressed=${column.slot === selected} aria-disabled=${!run.log.hasSlot(column.slot)}
                   tabindex=${column.slot === selected ? 0 : -1} @click=${() => void select(column.slot)}>${column.name}</button>
               </th>`,

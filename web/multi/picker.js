@@ -92,7 +92,7 @@ export function slotPicker(view, acts) {
   const [first] = findings;
   // aria-disabled, because a disabled button would lose the keyboard focus.
   return html`
-    <div class="slot-picker" role="group" aria-label=${words.picker}>
+    <div class="slot-picker" data-slot=${view.slot} data-last-slot=${slots[slots.length - 1]} role="group" aria-label=${words.picker}>
       <div>
         <button aria-label=${words.previous} title=${words.previous} aria-disabled=${rank === 0} @click=${() => step(-1)}>‹</button>
         <input id="slot" type="text" inputmode="decimal" autocomplete="off" maxlength="16" size=${Math.max(last.length, 2)} aria-label=${words.slot} .value=${view.name} @change=${entered} />
@@ -104,7 +104,7 @@ export function slotPicker(view, acts) {
       </label>
       ${first === undefined || first.slot === view.slot
         ? nothing
-        : html`<button class="link slot-violation" @click=${() => void selectSlot(acts, first.slot)}>${words.violationIn(slotName(first.slot))}</button>`}
+        : html`<button class="link slot-violation" data-slot=${first.slot} @click=${() => void selectSlot(acts, first.slot)}>${words.violationIn(slotName(first.slot))}</button>`}
     </div>
   `;
 }

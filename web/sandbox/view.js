@@ -33,7 +33,7 @@ export function sandboxBeside(app, act) {
     <span class="chip">${words.counted(eventCount(app.timeline), "event")}</span>
     ${app.sandbox.busy === null ? nothing : html`<span class="chip busy-chip" role="status">${app.sandbox.busy}</span>`}
     ${back(app, act)}
-    <button aria-expanded=${app.sandbox.making} @click=${act.making}>${texts.newRun}</button>
+    <button data-action="new-run" aria-expanded=${app.sandbox.making} @click=${act.making}>${texts.newRun}</button>
   `;
 }
 
@@ -114,7 +114,7 @@ function form(app, act) {
       ${filled.manual === "yes" ? nothing : select("conditions", texts.conditions, "calm", CONDITION_NAMES.map((name) => [name, /** @type {any} */ (texts.conditionNames)[name]]))}
       ${filled.protocol === "multi" ? nothing : select("scheme", texts.scheme, "rounds", Object.entries(texts.schemes))}
       ${select("variant", texts.variant, "", [["", texts.correct], ...variantOptions(app, filled.protocol ?? "single")])}
-      <button class="primary">${texts.make}</button> ${chosenVariant(app)}
+      <button class="primary" data-action="make-run">${texts.make}</button> ${chosenVariant(app)}
     </form>
   `;
 }

@@ -63,8 +63,8 @@ export function welcomeCard(app, act) {
         <p>${withTerms(words.welcomeHow)}</p>
       </div>
       <div class="welcome-acts row">
-        <button class="primary" @click=${act.tour}>${words.takeTour}</button>
-        <button @click=${act.breakIt}>${words.breakIt}</button>
+        <button class="primary" data-action="tour" @click=${act.tour}>${words.takeTour}</button>
+        <button data-action="sandbox" @click=${act.breakIt}>${words.breakIt}</button>
         <button class="close" aria-label=${words.closeWelcome} title=${words.closeWelcome} @click=${() => act.obey("close")}>✕</button>
       </div>
     </section>

@@ -28,7 +28,7 @@ export function drawResults(timeline, cursor, instance, view, geo) {
   const minor = Math.max(font * 0.84, 10);
   const { shown, more } = otherResults(timeline, cursor, instance);
   const end = right.x + right.width / 2;
-  return svg`<g class="results">
+  return svg`<g class="results" data-slot=${timeline.multi?.slot ?? nothing}>
     ${line("instance", timeline.multi?.title ?? texts.instance(instance), 0.8, font * 1.2)}
     ${
       first === undefined

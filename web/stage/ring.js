@@ -114,7 +114,7 @@ function messageLabel({ app, timeline }, label, act) {
 /** @param {Scene} scene @param {RingActs} act */
 function collapsedCount({ timeline, count, expanded }, act) {
   if (count === null) return nothing;
-  return svg`<g class="collapsed" role="button" tabindex="0" aria-expanded=${expanded} aria-label=${count.label.rows[0].text} @click=${act.expand}>
+  return svg`<g class="collapsed" role="button" tabindex="0" data-delayed=${count.delayed} aria-expanded=${expanded} aria-label=${count.label.rows[0].text} @click=${act.expand}>
     <title>${texts.collapsedHow}</title>${drawLabel(timeline, count)}
   </g>`;
 }

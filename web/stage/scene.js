@@ -201,12 +201,12 @@ function placePartitionLabel({ rows, anchor, points }, space, lines) {
   return null;
 }
 
-/** The count of collapsed messages, in the bottom left corner. @param {Message[]} messages @param {boolean} expanded @param {Space} space @returns {Placed | null} */
+/** The count of collapsed messages, in the bottom left corner. @param {Message[]} messages @param {boolean} expanded @param {Space} space @returns {(Placed & {delayed: number}) | null} */
 function placeCount(messages, expanded, space) {
   const { font, height } = space.geo;
   const delayed = messages.filter(({ held }) => held).length;
   const text = expanded ? texts.collapse(messages.length) : texts.collapsed(delayed, messages.length - delayed);
   const label = measured([{ text }], font * 0.92);
   const box = space.takeNear(label, { x: label.width / 2 + 4, y: height - label.height / 2 - 2 });
-  return box === null ? null : { label, box, leader: null };
+  return box === null ? null : { label, box, leader: null, delayed };
 }

@@ -79,7 +79,7 @@ function sentence(app, act, hint, clients) {
   const own = app.mode === "live" || app.mode === "sandbox";
   const asks = place === 0 && predict && !own && (timeline.multi === null || timeline.multi.run.log.rankOf(timeline.multi.slot) === 0);
   return html`
-    <p class="say" id="say" aria-live="polite"><span>${partitionPreview(app, timeline.members) ?? styledParts(timeline, caption.parts)}</span></p>
+    <p class="say" id="say" aria-live="polite" data-kind=${turns[place].kind}><span>${partitionPreview(app, timeline.members) ?? styledParts(timeline, caption.parts)}</span></p>
     <div class="go" ?hidden=${own && turns.length === 1}>
       <button ?disabled=${first} @click=${act.back}>${texts.back}</button>
       <button class="primary" @click=${act.play}>${app.playing ? texts.pause : last ? texts.again : violation === null ? texts.play : texts.goOn}</button>

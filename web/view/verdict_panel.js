@@ -79,7 +79,7 @@ export function verdictPanel(app, acts) {
   if (timeline === null) return nothing;
   const verdict = verdictOf(app);
   return html`
-    <div class="verdict stack">
+    <div class="verdict stack" data-operation-count=${timeline.multi?.run.verdict?.operation_count ?? nothing}>
       <h3>${words.verdictNow} ${marksAt(app).mark === "ok" ? nothing : stateChip(app)}</h3>
       ${nothingYet(app) ? html`<p>${words.nothingYetWhy}</p>` : verdict === null ? unjudged(app, acts) : judged(app, timeline, verdict, acts)}
     </div>
@@ -121,7 +121,7 @@ function judged(app, timeline, verdict, acts) {
     <ul class="plain rules">
       ${verdict.rules.map(({ rule, title, reason, verdict: final }) => {
         const one = broken.has(rule) || (rule === "agreement" && disagree) ? "violated" : final === "violated" ? "ok" : final;
-        return html`<li class="rule-${one.replace(" ", "-")}">
+        return html`<li class="rule-${one.replace(" ", "-")}" data-rule=${rule}>
           <span class="mark" role="img" aria-label=${words.ruleVerdicts[one] ?? one}>${words.ruleMarks[one] ?? "?"}</span>
           <strong>${words.ruleNames[rule] ?? rule}</strong> <span class="muted">${title}</span>
           ${reason === "" ? nothing : html`<div class="muted small">${words.notJudgedFor(reason)}</div>`}
@@ -141,7 +141,7 @@ function broke(app, timeline, violations, acts) {
   return html`
     <ul class="plain violations stack">
       ${violations.map(
-        (violation) => html`<li>
+        (violation) => html`<li data-rule=${violation.rule}>
           <strong>${words.ruleNames[violation.rule] ?? violation.rule}</strong> ${violation.text}
           <ol class="plain">
             ${proofOf(violation).map(

@@ -9,7 +9,7 @@ import { callLabel, shown } from "./labels.js";
 import { compactText } from "./text.js";
 import { operationWords as words } from "./words.js";
 
-/** @typedef {{at: number, operations: Operation[], sentence: string}} Conflict `at` is the violation's position; the last operation has the wrong result */
+/** @typedef {{at: number, operations: Operation[], sentence: string, isStaleRead?: boolean}} Conflict `at` is the violation's position; the last operation has the wrong result */
 
 const MAX_MARKED_COUNT = 8;
 /** The most characters of a key or value in an explanation. */
@@ -70,7 +70,8 @@ function notLinearizable({ log, verdict }, { entry }) {
       text.endsWith(one.seen === null ? " value" : `found ${quoted(one.seen)}`),
     ]);
   });
-  return { operations: [...new Set(operations)], sentence: staleRead(operations) ?? sentence };
+  const stale = staleRead(operations);
+  return { operations: [...new Set(operations)], sentence: stale ?? sentence, isStaleRead: stale !== null };
 }
 
 /** Explain the most common conflict in simple terms, or return null for any other. @param {Operation[]} operations */
