@@ -75,11 +75,13 @@ def test_exporting_a_deleted_log_shows_an_error(browser: Browser, address: str, 
     """In a sentence, and as no fault of the page; nothing is saved, and it may be asked again."""
     # The browser writes each answer that does not come to its console.
     with visiting(browser, address, complains=False) as visit:
-        page = visit(f"#run={LONG}")
+        saved: list[object] = []
+        page = visit(
+            f"#run={LONG}",
+            prepare=lambda page: page.on("download", lambda one: saved.insert(0, one)),
+        )
         expect(page.locator("#now-title")).to_contain_text("of 25,000")
         page.route("**/events.jsonl", lambda route: route.abort())
-        saved: list[str] = []
-        page.on("download", lambda download: saved.append(download.suggested_filename))
         export(page, what)
         said = page.locator(".share-said")
         expect(said).to_have_text("The server is not responding. Retrying.")

@@ -66,10 +66,9 @@ class TestInABrowser:
     ) -> None:
         """However late that is."""
         held: list[Route] = []
-        page = visit("#story=basic")
+        page = visit("#story=basic", prepare=lambda page: page.add_init_script(_WRITTEN))
         address = page.url.split("#")[0]
         page.goto("about:blank")
-        page.add_init_script(_WRITTEN)
         page.route("**/*.woff2", lambda route: held.append(route))  # noqa: PLW0108 - Playwright marks its handler
         page.goto(address + hash_, wait_until="domcontentloaded")
         awaited(page, f"window.written['{canvas}'] === false")

@@ -1,6 +1,7 @@
 """The learning room for its tests: what it says, where its moments are, and how it is visited."""
 
 import contextlib
+import re
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -12,7 +13,7 @@ from orchestrator.web.assets.pyodide import sandbox_json
 from orchestrator.web.assets.stories import story_files
 from tests.support.machine import no_browser_reason
 from tests.support.web.nodejs import ask_node, without
-from tests.support.web.page import visiting
+from tests.support.web.page import text_from, visiting
 
 FILES = ("events.jsonl", "run.json", "verdict.json")
 
@@ -105,6 +106,31 @@ def go(page: Page, hash_: str) -> Page:
     page.evaluate("hash => { scrollTo(0, 0); location.hash = hash; }", hash_)
     expect(stage(page)).to_be_visible()
     return page
+
+
+def step_words(page: Page, step: str) -> dict[str, Any]:
+    """Return the title, captions and question of a step of either tour, by the step's ID."""
+    found: dict[str, Any] = text_from(page, "learn/words.js", f"words.tour.{step}")
+    return found
+
+
+def lesson_words(page: Page, lesson: str) -> dict[str, Any]:
+    """Return the title, captions, questions and challenge of a lesson, by the lesson's ID."""
+    found: dict[str, Any] = text_from(page, "learn/words.js", f"words.lessons.{lesson}")
+    return found
+
+
+def expect_caption(page: Page, caption: str) -> None:
+    """Wait until the guide shows this caption: its first sentence as the headline, and the rest."""
+    headline, *rest = re.split(r"(?<=[.?])\s+", caption.replace("*", ""), maxsplit=1)
+    expect(page.locator("#guide-title")).to_have_text(headline)
+    expect(page.locator(".guide .caption")).to_have_text(rest)
+
+
+def expect_lesson(page: Page, lesson: str) -> None:
+    """Wait until the guide shows the lesson with this ID, under its title."""
+    expect(page.locator(f'.guide[data-place^="exhibit/{lesson}/"]')).to_be_visible()
+    expect(page.locator(".guide-name")).to_have_text(lesson_words(page, lesson)["title"])
 
 
 def at_event(page: Page, place: int) -> None:

@@ -1,4 +1,4 @@
-"""The page in a browser, for tests of whatever room: how it is opened, and what it must not say."""
+"""Helpers that open the web UI in a browser, wait for it and act on it."""
 
 import contextlib
 import json
@@ -23,67 +23,117 @@ _DETAILS = """try {
     if (localStorage.getItem("details") === null) localStorage.setItem("details", "open");
 } catch {}"""
 _COMMANDS = "live/commands"
-_open: list["Room"] = []
-_free: dict[tuple[Browser, str], list["Room"]] = {}
-"""Contexts that nobody uses, by what they were made with: they have kept the page's own files."""
+_PAGE_SETTINGS: Final = {
+    "viewport": VIEWPORT,
+    "color_scheme": "light",
+    "reduced_motion": "no-preference",
+}
+"""Defaults of the settings that apply to one tab, so that tabs of any size share one context."""
+_UNLOAD: Final = """async () => {
+    if (document.fullscreenElement !== null) await document.exitFullscreen();
+    location.replace(URL.createObjectURL(new Blob([], { type: "text/html" })));
+}"""
+"""Goes to an empty document of the same origin. about:blank would end the renderer process."""
+_open: list["_Profile"] = []
+_free: dict[tuple[Browser, str], list["_Profile"]] = {}
+"""The profiles that are not in use, by their settings."""
 
 
-class Room:
-    """A browser's context: its settings, storage and cache.
+class _Profile:
+    """A browser context that one test uses at a time.
 
-    It is used by one visitor at a time, who finds it as new but for the page's
-    own files, which take longer to load than most tests take to look.
+    Loading the web UI's 250 files takes longer than most tests. A profile therefore keeps its
+    HTTP cache, and its tabs with their compiled modules. Everything else is reset.
     """
 
     def __init__(self, browser: Browser, settings: dict[str, Any]) -> None:
         self.complaints: list[str] = []
-        self._key = browser, json.dumps(settings, sort_keys=True, default=str)
+        self._key = browser, json.dumps(settings, sort_keys=True)
+        self._kept: dict[bool, Page] = {}
         self.context = browser.new_context(**settings)
+        self.context.set_default_timeout(LIMIT_MS)
         hear(self.context, self.complaints)
 
     @classmethod
-    def take(cls, browser: Browser, settings: dict[str, Any]) -> "Room":
-        """One that is free, or a new one."""
-        free = _free.get((browser, json.dumps(settings, sort_keys=True, default=str)))
-        room = free.pop() if free else cls(browser, settings)
-        _open.append(room)
-        return room
+    def take(cls, browser: Browser, settings: dict[str, Any]) -> "_Profile":
+        """Return a free profile with these settings, or a new one."""
+        free = _free.get((browser, json.dumps(settings, sort_keys=True)))
+        profile = free.pop() if free else cls(browser, settings)
+        _open.append(profile)
+        return profile
+
+    def tab(self, *, details: bool, reusable: bool) -> Page:
+        """Return an empty tab. With ``details``, the web UI opens in it with the details shown."""
+        if reusable and details in self._kept:
+            return self._kept[details]
+        page = self.context.new_page()
+        if details:
+            page.add_init_script(_DETAILS)
+        if reusable:
+            self._kept[details] = page
+        return page
+
+    def used_tabs(self) -> list[Page]:
+        """Return the tabs that the current test has opened."""
+        return [page for page in self.context.pages if not page.url.startswith("blob:")]
+
+    def discard_tabs(self) -> None:
+        """Keep none of the current tabs for later tests."""
+        self._kept.clear()
 
     def give_back(self, address: str) -> list[str]:
-        """Leave it as it was found.
-
-        Returns:
-            What its pages complained of.
-        """
+        """Reset the profile, and return the errors and warnings of its pages."""
         _open.remove(self)
-        first, *others = self.context.pages or [self.context.new_page()]
-        # What stays open goes on playing beside the next test.
-        for page in others:
-            page.close()
-        first.goto("about:blank")
-        session = self.context.new_cdp_session(first)
-        session.send("Storage.clearDataForOrigin", {"origin": address, "storageTypes": "all"})
-        first.close()
-        self.context.unroute_all()
         self.context.set_offline(False)
+        self._kept = {
+            details: page
+            for details, page in self._kept.items()
+            if not page.is_closed() and page.url.startswith((address, "blob:"))
+        }
+        for page in self.used_tabs():
+            if page in self._kept.values():
+                _empty(page)
+        # A tab that stayed open would go on playing during the next test.
+        for page in self.context.pages:
+            if page not in self._kept.values():
+                page.close()
+        if not self._kept:
+            self.tab(details=False, reusable=False)
+        session = self.context.new_cdp_session(self.context.pages[0])
+        session.send("Storage.clearDataForOrigin", {"origin": address, "storageTypes": "all"})
+        session.detach()
+        if not self._kept:
+            self.context.pages[0].close()
+        self.context.unroute_all()
         complaints = [*self.complaints]
         self.complaints.clear()
         _free.setdefault(self._key, []).append(self)
         return complaints
 
 
+def _empty(page: Page) -> None:
+    """Unload the web UI from a tab, and undo what a test may have done to the tab."""
+    with page.expect_navigation(url=lambda url: url.startswith("blob:")):
+        page.evaluate(_UNLOAD)
+    page.evaluate("() => { localStorage.clear(); sessionStorage.clear(); }")
+    page.unroute_all(behavior="ignoreErrors")
+    page.mouse.move(-1, -1)
+
+
 @contextlib.contextmanager
 def visiting(browser: Browser, address: str, *, complains: bool = True) -> Iterator[Visit]:
-    """Open the page at a hash, each time as for somebody new, as often as wanted.
+    """Yield a function that loads the web UI at a URL fragment, as for a new user.
+
+    The function's ``prepare`` is called with the tab before it loads. Add init scripts and event
+    listeners only there: a tab without ``prepare`` is used again by later tests.
 
     Args:
-        browser: opens it.
-        address: the page's, without a hash.
-        complains: fail in the end if it wrote an error or a warning to its
-            console. A script that throws, a missing file and a breach of the
-            content security policy all do.
+        browser: the browser to use.
+        address: the web UI's URL, without a fragment.
+        complains: fail at the end if a page wrote an error or a warning to its console, as an
+            exception, a missing file or a violation of the content security policy does.
     """
-    rooms: list[Room] = []
+    profiles: list[_Profile] = []
     complaints: list[str] = []
 
     def open_page(
@@ -93,25 +143,25 @@ def visiting(browser: Browser, address: str, *, complains: bool = True) -> Itera
         details: bool = True,
         **settings: Any,
     ) -> Page:
-        room = Room.take(browser, {"viewport": VIEWPORT, **settings})
-        rooms.append(room)
-        page = room.context.new_page()
-        page.set_default_timeout(LIMIT_MS)
-        if details:
-            # As for somebody who had them open the last time.
-            page.add_init_script(_DETAILS)
+        own = {name: settings.pop(name, default) for name, default in _PAGE_SETTINGS.items()}
+        profile = _Profile.take(browser, settings)
+        profiles.append(profile)
+        page = profile.tab(details=details, reusable=prepare is None)
+        page.set_viewport_size(own.pop("viewport"))
+        page.emulate_media(**own)
         if prepare is not None:
             prepare(page)
         page.goto(address + hash_)
-        # What is shown, what waits for somebody to begin, or why there is neither.
+        # Wait for a run, a start card, or the error that explains why there is neither.
         expect(page.locator(_SHOWN).first).to_be_visible()
         return page
 
     try:
         yield open_page
     finally:
-        for room in rooms:
-            complaints += room.give_back(address)
+        # In reverse, so that the next test's first page gets the same profile again.
+        for profile in reversed(profiles):
+            complaints += profile.give_back(address)
     assert not complains or complaints == [], complaints
 
 
@@ -134,9 +184,12 @@ def hear(context: BrowserContext, complaints: list[str]) -> None:
 
 
 def keep_pictures(test: str) -> None:
-    """Keep how each open page looks, for people to look at, in ``test-results``."""
+    """Save a screenshot of each page of a failed test in ``test-results``."""
     name = re.sub(r"[^A-Za-z0-9_-]+", "-", test)[:150]
-    pages = [page for room in _open for page in room.context.pages]
+    for profile in _open:
+        # The test may have stopped with a key or a mouse button held down.
+        profile.discard_tabs()
+    pages = [page for profile in _open for page in profile.used_tabs()]
     for place, page in enumerate(pages):
         page.screenshot(path=PICTURES / f"{name}-{place}.png")
 
@@ -153,15 +206,46 @@ def choose(page: Page, name: str) -> None:
 
 
 def awaited(page: Page, condition: str) -> None:
-    """Wait until an expression holds in the page.
+    """Wait until a JavaScript expression is true, for at most ``LIMIT_MS``.
 
-    Playwright's own wait evaluates text again and again, which the page's
-    content security policy forbids.
+    Playwright's ``wait_for_function`` uses ``eval``, which the content security policy forbids.
     """
-    page.evaluate(
-        f"new Promise(done => {{ const look = () => ({condition}) ? done()"
-        " : requestAnimationFrame(look); look(); })"
+    is_true = page.evaluate(
+        f"""new Promise(done => {{
+            setTimeout(() => done(false), {LIMIT_MS});
+            const look = () => ({condition}) ? done(true) : requestAnimationFrame(look);
+            look();
+        }})"""
     )
+    assert is_true, f"still false after {LIMIT_MS} ms: {condition[:200]}"
+
+
+def text_from(page: Page, module: str, path: str) -> Any:
+    """Return a value that a module of the web UI exports, so that a test need not quote it.
+
+    Args:
+        page: a page of the web UI.
+        module: the module's path in ``web/``, such as ``learn/words.js``.
+        path: the export and its keys, such as ``words.lessons.binding.title``.
+    """
+    found = page.evaluate(
+        """async ([module, keys]) =>
+            keys.reduce((value, key) => value?.[key], await import(`./${module}`))""",
+        [module, path.split(".")],
+    )
+    assert found, f"{module} has no {path}"
+    return found
+
+
+def action(page: Page, name: str) -> Locator:
+    """Return the button with this ``data-action``, whatever its label says."""
+    return page.locator(f'button[data-action="{name}"]')
+
+
+def expect_verdict(page: Page, verdict: str, **options: float) -> None:
+    """Wait until the header's verdict is ``so-far``, ``held``, ``partial`` or ``violated``."""
+    expect(page.locator(".verdict-sign")).to_be_visible(**options)
+    expect(page.locator(".verdict-sign")).to_have_attribute("data-verdict", verdict, **options)
 
 
 def in_both_themes(page: Page) -> Iterator[str]:

@@ -7,7 +7,7 @@ from playwright.sync_api import Browser, Page
 
 from paxos.events import Line, bundled, line_id
 from paxos.events.fold import empty, fold
-from tests.support.web.page import settled, visiting
+from tests.support.web.page import awaited, settled, visiting
 
 
 def run(name: str, **moment: str | int) -> str:
@@ -75,16 +75,14 @@ def ink(page: Page) -> int:
     return amount
 
 
-_OPENED = """hash => new Promise(done => {
-    const drawn = () => performance.getEntriesByName("run drawn").length;
-    const before = drawn();
-    const look = () => drawn() > before ? done() : requestAnimationFrame(look);
+_DRAWN_COUNT = 'performance.getEntriesByName("run drawn").length'
+_FOLLOW = f"""hash => {{
     document.activeElement.blur();
     scrollTo(0, 0);
     location.hash = hash;
-    look();
-})"""
-"""Done once the run that a link leads to has been drawn for the first time."""
+    return {_DRAWN_COUNT};
+}}"""
+"""Follows a link, and returns how many runs the details view had drawn before."""
 _BETWEEN = "#story=broken--number-shared-shortest"
 """A short run that no test is about."""
 
@@ -103,7 +101,7 @@ def reopened(page: Page, hash_: str) -> Page:
     page.keyboard.press("Escape")
     # To a run that is shown already a link would only move.
     for link in (_BETWEEN, hash_):
-        page.evaluate(_OPENED, link)
+        awaited(page, f"{_DRAWN_COUNT} > {page.evaluate(_FOLLOW, link)}")
     return page
 
 

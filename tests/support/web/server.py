@@ -31,19 +31,37 @@ _START_LIMIT_S: Final = 120.0
 _OWN_FILE: Final = re.compile(r"\.(?:js|mjs|css|svg|wasm)$|/python_stdlib\.zip$")
 
 
-@contextlib.contextmanager
-def serving(logs: Path, controller: LiveController | None = None) -> Iterator[str]:
-    """Serve the runs in a folder on a port of the system's choice; the page's address.
+_free_ports: list[int] = []
+"""The ports of servers that have stopped. A browser's cache holds the web UI's files by port."""
 
-    Commands need :data:`TOKEN`. A caller that passes a controller must run its ``work``.
+
+def _listen() -> socket.socket:
+    """Listen on the port of an earlier server if it is still free, or else on any port."""
+    # As in orchestrator/web/serve.py, so that small responses are not delayed.
+    listener = socket.socket(socket.AF_INET, socket.SOCK_STREAM, socket.IPPROTO_TCP)
+    listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    port = _free_ports.pop() if _free_ports else 0
+    try:
+        listener.bind(("127.0.0.1", port))
+        listener.listen()
+    except OSError:
+        listener.close()
+        if port == 0:
+            raise
+        return _listen()
+    return listener
+
+
+@contextlib.contextmanager
+def serving(logs: Path, desk: LiveController | None = None) -> Iterator[str]:
+    """Serve the runs in a folder on a free port, and yield the web UI's URL.
+
+    Commands need :data:`TOKEN`. A caller that passes a controller must run it.
     """
-    app = create_app(logs, controller, TOKEN)
+    app = create_app(logs, desk, TOKEN)
     app.add_middleware(_KeptByBrowsers)
     server = Server(configuration(app))
-    # As orchestrator/web/serve.py makes it, so that small answers are not held back.
-    with socket.socket(socket.AF_INET, socket.SOCK_STREAM, socket.IPPROTO_TCP) as listener:
-        listener.bind(("127.0.0.1", 0))
-        listener.listen()
+    with _listen() as listener:
         port = listener.getsockname()[1]
         thread = threading.Thread(target=server.run, args=([listener],), daemon=True)
         thread.start()
@@ -54,6 +72,7 @@ def serving(logs: Path, controller: LiveController | None = None) -> Iterator[st
             server.should_exit = True
             thread.join(timeout=60)
     assert not thread.is_alive(), "the server did not end within 60 s"
+    _free_ports.append(port)
 
 
 class _KeptByBrowsers:

@@ -8,6 +8,7 @@ from typing import Any, Final
 from playwright.sync_api import Locator, Page, ViewportSize, expect
 
 from paxos.events import CATALOGUE
+from tests.support.thorough import THOROUGH
 from tests.support.web.page import Visit, settled
 from tests.support.web.sandbox import Recipe, packed, recipe
 
@@ -73,6 +74,11 @@ _WALK: Final = """async flaws => {
 }"""
 """Goes from sentence to sentence to the end, and counts the disks filled with each one's value."""
 ON_DISK: Final = re.compile(r"(\w+) of \w+ (?:nodes )?have .* on disk")
+
+
+def sizes(*short: str) -> list[str]:
+    """Return the names of all screen sizes with the full lists, and only these otherwise."""
+    return list(SIZES if THOROUGH else short)
 
 
 def ready(page: Page) -> None:
@@ -168,6 +174,25 @@ def open_at(visit: Visit, story: str, event: str, size: str = "laptop", **fields
     )
     ready(page)
     return page
+
+
+def control(page: Page, name: str) -> Locator:
+    """Return a button below the ring: ``#tool-kill`` and the like by its ID, others by label."""
+    controls = page.locator(".stage-controls")
+    if name.startswith("#"):
+        return controls.locator(name)
+    return controls.get_by_role("button", name=name, exact=True)
+
+
+def expect_slot(page: Page, slot: int) -> None:
+    """Wait until the ring, the picker and the grid show the slot with this number."""
+    for part in ("#ring .results", ".slot-picker", ".slot-grid thead .selected"):
+        expect(page.locator(part)).to_have_attribute("data-slot", str(slot))
+
+
+def expect_moment(page: Page, kind: str, value: str = "") -> None:
+    """Wait until the caption is about a key moment of this kind, and names this value."""
+    expect(page.locator(f'#say[data-kind="{kind}"]')).to_contain_text(value)
 
 
 def say(page: Page) -> Locator:
