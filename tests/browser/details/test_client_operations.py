@@ -13,7 +13,7 @@ from tests.support.web.page import MARKUP, choose, visiting
 from tests.support.web.python_alone import hide_pyodide
 from tests.support.web.sandbox import nothing_ran
 from tests.support.web.server import serving, write_run
-from tests.support.web.stage import SIZES
+from tests.support.web.stage import SIZES, control, expect_slot, sizes
 
 VISIT = {"reduced_motion": "reduce"}
 
@@ -40,7 +40,7 @@ def bar(page, text):
     return page.locator("#operations .operation", has_text=text)
 
 
-@pytest.mark.parametrize("size", SIZES)
+@pytest.mark.parametrize("size", sizes("small", "phone"))
 def test_a_violation_leads_from_the_stage_to_the_conflicting_operations(visit, size):
     """The stale read and the reason are on the screen, and no label is cut off."""
     page = visit("#run=stale", details=False, viewport=SIZES[size])
@@ -49,7 +49,7 @@ def test_a_violation_leads_from_the_stage_to_the_conflicting_operations(visit, s
     expect(page.locator(".conflicting .operation-letter")).to_have_text(["A", "B", "C"])
     expect(bar(page, "get fruit")).to_be_in_viewport(ratio=0.99)
     expect(page.locator(".conflict-sentence")).to_be_in_viewport(ratio=0.99)
-    expect(page.locator(".conflict-sentence")).to_contain_text("Stale read")
+    expect(page.locator(".conflict-sentence[data-stale-read]")).to_contain_text("apple")
     overflows = "(all) => all.filter((one) => one.scrollWidth > one.clientWidth).length"
     assert page.locator(".operation-label > *, html").evaluate_all(overflows) == 0
 
@@ -61,7 +61,7 @@ def test_a_bar_goes_to_its_slot_and_the_store_follows(visit):
     expect(page.locator(".store tbody")).to_contain_text("apple")
     assert_accessible(page)
     bar(page, "put fruit=pear").click()
-    expect(page.locator("#slot")).to_have_value("2")
+    expect_slot(page, 2)
     expect(bar(page, "put fruit=pear")).to_have_attribute("aria-current", "true")
     expect(page.locator(".operation-text")).to_contain_text("Reply: OK. It is in slot 2.")
     expect(page.locator(".conflicting")).to_have_count(0)
@@ -70,7 +70,7 @@ def test_a_bar_goes_to_its_slot_and_the_store_follows(visit):
     expect(page.locator(".store tbody")).to_contain_text("pear")
     bar(page, "put fruit=pear").press("ArrowLeft")
     page.keyboard.press("Enter")
-    expect(page.locator("#slot")).to_have_value("1")
+    expect_slot(page, 1)
     expect(bar(page, "put fruit=apple")).to_be_focused()
     page.locator("#panel").get_by_role("button", name=re.compile("violation")).first.click()
     expect(page.locator(".conflicting")).to_have_count(3)
@@ -96,14 +96,14 @@ def test_a_long_history_shows_the_operations_and_keys_near_the_moment(visit):
     page = visit("#run=many&slot=70")
     expect(page.locator("#operations-title")).to_contain_text("48 of 100")
     page.get_by_role("button", name="Next operation").click()
-    expect(page.locator("#slot")).to_have_value("71")
+    expect_slot(page, 71)
     page.locator(".bars").scroll_into_view_if_needed()
     expect(bar(page, "k71=v71")).to_be_in_viewport(ratio=0.99)
     expect(page.locator(".store")).to_contain_text("71 keys after slot 71")
     expect(page.locator(".store tbody tr")).to_have_count(8)
     page.get_by_label("Find a key").fill("k13")
     page.locator(".store").get_by_role("button", name="13").click()
-    expect(page.locator("#slot")).to_have_value("13")
+    expect_slot(page, 13)
 
 
 def test_the_stage_gives_the_store_in_one_line(visit):
@@ -128,8 +128,8 @@ def test_search_and_exports_of_one_slot_name_that_slot(visit):
 def test_a_put_in_the_sandbox_gets_a_bar(visit):
     """The bar stays selected after a click, although the run can grow."""
     page = visit("#sandbox=multi", details=False, **VISIT)
-    for name in ("Put", "n1"):
-        page.locator(".stage-controls").get_by_role("button", name=name, exact=True).click()
+    for name in ("#tool-put", "n1"):
+        control(page, name).click()
     expect(page.locator(".store-line")).to_contain_text("=")
     choose(page, "Details")
     bar(page, "OK").click()

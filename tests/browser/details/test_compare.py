@@ -8,6 +8,7 @@ import pytest
 from playwright.sync_api import Browser, Page, expect
 
 from paxos.events import encode
+from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible
 from tests.support.web.page import VIEWPORT, awaited, choose, drop, visiting
 from tests.support.web.server import write_run
@@ -231,6 +232,7 @@ class TestPage:
         page = compared(opened, f"run:{PARTITION}", f"run:{LATE}")
         page.set_viewport_size({"width": width, "height": 844})
         awaited(page, f"innerWidth === {width}")
-        assert_accessible(page)
+        if THOROUGH or width == 390:
+            assert_accessible(page)
         assert page.evaluate("document.documentElement.scrollWidth") <= width
         page.set_viewport_size({"width": VIEWPORT["width"], "height": VIEWPORT["height"]})

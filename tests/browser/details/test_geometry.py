@@ -8,6 +8,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.support.web import lessons
+from tests.support.web.lessons import expect_caption, step_words
 from tests.support.web.page import awaited, settled
 from tests.support.web.replay import reopened, shared
 from tests.support.web.stage import show_all_messages
@@ -231,7 +232,7 @@ def test_later_events_are_hidden_during_a_prediction(shared: Page) -> None:
 def test_a_scene_fits_the_final_width_of_the_view(shared: Page) -> None:
     """Its caption takes a column of its own, once it is there; and the window may change."""
     page = reopened(shared, "#tour=2.4")
-    expect(page.locator(".caption")).to_contain_text("before a higher Prepare did")
+    expect_caption(page, step_words(page, "duel")["beats"][3])
     for width in (1360, 1700):
         page.set_viewport_size({"width": width, "height": 900})
         awaited(page, f"innerWidth === {width}")

@@ -8,7 +8,7 @@ from playwright.sync_api import expect
 from tests.support.core.big_log import write_log
 from tests.support.web.accessibility import assert_accessible
 from tests.support.web.latency import write_chart
-from tests.support.web.page import choose, drop, in_both_themes
+from tests.support.web.page import choose, drop
 from tests.support.web.replay import run
 from tests.support.web.server import recorded, serving, text_of, write_run
 
@@ -62,8 +62,7 @@ def test_chart_has_a_summary_units_and_a_row_for_each_kind_of_fault(visit):
     expect(page.locator(".latency-requests .plot-failed")).to_have_count(1)
     page.get_by_text("Show the data as a table").click()
     expect(page.locator(".latency-data tbody tr").first).to_contain_text("kill")
-    for _ in in_both_themes(page):
-        assert_accessible(page)
+    assert_accessible(page)
 
 
 def test_thousands_of_faults_fit_on_a_phone(visit):

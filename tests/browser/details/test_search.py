@@ -7,6 +7,7 @@ from collections.abc import Iterator
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
+from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible
 from tests.support.web.page import VIEWPORT, awaited, settled, visiting
 from tests.support.web.server import recorded
@@ -167,6 +168,7 @@ class TestPanel:
             expect(page.locator("#find-text")).to_have_attribute(
                 "aria-invalid", json.dumps(text != "request")
             )
-            assert_accessible(page)
+            if THOROUGH or width == 390:
+                assert_accessible(page)
         assert page.evaluate("document.documentElement.scrollWidth") <= width
         page.set_viewport_size({"width": VIEWPORT["width"], "height": VIEWPORT["height"]})

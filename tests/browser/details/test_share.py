@@ -15,6 +15,7 @@ from paxos.checker import merge
 from paxos.events import encode, line_id, narrate
 from tests.benchmarks.feed_load import serving_feed
 from tests.support.core.big_log import log_lines
+from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible, assert_clean
 from tests.support.web.drawing import SVG
 from tests.support.web.export_rules import clocks_tell, shiviz_events, trace_faults
@@ -325,6 +326,7 @@ class TestSheet:
         awaited(page, f"innerWidth === {width}")
         page.get_by_role("button", name="Make the link").click()
         expect(page.get_by_role("textbox", name="Link")).to_be_visible()
-        assert_accessible(page)
+        if THOROUGH or width == 390:
+            assert_accessible(page)
         assert page.evaluate("document.documentElement.scrollWidth") <= width
         page.set_viewport_size({"width": VIEWPORT["width"], "height": VIEWPORT["height"]})

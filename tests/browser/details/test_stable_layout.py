@@ -7,6 +7,7 @@ import pytest
 from playwright.sync_api import Locator, Page, ViewportSize, expect
 
 from tests.support.thorough import THOROUGH
+from tests.support.web.lessons import expect_lesson
 from tests.support.web.page import settled
 from tests.support.web.replay import reopened, shared
 
@@ -158,7 +159,7 @@ def test_the_next_key_continues_from_the_end_of_a_guide(shared: Page) -> None:
     page.keyboard.press("n")
     expect(page).to_have_url(re.compile("#exhibit=two-phases"))
     page.evaluate("location.hash = '#exhibit=reads'")
-    expect(guide).to_contain_text("A leader must not read alone")
+    expect_lesson(page, "reads")
     done = guide.get_by_role("button", name="Done")
     for _ in range(10):
         if done.is_visible():

@@ -5,6 +5,7 @@ from playwright.sync_api import expect
 
 from orchestrator.utils.paths import Places
 from tests.support.trial.traffic import acceptor, proposer
+from tests.support.web.page import expect_verdict
 from tests.support.web.replay import run
 from tests.support.web.server import serving
 from tests.support.web.stage import CALM, SIZES, walk
@@ -36,7 +37,7 @@ def test_the_stage_describes_each_reply_of_an_acceptor(visit, folders, size):
     )
     assert "disk" not in said
     expect(page.locator(".guessed")).to_contain_text("Paxos Lab runs n2 and n3")
-    expect(page.locator(".verdict-sign")).to_have_text("Safety violated")
+    expect_verdict(page, "violated")
 
 
 def test_the_verdict_lists_the_rules_that_are_not_checked(visit, folders):
@@ -44,7 +45,8 @@ def test_the_verdict_lists_the_rules_that_are_not_checked(visit, folders):
     page = visit(run(folders[1].name))
     assert "disk" not in " ".join(walk(page))
     page.keyboard.press("End")
-    page.get_by_role("button", name="No violation seen").click()
+    expect_verdict(page, "partial")
+    page.locator(".verdict-sign").click()
     expect(page.locator(".rules .rule-ok")).to_have_count(6)
     expect(page.locator(".rule-not-judged").last).to_contain_text(
         "network traffic does not show disk writes"

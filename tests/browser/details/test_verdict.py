@@ -9,7 +9,7 @@ from playwright.sync_api import Page, expect
 
 from orchestrator.web.assets.stories import story_files
 from paxos.events import line_id, narrate
-from tests.support.web.page import choose, settled
+from tests.support.web.page import choose, expect_verdict, settled
 from tests.support.web.replay import place, reopened, run, shared
 from tests.support.web.server import recorded, write_run
 from tests.support.web.tools import BROKEN, PARTITION
@@ -48,7 +48,7 @@ class TestVerdict:
         expect(page.locator(".verdict > h3 .verdict-violated")).to_be_visible()
         expect(page.locator("#tab-verdict")).to_contain_text("✗")
         page.keyboard.press("ArrowLeft")
-        expect(page.locator(".verdict-sign")).to_contain_text("Safe so far")
+        expect_verdict(page, "so-far")
         expect(page.locator(".rules .rule-violated")).to_have_count(0)
         expect(page.locator("#tab-verdict")).to_contain_text("✓")
         page.get_by_role("button", name="Go to the next of 2 later violations").click()

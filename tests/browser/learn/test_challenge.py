@@ -2,24 +2,28 @@
 
 from playwright.sync_api import Page, expect
 
-from tests.support.web.lessons import go, stage
+from tests.support.web.lessons import (
+    go,
+    lesson_words,
+    stage,
+)
 from tests.support.web.page import awaited, choose
-from tests.support.web.sandbox import done, still
+from tests.support.web.sandbox import do, done, still
 
 
 def test_challenge_stays_visible_and_links_back(sandbox: Page) -> None:
     """It survives a command and a reload, is put away with a button, and leads to the exhibit."""
     with still(sandbox) as page:
         go(page, "#exhibit=two-phases.4")
-        text = stage(page).locator(".challenge p").first.inner_text()
-        assert text.startswith("Your turn:")
+        challenge = lesson_words(page, "two-phases")["challenge"]
+        expect(stage(page).locator(".challenge")).to_contain_text(challenge)
         stage(page).locator("[data-learn=sandbox]").click()
-        card = page.get_by_role("region", name="Your turn")
-        expect(card).to_contain_text(text.removeprefix("Your turn:").strip())
+        card = page.locator(".challenge-card")
+        expect(card).to_contain_text(challenge)
         expect(page.locator("#now-title")).to_contain_text("event 17 of")
         expect(card).to_be_visible()
         page.get_by_role("button", name="n1", exact=True).click()
-        page.get_by_role("button", name="Kill", exact=True).click()
+        do(page, "Kill")
         done(page, "kill n1")
         expect(card).to_be_visible()
         awaited(page, "location.hash.includes('challenge=two-phases')")

@@ -1,13 +1,11 @@
 """Glossary terms in captions are explained on hover, on keyboard focus and on tap."""
 
 import pytest
-from playwright.sync_api import expect
+from playwright.sync_api import Page, expect
 
 from tests.support.web.accessibility import assert_accessible
-from tests.support.web.page import Visit
+from tests.support.web.page import Visit, text_from
 from tests.support.web.stage import CALM, SIZES
-
-ACCEPTOR = "The role that votes."
 
 
 @pytest.fixture(scope="module")
@@ -16,13 +14,19 @@ def address(three_runs: str) -> str:
     return three_runs
 
 
+def glossary_entry(page: Page, term: str) -> dict[str, str]:
+    """Return the glossary's entry for a term."""
+    entries = text_from(page, "learn/glossary_words.js", "glossary")
+    return next(entry for entry in entries if entry["term"] == term)
+
+
 def test_hover_explains_a_term_until_the_mouse_leaves(visit: Visit) -> None:
     """The tooltip also gives the paper's term, and stays open under the mouse."""
     page = visit("#intro=4", **CALM)
     expect(page.locator(".guide dfn")).to_have_text("ballot")
     page.locator(".guide dfn .term").hover()
     tooltip = page.get_by_role("tooltip")
-    expect(tooltip).to_contain_text("In “Paxos Made Simple”: proposal number")
+    expect(tooltip).to_contain_text(glossary_entry(page, "ballot")["paper"])
     tooltip.hover()
     expect(tooltip).to_be_visible()
     page.mouse.move(0, 0)
@@ -34,9 +38,10 @@ def test_focus_explains_a_term_and_escape_closes_only_the_tooltip(visit: Visit) 
     page = visit("#intro=2", **CALM)
     terms, tooltip = page.locator(".caption .term"), page.get_by_role("tooltip")
     expect(page.locator(".guide[data-arrived]")).to_be_visible()
-    terms.nth(1).focus()
+    texts = terms.all_inner_texts()
+    terms.nth(texts.index("acceptor") - 1).focus()
     page.keyboard.press("Tab")
-    expect(tooltip).to_contain_text(ACCEPTOR)
+    expect(tooltip).to_contain_text(glossary_entry(page, "acceptor")["meaning"])
     assert_accessible(page)
     page.keyboard.press("Escape")
     expect(tooltip).to_have_count(0)
@@ -52,7 +57,7 @@ def test_a_tap_explains_a_term_inside_a_phones_screen(visit: Visit) -> None:
     page = visit("#intro=2", viewport=SIZES["phone"], has_touch=True, **CALM)
     expect(page.locator(".guide[data-arrived]")).to_be_visible()
     page.locator(".caption .term", has_text="acceptor").tap()
-    expect(page.get_by_role("tooltip")).to_contain_text(ACCEPTOR)
+    expect(page.get_by_role("tooltip")).to_contain_text(glossary_entry(page, "acceptor")["meaning"])
     expect(page.get_by_role("tooltip")).to_be_in_viewport(ratio=1)
     page.locator("#guide-title").tap()
     expect(page.get_by_role("tooltip")).to_have_count(0)
@@ -62,4 +67,4 @@ def test_the_stages_caption_explains_its_terms(visit: Visit) -> None:
     """The welcome screen rests on a caption that says "chosen"."""
     page = visit(**CALM)
     page.locator("#say .term", has_text="chosen").hover()
-    expect(page.get_by_role("tooltip")).to_contain_text("A majority has accepted the value")
+    expect(page.get_by_role("tooltip")).to_contain_text(glossary_entry(page, "chosen")["meaning"])

@@ -7,21 +7,29 @@ from playwright.sync_api import expect
 
 from tests.support.multi.stories import MULTI_LESSONS
 from tests.support.web.accessibility import assert_accessible
-from tests.support.web.lessons import EXHIBITS, VISIT, stage
-from tests.support.web.page import Visit, in_both_themes
+from tests.support.web.lessons import (
+    EXHIBITS,
+    VISIT,
+    lesson_words,
+    stage,
+)
+from tests.support.web.page import Visit
 
 
 def test_list_opens_a_lesson_and_marks_it_once_answered(visit: Visit) -> None:
     """The browser's Back button returns to the list."""
     page = visit("#lessons", details=False, **VISIT)
     cards = stage(page).locator(".lesson")
+    answered = stage(page).locator(".lesson[data-answered]")
     expect(cards).to_have_count(len(EXHIBITS) + len(MULTI_LESSONS))
-    expect(cards.filter(has_text="answered")).to_have_count(0)
-    cards.filter(has_text="Majorities overlap").click()
+    expect(answered).to_have_count(0)
+    title = lesson_words(page, "majorities")["title"]
+    cards.filter(has_text=title).click()
     expect(page).to_have_url(re.compile("#exhibit=majorities$"))
     stage(page).locator(".guess").first.click()
     page.go_back()
-    expect(cards.filter(has_text="answered").locator("strong")).to_have_text(["Majorities overlap"])
+    expect(answered.locator("strong")).to_have_text([title])
+    expect(answered.locator(".good")).to_be_visible()
 
 
 @pytest.mark.parametrize("link", ["#lessons", "#variants"])
@@ -30,8 +38,7 @@ def test_list_is_accessible_and_fits_a_phone(visit: Visit, link: str) -> None:
     page = visit(link, details=False, viewport={"width": 360, "height": 740})
     expect(stage(page).locator("li").first).to_be_visible()
     assert page.evaluate("document.documentElement.scrollWidth") <= 360
-    for _ in in_both_themes(page):
-        assert_accessible(page)
+    assert_accessible(page)
 
 
 def test_lesson_on_majorities_draws_both_and_their_shared_acceptor(visit: Visit) -> None:

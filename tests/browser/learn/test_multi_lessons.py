@@ -8,8 +8,8 @@ from playwright.sync_api import Page, expect
 from tests.support.multi.stories import MULTI_LESSONS, multi_lessons
 from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible
-from tests.support.web.lessons import stage
-from tests.support.web.page import Visit
+from tests.support.web.lessons import expect_caption, lesson_words, stage
+from tests.support.web.page import Visit, text_from
 from tests.support.web.stage import CALM, SIZES, flaws, guided
 
 WALKS = [("log", "projector"), ("gaps", "small"), ("reads", "phone"), ("reads", "laptop")]
@@ -26,9 +26,10 @@ def test_every_screen_shows_its_caption_and_slot(visit: Visit, lesson: str, size
     page = visit(f"#exhibit={lesson}", viewport=SIZES[size], **CALM)
     expect(page.locator(".guide[data-arrived]")).to_be_visible()
     for _, screen in zip(guided(page), multi_lessons()[lesson]["screens"], strict=True):
-        headline = re.split(r"(?<=\.) ", screen["caption"].replace("*", ""))[0]
-        expect(page.locator("#guide-title")).to_have_text(headline)
-        expect(page.locator(".slot-grid thead .selected")).to_have_text(str(screen["slot"]))
+        expect_caption(page, screen["caption"])
+        expect(page.locator(".slot-grid thead .selected")).to_have_attribute(
+            "data-slot", str(screen["slot"])
+        )
         expect(page.locator(".bars")).to_have_count(int(lesson == "reads"))
         expect(stage(page).locator(".warn")).to_have_count(0)
         assert flaws(page) == []
@@ -39,11 +40,16 @@ def test_grid_shows_the_no_op_only_after_the_prediction(visit: Visit) -> None:
     page = visit("#exhibit=gaps.4", viewport=SIZES["laptop"], **CALM)
     expect(cell(page, "n1", 2)).to_contain_text("color=red")
     expect(page.locator(".show")).not_to_contain_text("no-op")
-    page.get_by_role("button", name="color=red", exact=True).click()
-    expect(stage(page).locator(".reveal")).to_contain_text("incorrect. Only n1 has that value")
+    asked = lesson_words(page, "gaps")["questions"]["4"]
+    wrong = asked["answers"].index("color=red")
+    stage(page).locator(".guess").nth(wrong).click()
+    expect(stage(page).locator(".reveal .bad")).to_be_visible()
+    expect(stage(page).locator(".reveal")).to_contain_text(asked["why"][wrong])
     expect(page.locator("#ring")).to_contain_text("no-op")
     page.locator("#guide-title .term", has_text="no-op").hover()
-    expect(page.locator(".term-tip")).to_contain_text("An empty batch")
+    terms = text_from(page, "learn/glossary_words.js", "multiGlossary")
+    (meaning,) = (one["meaning"] for one in terms if one["term"] == "no-op")
+    expect(page.locator(".term-tip")).to_contain_text(meaning)
     page.mouse.move(0, 0)
     assert_accessible(page)
 
@@ -77,9 +83,9 @@ def test_known_bug_shows_its_diff_evidence_and_lesson(visit: Visit) -> None:
     page.locator("#variant-text").fill("multi-paxos")
     stage(page).get_by_role("button", name=re.compile("^leader-reads-alone")).click()
     expect(stage(page).locator(".diff-row.add").first).to_contain_text("on_requested")
-    expect(stage(page).locator(".violations")).to_contain_text("linearizable")
+    expect(stage(page).locator('.violations [data-rule="linearizable"]').first).to_be_visible()
     expect(page.locator(".slot-grid")).to_be_visible()
-    stage(page).get_by_role("button", name="Lesson: A leader must not read alone").click()
+    stage(page).locator('[data-lesson="reads"]').click()
     expect(page).to_have_url(re.compile("#exhibit=reads$"))
 
 

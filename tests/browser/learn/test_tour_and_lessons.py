@@ -11,19 +11,29 @@ from orchestrator.web.assets.core_archive import scenario_data
 from paxos.sandbox import run
 from paxos.variants import VARIANTS
 from paxos.variants._multi import VARIANTS as MULTI_VARIANTS
+from tests.support.multi.stories import MULTI_LESSONS
 from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible
 from tests.support.web.lessons import (
     EXHIBITS,
     VISIT,
     at_event,
+    expect_caption,
+    expect_lesson,
     go,
     places_of,
     stage,
+    step_words,
     told,
     write_stories,
 )
-from tests.support.web.page import VIEWPORT, awaited, settled, visiting
+from tests.support.web.page import (
+    VIEWPORT,
+    awaited,
+    settled,
+    text_from,
+    visiting,
+)
 
 __all__ = ["VISIT"]
 
@@ -65,7 +75,7 @@ def walk(page: Page, places: list[dict[str, Any]]) -> None:
         if place["question"] is not None:
             page.keyboard.press("n")  # not before one has predicted
             page.keyboard.press("ABCD"[place["question"]["right"]])
-            expect(stage(page).locator(".reveal").first).to_contain_text("is correct.")
+            expect(stage(page).locator(".reveal .good")).to_be_visible()
             at_event(page, place["then"]["at"])
 
 
@@ -97,9 +107,11 @@ def test_the_main_tour_has_its_own_links_and_ends_at_the_sandbox(
     expect(page.locator("#ring .promised")).to_have_count(5)
     unexplained = page.locator("#ring :is(.promised, .timer, .collapsed)")
     expect(unexplained.filter(visible=True)).to_have_count(0)
-    stage(page).get_by_role("button", name="1. The problem").press("Enter")
+    stage(page).locator(".guide-steps button").first.press("Enter")
     walk(page, places_of(room, "intro"))
-    expect(page).to_have_url(re.compile(r"#intro=11\.2$"))
+    expect(page).to_have_url(
+        re.compile(rf"#intro={len(room['intro'])}\.{room['intro'][-1]['beats']}$")
+    )
     expect(page.locator(".verdict-sign")).to_be_visible()
     expect(stage(page).locator(".broken")).to_contain_text("R4")
     expect(stage(page).locator("[data-learn=sandbox]")).to_be_visible()
@@ -113,7 +125,7 @@ def test_the_tour_draws_the_accept_that_it_asks_about(visit: Callable[..., Page]
     expect(page.locator("#ring .flight")).to_have_count(1)
 
 
-@pytest.mark.parametrize("exhibit", EXHIBITS if THOROUGH else EXHIBITS[::2])
+@pytest.mark.parametrize("exhibit", EXHIBITS if THOROUGH else EXHIBITS[::4])
 def test_an_exhibit_goes_from_question_to_challenge(
     wide: Page, room: dict[str, Any], exhibit: str
 ) -> None:
@@ -134,23 +146,23 @@ def test_a_prediction_is_judged_once_and_then_explained(wide: Page, room: dict[s
     expect(stage(page).locator(".next")).to_have_count(0)
     expect(stage(page).locator(".reveal")).to_have_count(0)
     stage(page).locator(".guess").nth(0).click()
-    expect(stage(page).locator(".reveal").first).to_contain_text("is incorrect.")
+    expect(stage(page).locator(".reveal .bad")).to_be_visible()
     expect(stage(page).locator(".guess.right")).to_contain_text("apple")
     expect(stage(page).locator(".guess")).to_have_count(3)
     expect(stage(page).locator(".guess.wrong")).to_have_count(2)
-    expect(stage(page).locator(".guess", has_text="you said this")).to_contain_text("pear")
+    expect(stage(page).locator(".guess[aria-pressed=true]")).to_contain_text("pear")
     (words,) = [one for one in room["tour"] if one["id"] == "must-push"]
     expect(stage(page).locator(".reason").filter(visible=True)).to_have_text(words["asked"]["why"])
     at_event(page, place["then"]["at"])
     expect(page.locator(".sentence")).to_contain_text("must propose 'apple'")
     stage(page).locator(".guess.right").click(force=True)
     settled(page)
-    expect(stage(page).locator(".reveal").first).to_contain_text("is incorrect.")
-    expect(stage(page).locator(".next")).to_contain_text("A split network and a crash")
+    expect(stage(page).locator(".reveal .bad")).to_be_visible()
+    expect(stage(page).locator(".next")).to_contain_text(step_words(page, "wall")["title"])
     # What was predicted is kept when one comes back to it.
     page.keyboard.press("n")
     page.keyboard.press("b")
-    expect(stage(page).locator(".guess", has_text="you said this")).to_be_visible()
+    expect(stage(page).locator(".guess[aria-pressed=true]")).to_be_visible()
 
 
 def test_skipping_a_question_shows_the_answer_without_a_verdict(wide: Page) -> None:
@@ -158,7 +170,7 @@ def test_skipping_a_question_shows_the_answer_without_a_verdict(wide: Page) -> N
     page = go(wide, "#tour=5")
     stage(page).get_by_role("button", name="Show me the answer").click()
     expect(stage(page).locator(".guess.right")).to_be_visible()
-    expect(stage(page).locator(".reveal")).not_to_contain_text(["is correct."])
+    expect(stage(page).locator(".reveal :is(.good, .bad)")).to_have_count(0)
     expect(stage(page).locator(".next")).to_be_visible()
 
 
@@ -226,7 +238,7 @@ def test_each_caption_of_the_tour_is_the_one_of_its_moment(
     """The numbers that a caption names stand on the page beside it."""
     page = go(wide, "#tour=2.4")
     at_event(page, places_of(room, "tour/duel")[3]["scene"]["at"])
-    expect(stage(page).locator(".caption")).to_contain_text("Accepts reached n1, n2 and n3")
+    expect_caption(page, step_words(page, "duel")["beats"][3])
     meter = page.locator(".meters li").first
     expect(meter).to_contain_text("apple")
     # Chosen, though its proposer has heard of none: both numbers are told.
@@ -234,7 +246,7 @@ def test_each_caption_of_the_tour_is_the_one_of_its_moment(
     expect(meter.locator(".dots.accepted .count.full")).to_have_text("3")
     expect(page.locator(".meters h3")).to_contain_text("Quorum: 3 of 5")
     page.evaluate("location.hash = '#tour=4.3'")
-    expect(stage(page).locator("#guide-title")).to_contain_text("Two of five are not a majority")
+    expect_caption(page, step_words(page, "wall")["beats"][2])
     expect(page.locator(".meters li").first.locator(".dots.accepted .count")).to_have_text(
         ["2", "2"]
     )
@@ -249,7 +261,8 @@ def test_an_accepted_that_is_not_on_disk_is_marked(wide: Page) -> None:
     expect(page.locator(".acceptors .ahead")).to_have_count(1)
     expect(page.locator(".choice .by-word")).to_contain_text("replied Accepted before syncing")
     kept = stage(page).locator("table.durable tbody tr")
-    expect(kept).to_contain_text(["in memory only", "written, not synced", "synced to disk"])
+    rows = text_from(page, "learn/words.js", "words.table.rows")
+    expect(kept).to_contain_text([row["where"] for row in rows])
     expect(kept.nth(1).locator("td")).to_have_text(["✓ kept", "✗ lost", "✗ not yet"])
     # Where everybody writes first there is nothing to tell.
     page.evaluate("location.hash = '#tour=1.3'")
@@ -293,10 +306,10 @@ def test_a_link_leads_back_into_tour_exhibit_and_variant(
     page.keyboard.press("n")
     expect(page).to_have_url(page.url.split("#")[0] + "#tour=4.3")
     page.reload()
-    expect(stage(page)).to_contain_text("3 of 5")
+    expect_caption(page, step_words(page, "wall")["beats"][2])
     at_event(page, places_of(room, "tour/wall")[2]["scene"]["at"])
     page.evaluate("location.hash = '#exhibit=numbers'")
-    expect(stage(page)).to_contain_text("Never reuse a ballot")
+    expect_lesson(page, "numbers")
     at_event(page, places_of(room, "exhibit/numbers")[0]["scene"]["at"])
     page.evaluate("location.hash = '#variants'")
     expect(stage(page)).to_contain_text(f"{len(VARIANTS) + len(MULTI_VARIANTS)} variants")
@@ -342,14 +355,13 @@ def test_the_cursor_jumps_where_motion_is_unwelcome(
 def test_each_caption_is_announced(wide: Page) -> None:
     """In a live region that stays where it is, so that a screen reader reads each new one."""
     page = go(wide, "#tour=1")
-    headline = stage(page).locator(".say[aria-live=polite]")
-    caption = stage(page).locator(".caption[aria-live=polite]")
-    expect(headline).to_contain_text("Five nodes must agree")
-    expect(caption).to_contain_text("A client asks n2")
+    first, second, *_ = step_words(page, "alone")["beats"]
+    expect_caption(page, first)
+    for part in ("#guide-title", ".caption"):
+        expect(stage(page).locator(part)).to_have_attribute("aria-live", "polite")
     page.evaluate("window.kept = [...document.querySelectorAll('.guide [aria-live]')]")
     page.keyboard.press("n")
-    expect(headline).to_contain_text("n2 has a Promise from a majority")
-    expect(caption).to_contain_text("In phase 1")
+    expect_caption(page, second)
     assert page.evaluate("window.kept.map(one => one.isConnected)") == [True, True]
 
 
@@ -449,24 +461,28 @@ def test_the_tour_is_taken_with_the_keyboard_alone(visit: Callable[..., Page]) -
         page.keyboard.press("Tab")
     expect(button).to_be_focused()
     page.keyboard.press("Enter")
-    expect(stage(page)).to_contain_text("Another client asks n5")
+    expect_caption(page, step_words(page, "problem")["beats"][1])
     # The focus stays where it is: Enter goes on.
     expect(stage(page).get_by_role("button", name="Next")).to_be_focused()
     page.keyboard.press("Enter")
-    expect(stage(page)).to_contain_text("First idea")
+    expect_caption(page, step_words(page, "one-acceptor")["beats"][0])
 
 
-def test_the_side_tab_lists_tour_exhibits_and_variants(wide: Page) -> None:
+def test_the_side_tab_lists_tour_exhibits_and_variants(wide: Page, room: dict[str, Any]) -> None:
     """A table of contents, which opens each."""
     page = wide
     page.keyboard.press("Escape")
     expect(stage(page)).to_have_count(0)
     page.get_by_role("tab", name="Learn").click()
     contents = page.locator(".contents")
-    expect(contents.get_by_role("list").nth(0).get_by_role("listitem")).to_have_count(11)
-    expect(contents.get_by_role("list").nth(1).get_by_role("listitem")).to_have_count(13)
-    contents.get_by_role("button", name="Ballots must not run out").click()
-    expect(stage(page)).to_contain_text("Ballots must not run out")
+    expect(contents.get_by_role("list").nth(0).get_by_role("listitem")).to_have_count(
+        len(room["intro"])
+    )
+    expect(contents.get_by_role("list").nth(1).get_by_role("listitem")).to_have_count(
+        len(EXHIBITS) + len(MULTI_LESSONS)
+    )
+    contents.locator('[data-lesson="schemes"]').click()
+    expect_lesson(page, "schemes")
     page.keyboard.press("Escape")
     contents.get_by_role("button", name="See the known bugs").click()
     expect(stage(page)).to_contain_text(f"{len(VARIANTS) + len(MULTI_VARIANTS)} variants")

@@ -15,7 +15,12 @@ from paxos.events.rules import rule_label
 from paxos.sandbox import border
 from paxos.variants import VARIANTS
 from tests.support.thorough import THOROUGH
-from tests.support.web.lessons import VISIT, at_event, go, stage
+from tests.support.web.lessons import (
+    VISIT,
+    at_event,
+    go,
+    stage,
+)
 from tests.support.web.page import VIEWPORT, awaited, visiting
 
 __all__ = ["VISIT"]
@@ -56,7 +61,7 @@ def test_the_list_of_variants_is_filtered(wide: Page) -> None:
     page.locator("#variant-text").fill("no such word")
     expect(stage(page)).to_contain_text("No variant matches this filter.")
     page.locator("#variant-text").fill("")
-    page.get_by_label("Lesson", exact=True).select_option("Ballots must not run out")
+    page.get_by_label("Lesson", exact=True).select_option("schemes")
     expect(entries).to_have_count(1)
     page.get_by_label("Lesson", exact=True).select_option("")
     expect(entries).to_have_count(len(ALL_VARIANTS))
@@ -107,7 +112,7 @@ def test_number_reused_shows_its_diff_and_the_reused_ballot(visit: Callable[...,
     for name in ("n2", "n3"):
         expect(page.locator(f"#ring .node[aria-label^={name}]")).to_contain_text("1.n1")
     expect(page.locator("#ring")).to_contain_text("Prepare(1.n1)")
-    stage(page).get_by_role("button", name="Lesson: Never reuse a ballot").click()
+    stage(page).locator('[data-lesson="numbers"]').click()
     expect(page).to_have_url(re.compile("#exhibit=numbers$"))
 
 

@@ -20,7 +20,17 @@ from paxos.protocol.config import Settings
 from tests.benchmarks.feed_load import serving_feed
 from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible
-from tests.support.web.page import Visit, choose, hear, line_begun, node, settled, visiting
+from tests.support.web.page import (
+    Visit,
+    action,
+    choose,
+    expect_verdict,
+    hear,
+    line_begun,
+    node,
+    settled,
+    visiting,
+)
 from tests.support.web.sandbox import answer, do, done, refused, select
 from tests.support.web.server import Page, lab_web
 
@@ -247,18 +257,18 @@ class TestTime:
         """The run goes on meanwhile; the button and the key g lead back to now."""
         for key in ("Home", "Shift+ArrowRight"):
             tab.keyboard.press(key)
-        expect(tab.locator(".run-bar")).to_contain_text("looking back at")
+        expect(tab.locator('.run-bar [data-feed="behind"]')).to_be_visible()
         settled(tab)
         moment = tab.locator(".happening h2").inner_text().split("of")[0]
         before = events(tab)
         going.command(propose={"at": "n1", "value": "kiwi", "instance": "new"})
         expect(tab.locator(".run-bar")).not_to_contain_text(f"{before:,} events")
         assert tab.locator(".happening h2").inner_text().split("of")[0] == moment
-        tab.get_by_role("button", name="Go live").click()
+        tab.locator(".go-live").click()
         expect(tab.locator(".run-bar .now")).to_be_visible()
         expect(tab.locator(".acceptors tbody")).to_contain_text("kiwi")
         tab.keyboard.press("ArrowLeft")
-        expect(tab.get_by_role("button", name="Go live")).to_be_visible()
+        expect(tab.locator(".go-live")).to_be_visible()
         tab.keyboard.press("g")
         expect(tab.locator(".run-bar .now")).to_be_visible()
 
@@ -275,7 +285,7 @@ class TestTime:
         """The checker judges what there is so far."""
         going.command(propose={"at": "n3", "value": "plum", "instance": "new"})
         tab.get_by_role("tab", name="Verdict").click()
-        expect(tab.locator(".verdict-sign")).to_contain_text("Safe so far")
+        expect_verdict(tab, "so-far")
         expect(tab.locator(".rules .rule-ok")).to_have_count(len(RULES))
         expect(tab.locator(".verdict")).to_contain_text("The checker has checked every event")
 
@@ -295,7 +305,7 @@ class TestToken:
         expect(page.locator(".run-bar .now")).to_be_visible()
         expect(page.locator("main")).to_contain_text("It ends in #token=")
         expect(page.locator(".commands")).to_have_count(0)
-        expect(page.get_by_role("button", name="End the run")).to_have_count(0)
+        expect(action(page, "end-run")).to_have_count(0)
         assert going.live()["run"]
 
 
@@ -329,17 +339,18 @@ def test_without_docker_a_run_of_local_nodes_is_started_and_ended(
     ):
         page = visit(f"#token={site.token}")
         choose(page, "Live cluster")
-        expect(page.locator(".start")).to_contain_text("A live run starts 5 local processes")
-        page.get_by_role("button", name="Start 5 local nodes").click()
+        expect(page.locator('.start[data-world="local"][data-nodes="5"]')).to_be_visible()
+        action(page, "begin-run").click()
         expect(page.locator(".run-bar .now")).to_be_visible()
         expect(page.locator(".run-title")).to_have_text("A live run of 5 processes")
         select(page, "n1")
         do(page, "Propose…")
         do(page, "Apply")
         expect(page.locator(".choice")).to_contain_text("accepted by")
-        page.get_by_role("button", name="End the run").click()
-        expect(page.locator(".ended")).to_contain_text("The run has ended and is saved as")
-        page.get_by_role("button", name="Open the saved run").click()
+        run = site.live()["run"]
+        action(page, "end-run").click()
+        expect(page.locator(".ended")).to_have_attribute("data-run", run)
+        action(page, "open-run").click()
         # Its first line asks for a guess, and the verdict would be the answer.
         expect(page.locator(".predict")).to_be_visible()
         page.locator("h1").click()
@@ -410,7 +421,7 @@ def test_a_page_that_is_cut_off_says_so_beside_its_buttons(browser: Browser, goi
         page = watched(visit, going, prepare=lambda page: page.add_init_script(STREAM_AT_HAND))
         expect(page.locator("#panel .hit")).to_contain_text("Commands act on real processes")
         cut_off(page)
-        expect(page.locator(".run-bar")).to_contain_text("connection lost, trying again")
+        expect(page.locator('.run-bar [data-feed="lost"]')).to_be_visible()
         expect(page.locator("#panel .hit")).to_contain_text("commands cannot be sent")
         select(page, "n2")
         do(page, "Pause")

@@ -2,7 +2,7 @@
 
 from playwright.sync_api import expect
 
-from tests.support.web.page import visiting
+from tests.support.web.page import action, expect_verdict, visiting
 from tests.support.web.server import lab_web, live_run
 
 
@@ -19,11 +19,11 @@ def test_live_view_follows_into_the_next_part_and_says_so(browser, tmp_path, mon
         site.command(kill="n3")
         while site.live()["run"] == first:
             site.post("terminal/order", {"propose": {"at": "n1", "value": "v", "instance": "new"}})
-        expect(page.locator(".card.part")).to_contain_text("This is part 2 of a long run")
+        expect(page.locator(".card.part")).to_have_attribute("data-part", "2")
         expect(page.locator(".card.part")).to_contain_text(first)
         expect(page.locator(".run-bar .now")).to_be_visible()
         site.command(propose={"at": "n2", "value": "quince", "instance": "new"})
         expect(page.locator("main")).to_contain_text("quince")
-        expect(page.get_by_role("button", name="Safe so far")).to_be_visible(timeout=120_000)
-        page.get_by_role("button", name="End the run").click()
+        expect_verdict(page, "so-far", timeout=120_000)
+        action(page, "end-run").click()
         expect(page.locator(".card.ended")).to_contain_text(f"{first}-part-", timeout=120_000)

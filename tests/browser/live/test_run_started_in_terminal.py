@@ -3,7 +3,7 @@
 from playwright.sync_api import expect
 
 from tests.support.terminal import UP, terminal
-from tests.support.web.page import visiting
+from tests.support.web.page import action, visiting
 from tests.support.web.server import lab_web
 
 __all__ = ["terminal"]
@@ -13,7 +13,7 @@ def test_open_page_finds_the_run(terminal, browser):
     """The page shows the start and the end of the run without a click."""
     with lab_web(terminal.home) as (site, _), visiting(browser, site.url) as visit:
         page = visit(f"#live&token={site.token}")
-        expect(page.locator(".card.start")).to_contain_text("Start 5 local nodes")
+        expect(action(page, "begin-run")).to_be_visible()
         terminal.done(UP)
         expect(page.locator(".run-bar .now")).to_be_visible()
         terminal.done("down")

@@ -15,7 +15,7 @@ from paxos.checker import VIOLATED, check_lines
 from paxos.events import Line, encode, line_id, narrate
 from tests.benchmarks.feed_load import Simulated, serving_controller
 from tests.support.core.log_builder import build
-from tests.support.web.page import MARKUP, visiting
+from tests.support.web.page import MARKUP, expect_verdict, visiting
 from tests.support.web.sandbox import do, done, nothing_ran, select
 from tests.support.web.server import Page, scripted
 
@@ -88,7 +88,7 @@ def test_violation_is_reported_at_once(browser: Browser, tmp_path: Path) -> None
         page = visit(f"#live&token={site.token}", reduced_motion="reduce")
         expect(page.locator(".run-bar")).to_contain_text(f"{safe} events")
         page.get_by_role("tab", name="Verdict").click()
-        expect(page.locator(".verdict-sign")).to_contain_text("Safe so far")
+        expect_verdict(page, "so-far")
         expect(page.locator(".rules .rule-violated")).to_have_count(0)
         expect(page.locator(".violations")).to_have_count(0)
 

@@ -4,6 +4,7 @@ import re
 
 from playwright.sync_api import Page, expect
 
+from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible
 from tests.support.web.sandbox import branches, do, open_recipe, propose, recipe, still
 
@@ -24,7 +25,8 @@ class TestAccess:
             try:
                 for width in (1360, 390):
                     page.set_viewport_size({"width": width, "height": 900})
-                    assert_accessible(page)
+                    if THOROUGH or width == 390:
+                        assert_accessible(page)
                     assert page.evaluate("document.documentElement.scrollWidth") <= width
             finally:
                 page.emulate_media(color_scheme="light")

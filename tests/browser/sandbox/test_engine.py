@@ -2,7 +2,7 @@
 
 from playwright.sync_api import Browser, Page, expect
 
-from tests.support.web.page import choose, drop, visiting
+from tests.support.web.page import action, choose, drop, visiting
 from tests.support.web.server import scripted, text_of
 
 
@@ -31,7 +31,7 @@ class TestEngine:
             page = visit(prepare=without)
             choose(page, "Sandbox")
             expect(page.locator(".start")).to_contain_text("Pyodide is not there.")
-            expect(page.get_by_role("button", name="Run it")).to_have_count(0)
+            expect(action(page, "make-run")).to_have_count(0)
 
 
 class TestDropped:

@@ -9,8 +9,11 @@ from playwright.sync_api import Browser, Page, expect
 
 from orchestrator.web.assets.stories import story_files, variants_json
 from paxos.events import Line, line_id
-from tests.support.web.lessons import VISIT, stage
-from tests.support.web.page import choose, drop
+from tests.support.web.lessons import (
+    VISIT,
+    stage,
+)
+from tests.support.web.page import action, choose, drop
 from tests.support.web.sandbox import answer, engine_started, link_of, need_engine, played, unpacked
 from tests.support.web.server import scripted, serving, text_of
 
@@ -126,7 +129,7 @@ def test_a_newcomer_breaks_it(visit: Callable[..., Page]) -> None:
     """
     need_engine()
     page = visit()
-    page.get_by_role("button", name="Break it yourself").click()
+    action(page, "sandbox").click()
     in_the_sandbox(page)
     expect(page.locator(".opening")).to_contain_text("Seed 7, 5 nodes")
     title = page.locator(".run-title")
@@ -141,7 +144,7 @@ def test_a_newcomer_breaks_it(visit: Callable[..., Page]) -> None:
 def test_without_an_engine_the_newcomer_is_told(visit: Callable[..., Page]) -> None:
     """The recorded run is still available."""
     page = visit(prepare=without_engine)
-    page.get_by_role("button", name="Break it yourself").click()
+    action(page, "sandbox").click()
     expect(page.get_by_text("Pyodide is not there.").first).to_be_visible()
     choose(page, "Back to the recorded run")
     expect(page.locator(".run-title")).to_have_text(

@@ -6,7 +6,7 @@ import re
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
-from tests.support.web.page import settled, visiting
+from tests.support.web.page import action, settled, visiting
 from tests.support.web.sandbox import link_of, open_recipe, packed, propose, recipe
 from tests.support.web.tools import follow
 
@@ -49,7 +49,7 @@ class TestLinks:
             )
             expect(page.locator(".opening")).to_contain_text("Seed 76, 3 nodes, 1 command")
             expect(page.get_by_role("progressbar")).to_be_visible()
-            expect(page.get_by_role("button", name="Run it")).to_have_count(0)
+            expect(action(page, "make-run")).to_have_count(0)
             expect(page.locator(".opening")).to_contain_text("Computing the run")
 
     @pytest.mark.parametrize("text", ["x", "AAAA", base64.urlsafe_b64encode(b"{}").decode()])

@@ -10,11 +10,18 @@ from playwright.sync_api import Browser, Page, expect
 from orchestrator.web.live._recording.part import PART_SIZE_VARIABLE
 from paxos.scenario import parse
 from tests.support.web.accessibility import assert_accessible
-from tests.support.web.page import choose, settled, visiting
+from tests.support.web.page import action, choose, settled, visiting
 from tests.support.web.python_alone import hide_pyodide
 from tests.support.web.sandbox import packed, played, recipe, unpacked
 from tests.support.web.server import lab_web, serving
-from tests.support.web.stage import CALM, SIZES, flaws, node, say
+from tests.support.web.stage import (
+    CALM,
+    SIZES,
+    control,
+    expect_slot,
+    flaws,
+    node,
+)
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(600)]
 
@@ -46,7 +53,7 @@ def computed(page: Page) -> None:
 def click(page: Page, *names: str) -> None:
     """Click controls below the ring, in order."""
     for name in names:
-        page.locator(".stage-controls").get_by_role("button", name=name, exact=True).click()
+        control(page, name).click()
         computed(page)
 
 
@@ -79,8 +86,8 @@ def expect_reply(page: Page, text: str) -> None:
 def test_student_makes_a_gap_and_the_next_leader_fills_it(visit):
     """These are the steps in the manual. The link then opens the same moment."""
     page = opened(visit)
-    click(page, "Put", "n1", "Manual", "Put", "n1", "Put", "n1")
-    expect(say(page)).to_contain_text("in slot 3")
+    click(page, "#tool-put", "n1", "#tool-by_hand", "#tool-put", "n1", "#tool-put", "n1")
+    expect_slot(page, 3)
     on_held(page, "Accept n1 → n2, slot 2", "Drop")
     on_held(page, "Accept n1 → n3, slot 2", "Drop")
     on_held(page, "Accept n1 → n2, slot 3", "Deliver")
@@ -89,7 +96,7 @@ def test_student_makes_a_gap_and_the_next_leader_fills_it(visit):
         page.set_viewport_size(size)
         assert flaws(page) == []
     page.set_viewport_size(SIZES["laptop"])
-    click(page, "Crash", "n1", "Automatic", "Get", "n2")
+    click(page, "#tool-kill", "n1", "#tool-automatic", "#tool-get", "n2")
     expect_reply(page, "get x at n2: the value is “3”")
     expect(page).to_have_url(re.compile("&slot=4&"))
     _, lines = played(unpacked(page.url))
@@ -104,10 +111,10 @@ def test_playback_goes_through_the_slots_to_the_end(visit):
     page = opened(visit, f"#sandbox={packed(made)}", reduced_motion="no-preference")
     for _ in range(3):
         page.keyboard.press("]")
-    click(page, "Get", "n2")
+    click(page, "#tool-get", "n2")
     expect_reply(page, "get x at n2: the value is “apple”")
     expect(page.locator(".go").get_by_role("button", name="Replay")).to_be_visible()
-    click(page, "Crash", "n3")
+    click(page, "#tool-kill", "n3")
     expect(page.locator("#ring .node.down")).to_have_count(1)
     expect(page.locator(".branch-bar")).to_have_count(0)
 
@@ -131,7 +138,7 @@ def test_menu_has_the_other_requests_and_the_replacement(visit):
 def test_command_in_a_story_forks_it_at_that_moment(visit):
     """Slot 2 is shown, in which the cursor differs from the position in the whole log."""
     page = visit("#story=multi-leader-crash&slot=2", **CALM)
-    expect(say(page)).to_contain_text("slot 2")
+    expect_slot(page, 2)
     expect(page).to_have_url(re.compile("&at="))
     shown = page.url.split("&at=")[1]
     node(page, "n3").click()
@@ -146,15 +153,15 @@ def test_command_in_a_story_forks_it_at_that_moment(visit):
 def test_new_run_offers_the_variants_of_the_chosen_protocol(visit):
     """The broken leader answers a read with a stale value, which the verdict reports."""
     page = visit("#sandbox", **CALM)
-    page.get_by_role("button", name="New run…").click(timeout=120_000)
+    action(page, "new-run").click(timeout=120_000)
     form = page.locator(".new-run")
-    form.get_by_label("Protocol").select_option("multi")
+    form.locator("#new-protocol").select_option("multi")
     expect(form.locator("option[value=strict-accept]")).to_have_count(0)
-    form.get_by_label("Variant").select_option("leader-reads-alone")
-    form.get_by_role("button", name="Run it").click()
-    click(page, "Put", "n1", "Partition", "n1", "Apply", "Put", "n2")
+    form.locator("#new-variant").select_option("leader-reads-alone")
+    action(page, "make-run").click()
+    click(page, "#tool-put", "n1", "#tool-partition", "n1", "Apply", "#tool-put", "n2")
     expect(page.locator(".verdict-sign.violated")).to_have_count(0)
-    click(page, "Get", "n1")
+    click(page, "#tool-get", "n1")
     expect(page.locator(".verdict-sign.violated")).to_be_visible()
     page.keyboard.press("d")
     page.locator("#tab-do").click()
@@ -172,12 +179,12 @@ def test_live_cluster_takes_requests_and_keeps_only_the_current_part(
     ):
         page = visit(f"#live&token={site.token}", **CALM)
         page.get_by_label("Protocol").select_option("multi")
-        page.get_by_role("button", name="Start 3 local nodes").click()
+        action(page, "begin-run").click()
         expect(page.locator("#tool-put")).to_be_visible(timeout=120_000)
-        click(page, "Put", "n1")
+        click(page, "#tool-put", "n1")
         expect_reply(page, "put x=1 at n1: done")
         site.command(workload={"clients": 1, "operations": 30})
-        expect(page.locator(".part")).to_contain_text("of a long run")
+        expect(page.locator(".card[data-part]")).to_be_visible()
         expect(page.locator("#tool-put")).to_be_visible()
         shown = re.search(r"([\d,]+) events?", page.locator(".beside").inner_text())
         assert shown is not None

@@ -2,6 +2,7 @@
 
 from playwright.sync_api import Page, expect
 
+from tests.support.web.page import action
 from tests.support.web.sandbox import (
     branches,
     do,
@@ -19,12 +20,12 @@ class TestNewRun:
     def test_a_form_makes_a_run_and_invites_a_proposal(self, sandbox: Page) -> None:
         """The form sets the seed, nodes, ballot scheme, variant and network conditions."""
         page = open_recipe(sandbox, recipe(seed=32, nodes=5))
-        page.get_by_role("button", name="New run…").click()
-        page.locator(".new-run").get_by_label("Seed").fill("33")
-        page.locator(".new-run").get_by_label("Nodes").select_option("3")
-        page.locator(".new-run").get_by_label("Ballots").select_option("interleaved")
-        page.locator(".new-run").get_by_label("Network").select_option("slow")
-        page.get_by_role("button", name="Run it").click()
+        action(page, "new-run").click()
+        page.locator("#new-seed").fill("33")
+        page.locator("#new-nodes").select_option("3")
+        page.locator("#new-scheme").select_option("interleaved")
+        page.locator("#new-conditions").select_option("slow")
+        action(page, "make-run").click()
         expect(page.locator(".run-bar")).to_contain_text("Seed 33")
         expect(page.locator(".ring .node")).to_have_count(3)
         expect(page.locator(".network .warn")).to_contain_text("delay")
@@ -60,9 +61,9 @@ class TestNewRun:
         do(page, "Kill")
         expect(branches(page)).to_have_count(2)
         at = place(page)
-        page.get_by_role("button", name="New run…").click()
-        page.locator(".new-run").get_by_label("Seed").fill("36")
-        page.get_by_role("button", name="Run it").click()
+        action(page, "new-run").click()
+        page.locator("#new-seed").fill("36")
+        action(page, "make-run").click()
         expect(page.locator(".run-bar")).to_contain_text("Seed 36")
         expect(branches(page)).to_have_count(0)
         page.get_by_role("button", name="Back to seed 35").click()
@@ -75,15 +76,15 @@ class TestNewRun:
     def test_a_broken_variant_is_offered_by_what_it_does(self, sandbox: Page) -> None:
         """The option is a description, and the selected variant's name is shown beside it."""
         page = open_recipe(sandbox, recipe(seed=38, nodes=5))
-        page.get_by_role("button", name="New run…").click()
-        choice = page.locator(".new-run").get_by_label("Variant")
+        action(page, "new-run").click()
+        choice = page.locator("#new-variant")
         sentence = "An acceptor accepts every proposal, even one below its promise."
         expect(choice.locator("option", has_text=sentence)).to_have_count(1)
         choice.select_option(label=sentence)
         expect(page.locator(".chosen-variant")).to_have_text(f"{sentence} accept-below-promise")
         choice.select_option(index=0)
         expect(page.locator(".chosen-variant")).to_have_count(0)
-        page.get_by_role("button", name="New run…").click()
+        action(page, "new-run").click()
 
     def test_settings_are_changed_at_every_node(self, sandbox: Page) -> None:
         """Only the settings that were filled in change."""

@@ -110,7 +110,7 @@ class TestSameBytes:
         assert told["result"]["sha256"] == here["sha256"]
         assert told["result"] == here
 
-    @pytest.mark.parametrize("seed", [1, 2, 3, 2**53 - 1])
+    @pytest.mark.parametrize("seed", [1, 2, 3, 2**53 - 1] if THOROUGH else [2**53 - 1])
     def test_for_several_seeds(self, tab: Tab, seed: int) -> None:
         """The largest seed that a link may hold among them."""
         made = recipe((6, PEAR), (30, {"kill": "n4"}), seed=seed)

@@ -24,7 +24,13 @@ from tests.benchmarks.feed_load import serving_feed
 from tests.support.core.big_log import log_lines
 from tests.support.thorough import THOROUGH
 from tests.support.web.export_rules import shiviz_events, shiviz_faults, trace_faults
-from tests.support.web.page import choose, drop, settled, visiting
+from tests.support.web.page import (
+    action,
+    choose,
+    drop,
+    settled,
+    visiting,
+)
 from tests.support.web.sandbox import open_recipe, played, propose, recipe
 from tests.support.web.server import recorded, scripted, text_of, write_run
 from tests.support.web.tools import PARTITION, on_a_real_day, write_runs
@@ -33,9 +39,15 @@ LIVE_COUNT = 700
 STORY = "competing"
 COUNTEREXAMPLE = "broken--number-reused"
 RECIPE = recipe(seed=81, nodes=5, commands=[propose("apple"), propose("pear", at="n3", after=30)])
-SOURCES = ("run", "file", "story", "counterexample", "live", "sandbox")
-# A run and a story are read as a file and a counterexample are, and open most other tests.
-WALKED = SOURCES if THOROUGH else ("file", "counterexample", "live", "sandbox")
+SOURCES = ("live", "sandbox", "file", "counterexample", "run", "story")
+# A run and a story are read like a file and a counterexample, and most other tests open them.
+every_source = pytest.mark.parametrize(
+    "opened", SOURCES if THOROUGH else SOURCES[:4], indirect=True, scope="module"
+)
+# For views that read only the loaded events. tests/browser/details has them on recorded runs.
+growing_sources = pytest.mark.parametrize(
+    "opened", SOURCES if THOROUGH else SOURCES[:2], indirect=True, scope="module"
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -130,7 +142,7 @@ def show(source: str, page: Page) -> Shown:
     return shown
 
 
-@pytest.fixture(scope="module", params=WALKED)
+@pytest.fixture(scope="module")
 def opened(request: pytest.FixtureRequest, tab: Page) -> Iterator[Shown]:
     """A run of each source, one after another."""
     if request.param == "sandbox":
@@ -154,6 +166,7 @@ def shown(opened: Shown) -> Shown:
     return opened
 
 
+@every_source
 def test_stepping_forwards_and_backwards(shown: Shown) -> None:
     """By event, by turning point, to both ends; and back shows what was seen before."""
     page = shown.page
@@ -180,6 +193,7 @@ def test_stepping_forwards_and_backwards(shown: Shown) -> None:
     assert shown.at() == 1
 
 
+@every_source
 def test_its_messages_are_found_and_opened(shown: Shown) -> None:
     """As many as the log has; a match leads to its event, and its message says where it went."""
     page = shown.page
@@ -200,6 +214,7 @@ def test_its_messages_are_found_and_opened(shown: Shown) -> None:
     page.locator("#find-text").fill("")
 
 
+@growing_sources
 def test_its_events_are_listed_and_filtered(shown: Shown) -> None:
     """By node; an entry leads to its moment."""
     page = shown.page
@@ -212,6 +227,7 @@ def test_its_events_are_listed_and_filtered(shown: Shown) -> None:
     page.get_by_label("Node", exact=True).last.select_option(index=0)
 
 
+@growing_sources
 def test_the_view_zooms_and_the_minimap_moves_it(shown: Shown) -> None:
     """Where somebody presses is in sight then; what happens stays what it was."""
     page = shown.page
@@ -238,6 +254,7 @@ def test_the_view_zooms_and_the_minimap_moves_it(shown: Shown) -> None:
     page.keyboard.press("0")
 
 
+@growing_sources
 def test_later_events_can_be_hidden_and_causes_highlighted(shown: Shown) -> None:
     """Each by a key, and each is seen in the drawing."""
     page = shown.page
@@ -272,6 +289,7 @@ def share(shown: Shown) -> Page:
     return shown.page
 
 
+@every_source
 def test_it_is_shared_as_picture_and_report(shown: Shown) -> None:
     """A report tells the story; a picture is well-formed, or pixels."""
     share(shown)
@@ -284,6 +302,7 @@ def test_it_is_shared_as_picture_and_report(shown: Shown) -> None:
     assert made(shown, "PNG picture").startswith(b"\x89PNG")
 
 
+@every_source
 def test_it_is_shared_as_log_and_for_other_programs(shown: Shown) -> None:
     """The log is the very bytes; what others get keeps their rules."""
     share(shown)
@@ -298,6 +317,7 @@ def test_it_is_shared_as_log_and_for_other_programs(shown: Shown) -> None:
     assert sum(event["ph"] == "X" for event in trace["traceEvents"]) == len(shown.lines)
 
 
+@every_source
 def test_it_is_shared_as_scenario_and_link_where_it_has_them(shown: Shown, tmp_path: Path) -> None:
     """The lab reads the one; where there is none a sentence says why."""
     page = share(shown)
@@ -321,6 +341,7 @@ def test_it_is_shared_as_scenario_and_link_where_it_has_them(shown: Shown, tmp_p
         expect(page.locator(".share-said")).to_contain_text("file")
 
 
+@every_source
 def test_it_is_compared_with_a_story(shown: Shown) -> None:
     """What is shown stands on one side, and where they part is told."""
     page = shown.page
@@ -333,6 +354,7 @@ def test_it_is_compared_with_a_story(shown: Shown) -> None:
     expect(count.get_by_role("cell").first).to_have_text(f"{len(shown.lines):,}")
 
 
+@growing_sources
 def test_it_plays_and_stops(shown: Shown) -> None:
     """With Space, and with Space again."""
     page = shown.page
@@ -385,7 +407,7 @@ class TestStories:
         settled(page)
         said = page.locator(".sentence").inner_text()
         page.get_by_role("button", name="Fork into the sandbox").first.click()
-        expect(page.get_by_role("button", name="New run…")).to_be_visible()
+        expect(action(page, "new-run")).to_be_visible()
         expect(page.locator(".run-bar .verdict-violated")).to_be_visible()
         expect(page.locator(".sentence")).to_have_text(said, use_inner_text=True)
         page.keyboard.press("Home")

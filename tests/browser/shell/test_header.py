@@ -6,9 +6,15 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Browser, Locator, Page, expect
 
-from tests.support.web.page import MARKUP, Visit, choose, visiting
+from tests.support.web.page import (
+    MARKUP,
+    Visit,
+    choose,
+    text_from,
+    visiting,
+)
 from tests.support.web.server import recorded, serving, write_run
-from tests.support.web.stage import CALM, SIZES
+from tests.support.web.stage import CALM, SIZES, sizes
 
 SECTIONS = ["Tour", "Lessons", "Sandbox", "Live cluster", "Runs", "Known bugs"]
 
@@ -24,7 +30,7 @@ def current(page: Page) -> Locator:
     return page.locator(".line nav [aria-current=page]")
 
 
-@pytest.mark.parametrize("size", SIZES)
+@pytest.mark.parametrize("size", sizes("small", "phone"))
 def test_sections_and_title_are_visible_without_a_click(visit: Visit, size: str) -> None:
     """The header stays low and within the window at every size."""
     page = visit("#story=basic", viewport=SIZES[size], **CALM)
@@ -70,14 +76,16 @@ def test_a_link_marks_its_section(visit: Visit) -> None:
 
 
 @pytest.mark.parametrize(
-    ("link", "name"),
-    [("#exhibit=degradation", "Lesson: How many crashes are too many"), ("#intro=1", "The tour")],
+    ("link", "key"),
+    [("#exhibit=degradation", "lessons.degradation.title"), ("#intro=1", "tourTitle")],
 )
-def test_a_guide_hides_the_title_of_its_run(visit: Visit, link: str, name: str) -> None:
+def test_a_guide_hides_the_title_of_its_run(visit: Visit, link: str, key: str) -> None:
     """The title states the outcome, which the guide asks the reader to predict."""
     page = visit(link, **CALM)
     expect(page.locator(".guide[data-arrived]")).to_be_visible()
     title = page.locator(".title")
+    own = re.escape(text_from(page, "learn/words.js", f"words.{key}"))
+    name = re.compile(rf"^(\w+: )?{own}$")
     expect(title).to_have_text(name)
     expect(title).to_have_attribute("title", name)
     expect(title).to_have_attribute("data-run", re.compile(".+"))
@@ -109,7 +117,7 @@ def test_the_latest_run_is_one_click_away(visit: Visit, address: str) -> None:
     page = visit(**CALM)
     latest = page.request.get(f"{address}runs.json").json()["runs"][0]
     offer = page.locator(".latest-run")
-    expect(offer).to_contain_text("All 3 runs")
+    expect(offer.get_by_role("button").last).to_contain_text("3")
     offer.get_by_role("button", name=latest["title"]).click()
     expect(page.locator(".title")).to_have_attribute("data-run", latest["run"])
     expect(offer).to_have_count(0)

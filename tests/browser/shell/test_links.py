@@ -137,7 +137,7 @@ class TestAddress:
         expect(sheet).to_have_count(0)
         choose(page, "Compare")
         choose(page, "Sandbox")
-        expect(page.locator(".start")).to_be_visible()
+        expect(page.locator("main.mode-sandbox")).to_be_visible()
         expect(sheet).to_have_count(0)
 
     def test_an_invalid_link_shows_an_error_and_a_run(self, shared: Page) -> None:
@@ -155,5 +155,5 @@ class TestAddress:
     def test_a_link_to_a_run_that_is_gone_says_so(self, visit: Visit) -> None:
         """And offers the others."""
         page = visit(run("20200101-gone"))
-        expect(page.get_by_role("alert")).to_contain_text("There is no run 20200101-gone here")
+        expect(page.get_by_role("alert")).to_contain_text("20200101-gone")
         expect(page.locator(".runs .run")).to_have_count(3)

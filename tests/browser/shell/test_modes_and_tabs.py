@@ -188,7 +188,7 @@ class TestShell:
         settled(page)
         said_then = sentence(page)
         choose(page, "Live cluster")
-        expect(page.locator(".start")).to_contain_text("Watch a live cluster")
+        expect(page.locator(".start #live-title")).to_be_visible()
         choose(page, "Back to the recorded run")
         expect(page.locator(".sentence")).to_have_text(said_then, use_inner_text=True)
 

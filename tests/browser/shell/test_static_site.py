@@ -17,7 +17,8 @@ from orchestrator.web import static_site
 from orchestrator.web.assets.core_archive import scenario_data
 from paxos.sandbox import run
 from tests.support.core.sandbox_recipes import MANY
-from tests.support.web.page import choose, hear, visiting
+from tests.support.web.lessons import expect_lesson
+from tests.support.web.page import action, choose, expect_verdict, hear, visiting
 from tests.support.web.python_alone import hide_pyodide
 from tests.support.web.sandbox import packed, recipe
 from tests.support.web.static_site import made
@@ -96,14 +97,14 @@ class TestInTheBrowser:
         page = opened.page
         expect(page.locator(".title")).to_contain_text(TOUR)
         expect(page.locator(".say")).not_to_be_empty()
-        expect(page.get_by_role("button", name="Take the tour")).to_be_visible()
+        expect(action(page, "tour")).to_be_visible()
         assert any("/stories/tour/" in url for url, _ in opened.asked)
 
     def test_an_exhibit_is_played(self, opened: Published) -> None:
         """Its caption, and the story that it is about."""
         opened.follow("#exhibit=binding")
         page = opened.page
-        expect(page.locator(".stage")).to_contain_text("A chosen value cannot change")
+        expect_lesson(page, "binding")
         # It asks first: an answer, then on.
         page.keyboard.press("A")
         page.keyboard.press("n")
@@ -116,9 +117,7 @@ class TestInTheBrowser:
         page.get_by_role("navigation").get_by_role("button", name="Live cluster").click()
         expect(page.locator(".start")).to_contain_text("This is a published copy of the web UI")
         expect(page.locator(".start")).to_contain_text("make web")
-        expect(
-            page.get_by_role("button", name=re.compile(r"Start (a live|\d local)"))
-        ).to_have_count(0)
+        expect(action(page, "begin-run")).to_have_count(0)
 
     def test_its_sandbox_accepts_commands(self, opened: Published) -> None:
         """From the first card on: Python starts, a value is proposed by a button, and is chosen."""
@@ -127,14 +126,14 @@ class TestInTheBrowser:
         opened.follow("#variants")
         opened.follow("#")
         page.evaluate(_ENGINE_AT_HAND)
-        page.get_by_role("button", name="Break it yourself").click()
+        action(page, "sandbox").click()
         # Python starts in a tab of a busy machine.
         expect(page.locator(".run-title")).to_contain_text("sandbox", timeout=180_000)
         page.locator("#tool-propose").click()
         value = re.split("[“”]", page.locator("#tool-prompt").inner_text())[1]
         page.locator(".tool-nodes").get_by_role("button", name="n1").click()
         expect(page.locator("#ring .result-chosen")).to_contain_text(value)
-        expect(page.locator(".verdict-sign")).to_have_text("Safe so far")
+        expect_verdict(page, "so-far")
 
     def test_its_sandbox_runs_multi_paxos(self, opened: Published) -> None:
         """A put is chosen in the first slot."""

@@ -10,6 +10,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from orchestrator.web.assets._algorithm import algorithm_json
+from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible
 from tests.support.web.drawing import SVG
 from tests.support.web.page import Visit, choose, settled
@@ -90,7 +91,7 @@ class TestPanel:
         expect(page.locator(".algorithm-rules li:visible")).to_have_count(5)
         assert page.evaluate("document.documentElement.scrollWidth") == SIZES["phone"]["width"]
 
-    @pytest.mark.parametrize("size", ["laptop", "projector"])
+    @pytest.mark.parametrize("size", ["laptop", "projector"] if THOROUGH else ["laptop"])
     def test_it_fits_beside_every_step_of_the_tour(self, visit: Visit, size: str) -> None:
         """The first steps hide it, because they come before ballots are introduced."""
         page = visit("#intro=1", viewport=SIZES[size], **CALM)
@@ -148,7 +149,8 @@ window.freeze = () => {
         for (let frame = 0, before = ""; frame < 400; frame += 1) {
             now += 50;
             for (const callback of due.splice(0)) callback(now);
-            await new Promise(done => setTimeout(done));
+            // Let pending tasks run. A nested setTimeout would wait 4 ms each time.
+            await scheduler.postTask(() => {}, { priority: "background" });
             const after = [...document.querySelectorAll("#ring .flight")].map(one => one.outerHTML).join();
             if (after !== before) last = frame;
             before = after;
@@ -184,7 +186,7 @@ def exported(page: Page, button: str) -> bytes:
     return Path(download.value.path()).read_bytes()
 
 
-@pytest.mark.parametrize("theme", ["light", "dark"])
+@pytest.mark.parametrize("theme", ["light", "dark"] if THOROUGH else ["dark"])
 def test_the_exported_ring_looks_like_the_screen(
     visit: Visit, theme: Literal["light", "dark"]
 ) -> None:

@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser, Locator, Page, expect
 
+from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible
 from tests.support.web.page import line_begun, recorded_texts, recording, visiting
 from tests.support.web.sandbox import packed, propose, recipe, unpacked
@@ -36,7 +37,7 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
         yield served
 
 
-@pytest.fixture(params=["sandbox", "live"])
+@pytest.fixture
 def cluster(request: pytest.FixtureRequest, browser: Browser) -> Iterator[Page]:
     """The stage of five nodes that nobody has asked for anything."""
     if request.param == "sandbox":
@@ -71,7 +72,12 @@ def command(at: Locator, name: str, by: str) -> None:
     use(at.page.locator("#at").get_by_role("button", name=name, exact=True), by)
 
 
-@either_way
+@pytest.mark.parametrize(
+    ("cluster", "by"),
+    [("sandbox", "keyboard"), ("live", "pointer")]
+    + ([("sandbox", "pointer"), ("live", "keyboard")] if THOROUGH else []),
+    indirect=["cluster"],
+)
 def test_each_command_to_nodes_and_network(cluster: Page, by: str) -> None:
     """The ring shows each effect, the menu closes, and the focus returns to the node."""
     page, n2 = cluster, node(cluster, "n2")

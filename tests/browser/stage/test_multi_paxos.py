@@ -10,9 +10,10 @@ from orchestrator.web import static_site
 from tests.browser.live.test_violations_and_untrusted_text import going, judge
 from tests.browser.shell.test_static_site import served
 from tests.support.web.multi_runs import steady, violating, with_gap, with_second_epoch
-from tests.support.web.page import MARKUP, choose, drop, visiting
+from tests.support.web.page import MARKUP, choose, drop, expect_verdict, visiting
 from tests.support.web.sandbox import nothing_ran
 from tests.support.web.server import serving, text_of, write_run
+from tests.support.web.stage import expect_moment, expect_slot
 
 VISIT = {"details": False, "reduced_motion": "reduce"}
 
@@ -33,12 +34,6 @@ def address(logs):
         yield url
 
 
-def expect_slot(page, name):
-    """Wait until the ring and the picker show a slot."""
-    expect(page.locator("#ring .instance")).to_have_text(f"Slot {name}")
-    expect(page.locator("#slot")).to_have_value(name)
-
-
 def enter_slot(page, name):
     """Type a slot's name into the picker."""
     page.locator("#slot").fill(name)
@@ -48,11 +43,12 @@ def enter_slot(page, name):
 def test_the_picker_selects_slots_and_the_link_restores_them(visit):
     """An unknown slot leaves the selection unchanged."""
     page = visit("#run=gap")
-    expect_slot(page, "1")
+    expect_slot(page, 1)
     page.get_by_role("button", name="Next slot").click()
-    expect(page.locator("#say")).to_have_text("The leader n1 proposes fruit=lost in slot 2.")
+    expect_slot(page, 2)
+    expect_moment(page, "propose", "fruit=lost")
     page.get_by_role("button", name="Why?").click()
-    expect(page.locator(".more")).to_contain_text("its phase 1 covered this slot")
+    expect(page.locator(".more")).to_contain_text("Accept(1.n1)")
     expect(page.locator(".algorithm-rules .active")).to_have_attribute("data-rule", "2a")
     enter_slot(page, "4")
     expect(page.locator("#say")).to_contain_text("fruit=apple +3")
@@ -60,27 +56,29 @@ def test_the_picker_selects_slots_and_the_link_restores_them(visit):
     page.reload()
     expect(page.locator("#say")).to_contain_text("fruit=apple +3")
     enter_slot(page, "99")
-    expect(page.locator(".toast")).to_have_text("This run has no slot 99.")
-    expect_slot(page, "4")
+    expect(page.locator(".toast")).to_contain_text("99")
+    expect(page.locator("#slot")).to_have_value("4")
+    expect_slot(page, 4)
     page.evaluate("location.hash = '#run=gap&slot=3'")
-    expect_slot(page, "3")
+    expect_slot(page, 3)
 
 
 def test_a_violation_opens_at_its_slot_with_the_runs_verdict(visit):
     """The other slots link to it."""
     _, verdict = violating("no-sessions")
-    slots = {str(one["instance"]) for one in verdict["violations"]}
+    slots = {one["instance"] for one in verdict["violations"]}
     page = visit("#run=broken", details=True)
-    expect(page.locator(".verdict-sign")).to_have_class(re.compile("violated"))
-    slot = page.locator("#slot").input_value()
+    expect_verdict(page, "violated")
+    slot = int(page.locator(".slot-picker").get_attribute("data-slot"))
     assert slot in slots
-    for rule in ("L1", "L2", "L3", "L4", "Linearizability"):
-        expect(page.locator(".rules")).to_contain_text(rule)
-    expect(page.locator("body")).to_contain_text(f"linearizability: {verdict['operation_count']}.")
+    for rule in ("L1", "L2", "L3", "L4", "linearizable"):
+        expect(page.locator(f'.rules [data-rule="{rule}"]')).to_be_visible()
+    count = verdict["operation_count"]
+    expect(page.locator(f'.verdict[data-operation-count="{count}"]')).to_contain_text(f"{count:,}")
     enter_slot(page, "1")
-    expect_slot(page, "1")
+    expect_slot(page, 1)
     expect(page.locator(".run-bar .verdict-violated")).to_be_visible()
-    page.get_by_role("button", name=f"Violation in slot {slot}").click()
+    page.locator(f'.slot-violation[data-slot="{slot}"]').click()
     expect_slot(page, slot)
 
 
@@ -110,11 +108,12 @@ def test_dropped_logs_open_and_only_they_load_the_code(visit):
     assert any(url.endswith("/main.js") for url in urls)
     # The sandbox's texts need the small module that names slots.
     assert [url for url in urls if re.search(r":\d+/multi/(?!slots\.js)", url)] == []
-    drop(page, {"epochs.jsonl": text_of(with_second_epoch())})
+    epochs = with_second_epoch()
+    drop(page, {"epochs.jsonl": text_of(epochs)})
     enter_slot(page, "1.1")
-    expect_slot(page, "1.1")
+    expect_slot(page, max(line["slot"] for line in epochs if line["event"] == "slot_opened"))
     drop(page, {"markup.jsonl": text_of(steady([MARKUP], key="<img src=x>").lines)})
-    expect_slot(page, "1")
+    expect_slot(page, 1)
     enter_slot(page, "01")
     expect(page.locator("#say")).to_contain_text("<img src=x>=<img")
     nothing_ran(page)
@@ -141,7 +140,7 @@ def test_a_static_export_opens_the_run(logs, browser, tmp_path, monkeypatch):
     monkeypatch.setattr(static_site.stories, "stories_json", lambda: {"v": 1, "stories": []})
     static_site.make_site(tmp_path / "site", logs, ["gap"])
     with served(tmp_path / "site") as url, visiting(browser, url) as visit:
-        expect_slot(visit("#run=gap&slot=3"), "3")
+        expect_slot(visit("#run=gap&slot=3"), 3)
 
 
 def test_a_live_run_follows_the_newest_slot_until_one_is_selected(browser, tmp_path):
@@ -153,19 +152,21 @@ def test_a_live_run_follows_the_newest_slot_until_one_is_selected(browser, tmp_p
     with going(tmp_path, lines) as (site, run), visiting(browser, site.url) as visit:
         run.bring(3)
         page = visit(f"#live&token={site.token}", **VISIT)
-        expect(page.locator("#say")).to_contain_text("The replicated log is empty")
+        expect_moment(page, "start")
+        expect(page.locator(".slot-picker")).to_have_count(0)
         expect(page.locator("#tool-kill")).to_be_visible()
         expect(page.locator("#tool-propose")).to_have_count(0)
         run.bring(second - 3)
-        expect(page.locator("#say")).to_contain_text("slot 1 holds fruit=apple")
+        expect_slot(page, 1)
+        expect_moment(page, "all_learned", "fruit=apple")
         run.bring(third - second)
-        expect_slot(page, "2")
+        expect_slot(page, 2)
         page.get_by_role("button", name="Previous slot").click()
-        expect_slot(page, "1")
+        expect_slot(page, 1)
         assert judge(run, lines) == []
         run.bring(len(lines) - third)
-        expect(page.locator(".slot-picker")).to_contain_text("of 3")
-        expect(page.locator(".verdict-sign")).to_contain_text("Safe so far")
-        expect_slot(page, "1")
+        expect(page.locator(".slot-picker")).to_have_attribute("data-last-slot", "3")
+        expect_verdict(page, "so-far")
+        expect_slot(page, 1)
         page.keyboard.press("g")
-        expect_slot(page, "3")
+        expect_slot(page, 3)

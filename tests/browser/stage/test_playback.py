@@ -5,7 +5,13 @@ from playwright.sync_api import expect
 
 from tests.support.web.accessibility import assert_accessible
 from tests.support.web.page import Visit, settled
-from tests.support.web.stage import CALM, SIZES, guided, node, say
+from tests.support.web.stage import (
+    CALM,
+    SIZES,
+    guided,
+    node,
+    say,
+)
 
 pytestmark = pytest.mark.smoke
 
@@ -17,7 +23,7 @@ def test_everybody_can_use_it(visit: Visit) -> None:
         page.keyboard.press("ArrowRight")
     assert_accessible(page)
     page.keyboard.press("2")
-    expect(page.get_by_role("button", name="Kill")).to_be_visible()
+    expect(page.locator("#at").get_by_role("button", name="Kill")).to_be_visible()
     assert_accessible(page)
 
 

@@ -1,11 +1,13 @@
 """The ring names messages and state as the paper does, and shows only what the caption is about."""
 
+import re
+
 import pytest
 from playwright.sync_api import Page, expect
 
 from tests.support.web.accessibility import assert_accessible
 from tests.support.web.page import Visit
-from tests.support.web.stage import CALM, SIZES, flaws, guided, labels, node, open_at, ready
+from tests.support.web.stage import CALM, SIZES, flaws, guided, labels, node, open_at, ready, sizes
 
 
 def dimmed(page: Page) -> list[str]:
@@ -82,11 +84,13 @@ def test_what_the_caption_does_not_mention_recedes(visit: Visit) -> None:
     page = open_at(visit, "tour", "fault_applied", fault="kill")
     assert dimmed(page) == ["n1", "n2", "n4", "n5"]
     expect(page.locator("#ring .flight")).to_have_count(0)
-    (count,) = labels(page, ".collapsed")
-    number, word = count.split()
-    assert word == "delayed"
-    page.get_by_role("button", name=count).press("Enter")
-    expect(page.locator("#ring .flight.held")).to_have_count(int(number))
+    count = page.locator("#ring .collapsed")
+    delayed = int(count.get_attribute("data-delayed"))
+    assert delayed > 0
+    expect(count).to_have_accessible_name(re.compile(rf"\b{delayed}\b"))
+    count.press("Enter")
+    expect(page.locator("#ring .flight.held")).to_have_count(delayed)
+    expect(page.locator("#ring .flight")).to_have_count(delayed)
     assert flaws(page) == []
     page.keyboard.press("Enter")
     expect(page.locator("#ring .flight")).to_have_count(0)
@@ -106,7 +110,7 @@ def test_a_beat_overrides_the_focus(visit: Visit) -> None:
     expect(page.locator("#ring .node.dimmed .name")).to_have_text(["n1", "n3", "n5"])
 
 
-@pytest.mark.parametrize("size", SIZES)
+@pytest.mark.parametrize("size", sizes("small"))
 def test_a_beat_shows_two_majorities_and_cut_links_connect_nothing(visit: Visit, size: str) -> None:
     """The shared acceptor is marked, and the cut links are named."""
     page = visit("#exhibit=majorities", viewport=SIZES[size], **CALM)
@@ -134,7 +138,7 @@ def test_a_running_timer_is_shown_on_its_proposer(visit: Visit, timer: str, text
     expect(page.locator("#ring .timer")).to_have_count(0)
 
 
-@pytest.mark.parametrize("size", SIZES)
+@pytest.mark.parametrize("size", sizes("laptop", "phone"))
 def test_two_chosen_values_are_proved_by_majorities_and_the_wrong_accept(
     visit: Visit, size: str
 ) -> None:

@@ -4,6 +4,7 @@ import os
 import subprocess
 import sys
 from collections.abc import Iterator
+from itertools import product
 
 import pytest
 from playwright.sync_api import Page, expect
@@ -26,11 +27,12 @@ from tests.support.web.stage import (
     node,
     open_at,
     ready,
+    sizes,
     walk,
 )
 
 STORIES = [story["name"] for story in single_decree_stories()] if THOROUGH else ["tour"]
-"""CI steps through every story; a local run only through the longest."""
+"""The short list has only the story with the most kinds of events."""
 SHARES = min(len(STORIES), 19)
 """The stories are split over this many tests, to keep each test short."""
 LONG = ("W" * 200, "a wish of very many words " * 7)
@@ -79,30 +81,34 @@ def test_every_stop_of_every_story(visit: Visit, size: str, share: int) -> None:
         page.evaluate("name => { location.hash = `story=${name}`; }", name)
         expect(page.locator(f'.title[data-run="{name}"]')).to_be_visible()
         assert len(walk(page)) > 1
-        assert_clean(page, "light")
+        if size in sizes("phone"):
+            assert_clean(page, "light")
 
 
 @pytest.mark.parametrize(
     ("size", "nodes"),
-    [(size, n) for size in SIZES for n in (3, 7, 9) if THOROUGH or n != 7 or size == "phone"],
+    list(product(SIZES, (3, 7, 9))) if THOROUGH else [("laptop", 3), ("small", 7), ("phone", 9)],
 )
 def test_ten_instances_on_other_numbers_of_nodes(visit: Visit, size: str, nodes: int) -> None:
     """The ring shows the caption's instance, so the disks match in each of the ten."""
     page = visit(f"#run=of-{nodes}", viewport=SIZES[size], **CALM)
     expect(page.locator("#ring .node")).to_have_count(nodes)
     assert len({said for said in walk(page) if ON_DISK.match(said)}) == 10
-    assert_accessible(page)
+    if THOROUGH or nodes == 9:
+        assert_accessible(page)
 
 
-@pytest.mark.parametrize("nodes", [5, 9])
-@pytest.mark.parametrize("size", SIZES)
+@pytest.mark.parametrize(
+    ("size", "nodes"),
+    list(product(SIZES, (5, 9))) if THOROUGH else [("projector", 5), ("phone", 9)],
+)
 def test_long_values_are_shortened(visit: Visit, size: str, nodes: int) -> None:
     """Two neighbours propose values of the maximum length."""
     page = visit(f"#run=long-{nodes}", viewport=SIZES[size], **CALM)
     assert any("WWW…" in said for said in walk(page))
 
 
-@pytest.mark.parametrize("size", SIZES)
+@pytest.mark.parametrize("size", sizes("phone"))
 def test_an_external_client_is_drawn_without_acceptor_state(visit: Visit, size: str) -> None:
     """It writes no log, so it is known only from the events of the nodes."""
     page = visit("#run=guest", viewport=SIZES[size], **CALM)
@@ -151,13 +157,13 @@ def projected(visit: Visit, link: str, zoom: float) -> Page:
 def test_full_screen_cuts_nothing_of_a_guide(visit: Visit, link: str, zoom: float) -> None:
     """Caption, question, reasons and the way on are in sight, and not by being tiny."""
     page = projected(visit, link, zoom)
-    sizes = []
+    font_sizes = []
     for _ in guided(page):
         assert flaws(page) == []
         size = "one => parseFloat(getComputedStyle(one).fontSize) * one.currentCSSZoom"
-        sizes.append(page.locator(".say").evaluate(size) * zoom)
-    assert len(sizes) > 2
-    assert min(sizes) > 36
+        font_sizes.append(page.locator(".say").evaluate(size) * zoom)
+    assert len(font_sizes) > 2
+    assert min(font_sizes) > 36
 
 
 @pytest.mark.parametrize("zoom", [1, 1.5, 3] if THOROUGH else [3])

@@ -9,7 +9,7 @@ from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible
 from tests.support.web.multi_runs import steady, with_gap
 from tests.support.web.server import serving, write_run
-from tests.support.web.stage import CALM, SIZES, flaws, ready
+from tests.support.web.stage import CALM, SIZES, expect_moment, expect_slot, flaws, ready
 
 pytestmark = pytest.mark.slow
 
@@ -47,12 +47,6 @@ def cell(page, row, slot):
     return page.locator(f".slot-grid [data-row='{row}'] [data-slot='{slot}'] .cell")
 
 
-def expect_selected(page, slot):
-    """Wait until the grid and the ring show a slot."""
-    expect(page.locator(".slot-grid thead .selected")).to_have_text(str(slot))
-    expect(page.locator("#ring .instance")).to_have_text(f"Slot {slot}")
-
-
 def press(page, name):
     """Press Next or Back, wait for the new caption, and return it."""
     before = page.locator("#say").inner_text()
@@ -65,49 +59,54 @@ def press(page, name):
 def test_next_and_back_follow_the_run_from_slot_to_slot(visit):
     """With 'Stay in this slot', they do not."""
     page = visit("#run=gap&slot=2")
-    expect_selected(page, 2)
+    expect_slot(page, 2)
     first = page.locator("#say").inner_text()
-    assert press(page, "Next") == "The leader n1 proposes fruit=pear in slot 3."
+    press(page, "Next")
+    expect_slot(page, 3)
+    expect_moment(page, "propose", "fruit=pear")
     expect(cell(page, "n1", 1)).to_have_accessible_name("fruit=plum · applied")
     assert press(page, "Back") == first
-    expect_selected(page, 2)
+    expect_slot(page, 2)
     page.get_by_label("Stay in this slot").check()
-    assert "Prepare(2.n2)" in press(page, "Next")
-    assert "majority" in press(page, "Next")
+    press(page, "Next")
+    expect_moment(page, "prepare", "2.n2")
+    press(page, "Next")
+    expect_moment(page, "quorum", "2.n2")
     expect(page.locator("[data-row=n2] .leads")).to_be_visible()
     expect(page.locator("#ring [data-node=n2] .tag.proposer")).to_have_text("leader")
-    assert "fills the gap" in press(page, "Next")
-    assert "no-op on disk" in press(page, "Next")
+    for kind in ("propose", "chosen"):
+        press(page, "Next")
+        expect_moment(page, kind, "no-op")
 
 
 def test_play_goes_on_through_the_later_slots_to_the_end(visit):
     """The run is animated."""
     page = visit("#run=cas&slot=1", reduced_motion="no-preference")
-    expect_selected(page, 1)
+    expect_slot(page, 1)
     for _ in range(2):
         page.locator(".stage-speed button").last.click()
     page.get_by_role("button", name="Play", exact=True).click()
     expect(page.get_by_role("button", name="Replay")).to_be_visible(timeout=120_000)
-    expect_selected(page, 2)
+    expect_slot(page, 2)
     expect(cell(page, "n3", 2)).to_have_accessible_name(f"{CAS} · applied")
     page.get_by_role("button", name="Replay").click()
-    expect_selected(page, 1)
+    expect_slot(page, 1)
 
 
 def test_selecting_a_column_keeps_the_moment_and_so_does_its_link(visit):
     """The ring and the grid give a batch the same colour."""
     page = visit("#run=gap&slot=4")
-    expect_selected(page, 4)
+    expect_slot(page, 4)
     before = page.locator(".slot-grid tbody").text_content()
     cell(page, "n2", 1).click()
-    expect_selected(page, 1)
+    expect_slot(page, 1)
     assert page.locator(".slot-grid tbody").text_content() == before
     expect(page).to_have_url(re.compile("slot=1&at="))
     page.reload()
-    expect_selected(page, 1)
+    expect_slot(page, 1)
     assert page.locator(".slot-grid tbody").text_content() == before
     page.get_by_role("button", name="Slot 1", exact=True).press("ArrowRight")
-    expect_selected(page, 2)
+    expect_slot(page, 2)
     expect(page.get_by_role("button", name="Slot 2", exact=True)).to_be_focused()
     [colour] = re.findall(r"\bsv(\d+)", cell(page, "n2", 2).get_attribute("class"))
     expect(page.locator(f"#ring [data-node=n2] .lower.v{colour}")).to_be_visible()

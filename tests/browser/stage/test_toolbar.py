@@ -5,11 +5,21 @@ from collections.abc import Iterator
 import pytest
 from playwright.sync_api import Browser, Locator, Page, expect
 
+from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible
 from tests.support.web.page import settled, visiting
 from tests.support.web.sandbox import packed, propose, recipe
+from tests.support.web.server import Page as Site
 from tests.support.web.server import lab_web, live_run
-from tests.support.web.stage import CALM, SIZES, flaws, node, open_recipe, say
+from tests.support.web.stage import (
+    CALM,
+    SIZES,
+    control,
+    flaws,
+    node,
+    open_recipe,
+    say,
+)
 
 
 @pytest.fixture(scope="module")
@@ -30,22 +40,20 @@ def sandbox(shared: Page) -> Iterator[Page]:
     shared.set_viewport_size(SIZES["laptop"])
 
 
+@pytest.fixture(scope="module")
+def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
+    """A server whose live runs use local processes."""
+    with lab_web(tmp_path_factory.mktemp("home"), "--world", "local") as (served, _):
+        yield served
+
+
 @pytest.fixture
-def live(browser: Browser, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Page]:
+def live(browser: Browser, site: Site) -> Iterator[Page]:
     """The stage of a live cluster of five local processes."""
-    with (
-        lab_web(tmp_path_factory.mktemp("home"), "--world", "local") as (site, _),
-        live_run(site),
-        visiting(browser, site.url) as visit,
-    ):
+    with live_run(site), visiting(browser, site.url) as visit:
         page = visit(f"#live&token={site.token}", **CALM)
         expect(page.locator("#ring .node.up")).to_have_count(5)
         yield page
-
-
-def control(page: Page, name: str) -> Locator:
-    """Return a button of the controls below the ring."""
-    return page.locator(".stage-controls").get_by_role("button", name=name, exact=True)
 
 
 def click(page: Page, *names: str) -> None:
@@ -73,24 +81,25 @@ def test_the_toolbar_gives_each_common_command(
 ) -> None:
     """The focus returns to the tool's button, and each proposal offers a new value."""
     page = request.getfixturevalue(cluster)
-    expect(page.locator(".toolbar-row")).to_contain_text("Drag across the ring to make a partition")
-    expect(control(page, "Recover")).to_be_disabled()
-    expect(control(page, "Heal")).to_be_disabled()
-    click(page, "Crash", "n2")
+    expect(page.locator('.toolbar-row [data-hint="drag"]')).to_be_visible()
+    expect(control(page, "#tool-start")).to_be_disabled()
+    expect(control(page, "#tool-heal")).to_be_disabled()
+    click(page, "#tool-kill", "n2")
     expect(node(page, "n2")).to_contain_class("down")
-    expect(control(page, "Crash")).to_be_focused()
-    click(page, "Recover")
+    expect(control(page, "#tool-kill")).to_be_focused()
+    click(page, "#tool-start")
     expect(control(page, "n1")).to_be_disabled()
     click(page, "n2")
     expect(node(page, "n2")).to_contain_class("up")
-    click(page, "Partition", "n3", "n4")
-    assert_accessible(page)
+    click(page, "#tool-partition", "n3", "n4")
+    if THOROUGH or cluster == "sandbox":
+        assert_accessible(page)
     click(page, "Apply")
     expect(page.locator("#ring .wall")).to_have_count(1)
-    click(page, "Heal")
+    click(page, "#tool-heal")
     expect(page.locator("#ring .wall")).to_have_count(0)
     for value in ("apple", "pear", "cherry"):
-        click(page, "Propose")
+        click(page, "#tool-propose")
         expect(page.locator("#tool-prompt")).to_contain_text(value)
         click(page, "n1")
         expect(node(page, "n1")).to_contain_text("apple")
@@ -98,10 +107,10 @@ def test_the_toolbar_gives_each_common_command(
 
 def test_an_open_tool_takes_its_node_from_the_ring(sandbox: Page) -> None:
     """The click gives the command instead of opening the node's menu."""
-    click(sandbox, "Crash")
+    click(sandbox, "#tool-kill")
     node(sandbox, "n2").click()
     expect(node(sandbox, "n2")).to_contain_class("down")
-    click(sandbox, "Partition")
+    click(sandbox, "#tool-partition")
     node(sandbox, "n4").click()
     expect(control(sandbox, "n4")).to_have_attribute("aria-pressed", "true")
     expect(sandbox.locator("#at")).to_have_count(0)
@@ -124,7 +133,7 @@ def test_a_typed_value_is_not_offered_again(sandbox: Page) -> None:
 def test_playback_continues_after_a_click_and_a_command(sandbox: Page) -> None:
     """The user has not seen the rest of the run, so the command does not fork it."""
     sandbox.emulate_media(reduced_motion="no-preference")
-    click(sandbox, "Propose", "n1")
+    click(sandbox, "#tool-propose", "n1")
     expect(playback(sandbox)).to_be_visible()
     from_menu(sandbox, "n3", "Kill")
     expect(node(sandbox, "n3")).to_contain_class("down")
@@ -137,7 +146,7 @@ def test_a_command_in_the_past_shows_its_branch_and_a_way_back(sandbox: Page) ->
     open_recipe(sandbox, recipe(nodes=5, commands=[propose("apple")]))
     for key in ("Home", "ArrowRight"):
         sandbox.keyboard.press(key)
-    click(sandbox, "Crash", "n3")
+    click(sandbox, "#tool-kill", "n3")
     shown = sandbox.locator(".branch-bar option:checked")
     expect(shown).to_have_text("branch 1")
     expect(sandbox.locator(".branch-bar")).to_contain_text("forked after event")
@@ -153,11 +162,11 @@ def test_a_command_in_the_past_shows_its_branch_and_a_way_back(sandbox: Page) ->
 
 def test_a_live_command_returns_the_stage_to_the_present(live: Page) -> None:
     """Otherwise the command would have no visible effect."""
-    click(live, "Propose", "n1")
+    click(live, "#tool-propose", "n1")
     expect(node(live, "n1")).to_contain_text("apple")
     live.keyboard.press("Home")
     expect(live.locator(".go-live")).to_be_visible()
-    click(live, "Crash", "n2")
+    click(live, "#tool-kill", "n2")
     expect(node(live, "n2")).to_contain_class("down")
 
 
@@ -177,7 +186,7 @@ def test_on_a_phone_a_menu_covers_no_node(sandbox: Page) -> None:
 
 def test_the_controls_fit_every_screen(sandbox: Page) -> None:
     """They stay between the ring and whatever follows it."""
-    click(sandbox, "Partition")
+    click(sandbox, "#tool-partition")
     overlaps = """controls => {
         const box = controls.getBoundingClientRect();
         return [...document.querySelectorAll("#ring, .says, .strip")].filter(one => {
@@ -197,14 +206,14 @@ def test_the_first_challenge_notices_when_it_is_solved(sandbox: Page) -> None:
     """Two proposals on the same side do not count. Once closed, it is not offered again."""
     challenge = sandbox.locator(".first-challenge")
     expect(challenge).to_contain_text("Step 1 of 3")
-    click(sandbox, "Partition", "n4", "n5", "Apply")
+    click(sandbox, "#tool-partition", "n4", "n5", "Apply")
     expect(challenge).to_contain_text("Step 2 of 3")
-    click(sandbox, "Propose", "n4")
-    click(sandbox, "Propose", "n5")
+    click(sandbox, "#tool-propose", "n4")
+    click(sandbox, "#tool-propose", "n5")
     expect(challenge).to_contain_text("Step 2 of 3")
-    click(sandbox, "Propose", "n1")
+    click(sandbox, "#tool-propose", "n1")
     expect(challenge).to_contain_text("Step 3 of 3")
-    click(sandbox, "Heal")
+    click(sandbox, "#tool-heal")
     expect(challenge).to_contain_text("Solved")
     expect(challenge).to_contain_text("Only “cherry” was chosen")
     click(sandbox, "Close the challenge")

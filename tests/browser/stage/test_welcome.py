@@ -7,13 +7,22 @@ from playwright.sync_api import Page, Route, expect
 
 from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible
-from tests.support.web.page import Visit, choose, recorded_texts, recording, settled
+from tests.support.web.lessons import expect_caption, step_words
+from tests.support.web.page import (
+    Visit,
+    action,
+    choose,
+    recorded_texts,
+    recording,
+    settled,
+    text_from,
+)
 from tests.support.web.replay import reopened, run, shared
+from tests.support.web.stage import expect_moment
 from tests.support.web.tools import PARTITION
 
 __all__ = ["shared"]
 PLAY = ".go .primary"
-DONE = "Now everyone knows: lemon is chosen."
 STORY = "**/stories/tour/events.jsonl"
 
 
@@ -28,9 +37,9 @@ class TestWelcome:
         """It ends when every node has learned, and gives no riddle of the tour away."""
         page = visit(details=False, prepare=lambda page: recording(page, PLAY))
         expect(page.locator(".welcome")).to_contain_text(
-            "Consensus means that several computers agree"
+            text_from(page, "words.js", "words.welcomeHow")
         )
-        expect(page.locator(".say")).to_have_text(DONE)
+        expect_moment(page, "all_learned", "lemon")
         expect(page.locator(PLAY)).to_have_text("Play")
         # Whoever looks late sees the end of it alone; what was shown meanwhile is kept.
         assert recorded_texts(page)[-2:] == ["Pause", "Play"]
@@ -45,15 +54,15 @@ class TestWelcome:
             reduced_motion="reduce",
             prepare=lambda page: recording(page, PLAY),
         )
-        expect(page.locator(".say")).to_have_text(DONE)
+        expect_moment(page, "all_learned", "lemon")
         assert recorded_texts(page) == ["Play"]
 
     def test_the_tour_begins_there(self, shared: Page) -> None:
         """Its first step is shown, and the card is gone for good."""
         page = reopened(shared, "")
-        page.get_by_role("button", name="Take the tour (10 minutes)").click()
+        action(page, "tour").click()
         expect(page).to_have_url(re.compile("#intro=1"))
-        expect(page.locator(".guide")).to_contain_text("1")
+        expect_caption(page, step_words(page, "problem")["beats"][0])
         expect(page.locator(".welcome")).to_have_count(0)
         page.keyboard.press("Escape")
         expect(page.locator(".guide")).to_have_count(0)
@@ -93,9 +102,9 @@ class TestWelcome:
         """Once it rests both ways to begin are in sight, and axe finds nothing."""
         viewport = {"width": width, "height": 900}
         page = visit(details=False, reduced_motion="reduce", viewport=viewport)
-        expect(page.locator(".say")).to_have_text(DONE)
-        for name in ("Take the tour (10 minutes)", "Break it yourself"):
-            expect(page.get_by_role("button", name=name)).to_be_in_viewport(ratio=1)
+        expect_moment(page, "all_learned", "lemon")
+        for name in ("tour", "sandbox"):
+            expect(action(page, name)).to_be_in_viewport(ratio=1)
         expect(page.locator("#ring")).to_be_in_viewport(ratio=0.9)
         # It is the same card on a desk.
         if width == 390 or THOROUGH:
@@ -117,7 +126,7 @@ class TestWelcome:
             page.evaluate("location.hash = '#'")
         expect(page.locator(".busy")).to_contain_text("the example run")
         choose(page, "Live cluster")
-        expect(page.locator(".start")).to_contain_text("Watch a live cluster")
+        expect(page.locator(".start #live-title")).to_be_visible()
         with page.expect_response(STORY) as come:
             let_go.append(True)
             for route in held:
@@ -140,7 +149,7 @@ class TestWelcome:
             page.route("**/sandbox.json", lambda route: route.fulfill(json=missing))
 
         page = visit(prepare=without)
-        page.get_by_role("button", name="Break it yourself").click()
+        action(page, "sandbox").click()
         expect(page.locator("main.mode-sandbox")).to_be_visible()
         expect(page.get_by_role("alert")).to_contain_text("Pyodide is not there.")
         expect(page.locator(".welcome")).to_have_count(0)
