@@ -19,13 +19,12 @@ __all__ = ["shared"]
 
 @pytest.fixture(scope="module")
 def address(three_runs: str) -> str:
-    """The page, with the three runs that these tests share."""
     return three_runs
 
 
 @pytest.fixture
 def still(shared: Page) -> Iterator[Page]:
-    """The page without motion: what plays, or glides, would change under the eyes of who judges it."""
+    """The shared page with reduced motion, so that nothing changes while axe runs."""
     shared.emulate_media(reduced_motion="reduce")
     yield shared
     shared.emulate_media(reduced_motion="no-preference", color_scheme="light")
@@ -42,8 +41,7 @@ OTHER_VIEWS: Final = [
 
 class TestAccess:
     @pytest.mark.parametrize(("view", "width"), [*VIEWS, *(OTHER_VIEWS if THOROUGH else [])])
-    def test_axe_finds_nothing(self, still: Page, view: str, width: int) -> None:
-        """In light and dark, on a screen and on a phone."""
+    def test_views_are_accessible(self, still: Page, view: str, width: int) -> None:
         lines, parted = recorded("local-crash-after-promise"), recorded("local-partition")
         moments = {
             "list": "#story=tour",
@@ -67,14 +65,13 @@ class TestAccess:
         assert_accessible(page)
 
     def test_nothing_is_wider_than_the_screen(self, shared: Page) -> None:
-        """What is wide scrolls within its own box."""
         page = reopened(shared, run(CRASH))
         page.keyboard.press("End")
         expect(page.locator(".sentence")).to_be_visible()
         for width in (1920, 1240, 1024, 768, 390, 360):
             page.set_viewport_size({"width": width, "height": 800})
             awaited(page, f"innerWidth === {width}")
-            # The view is told of its width, and drawn anew.
+            # One frame reports the new width, and the next one redraws the view.
             settled(page)
             settled(page)
             assert page.evaluate("document.documentElement.scrollWidth") <= width
@@ -84,7 +81,6 @@ class TestAccess:
         page.set_viewport_size(VIEWPORT)
 
     def test_the_theme_follows_the_system_until_one_is_chosen(self, visit: Visit) -> None:
-        """The choice is kept."""
         page = visit(run(PARTITION), color_scheme="dark")
         theme = "document.documentElement.dataset.theme"
         assert page.evaluate(theme) == "dark"
@@ -98,7 +94,6 @@ class TestAccess:
         assert page.evaluate(theme) == "light"
 
     def test_events_are_announced_to_screen_readers(self, shared: Page) -> None:
-        """One polite sentence, not too often, and the last one always."""
         lines = recorded("local-partition")
         page = reopened(shared, run(PARTITION))
         for _ in range(30):
@@ -106,8 +101,7 @@ class TestAccess:
         stops = [at for at, line in enumerate(lines) if level_of(line) != "quiet"]
         expect(page.locator("#live")).to_have_text(said(lines, stops[30]), use_inner_text=False)
 
-    def test_keys_belong_to_the_field_that_has_the_focus(self, shared: Page) -> None:
-        """Typing into the search is no command."""
+    def test_typing_in_a_field_triggers_no_shortcut(self, shared: Page) -> None:
         page = reopened(shared, run(PARTITION))
         settled(page)
         before = page.locator(".happening h2").inner_text()

@@ -12,7 +12,7 @@ __all__ = ["VISIT", "shared"]
 
 class TestTheMomentOfChoice:
     def test_a_value_that_is_not_chosen_has_no_time_since_its_choice(self, shared: Page) -> None:
-        """n1 takes apple for chosen, and nothing is: the time is that of the run."""
+        """n1 has learned apple although nothing is chosen, so the time is relative to the run."""
         page = reopened(shared, "#exhibit=minority.3")
         expect(page.locator(".choice")).to_contain_text("Nothing is chosen yet")
         one = page.locator(".choice .moments li", has_text="n1")
@@ -20,7 +20,6 @@ class TestTheMomentOfChoice:
         expect(page.locator(".choice")).not_to_contain_text("+")
 
     def test_differing_learned_values_are_shown_per_node(self, shared: Page) -> None:
-        """Pear is chosen; n1 had learned apple long before, and n5 pear after it."""
         page = reopened(shared, "#exhibit=minority.4")
         expect(page.locator(".choice .chosen")).to_contain_text("pear at 1.n5")
         learned = page.locator(".choice .moments li:not(.chosen)")
@@ -28,8 +27,7 @@ class TestTheMomentOfChoice:
         expect(learned.filter(has_text="n1")).to_contain_text("not chosen")
         expect(learned.filter(has_text="n5")).to_contain_text(re.compile(r"pear\s+\+\d"))
 
-    def test_of_two_chosen_values_each_has_its_own_moment(self, shared: Page) -> None:
-        """It is said which one a node has learned; where one value is about, it is not repeated."""
+    def test_learned_values_are_named_only_if_two_are_chosen(self, shared: Page) -> None:
         page = reopened(shared, "#exhibit=one-value.3")
         expect(page.locator(".choice .chosen")).to_have_count(2)
         learned = page.locator(".choice .moments li:not(.chosen)", has_text=re.compile(r"n\d"))

@@ -20,7 +20,6 @@ VISIT = {"reduced_motion": "reduce"}
 
 @pytest.fixture(scope="module")
 def address(tmp_path_factory):
-    """The URL of a web UI with a stale read, every outcome, many keys, and markup."""
     folder = tmp_path_factory.mktemp("logs")
     write_run(folder, "stale", broken_scenario("leader-reads-alone"))
     write_run(folder, "outcomes", with_every_outcome())
@@ -42,7 +41,6 @@ def bar(page, text):
 
 @pytest.mark.parametrize("size", sizes("small", "phone"))
 def test_a_violation_leads_from_the_stage_to_the_conflicting_operations(visit, size):
-    """The stale read and the reason are on the screen, and no label is cut off."""
     page = visit("#run=stale", details=False, viewport=SIZES[size])
     page.get_by_role("button", name="Show the operations").click()
     expect(page.locator("#operations")).to_be_focused()
@@ -55,7 +53,6 @@ def test_a_violation_leads_from_the_stage_to_the_conflicting_operations(visit, s
 
 
 def test_a_bar_goes_to_its_slot_and_the_store_follows(visit):
-    """Before the violation no bar is marked, and later results are hidden."""
     page = visit("#run=stale")
     page.locator("#store-node").select_option("n1")
     expect(page.locator(".store tbody")).to_contain_text("apple")
@@ -77,7 +74,6 @@ def test_a_bar_goes_to_its_slot_and_the_store_follows(visit):
 
 
 def test_pending_and_unknown_operations_look_different_and_markup_stays_text(visit):
-    """External clients have rows although the orchestrator logged nothing."""
     page = visit("#run=outcomes")
     bar(page, "put nut=pecan").click()
     expect(page.locator(".operation.unknown")).to_have_count(2)
@@ -92,7 +88,6 @@ def test_pending_and_unknown_operations_look_different_and_markup_stays_text(vis
 
 
 def test_a_long_history_shows_the_operations_and_keys_near_the_moment(visit):
-    """The arrows step through the operations, and a search finds any key."""
     page = visit("#run=many&slot=70")
     expect(page.locator("#operations-title")).to_contain_text("48 of 100")
     page.get_by_role("button", name="Next operation").click()
@@ -107,7 +102,6 @@ def test_a_long_history_shows_the_operations_and_keys_near_the_moment(visit):
 
 
 def test_the_stage_gives_the_store_in_one_line(visit):
-    """It starts with the key that was written last."""
     page = visit("#run=many&slot=70", details=False)
     expect(page.locator(".store-line")).to_contain_text("store at n1: k69 = v69")
 
@@ -126,7 +120,6 @@ def test_search_and_exports_of_one_slot_name_that_slot(visit):
 
 
 def test_a_put_in_the_sandbox_gets_a_bar(visit):
-    """The bar stays selected after a click, although the run can grow."""
     page = visit("#sandbox=multi", details=False, **VISIT)
     for name in ("#tool-put", "n1"):
         control(page, name).click()
@@ -137,7 +130,6 @@ def test_a_put_in_the_sandbox_gets_a_bar(visit):
 
 
 def test_a_live_operation_is_pending_until_its_answer_arrives(browser, tmp_path):
-    """The store grows with the run."""
     lines = steady(["apple", "pear"]).lines
     called = max(at for at, line in enumerate(lines) if line["event"] == "commands_received") + 1
     with going(tmp_path, lines) as (site, run), visiting(browser, site.url) as visit:

@@ -10,7 +10,7 @@ from tests.support.web.page import drop
 
 
 def test_a_node_whose_clock_is_behind_learns_no_sooner(visit: Callable[..., Page]) -> None:
-    """It learns from a message, which was not there before it was sent."""
+    """The node learns from a message, which cannot arrive before it was sent."""
     rows = [
         {**line, "at_ns": line["at_ns"] - 5_000_000_000} if line["node"] == "n4" else line
         for line in STORY

@@ -50,7 +50,6 @@ _RING: Final = """() => Object.fromEntries([...document.querySelectorAll(".ring 
 
 @pytest.fixture(scope="module")
 def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    """The page, with three good runs and a violated one."""
     logs = tmp_path_factory.mktemp("logs")
     for run, name in LOGS.items():
         write_run(logs, run, recorded(name), title=run)
@@ -60,7 +59,7 @@ def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
 
 
 def moments(lines: list[Line]) -> list[tuple[int, Any]]:
-    """Each turning point's place, with the state there as Python folds it."""
+    """Return each key moment's position, with the state that Python's reducer has there."""
     states = [empty()]
     for line in lines:
         states.append(fold(states[-1], line))
@@ -69,14 +68,14 @@ def moments(lines: list[Line]) -> list[tuple[int, Any]]:
 
 
 def shown_instance(lines: list[Line], at: int) -> str:
-    """The instance that the cursor's line, or the last one before it, is about."""
+    """Return the instance of the event at the cursor, or of the last one that has any."""
     about = [line["instance"] for line in lines if line.get("instance")]
     before = [line["instance"] for line in lines[: at + 1] if line.get("instance")]
     return str(before[-1] if before else about[0])
 
 
 def dots(state: Any, done: list[str], heard: list[str], refused: list[str]) -> list[Any]:
-    """A meter: a sign for each acceptor, and two counts."""
+    """Return a meter's expected content: a state for each acceptor, and two counts."""
     members = state["members"]
     need = len(members) // 2 + 1
 
@@ -92,7 +91,7 @@ def dots(state: Any, done: list[str], heard: list[str], refused: list[str]) -> l
 
 
 def meters(state: Any, instance: str) -> list[Any]:
-    """The meters of the last three ballots, the latest first."""
+    """Return the expected meters of the last three ballots, the latest first."""
     ballots = state["instances"].get(instance, {"ballots": {}})["ballots"]
 
     def number(ballot: str) -> tuple[int, int]:
@@ -114,12 +113,12 @@ def meters(state: Any, instance: str) -> list[Any]:
 
 
 def rgb(colour: str) -> str:
-    """A colour as a browser tells it."""
+    """Convert a hex colour to the form that getComputedStyle returns."""
     return f"rgb({', '.join(str(int(colour[at : at + 2], 16)) for at in (1, 3, 5))})"
 
 
 def ring(state: Any, instance: str, styles: dict[str, Any]) -> dict[str, Any]:
-    """What the ring says of each node: status, promise, the value it knows, the value on its disk."""
+    """Return each node's expected status, promise, learned value and accepted value."""
     view = state["instances"].get(instance, {"acceptors": {}, "learned": {}})
     found = {}
     for node in state["members"]:
@@ -140,7 +139,7 @@ def ring(state: Any, instance: str, styles: dict[str, Any]) -> dict[str, Any]:
 
 
 def values(lines: list[Line]) -> list[str]:
-    """The values of a log, in the order in which they appear."""
+    """Return the values of a log, in order of appearance."""
     found: list[str] = []
     for line in lines:
         for place in (line, line.get("accepted") or {}):
@@ -151,7 +150,6 @@ def values(lines: list[Line]) -> list[str]:
 
 @pytest.mark.parametrize("run", LOGS)
 def test_meters_and_ring_match_the_state_at_every_key_moment(shared: Page, run: str) -> None:
-    """Dots, counts and quorums; promises, what a node knows, what its disk holds, who is down."""
     lines = recorded(LOGS[run])
     (told,) = ask_node(SCRIPT, {"ask": "values", "runs": [values(lines)]})["runs"]
     styles = {one["text"]: one for one in told}
@@ -176,7 +174,6 @@ def test_meters_and_ring_match_the_state_at_every_key_moment(shared: Page, run: 
 def test_a_violation_quotes_the_first_and_the_last_of_its_evidence(
     shared: Page,
 ) -> None:
-    """Two events, in the terminal's words, whatever lies between them; each leads to its moment."""
     lines = scripted("R4-ignores-reported-values")
     (violation, *_) = [one for one in judged(lines)["violations"] if len(set(one["lines"])) > 3]
     places = {line_id(line): at for at, line in enumerate(lines)}

@@ -10,7 +10,7 @@ from playwright.sync_api import Browser, Page, expect
 from paxos.events import encode
 from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible
-from tests.support.web.page import VIEWPORT, awaited, choose, drop, visiting
+from tests.support.web.page import VIEWPORT, awaited, choose, drop, settled, visiting
 from tests.support.web.server import write_run
 from tests.support.web.tools import (
     BROKEN,
@@ -31,7 +31,7 @@ LATER = "20260107-later"
 
 @pytest.fixture(scope="module")
 def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    """The page, with two forks of one run and the first of them on another day."""
+    """A web UI with two forks of one run, and a copy of the first with later timestamps."""
     logs = tmp_path_factory.mktemp("logs")
     write_runs(logs)
     write_run(logs, ONE, forked(3), title="n3 killed")
@@ -43,13 +43,13 @@ def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
 
 @pytest.fixture(scope="module")
 def opened(browser: Browser, address: str) -> Iterator[Page]:
-    """A page for whoever compares runs of their own; a size is changed back."""
+    """A shared page. A test that changes its size must restore it."""
     with visiting(browser, address) as open_page:
         yield open_page(f"#run={ONE}", reduced_motion="reduce")
 
 
 def follow(page: Page, hash_: str) -> Page:
-    """The page once it has followed a link, with no comparison left from before."""
+    """Close the open comparison, and follow a link."""
     if page.locator(".sheet").count():
         page.locator(".sheet > .close").click()
     expect(page.locator(".compare")).to_have_count(0)
@@ -58,24 +58,24 @@ def follow(page: Page, hash_: str) -> Page:
 
 
 def compared(page: Page, a: str = f"run:{ONE}", b: str = f"run:{OTHER}") -> Page:
-    """The page with two runs side by side, at their first difference."""
+    """Show two runs side by side, at their first difference."""
     follow(page, f"#compare={a},{b}")
     expect(page.locator(".compare-told")).to_be_visible()
     first = page.get_by_role("button", name="First difference")
-    # Two that were compared before stand where they were left.
+    # A pair that was compared before keeps its cursor.
     if first.is_enabled():
         first.press("Enter")
+    # Callers read the slider at once.
+    settled(page)
     return page
 
 
 def row(page: Page) -> int:
-    """Where the cursor stands."""
     return int(page.get_by_role("slider", name="Row", exact=True).input_value())
 
 
 class TestPage:
     def test_a_link_opens_both_at_their_first_difference(self, visit: Callable[..., Page]) -> None:
-        """It is told in a sentence, and marked by the cursor in both."""
         page = visit(f"#compare=run:{ONE},run:{OTHER}")
         first = first_apart(forked(3), forked(4))
         expect(page.locator(".compare-told")).to_contain_text(
@@ -86,13 +86,14 @@ class TestPage:
         assert row(page) == first
         expect(page.locator(".compare-here.differs")).to_have_count(2)
         expect(page).to_have_url(re.compile(f"#compare=run:{ONE},run:{OTHER}$"))
-        # Behind the sheet stands the first of the two.
+        # The first run is shown behind the sheet.
         page.get_by_role("button", name="Close").click()
         expect(page).to_have_url(re.compile(f"#run={ONE}"))
         expect(page.locator(".sentence")).to_be_visible()
 
-    def test_a_sentence_that_both_say_is_said_once_with_what_differs(self, opened: Page) -> None:
-        """The pair of the tour's end: the same promises, and another value that is pushed."""
+    def test_an_event_with_the_same_text_in_both_runs_is_shown_with_its_difference(
+        self, opened: Page
+    ) -> None:
         page = compared(opened, "story:tour", "story:tour--ignore-accepted")
         told = page.locator(".compare-told")
         expect(told).to_contain_text("Both runs continue with: “n5 has Promise(3.n5)")
@@ -104,7 +105,6 @@ class TestPage:
         expect(told).not_to_contain_text("The first run continues with")
 
     def test_next_and_previous_go_from_difference_to_difference(self, opened: Page) -> None:
-        """By buttons, which the keyboard reaches."""
         page = compared(opened)
         begins = [hunk["from"] for hunk in ask("compare", a=forked(3), b=forked(4))["hunks"]]
         assert len(begins) > 2
@@ -117,7 +117,6 @@ class TestPage:
         expect(page.get_by_role("slider", name="Row", exact=True)).to_have_value(str(begins[0]))
 
     def test_one_cursor_moves_in_both(self, opened: Page) -> None:
-        """By the slider's keys, by its buttons, and by a click on either view."""
         page = compared(opened)
         begin = row(page)
         slider = page.get_by_role("slider", name="Row", exact=True)
@@ -133,7 +132,6 @@ class TestPage:
         expect(slider).not_to_have_value(str(begin))
 
     def test_both_views_are_drawn_and_the_wheel_and_a_drag_move_both(self, opened: Page) -> None:
-        """What is drawn changes in both together."""
         page = compared(opened)
 
         def pictures() -> list[str]:
@@ -164,12 +162,11 @@ class TestPage:
         page.keyboard.down("Control")
         page.mouse.wheel(0, -300)
         page.keyboard.up("Control")
-        # The wheel is told to the page at some frame, not at once.
+        # The browser delivers a wheel event in a later frame.
         turned = next((now for now in (pictures() for _ in range(60)) if now != dragged), dragged)
         assert all(one != other for one, other in zip(dragged, turned, strict=True))
 
-    def test_the_notion_of_a_difference_is_said_and_can_be_changed(self, opened: Page) -> None:
-        """The same run on another day: nothing, until times count."""
+    def test_timestamps_are_compared_only_on_request(self, opened: Page) -> None:
         page = compared(opened, b=f"run:{LATER}")
         expect(page.locator(".compare-told")).to_contain_text("No difference")
         expect(page.locator(".compare-notions")).to_contain_text("Times, run names")
@@ -178,8 +175,8 @@ class TestPage:
         expect(page.locator(".compare-notions")).to_contain_text("only if their bytes are equal")
         expect(page).to_have_url(re.compile("&exact=1$"))
 
-    def test_figures_and_verdicts_stand_side_by_side(self, opened: Page) -> None:
-        """What differs is marked with a sign, not with weight alone."""
+    def test_figures_and_verdicts_are_shown_side_by_side(self, opened: Page) -> None:
+        """A difference needs a symbol, because a screen reader does not announce bold text."""
         page = compared(opened, f"run:{BROKEN}", f"run:{LATE}")
         table = page.locator(".compare-figures")
         verdict = table.get_by_role("row", name="Verdict")
@@ -189,7 +186,6 @@ class TestPage:
         expect(table.get_by_role("row", name="Violations")).to_contain_text("R4")
 
     def test_two_runs_are_chosen_from_the_lists(self, opened: Page) -> None:
-        """What is shown, a run, a story; then swapped."""
         page = follow(opened, f"#run={ONE}")
         choose(page, "Compare")
         page.get_by_label("First run", exact=True).select_option("shown:")
@@ -202,8 +198,9 @@ class TestPage:
         expect(page.locator("#compare-title-b")).to_contain_text("Second run")
         expect(page.get_by_label("Second run", exact=True)).to_have_value("story:basic")
 
-    def test_a_file_is_put_beside_a_run(self, opened: Page, tmp_path: Path) -> None:
-        """Picked or dropped; a foreign one gets a sentence and changes nothing."""
+    def test_a_picked_log_is_compared_and_an_invalid_one_is_rejected(
+        self, opened: Page, tmp_path: Path
+    ) -> None:
         path = tmp_path / "fork.jsonl"
         path.write_bytes(b"".join(map(encode, forked(4))))
         page = follow(opened, f"#run={ONE}")
@@ -219,16 +216,14 @@ class TestPage:
         )
         expect(page.locator(".compare-told")).to_contain_text("n4 killed")
 
-    def test_a_link_to_nothing_says_so(self, visit: Callable[..., Page]) -> None:
-        """A sentence, not a blank sheet."""
+    def test_an_invalid_comparison_link_shows_an_error(self, visit: Callable[..., Page]) -> None:
         page = visit("#compare=run:nothing")
         expect(page.locator(".compare .bad")).to_contain_text("does not name two runs")
         follow(page, f"#compare=run:{ONE},run:gone")
         expect(page.locator(".compare .bad")).to_contain_text("gone")
 
     @pytest.mark.parametrize("width", [1360, 390])
-    def test_axe_finds_nothing_and_nothing_sticks_out(self, opened: Page, width: int) -> None:
-        """In light and dark, at the width of a phone, too."""
+    def test_the_panel_is_accessible_and_fits_the_window(self, opened: Page, width: int) -> None:
         page = compared(opened, f"run:{PARTITION}", f"run:{LATE}")
         page.set_viewport_size({"width": width, "height": 844})
         awaited(page, f"innerWidth === {width}")

@@ -28,17 +28,17 @@ STREAM_AT_HAND = """
 
 
 COUNT = 34_000
-"""More than stays as it is: 32 chunks of 1,024 lines and the one that is being filled."""
+"""More events than stay uncompressed: 32 chunks of 1,024, and the chunk being filled."""
 
 LATER = 5_000
-"""An old line that lies some chunks after the first."""
+"""An old event, some chunks after the first."""
 
 RUN = "20260101-long"
 
 
 @pytest.fixture(scope="module")
 def lines(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """Where simulated lines are kept between tests."""
+    """A folder that caches the simulated events between tests."""
     return tmp_path_factory.mktemp("lines")
 
 
@@ -52,7 +52,7 @@ def cut(tab: Tab) -> None:
 
 
 def without_worker(tab: Tab) -> None:
-    """Whatever packs the old lines does not even start."""
+    """Make the worker that compresses old events fail to load."""
     tab.route("**/compression_worker.js", lambda route: route.abort())
 
 
@@ -60,7 +60,7 @@ def without_worker(tab: Tab) -> None:
 def test_an_old_event_of_a_live_run_shows_its_changes_and_explanation(
     browser: Browser, lines: Path, packed: bool
 ) -> None:
-    """Scrubbed back to it, it comes back from the shelf: nothing is asked of the server."""
+    """Old events come from the tab's compressed cache, so the test also works offline."""
     complaints: list[str] = []
     with (
         serving_feed(lines, 0, COUNT) as (site, feed),
@@ -95,7 +95,7 @@ def test_an_old_event_of_a_live_run_shows_its_changes_and_explanation(
         expect(tab.locator(".sentence")).to_have_text(narrate(told[proof]))
         assert complaints == [] or not packed
         cut(tab)
-        # It lies in a part that nobody has asked for yet.
+        # This event is in a chunk that has not been read yet.
         tab.locator(".controls input[type=range]").fill(str(LATER))
         expect(tab.locator(".happening h2")).to_contain_text(f"{LATER + 1:,} of")
         expect(tab.locator(".sentence")).to_have_text(narrate(told[LATER]))
@@ -103,7 +103,6 @@ def test_an_old_event_of_a_live_run_shows_its_changes_and_explanation(
 
 
 def test_a_failed_load_of_events_is_reported_and_retried(browser: Browser, tmp_path: Path) -> None:
-    """The server of a long run is gone for a while; what the index knows is shown meanwhile."""
     told = list(log_lines(25_000))
     write_run(tmp_path, RUN, told, title="A long one")
 

@@ -17,14 +17,12 @@ __all__ = ["shared"]
 
 @pytest.fixture(scope="module")
 def address(three_runs: str) -> str:
-    """The page, with the three runs that these tests share."""
     return three_runs
 
 
 class TestEvents:
     @pytest.mark.parametrize("level", ["story", "detail", "quiet"])
-    def test_the_list_has_the_terminals_sentences(self, shared: Page, level: str) -> None:
-        """Bundled in the same way, at each level of detail."""
+    def test_the_list_matches_the_terminal_at_each_level(self, shared: Page, level: str) -> None:
         rank = {"story": 0, "detail": 1, "quiet": 2}
         lines = recorded("local-partition")
         wanted = [line for line in lines if rank[level_of(line)] <= rank[level]]
@@ -37,8 +35,7 @@ class TestEvents:
         assert len(shown) >= min(len(expected), 100)
         page.get_by_label("Show", exact=True).select_option("detail")
 
-    def test_it_can_be_filtered_by_node_and_text(self, shared: Page) -> None:
-        """Selecting a node with its key filters, too."""
+    def test_the_list_is_filtered_by_node_and_text(self, shared: Page) -> None:
         page = reopened(shared, run(PARTITION))
         page.get_by_label("Node", exact=True).select_option("n5")
         settled(page)
@@ -59,7 +56,6 @@ class TestEvents:
         expect(page.locator(".event-rows")).to_contain_text("No event matches")
 
     def test_an_entry_leads_to_its_moment(self, shared: Page) -> None:
-        """And is marked as the current one, as is the one that steps lead to."""
         page = reopened(shared, run(PARTITION))
         entry = page.locator(".event-rows li button").nth(12)
         text = words(entry.locator(".what").text_content())
@@ -68,7 +64,6 @@ class TestEvents:
         expect(page.locator(".event-rows [aria-current=true] .what")).to_have_text(text)
 
     def test_every_entry_can_be_reached_in_a_long_list(self, shared: Page) -> None:
-        """The list shows a window of it, which moves on."""
         page = reopened(shared, run(CRASH))
         page.get_by_label("Show", exact=True).select_option("quiet")
         settled(page)
@@ -84,8 +79,9 @@ class TestEvents:
         expect(page.locator(".event-rows .what").last).to_have_text(last)
         page.get_by_label("Show", exact=True).select_option("detail")
 
-    def test_twenty_thousand_events_can_be_watched(self, shared: Page) -> None:
-        """A long run opens, is stepped through, searched and seen whole."""
+    def test_a_run_of_twenty_thousand_events_can_be_stepped_and_searched(
+        self, shared: Page
+    ) -> None:
         lines = long_run(20_000)
         page = shared
         drop(page, {"long.jsonl": text_of(lines)})

@@ -22,7 +22,6 @@ BROKEN = "20260101-ignores-reports"
 
 @pytest.fixture(scope="module")
 def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    """The page, with one run in which a report was ignored."""
     logs = tmp_path_factory.mktemp("logs")
     folder = write_run(logs, BROKEN, scripted("R4-ignores-reported-values"))
     # The table names no instance as this run's own, so of none anything would be said.
@@ -32,7 +31,7 @@ def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
 
 
 def explained(folder: Path, lines: list[Line]) -> list[dict[str, Any]]:
-    """All that the checker has to say of a log."""
+    """Return the checker's explanations for a log."""
     path = folder / "events.jsonl"
     path.write_bytes(b"".join(map(encode, lines)))
     whys: list[dict[str, Any]] = explain_path(path)["whys"]
@@ -40,7 +39,7 @@ def explained(folder: Path, lines: list[Line]) -> list[dict[str, Any]]:
 
 
 def shown(page: Page, hash_: str, why: dict[str, Any], lines: list[Line]) -> None:
-    """Go to the line that an answer is about: it stands there, and its proof is a click away."""
+    """Go to an explanation's event, and check its text and the links to its evidence."""
     page.evaluate("hash => { location.hash = hash; }", f"{hash_}&at={why['line']}")
     by_name = {line_id(line): line for line in lines}
     place = lines.index(by_name[why["line"]])
@@ -68,10 +67,9 @@ def shown(page: Page, hash_: str, why: dict[str, Any], lines: list[Line]) -> Non
         ("late-proposer", "accept", "accept_sent", "must propose"),
     ],
 )
-def test_a_story_says_why(
+def test_a_story_shows_the_checkers_explanation(
     shared: Page, tmp_path: Path, story: str, kind: str, event: str, part: str
 ) -> None:
-    """Why a node refused, what a refusal tells, why a value was pushed, which quorum is missing."""
     lines = [json.loads(row) for row in story_files(story)["events.jsonl"].splitlines()]
     by_name = {line_id(line): line for line in lines}
     why = next(
@@ -86,7 +84,6 @@ def test_a_story_says_why(
 
 
 def test_an_unjustified_accept_is_marked(shared: Page, tmp_path: Path) -> None:
-    """Exactly where a rule is broken; whatever is in order there is told as a reason."""
     lines = scripted("R4-ignores-reported-values")
     whys = explained(tmp_path, lines)
     (broken,) = [why for why in whys if not why["ok"] and why["rule"] == "R4"]
@@ -101,10 +98,9 @@ def test_an_unjustified_accept_is_marked(shared: Page, tmp_path: Path) -> None:
     expect(page.locator(".whys")).to_have_count(0)
 
 
-def test_what_the_page_reads_is_what_the_checker_says(
+def test_why_json_matches_the_checker_for_stories_and_runs(
     browser: Browser, address: str, tmp_path: Path
 ) -> None:
-    """Of a story, which brings its answers, and of a run, whose answers the server makes."""
     context = browser.new_context()
     for path, lines in (
         (f"runs/{BROKEN}", scripted("R4-ignores-reported-values")),
@@ -119,7 +115,6 @@ def test_what_the_page_reads_is_what_the_checker_says(
 
 
 def test_a_violated_rule_is_listed_before_one_that_holds(shared: Page, tmp_path: Path) -> None:
-    """What else there is to say of a step that breaks a rule is no answer to "why?"."""
     story = "broken--skips-phase-1-shortest"
     lines = [json.loads(row) for row in story_files(story)["events.jsonl"].splitlines()]
     whys = explained(tmp_path, lines)
@@ -134,7 +129,7 @@ def test_a_violated_rule_is_listed_before_one_that_holds(shared: Page, tmp_path:
 def test_two_chosen_values_are_shown_as_an_agreement_violation(
     shared: Page, tmp_path: Path
 ) -> None:
-    """The write that completes a second quorum is no step that lacks a justification."""
+    """The write that completes the second quorum is itself justified."""
     story = "broken--skips-phase-1-by-hand"
     lines = [json.loads(row) for row in story_files(story)["events.jsonl"].splitlines()]
     why = next(

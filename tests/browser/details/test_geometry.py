@@ -27,7 +27,7 @@ _MESSAGES: Final = """() => [...document.querySelectorAll(".ring .message-label 
     const { left, top, right, bottom } = words.getBoundingClientRect();
     return [left, top, right, bottom];
 })"""
-"""Where the words of the messages on the ring stand."""
+"""Returns the box of each message label on the ring."""
 _WRITTEN: Final = """() => {
     const draw = CanvasRenderingContext2D.prototype;
     const { clearRect, fillText } = draw;
@@ -51,7 +51,7 @@ VISIT: Final[dict[str, Any]] = {
 
 
 def written(page: Page) -> list[dict[str, Any]]:
-    """What stands in the space-time view once it has been drawn."""
+    """Return the texts of the space-time view, with their positions."""
     settled(page)
     found: list[dict[str, Any]] = page.evaluate("window.written")
     assert found, "the view was drawn"
@@ -59,7 +59,6 @@ def written(page: Page) -> list[dict[str, Any]]:
 
 
 def test_nodes_and_lanes_keep_their_order_in_a_partition(shared: Page) -> None:
-    """Whoever looks must not lose which node is which: here a wall parts n1 and n2 from the rest."""
     page = reopened(shared, "#tour=1")
     expect(page.locator(".ring .node")).to_have_count(5)
     before = page.evaluate(_SEATS)
@@ -75,7 +74,7 @@ def test_nodes_and_lanes_keep_their_order_in_a_partition(shared: Page) -> None:
 
 
 def both(*pairs: str) -> list[str]:
-    """The cut directions of cables, as ``n1>n2`` and back."""
+    """Return both directions of each link, such as ``n1>n2`` and ``n2>n1``."""
     return [way for pair in pairs for way in (pair, ">".join(reversed(pair.split(">"))))]
 
 
@@ -90,7 +89,6 @@ _WALLS: Final = (
 
 
 def test_a_partition_label_names_its_sides(shared: Page) -> None:
-    """Also where its sides are no neighbours, or where there is a way round it."""
     page = shared
     for cuts, told in _WALLS:
         assert page.evaluate(_CUT_TEXT, [["n1", "n2", "n3"], cuts]) == told
@@ -99,8 +97,7 @@ def test_a_partition_label_names_its_sides(shared: Page) -> None:
 @pytest.mark.parametrize(
     "hash_", ["#tour=3", "#tour=4", "#tour=4.3", "#exhibit=numbers.3", "#exhibit=persistence.4"]
 )
-def test_messages_on_the_ring_do_not_lie_on_each_other(shared: Page, hash_: str) -> None:
-    """What each says is read, also where several wait together."""
+def test_message_labels_on_the_ring_do_not_overlap(shared: Page, hash_: str) -> None:
     page = reopened(shared, hash_)
     expect(page.locator(".network")).to_contain_text("messages in flight")
     show_all_messages(page)
@@ -117,7 +114,6 @@ def test_messages_on_the_ring_do_not_lie_on_each_other(shared: Page, hash_: str)
 
 
 def test_each_message_that_is_held_can_be_opened(shared: Page) -> None:
-    """By a click on it, wherever it waits."""
     page = reopened(shared, "#tour=4")
     show_all_messages(page)
     held = page.locator(".ring .flight.held")
@@ -131,7 +127,7 @@ def test_each_message_that_is_held_can_be_opened(shared: Page) -> None:
 
 
 def overlapping(texts: list[dict[str, Any]], words: list[str]) -> list[tuple[str, str]]:
-    """Pairs of texts that lie on each other, one of which begins with one of these words."""
+    """Return the pairs of overlapping texts of which one starts with one of these words."""
     return [
         (one["text"], other["text"])
         for one, other in combinations(texts, 2)
@@ -143,7 +139,6 @@ def overlapping(texts: list[dict[str, Any]], words: list[str]) -> list[tuple[str
 
 
 def test_no_label_overlaps_a_step_title_or_is_clipped(shared: Page) -> None:
-    """What broke a rule, what is chosen, and what must be pushed at the very end of what is shown."""
     page = reopened(shared, "#story=broken--number-reused-by-hand")
     page.keyboard.press("End")
     page.keyboard.press("0")
@@ -171,7 +166,6 @@ _COLOURS: Final = """async runs => {
 
 
 def test_a_value_has_one_colour_in_every_run(shared: Page) -> None:
-    """It comes from the text; in one run two values share none while there are enough."""
     page = shared
     fruits = ["apple", "pear", "cherry", "lemon", "plum", "kiwi"]
     alone = page.evaluate(_COLOURS, [[fruit] for fruit in fruits])
@@ -189,8 +183,8 @@ def test_a_value_has_one_colour_in_every_run(shared: Page) -> None:
     assert found[5]["value 0"] == first["value 0"]
 
 
-def test_an_apple_looks_the_same_in_tour_and_exhibit(shared: Page) -> None:
-    """Though in the tour another value came before it."""
+def test_a_value_has_the_same_colour_in_the_tour_and_in_a_lesson(shared: Page) -> None:
+    """In the tour, another value appears before apple."""
     seen = []
     for hash_ in ("#tour=2.4", "#exhibit=persistence.2"):
         page = reopened(shared, hash_)
@@ -199,8 +193,7 @@ def test_an_apple_looks_the_same_in_tour_and_exhibit(shared: Page) -> None:
     assert seen[0] == seen[1]
 
 
-def test_the_list_says_for_how_many_events_it_stands(shared: Page) -> None:
-    """Its entries are fewer than the events that the moment is counted by, and both are told."""
+def test_the_event_list_gives_the_counts_of_entries_and_events(shared: Page) -> None:
     page = reopened(shared, "#story=basic")
     expect(page.locator("#events-title")).to_contain_text(re.compile(r"\d+ entries for \d+ events"))
     count = page.locator("#now-title .muted").inner_text().split(" of ")[1]
@@ -208,7 +201,6 @@ def test_the_list_says_for_how_many_events_it_stands(shared: Page) -> None:
 
 
 def test_later_events_are_hidden_during_a_prediction(shared: Page) -> None:
-    """The verdict on the whole run and what is to come wait until one goes on, or asks for it."""
     page = reopened(shared, "#story=tour")
     expect(page.locator(".predict")).to_contain_text("How many values will be chosen")
     expect(page.locator(".predict")).to_contain_text("Later events are hidden")
@@ -230,7 +222,7 @@ def test_later_events_are_hidden_during_a_prediction(shared: Page) -> None:
 
 
 def test_a_scene_fits_the_final_width_of_the_view(shared: Page) -> None:
-    """Its caption takes a column of its own, once it is there; and the window may change."""
+    """The caption takes a column of its own once it appears, which narrows the view."""
     page = reopened(shared, "#tour=2.4")
     expect_caption(page, step_words(page, "duel")["beats"][3])
     for width in (1360, 1700):
@@ -240,6 +232,6 @@ def test_a_scene_fits_the_final_width_of_the_view(shared: Page) -> None:
         settled(page)
         (chosen,) = [one for one in written(page) if one["text"] == "chosen: apple at 2.n1"]
         room = page.evaluate("document.getElementById('spacetime').clientWidth")
-        # What is chosen last stands at the end of the scene.
+        # The last chosen value is at the end of the scene.
         assert room * 0.9 < chosen["right"] <= room
     page.set_viewport_size(VISIT["viewport"])

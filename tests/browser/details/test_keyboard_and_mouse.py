@@ -20,7 +20,6 @@ VISIT: Final = {"prepare": watching_sight}
 
 @pytest.fixture(scope="module")
 def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    """The page, with one run."""
     logs = tmp_path_factory.mktemp("logs")
     write_run(logs, RUN, recorded("local-partition"), title="Three here, two there")
     with serving(logs) as url:
@@ -42,7 +41,7 @@ _BOUND: Final = """async () => {
         ...(/^Arrow|^[1-9]$/.test(key) && taken(key, true) ? [`Shift + ${key}`] : []),
     ]);
 }"""
-"""Every key that means something to the page or to its tour, whatever table it stands in."""
+"""Lists every key that the web UI or its tour handles."""
 
 _SIGNS: Final = {
     " ": "Space", "ArrowLeft": "←", "ArrowRight": "→", "PageDown": "Page ↓", "PageUp": "Page ↑",
@@ -51,7 +50,7 @@ _SIGNS: Final = {
 
 
 def told_keys(labels: list[str]) -> set[str]:
-    """The keys that a help sheet's labels name: from one to another is each between."""
+    """Return the keys that the help's labels name, with ranges expanded."""
     found: set[str] = set()
     for label in labels:
         shift = "Shift + " if label.startswith("Shift + ") else ""
@@ -67,7 +66,6 @@ def told_keys(labels: list[str]) -> set[str]:
 
 class TestHelp:
     def test_every_shortcut_is_listed_in_the_help(self, shared: Page) -> None:
-        """Also those of the tour; the sheet opens by one of them, and closes by another."""
         page = reopened(shared, f"#run={RUN}")
         bound = page.evaluate(_BOUND)
         assert {" ", "?", "n", "b", "A", ",", "k", "Shift + ArrowLeft", "Shift + 3"} <= set(bound)
@@ -83,8 +81,7 @@ class TestHelp:
         page.keyboard.press("Escape")
         expect(page.locator(".sheet-help")).to_have_count(0)
 
-    def test_every_sign_of_the_strip_is_in_the_legend(self, shared: Page) -> None:
-        """Beside its words; and what is seen from far out."""
+    def test_every_symbol_of_the_strip_is_in_the_legend(self, shared: Page) -> None:
         page = reopened(shared, f"#run={RUN}")
         page.keyboard.press("?")
         strip = page.get_by_role("list", name="Key moments")
@@ -99,7 +96,6 @@ class TestHelp:
 
 class TestFocus:
     def test_shortcuts_work_after_dragging_the_scrubber(self, shared: Page) -> None:
-        """It has the focus then, and keeps its arrows; the rest is the page's."""
         page = reopened(shared, f"#run={RUN}")
         scrubber = page.get_by_role("slider", name="Event")
         settled(page)
@@ -127,8 +123,7 @@ class TestFocus:
             "aria-pressed", "true"
         )
 
-    def test_the_tour_goes_on_from_the_scrubber(self, shared: Page) -> None:
-        """Its keys are the page's, too."""
+    def test_the_tours_keys_work_while_the_scrubber_has_the_focus(self, shared: Page) -> None:
         page = reopened(shared, "#tour=1")
         expect(page.locator(".guide")).to_be_visible()
         before = page.evaluate("location.hash")
@@ -156,7 +151,7 @@ class TestFocus:
 
 @pytest.fixture
 def viewed(shared: Page) -> Page:
-    """A run at its start, zoomed in so that about a half of it is in sight."""
+    """A run at its start, zoomed in so that about half of it is visible."""
     page = reopened(shared, f"#run={RUN}")
     page.keyboard.press("0")
     for _ in range(2):
@@ -166,7 +161,7 @@ def viewed(shared: Page) -> Page:
 
 
 def turned(page: Page, dx: float, dy: float) -> tuple[float, float]:
-    """Turn the wheel; what is in sight once that has been drawn, or after ten seconds of frames."""
+    """Turn the wheel, and return the visible range once it changes, or after 600 frames."""
     before = sight(page)
     page.keyboard.down("Control")
     page.mouse.wheel(dx, dy)
@@ -188,7 +183,7 @@ def turned(page: Page, dx: float, dy: float) -> tuple[float, float]:
 
 
 def on_canvas(page: Page, part: float = 0.5) -> tuple[float, float]:
-    """A place in the space-time view, so far from the left of its lanes."""
+    """Return the point at this fraction of the width of the lanes."""
     box = page.locator("#spacetime").bounding_box()
     assert box is not None
     return box["x"] + 62 + (box["width"] - 76) * part, box["y"] + box["height"] / 2
@@ -196,7 +191,6 @@ def on_canvas(page: Page, part: float = 0.5) -> tuple[float, float]:
 
 class TestView:
     def test_zero_fits_and_plus_and_minus_zoom(self, viewed: Page) -> None:
-        """In and out by the same step, about the middle."""
         page = viewed
         left, wide = sight(page)
         page.keyboard.press("+")
@@ -211,7 +205,6 @@ class TestView:
         assert whole[1] > wide * 1.5
 
     def test_the_wheel_zooms_about_the_pointer_and_pans_sideways(self, viewed: Page) -> None:
-        """What is under the pointer stays there."""
         page = viewed
         page.mouse.move(*on_canvas(page, 0.25))
         left, wide = sight(page)
@@ -223,8 +216,7 @@ class TestView:
         assert there[0] > left + 5
         assert there[1] == pytest.approx(wide, abs=1)
 
-    def test_a_drag_pans_and_back_again(self, viewed: Page) -> None:
-        """The run goes along with the hand, at the same scale."""
+    def test_a_drag_pans_in_both_directions(self, viewed: Page) -> None:
         page = viewed
         x, y = on_canvas(page)
         left, wide = sight(page)
@@ -239,7 +231,6 @@ class TestView:
         assert sight(page) == pytest.approx((left, wide), abs=1)
 
     def test_angle_brackets_pan_as_a_drag_does(self, viewed: Page) -> None:
-        """By a third of what is in sight, and no further than the run goes."""
         page = viewed
         page.keyboard.press("<")
         for _ in range(12):
@@ -259,9 +250,8 @@ class TestView:
         assert last + wide == pytest.approx(width["width"] - 4, abs=4)
 
 
-class TestTelling:
+class TestAnnouncements:
     def test_announcements_are_polite_and_throttled(self, shared: Page) -> None:
-        """Between two sentences lies the pause that is promised; of what came between, the last is told."""
         page = reopened(shared, f"#run={RUN}")
         live = page.locator("#live")
         expect(live).to_have_attribute("aria-live", "polite")

@@ -23,7 +23,6 @@ def link_after(page: Page, key: str) -> str:
 
 
 def test_keys_do_the_same_in_both_views(visit: Visit) -> None:
-    """Comma and period step by event, f is full screen, and 0 fits the space-time view."""
     links = []
     for details in (False, True):
         page = visit("#story=basic&at=n2/1/5", details=details, reduced_motion="reduce")
@@ -37,7 +36,6 @@ def test_keys_do_the_same_in_both_views(visit: Visit) -> None:
 
 
 def test_each_key_moment_has_its_own_sign_and_the_legend_shows_it(visit: Visit) -> None:
-    """The strip below the ring uses the same signs as the details."""
     page = visit("#story=crash-majority", reduced_motion="reduce")
     signs = page.evaluate(_SIGNS)
     assert len(set(signs)) == len(signs)
@@ -52,7 +50,6 @@ def test_each_key_moment_has_its_own_sign_and_the_legend_shows_it(visit: Visit) 
 
 @pytest.mark.parametrize("story", ["partition", "tour"])
 def test_the_acceptor_table_is_visible_without_scrolling(visit: Visit, story: str) -> None:
-    """On a laptop's screen, together with the sentence about the current event."""
     page = visit(f"#story={story}", viewport={"width": 1360, "height": 900})
     page.keyboard.press("End")
     expect(page.locator(".acceptors tbody tr")).to_have_count(5)
@@ -61,7 +58,6 @@ def test_the_acceptor_table_is_visible_without_scrolling(visit: Visit, story: st
 
 
 def test_labels_use_standard_terms(visit: Visit) -> None:
-    """In the controls, in the help and on the strip."""
     page = visit("#story=partition")
     expect(page.get_by_role("button", name="Highlight causal history")).to_be_visible()
     for key in ("Shift+ArrowRight", "?"):

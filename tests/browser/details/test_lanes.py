@@ -16,7 +16,7 @@ PHONE: Final[ViewportSize] = {"width": 390, "height": 844}
 LANE_ROOM = 12
 """What is drawn around a lane, in pixels: the ring around the present event."""
 DETAIL_LEAST = 40
-"""Two lines of reasons, in pixels, are read without scrolling."""
+"""The height of two lines of explanation, in pixels, which must need no scrolling."""
 
 _NAMES = """() => {
     const draw = CanvasRenderingContext2D.prototype;
@@ -34,7 +34,7 @@ _NAMES = """() => {
 
 
 def watching_lanes(page: Page) -> None:
-    """Keep where the lanes' names are written, for :func:`lanes`; before the page is loaded."""
+    """Record where the lanes' names are drawn. Call this before the page loads."""
     page.add_init_script(f"({_NAMES})()")
 
 
@@ -42,14 +42,14 @@ VISIT: Final[dict[str, Any]] = {"prepare": watching_lanes, "viewport": DESK}
 
 
 def top_of_lanes(page: Page) -> float:
-    """Where the lanes' canvas begins, in pixels of the window."""
+    """Return the top of the canvas, in window pixels."""
     settled(page)
     found: float = page.evaluate("document.getElementById('spacetime').getBoundingClientRect().top")
     return found
 
 
 def lanes(page: Page) -> dict[str, float]:
-    """Where each lane stands in the window, in pixels, by its node."""
+    """Return the vertical position of each node's lane, in window pixels."""
     top = top_of_lanes(page)
     return {name: top + y for name, y in page.evaluate("window.lanes").items()}
 
@@ -66,7 +66,6 @@ def lanes(page: Page) -> dict[str, float]:
     ],
 )
 def test_all_lanes_are_in_the_window(shared: Page, hash_: str, count: int) -> None:
-    """On a desk of 1360 by 900 pixels nobody has to scroll to see where a message goes."""
     page = reopened(shared, hash_)
     expect(page.locator("#spacetime")).to_be_attached()
     expect(page.locator(".acceptors tbody tr")).to_have_count(count)
@@ -77,7 +76,7 @@ def test_all_lanes_are_in_the_window(shared: Page, hash_: str, count: int) -> No
 
 
 def _stepped(page: Page, count: int) -> list[dict[str, Any]]:
-    """Go on event by event; after each where the lanes begin, and whether a card's text is cut off."""
+    """Step forwards, and return the canvas's top and the clipped cards after each step."""
     seen = []
     for _ in range(count):
         page.keyboard.press("ArrowRight")
@@ -92,8 +91,7 @@ def _stepped(page: Page, count: int) -> list[dict[str, Any]]:
     return seen
 
 
-def test_the_lanes_stay_where_they_are_while_one_steps(shared: Page) -> None:
-    """Through many moments: sentences, reasons and ballots come and go around them."""
+def test_the_lanes_do_not_move_during_stepping(shared: Page) -> None:
     page = reopened(shared, "#story=basic")
     before = top_of_lanes(page)
     told = page.locator(".sentence").inner_text()
@@ -103,8 +101,7 @@ def test_the_lanes_stay_where_they_are_while_one_steps(shared: Page) -> None:
     assert [one["cut"] for one in seen if one["cut"]] == []
 
 
-def test_a_message_that_is_opened_moves_nothing(shared: Page) -> None:
-    """Its card grows below the lanes, and the table behind it can still be reached."""
+def test_opening_a_message_does_not_move_the_lanes(shared: Page) -> None:
     page = reopened(shared, "#story=tour&at=n4/1/22")
     before = top_of_lanes(page)
     page.locator(".flight").first.dispatch_event("click")
@@ -115,7 +112,6 @@ def test_a_message_that_is_opened_moves_nothing(shared: Page) -> None:
 
 
 def test_nothing_is_cut_off_on_a_phone(shared: Page) -> None:
-    """Its cards are as high as what they say, and no wider than the phone: only the table scrolls."""
     shared.set_viewport_size(PHONE)
     page = reopened(shared, "#story=partition&at=n1/1/42")
     settled(page)

@@ -34,7 +34,6 @@ def logs(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def address(logs):
-    """The URL of a web UI with these runs."""
     with serving(logs) as url:
         yield url
 
@@ -50,7 +49,6 @@ def dropped(visit, latency):
 
 
 def test_chart_has_a_summary_units_and_a_row_for_each_kind_of_fault(visit):
-    """It is accessible in both themes, with its table open."""
     page = visit(run("few"), details=False)
     choose(page, "Latency")
     expect(page.locator(".latency-summary")).to_contain_text(
@@ -66,7 +64,6 @@ def test_chart_has_a_summary_units_and_a_row_for_each_kind_of_fault(visit):
 
 
 def test_thousands_of_faults_fit_on_a_phone(visit):
-    """They are drawn as one bar for each kind and time bucket."""
     page = visit(run("many"), details=False, viewport={"width": 360, "height": 740})
     choose(page, "Latency")
     expect(page.locator(".latency-chart")).to_contain_text("kill (1,000)")
@@ -86,7 +83,6 @@ def test_long_run_has_its_chart_too(visit):
 
 
 def test_click_and_table_move_the_playback_to_that_time(visit):
-    """The playback goes to the first event at or after that time."""
     page = visit(run("few"))
     choose(page, "Latency")
     line = page.locator(".latency-cursor line")
@@ -103,7 +99,6 @@ def test_click_and_table_move_the_playback_to_that_time(visit):
 
 
 def test_dropped_file_is_shown_as_text_and_odd_values_are_ignored(visit):
-    """The test also fails on any error in the console."""
     spans = [{"start_s": -1, "end_s": 1e300, "nodes": [MARKUP, 7]}, None]
     latency = {
         "v": 1,
@@ -117,5 +112,4 @@ def test_dropped_file_is_shown_as_text_and_odd_values_are_ignored(visit):
 
 
 def test_damaged_file_does_not_keep_the_run_from_opening(visit):
-    """The sheet says why there is no chart."""
     expect(dropped(visit, '{"v": 1, "buck').locator(".sheet")).to_contain_text("is damaged")

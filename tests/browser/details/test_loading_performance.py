@@ -14,7 +14,6 @@ RUN = "20260101-short"
 
 @pytest.fixture
 def visit(browser: Browser, tmp_path: Path) -> Iterator[Visit]:
-    """The page with one short run."""
     write_run(tmp_path, RUN, recorded("local-partition"), title="Three here, two there")
     with serving(tmp_path) as address, visiting(browser, address) as visit:
         yield visit
@@ -35,13 +34,11 @@ _SHELVED = """async () => {
 
 
 def test_old_events_are_stored_compressed(visit: Visit) -> None:
-    """It can be had before the worker has packed it, and after, of several runs, and nothing else."""
     tab = visit(f"#run={RUN}")
     assert tab.evaluate(_SHELVED) == [True, True, True]
 
 
 def test_the_first_drawing_of_a_run_sets_a_performance_mark(visit: Visit) -> None:
-    """The measure of how soon something can be seen; to move in the run is no new run."""
     tab = visit(f"#run={RUN}")
     marks = "performance.getEntriesByName('run drawn').length"
     awaited(tab, f"{marks} === 1")

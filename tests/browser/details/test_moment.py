@@ -17,13 +17,11 @@ __all__ = ["shared"]
 
 @pytest.fixture(scope="module")
 def address(three_runs: str) -> str:
-    """The page, with the three runs that these tests share."""
     return three_runs
 
 
 class TestViews:
     def test_memory_is_shown_beside_disk(self, shared: Page) -> None:
-        """In memory only until the sync has returned; lost with a kill while the disk stays."""
         lines = recorded("local-crash-after-promise")
         heard, killed = place(lines, "prepare_received"), place(lines, "failpoint_hit")
         page = reopened(shared, run(CRASH, at=line_id(lines[heard])))
@@ -35,8 +33,9 @@ class TestViews:
         expect(cells.nth(1)).to_have_text(re.compile(r"\d+\.n\d"))
         expect(page.locator(".ring .node.down")).to_have_count(1)
 
-    def test_the_chosen_value_is_shown_with_when_each_node_learned(self, shared: Page) -> None:
-        """Chosen is a fact about the cluster; learned is one node's."""
+    def test_the_chosen_value_is_shown_with_the_time_at_which_each_node_learned_it(
+        self, shared: Page
+    ) -> None:
         lines = recorded("local-partition")
         page = reopened(shared, run(PARTITION))
         expect(page.locator(".choice")).to_contain_text("Nothing is chosen yet")
@@ -51,7 +50,6 @@ class TestViews:
         expect(page.locator(".sentence")).to_have_text(last, use_inner_text=True)
 
     def test_a_partition_and_its_fault_are_shown_while_active(self, shared: Page) -> None:
-        """From the line that confirms it to the one that says it is over."""
         lines = recorded("local-partition")
         during, over = place(lines, "fault_applied"), place(lines, "fault_undone")
         page = reopened(shared, run(PARTITION, at=line_id(lines[during])))
@@ -62,7 +60,6 @@ class TestViews:
         expect(page.locator(".network .warn")).to_have_count(0)
 
     def test_a_message_shows_both_its_ends(self, shared: Page) -> None:
-        """By the keyboard at its line, and by the pointer on its arrow."""
         lines = recorded("local-partition")
         sent = place(lines, "accept_sent")
         page = reopened(shared, run(PARTITION, at=line_id(lines[sent])))
@@ -76,7 +73,6 @@ class TestViews:
         expect(page.locator(".message")).to_be_visible()
 
     def test_causes_and_effects_are_highlighted_and_linked(self, shared: Page) -> None:
-        """What led to a promise is the Prepare that its node had heard."""
         lines = recorded("local-partition")
         sent = place(lines, "promise_sent")
         page = reopened(shared, run(PARTITION, at=line_id(lines[sent])))
@@ -85,10 +81,9 @@ class TestViews:
         page.locator(".reasons li button").first.click()
         expect(page.locator(".sentence")).to_contain_text("Prepare")
 
-    def test_the_drawing_shows_less_where_the_future_is_hidden(self, shared: Page) -> None:
-        """What is to come is faint, or gone."""
+    def test_hiding_later_events_removes_them_from_the_drawing(self, shared: Page) -> None:
         page = reopened(shared, run(PARTITION))
-        # The first line asks for a guess, and hides it by itself.
+        # The first event asks for a prediction, which already hides later events.
         page.keyboard.press("ArrowRight")
         expect(page.locator("#now-title")).not_to_contain_text("event 1 of ")
         with_future = ink(page)
@@ -100,7 +95,6 @@ class TestViews:
         page.keyboard.press("h")
 
     def test_the_axis_changes_what_is_drawn(self, shared: Page) -> None:
-        """By time or by order, and back again; test_keyboard_and_mouse.py has the other gestures."""
         page = reopened(shared, run(CRASH))
         pictures = []
         for key in ("0", "t", "t"):
@@ -110,7 +104,6 @@ class TestViews:
         assert pictures[0] == pictures[2] != pictures[1]
 
     def test_text_of_a_log_never_becomes_markup(self, shared: Page) -> None:
-        """A stranger may propose anything; it is shown as it is."""
         lines = json.loads(
             json.dumps(recorded("local-partition")).replace('"apple"', json.dumps(MARKUP))
         )

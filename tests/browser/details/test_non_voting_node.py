@@ -16,7 +16,6 @@ RUN = "20260101-recovered"
 
 @pytest.fixture(scope="module")
 def address(world, tmp_path_factory):
-    """The page, with that run."""
     logs = tmp_path_factory.mktemp("logs")
     write_run(logs, RUN, world.lines)
     with serving(logs) as url:
@@ -24,6 +23,5 @@ def address(world, tmp_path_factory):
 
 
 def test_a_forwarded_request_is_described(world, shared):
-    """In the catalogue's words."""
     at = line_id(world.lines[place(world.lines, "wish_passed")])
     expect(reopened(shared, run(RUN, at=at)).locator("body")).to_contain_text("n3 is non-voting")

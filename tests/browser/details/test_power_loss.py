@@ -13,7 +13,7 @@ STORY = "broken--sync-lies-by-hand"
 
 
 def unsure(page: Page, lines: list[Line], event: str, node: str) -> list[str]:
-    """What is marked in a node's row at the line at which it starts, or loses its power."""
+    """Go to a node's last event of this name, and return the uncertain cells of its row."""
     name = [line_id(one) for one in lines if (one["event"], one["node"]) == (event, node)][-1]
     page.evaluate("hash => { location.hash = hash; }", f"#story={STORY}&at={name}")
     place = [line_id(one) for one in lines].index(name)
@@ -23,7 +23,6 @@ def unsure(page: Page, lines: list[Line], event: str, node: str) -> list[str]:
 
 
 def test_the_disk_is_marked_uncertain_after_a_power_loss(visit: Visit) -> None:
-    """It said that it had synced; a disk that lies has nothing, as its start shows."""
     lines = [json.loads(row) for row in story_files(STORY)["events.jsonl"].splitlines()]
     page = visit(f"#story={STORY}")
     promised, accepted = unsure(page, lines, "power_lost", "n2")

@@ -25,7 +25,6 @@ from tests.support.web.tools import (
 
 @pytest.fixture(scope="module")
 def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    """The page with runs."""
     logs = tmp_path_factory.mktemp("logs")
     write_runs(logs)
     with served(logs) as url:
@@ -34,7 +33,7 @@ def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
 
 @pytest.fixture(scope="module")
 def opened(browser: Browser, address: str) -> Iterator[Page]:
-    """A page for whoever searches a run of their own; a size is changed back."""
+    """A shared page. A test that changes its size must restore it."""
     with visiting(browser, address) as open_page:
         page = open_page(f"#run={LATE}", reduced_motion="reduce")
         page.get_by_role("tab", name="Find").click()
@@ -42,7 +41,7 @@ def opened(browser: Browser, address: str) -> Iterator[Page]:
 
 
 def searching(page: Page, run: str = LATE, text: str = "") -> Page:
-    """The page at the beginning of a run, which is searched for a text and for nothing before."""
+    """Open a run at its start, and replace the query."""
     follow(page, f"run={run}")
     page.locator("#find-text").fill("")
     expect(page.locator(".find-count, .find-wrong")).to_have_count(0)
@@ -51,7 +50,7 @@ def searching(page: Page, run: str = LATE, text: str = "") -> Page:
 
 
 def with_form(page: Page) -> None:
-    """Have the form for a query open, as it then stays."""
+    """Open the query builder, unless it is open."""
     if not page.get_by_label("Type").first.is_visible():
         page.get_by_text("Syntax and query builder").click()
     expect(page.get_by_label("Type").first).to_be_visible()
@@ -59,7 +58,6 @@ def with_form(page: Page) -> None:
 
 class TestPanel:
     def test_matches_are_counted_listed_and_lead_to_their_moments(self, opened: Page) -> None:
-        """As many as the log has; a click goes there."""
         page = searching(opened, text="promise reports:any")
         lines = recorded("local-late-proposer")
         hits = singles(lines, "promise reports:any")
@@ -70,7 +68,6 @@ class TestPanel:
         expect(page).to_have_url(re.compile(f"at={hits[1]}$"))
 
     def test_enter_goes_from_match_to_match(self, opened: Page) -> None:
-        """With Shift back; buttons do the same."""
         page = searching(opened, text="promise reports:any")
         hits = singles(recorded("local-late-proposer"), "promise reports:any")
         page.locator("#find-text").press("Enter")
@@ -82,8 +79,7 @@ class TestPanel:
         page.get_by_role("button", name="Next match").click()
         expect(page).to_have_url(re.compile(f"at={hits[1]}$"))
 
-    def test_an_error_is_shown_where_it_is(self, opened: Page) -> None:
-        """In words, and marked in the text."""
+    def test_a_syntax_error_is_shown_with_its_position(self, opened: Page) -> None:
         page = searching(opened, text="accept form:n1")
         expect(page.locator("#find-error")).to_contain_text("At character 8")
         expect(page.locator(".find-where mark")).to_have_text("form")
@@ -93,8 +89,7 @@ class TestPanel:
         expect(page.locator("#find-text")).to_have_attribute("aria-invalid", "false")
         expect(page.locator(".find-count")).to_be_visible()
 
-    def test_a_pattern_teaches_what_to_look_at(self, opened: Page) -> None:
-        """Chosen from a list, it becomes the query."""
+    def test_an_example_fills_in_the_query_and_explains_it(self, opened: Page) -> None:
         page = searching(opened, BROKEN)
         page.get_by_label("Examples").select_option(
             label="A Promise reports a value, an Accept proposes another"
@@ -106,8 +101,7 @@ class TestPanel:
         expect(page.locator(".find-count")).to_have_text("1 match.")
         expect(page.locator(".find-hits li").first.locator(".find-hit")).to_have_count(2)
 
-    def test_the_form_and_the_text_are_one_query(self, opened: Page) -> None:
-        """What is chosen in the form stands in the text, and the other way round."""
+    def test_the_form_and_the_query_text_stay_in_sync(self, opened: Page) -> None:
         page = searching(opened, CRASH)
         with_form(page)
         page.get_by_label("Type").select_option("accept")
@@ -124,9 +118,8 @@ class TestPanel:
         expect(page.locator("#find-text")).to_have_value("accept")
 
     def test_matches_are_highlighted_in_the_drawing(self, opened: Page) -> None:
-        """The drawing changes with the query, and comes back without it."""
         page = searching(opened)
-        # Its first line asks for a guess, and what is to come is hidden there.
+        # The first event asks for a prediction, which hides later events.
         page.locator("h1").click()
         page.keyboard.press("End")
         drawn = "document.getElementById('spacetime').toDataURL()"
@@ -139,8 +132,7 @@ class TestPanel:
         expect(page.locator(".find-count")).to_have_count(0)
         awaited(page, f"{drawn} === {json.dumps(before)}")
 
-    def test_the_list_of_events_can_be_narrowed_to_what_was_found(self, opened: Page) -> None:
-        """Both ends of each message, and nothing else."""
+    def test_the_event_list_can_be_limited_to_the_matches(self, opened: Page) -> None:
         page = searching(opened, text="accept from:n5")
         everything = words(page.locator("#events-title").inner_text())
         page.get_by_label("Show only matches in the event list").check()
@@ -151,14 +143,12 @@ class TestPanel:
         page.get_by_label("Show only matches in the event list").uncheck()
 
     def test_untrusted_values_stay_text(self, opened: Page) -> None:
-        """In results and in errors."""
         page = searching(opened, text="<img/src=x>")
         expect(page.locator("#find-error")).to_contain_text("<")
         assert page.locator("img").count() == 0
 
     @pytest.mark.parametrize("width", [1360, 390])
-    def test_axe_finds_nothing_and_nothing_sticks_out(self, opened: Page, width: int) -> None:
-        """With results, with the form open, and with an error."""
+    def test_the_panel_is_accessible_and_fits_the_window(self, opened: Page, width: int) -> None:
         page = searching(opened, BROKEN, "request")
         page.set_viewport_size({"width": width, "height": 844})
         awaited(page, f"innerWidth === {width}")

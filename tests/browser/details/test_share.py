@@ -36,7 +36,6 @@ from tests.support.web.tools import (
 
 @pytest.fixture(scope="module")
 def logs(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A folder of runs."""
     folder = tmp_path_factory.mktemp("logs")
     write_runs(folder)
     return folder
@@ -44,7 +43,6 @@ def logs(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture(scope="module")
 def address(logs: Path) -> Iterator[str]:
-    """The page with those runs."""
     with served(logs) as url:
         yield url
 
@@ -54,13 +52,13 @@ Theme = Literal["light", "dark"]
 
 @pytest.fixture(scope="module")
 def opened(browser: Browser, address: str) -> Iterator[Page]:
-    """A page for whoever shares a run of their own; a theme and a size are changed back."""
+    """A shared page. A test that changes its size must restore it."""
     with visiting(browser, address) as open_page:
         yield open_page(f"#run={LATE}", reduced_motion="reduce")
 
 
 def shared(page: Page, what: str = f"run={LATE}", at: str = "", theme: Theme = "light") -> Page:
-    """The page as a link shows it to somebody new, with its share sheet open."""
+    """Open a run in a theme, and open its export sheet."""
     if page.locator(".sheet").count():
         page.locator(".sheet > .close").click()
     page.emulate_media(color_scheme=theme)
@@ -73,15 +71,14 @@ def shared(page: Page, what: str = f"run={LATE}", at: str = "", theme: Theme = "
 
 
 def made(page: Page, button: str) -> tuple[str, bytes]:
-    """Press a button, and take what the page hands over: its name and its content."""
+    """Click a button, and return the name and content of the downloaded file."""
     with page.expect_download() as download:
         page.get_by_role("button", name=button, exact=True).click()
     return download.value.suggested_filename, Path(download.value.path()).read_bytes()
 
 
 class TestSheet:
-    def test_a_picture_is_what_is_seen(self, opened: Page) -> None:
-        """Its name says run and moment; the whole run is wider."""
+    def test_a_picture_shows_the_visible_part_or_the_whole_run(self, opened: Page) -> None:
         page = shared(opened, at="n1/4/225")
         name, picture = made(page, "SVG picture")
         assert name == f"{LATE}-at-n1-4-225.svg"
@@ -94,8 +91,7 @@ class TestSheet:
         assert float(whole.get("width", "0")) > float(seen.get("width", "0"))
         assert "chosen: apple at 1.n1" in [text.text for text in whole.iter(f"{SVG}text")]
 
-    def test_a_report_shows_the_whole_run_wherever_the_page_stands(self, opened: Page) -> None:
-        """Nothing in its picture is pale because it is still to come."""
+    def test_a_report_does_not_depend_on_the_cursor(self, opened: Page) -> None:
         page = shared(opened, at="n1/4/225")
         pictures = []
         for key in ("Home", "End"):
@@ -105,7 +101,6 @@ class TestSheet:
         assert pictures[0] == pictures[1]
 
     def test_no_label_is_cut_at_the_end_of_a_whole_run(self, opened: Page) -> None:
-        """Measured with the letters of the screen, on a run that ends with a wish being pushed."""
         page = shared(opened, "story=broken--stale-promises-shortest")
         page.get_by_label("the whole run").check()
         picture = made(page, "SVG picture")[1].decode()
@@ -129,8 +124,7 @@ class TestSheet:
         assert drawn.locator("svg text", has_text="proposes apple").count() == 1
         drawn.close()
 
-    def test_a_picture_wears_the_theme(self, opened: Page) -> None:
-        """Light or dark as shown."""
+    def test_a_picture_uses_the_current_theme(self, opened: Page) -> None:
         light = made(shared(opened, theme="light"), "SVG picture")[1].decode()
         dark = made(shared(opened, theme="dark"), "SVG picture")[1].decode()
         assert '<rect width="' in light
@@ -138,8 +132,7 @@ class TestSheet:
         assert 'fill="#171d25"' in dark
         assert 'fill="#ffffff"' not in dark
 
-    def test_a_png_is_twice_as_fine(self, opened: Page) -> None:
-        """Twice the pixels of the screen each way, and not empty."""
+    def test_a_png_has_twice_the_screens_resolution(self, opened: Page) -> None:
         page = shared(opened)
         canvas = page.locator("#spacetime").bounding_box()
         assert canvas is not None
@@ -155,7 +148,6 @@ class TestSheet:
     def test_the_report_opens_without_a_network(
         self, opened: Page, browser: Browser, tmp_path: Path, theme: Theme
     ) -> None:
-        """From a file, in a browser without scripts, with nothing refused and nothing asked for."""
         page = shared(opened, f"run={BROKEN}", theme=theme)
         name, report = made(page, "HTML report")
         path = tmp_path / name
@@ -191,16 +183,15 @@ class TestSheet:
         finally:
             context.close()
 
-    def test_the_log_is_the_log_byte_for_byte(self, opened: Page, logs: Path) -> None:
-        """Though its times are numbers that a browser cannot hold exactly."""
+    def test_the_exported_log_is_byte_for_byte_the_original(self, opened: Page, logs: Path) -> None:
+        """The log's timestamps are too large for JavaScript's numbers to hold exactly."""
         name, log = made(shared(opened, f"run={PARTITION}"), "Log")
         assert name == f"{PARTITION}.jsonl"
         assert log == (logs / PARTITION / "events.jsonl").read_bytes()
 
-    def test_single_nodes_logs_are_merged_and_every_row_is_as_it_was(
+    def test_dropped_node_logs_are_exported_merged_and_unchanged(
         self, visit: Callable[..., Page]
     ) -> None:
-        """Dropped as files of nodes; times in nanoseconds survive."""
         lines = recorded("local-partition")
         page = visit()
         nodes = {line["node"] for line in lines}
@@ -217,10 +208,10 @@ class TestSheet:
         log = made(page, "Log")[1]
         assert sorted(log.splitlines(keepends=True)) == sorted(map(encode, lines))
 
-    def test_of_a_long_run_the_bytes_come_from_where_they_lie(
+    def test_a_long_run_is_exported_from_its_file(
         self, visit: Callable[..., Page], tmp_path: Path
     ) -> None:
-        """Its index alone is in memory; lines are read again for what is made of them."""
+        """Only the index of a long run is in memory, so an export must read the file again."""
         path = tmp_path / "long.jsonl"
         path.write_bytes(b"".join(map(encode, log_lines(26_000))))
         assert path.stat().st_size > 5_000_000
@@ -236,8 +227,9 @@ class TestSheet:
             line_id(line): narrate(line) for line in log_lines(26_000)
         }
 
-    def test_the_log_of_a_live_run_is_what_has_come(self, browser: Browser, tmp_path: Path) -> None:
-        """Byte for byte, while it goes on; and its other forms are made of the same lines."""
+    def test_a_live_run_exports_the_events_received_so_far(
+        self, browser: Browser, tmp_path: Path
+    ) -> None:
         lines = merge(on_a_real_day(log_lines(1_500)))
         path = tmp_path / "simulated-1500.jsonl"
         path.write_text(text_of(lines), "utf-8")
@@ -257,8 +249,7 @@ class TestSheet:
             assert clocks_tell(lines[:400], [clock for _, clock, _ in events[:400]])
             assert trace_faults(json.loads(made(page, "Chrome trace")[1])) == []
 
-    def test_other_programs_get_their_forms(self, opened: Page) -> None:
-        """ShiViz and Perfetto, named after the run."""
+    def test_shiviz_and_chrome_traces_are_valid_and_named_after_the_run(self, opened: Page) -> None:
         page = shared(opened, f"run={CRASH}")
         name, text = made(page, "ShiViz log")
         assert name == f"{CRASH}.shiviz.log"
@@ -270,7 +261,6 @@ class TestSheet:
     def test_a_story_has_a_scenario_and_a_bare_log_says_that_it_has_none(
         self, opened: Page, tmp_path: Path
     ) -> None:
-        """The file is read by the lab's own reader."""
         page = shared(opened, "story=basic")
         name, text = made(page, "Scenario")
         assert name.endswith(".yaml")
@@ -282,7 +272,6 @@ class TestSheet:
         expect(page.locator(".share-said")).to_contain_text("only a log")
 
     def test_the_link_leads_to_the_moment(self, opened: Page, visit: Callable[..., Page]) -> None:
-        """In a field that can be copied from; the page that it opens shows the same."""
         page = shared(opened, at="n1/4/225")
         page.get_by_role("button", name="Make the link").click()
         link = page.get_by_role("textbox", name="Link")
@@ -291,8 +280,7 @@ class TestSheet:
         other = visit(link.input_value()[link.input_value().index("#") :])
         expect(other.locator(".sentence")).to_have_text(said)
 
-    def test_where_copying_is_refused_the_field_is_selected(self, opened: Page) -> None:
-        """And the page says what to do."""
+    def test_the_link_is_selected_if_the_clipboard_is_unavailable(self, opened: Page) -> None:
         page = shared(opened)
         page.evaluate(
             "() => { navigator.clipboard.writeText = () => Promise.reject(new Error('no')); }"
@@ -307,8 +295,7 @@ class TestSheet:
         assert page.evaluate(selected) == page.get_by_label("Link", exact=True).input_value()
         page.evaluate("() => { delete navigator.clipboard.writeText; }")
 
-    def test_the_keyboard_is_enough(self, opened: Page) -> None:
-        """Tab to a button, Enter, and the file is there."""
+    def test_an_export_works_by_keyboard(self, opened: Page) -> None:
         page = shared(opened)
         page.get_by_role("button", name="HTML report").focus()
         page.keyboard.press("Tab")
@@ -319,8 +306,7 @@ class TestSheet:
         expect(page.locator(".share-said")).to_contain_text("Exported")
 
     @pytest.mark.parametrize("width", [1360, 390])
-    def test_axe_finds_nothing_and_nothing_sticks_out(self, opened: Page, width: int) -> None:
-        """In light and dark, at the width of a phone, too."""
+    def test_the_panel_is_accessible_and_fits_the_window(self, opened: Page, width: int) -> None:
         page = shared(opened, f"run={BROKEN}")
         page.set_viewport_size({"width": width, "height": 844})
         awaited(page, f"innerWidth === {width}")

@@ -16,17 +16,16 @@ __all__ = ["shared"]
 DESK: Final[ViewportSize] = {"width": 1360, "height": 900}
 PHONE: Final[ViewportSize] = {"width": 390, "height": 844}
 APART: Final = 1 if THOROUGH else 4
-"""How many lines lie between the moments that are looked at."""
+"""The distance between the events that are checked."""
 
 
 def opened(page: Page, hash_: str, size: ViewportSize) -> Page:
-    """The page at a run, in a window of that size."""
     page.set_viewport_size(size)
     return reopened(page, hash_)
 
 
 def found_at(page: Page, at: int, look: str) -> Any:
-    """What a function finds at a line, to which the scrubber leads."""
+    """Move the scrubber to an event, and return the result of a JavaScript function there."""
     return page.evaluate(
         f"""async at => {{
             const scrubber = document.querySelector(".scrubber");
@@ -40,7 +39,7 @@ def found_at(page: Page, at: int, look: str) -> Any:
 
 
 def box(place: Locator) -> tuple[float, float, float]:
-    """Where something is: its left, its top and its width."""
+    """Return an element's left, top and width."""
     found = place.bounding_box()
     assert found is not None
     return found["x"], found["y"], found["width"]
@@ -48,7 +47,6 @@ def box(place: Locator) -> tuple[float, float, float]:
 
 @pytest.mark.parametrize("hash_", ["", "#story=basic"])
 def test_memory_changes_are_visible_on_a_desktop(shared: Page, hash_: str) -> None:
-    """Nobody has to guess that its card scrolls: it is what the moment is about."""
     page = opened(shared, hash_, DESK)
     seen = 0
     for at in range(10, 110, APART):
@@ -65,8 +63,7 @@ def test_memory_changes_are_visible_on_a_desktop(shared: Page, hash_: str) -> No
     assert seen > 20 / APART
 
 
-def test_play_stays_where_it_is_on_a_phone(shared: Page) -> None:
-    """Whatever sentence comes above it: the finger is there already."""
+def test_the_play_button_does_not_move_on_a_phone(shared: Page) -> None:
     page = opened(shared, "#story=partition", PHONE)
     heights, places = set(), set()
     for at in range(15, 160, 3 * APART):
@@ -88,8 +85,7 @@ def test_play_stays_where_it_is_on_a_phone(shared: Page) -> None:
         expect(page.locator(play)).to_have_text(re.compile("Play"))
 
 
-def test_the_ring_stays_where_it_is_when_the_welcome_is_closed(shared: Page) -> None:
-    """On a phone it stands first while a newcomer watches; it must not seem to vanish."""
+def test_the_ring_does_not_move_when_the_welcome_card_closes(shared: Page) -> None:
     page = opened(shared, "", PHONE)
     expect(page.locator(".welcome")).to_be_visible()
     ring, sentence = page.locator("#ring"), page.locator("#say")
@@ -102,8 +98,7 @@ def test_the_ring_stays_where_it_is_when_the_welcome_is_closed(shared: Page) -> 
     expect(ring).to_be_in_viewport()
 
 
-def test_the_table_shows_that_it_goes_on_to_the_right(shared: Page) -> None:
-    """A shade at its edge, which is gone where it ends."""
+def test_a_wide_table_has_a_shadow_until_it_is_scrolled_to_its_end(shared: Page) -> None:
     page = opened(shared, "#story=partition&at=n1/1/42", PHONE)
     settled(page)
     table = page.locator(".scroll-x")
@@ -133,7 +128,6 @@ def test_the_table_shows_that_it_goes_on_to_the_right(shared: Page) -> None:
 def test_placeholders_are_not_clipped(
     shared: Page, hash_: str, field: str, size: ViewportSize
 ) -> None:
-    """What a hint leaves out nobody can ask for."""
     page = opened(shared, "#story=partition", size)
     page.evaluate("hash => { location.hash = hash; }", hash_)
     expect(page.locator(field)).to_be_visible()
@@ -152,7 +146,6 @@ def test_placeholders_are_not_clipped(
 
 
 def test_the_next_key_continues_from_the_end_of_a_guide(shared: Page) -> None:
-    """As its button does: to the next exhibit, and out of the last one."""
     page = opened(shared, "#tour=6.2", DESK)
     guide = page.locator(".guide")
     expect(guide.locator("[aria-current=step]")).to_have_text("6")

@@ -16,13 +16,11 @@ __all__ = ["shared"]
 
 @pytest.fixture(scope="module")
 def address(three_runs: str) -> str:
-    """The page, with the three runs that these tests share."""
     return three_runs
 
 
 class TestTime:
-    def test_the_sentence_at_each_step_is_the_terminals(self, shared: Page) -> None:
-        """Forwards by event, over what the level of detail shows."""
+    def test_the_sentence_at_each_step_matches_the_terminal(self, shared: Page) -> None:
         lines = recorded("local-partition")
         page = reopened(shared, run(PARTITION))
         stops = [at for at, line in enumerate(lines) if level_of(line) != "quiet"]
@@ -31,8 +29,7 @@ class TestTime:
             page.keyboard.press("ArrowRight")
             expect(page.locator(".sentence")).to_have_text(said(lines, at), use_inner_text=True)
 
-    def test_backwards_shows_what_forwards_showed(self, shared: Page) -> None:
-        """The table, the meters and the ring at a moment do not depend on the way there."""
+    def test_stepping_back_restores_the_same_state(self, shared: Page) -> None:
         page = reopened(shared, run(PARTITION))
         seen = []
         for _ in range(8):
@@ -46,7 +43,6 @@ class TestTime:
             assert moment(page) == expected
 
     def test_key_moments_match_the_reducer(self, shared: Page) -> None:
-        """Shift and an arrow go from one to the next; the last step goes to the end."""
         lines = recorded("local-partition")
         page = reopened(shared, run(PARTITION))
         for at in points(lines):
@@ -56,8 +52,7 @@ class TestTime:
         page.keyboard.press("Shift+ArrowRight")
         expect(page.locator(".happening h2")).to_contain_text(f"event {len(lines)} of")
 
-    def test_home_end_and_the_scrubber(self, shared: Page) -> None:
-        """To both ends, and anywhere between."""
+    def test_home_end_and_the_scrubber_move_the_cursor(self, shared: Page) -> None:
         page = reopened(shared, run(PARTITION))
         page.keyboard.press("End")
         expect(page.locator(".happening h2")).to_contain_text("event 244 of 244")
@@ -66,8 +61,7 @@ class TestTime:
         page.get_by_label("Event", exact=True).fill("99")
         expect(page.locator(".happening h2")).to_contain_text("event 100 of 244")
 
-    def test_play_goes_on_and_stops_at_a_violation(self, shared: Page) -> None:
-        """It does not run past what a person came to see."""
+    def test_playback_stops_at_a_violation(self, shared: Page) -> None:
         page = reopened(shared, run(BROKEN))
         settled(page)
         violated = page.locator(".happening h2").inner_text()
@@ -81,7 +75,6 @@ class TestTime:
         assert page.locator(".happening h2").inner_text() == violated
 
     def test_with_reduced_motion_playback_jumps_between_key_moments(self, visit: Visit) -> None:
-        """Nothing moves in between."""
         stops = points(recorded("local-partition"))[:3]
         page = visit(
             run(PARTITION),
@@ -91,7 +84,7 @@ class TestTime:
         page.get_by_label("Speed").select_option("4")
         page.locator("h1").click()
         page.keyboard.press("Space")
-        # It does not stay at any of them: whoever looks late is told by what was kept.
+        # Playback does not stop, so check the recorded positions.
         awaited(page, f"window.recorded.length > {len(stops)}")
         at = [re.findall(r"\d+", text)[0] for text in recorded_texts(page)]
         assert at[1 : len(stops) + 1] == [str(stop + 1) for stop in stops]

@@ -15,21 +15,19 @@ VISIT = CALM
 
 @pytest.fixture(scope="module")
 def folders(tmp_path_factory):
-    """An acceptor that forgets, and a proposer that does right."""
+    """The runs of an acceptor that forgets its state and of a correct proposer."""
     places = Places(tmp_path_factory.mktemp("home"))
     return acceptor("a1 kill p2").keep(places), proposer(["n1", "n3"]).keep(places)
 
 
 @pytest.fixture(scope="module")
 def address(folders):
-    """The page, with both."""
     with serving(folders[0].parent) as url:
         yield url
 
 
 @pytest.mark.parametrize("size", ["laptop", "phone"])
-def test_the_stage_describes_each_reply_of_an_acceptor(visit, folders, size):
-    """And claims nothing of its disk."""
+def test_the_stage_describes_an_acceptors_replies_but_not_its_disk(visit, folders, size):
     page = visit(run(folders[0].name), viewport=SIZES[size])
     said = " ".join(walk(page))
     assert (
@@ -41,7 +39,6 @@ def test_the_stage_describes_each_reply_of_an_acceptor(visit, folders, size):
 
 
 def test_the_verdict_lists_the_rules_that_are_not_checked(visit, folders):
-    """With the reason, and without a tick."""
     page = visit(run(folders[1].name))
     assert "disk" not in " ".join(walk(page))
     page.keyboard.press("End")

@@ -19,13 +19,11 @@ __all__ = ["shared"]
 
 @pytest.fixture(scope="module")
 def address(three_runs: str) -> str:
-    """The page, with the three runs that these tests share."""
     return three_runs
 
 
 class TestVerdict:
-    def test_a_violated_run_opens_where_it_is_violated(self, shared: Page) -> None:
-        """With the events that prove it quoted, each a way to its moment."""
+    def test_a_run_opens_at_its_violation_with_the_evidence(self, shared: Page) -> None:
         page = reopened(shared, run(BROKEN))
         expect(page.locator(".run-bar .verdict-violated")).to_be_visible()
         expect(page.locator(".chip.point.violation").first).to_be_visible()
@@ -40,8 +38,7 @@ class TestVerdict:
         page.keyboard.press("End")
         expect(page.locator(".rules .rule-violated")).to_have_count(2)
 
-    def test_the_verdict_is_that_of_the_moment(self, shared: Page) -> None:
-        """Safe so far before it is broken, broken from then on; and the way to it is one click."""
+    def test_the_verdict_follows_the_cursor(self, shared: Page) -> None:
         page = reopened(shared, run(BROKEN))
         settled(page)
         violated = page.locator(".happening h2").inner_text()
@@ -56,7 +53,7 @@ class TestVerdict:
         expect(page.locator(".rules .rule-violated")).to_contain_text("R4")
 
     def test_the_expected_behaviour_is_stated_by_the_rule_alone(self, shared: Page) -> None:
-        """n3 pushes the lower of two reports, and believes that it must: the headline does not."""
+        """n3 logs that it must propose the lower report, which the headline must not repeat."""
         page = reopened(shared, "#story=broken--lowest-report-by-hand")
         violations = page.locator(".violations > li")
         expect(violations).to_have_count(1)
@@ -69,15 +66,15 @@ class TestVerdict:
         expect(page.locator(".happening .chip.point")).to_have_text("Violation")
 
     def test_a_run_that_could_not_be_checked_says_why(self, shared: Page) -> None:
-        """Unknown is not ok."""
         page = reopened(shared, run(PARTITION))
         # Beside the question that the run opens with no verdict is shown.
         page.keyboard.press("ArrowRight")
         expect(page.locator(".run-bar .verdict-unknown")).to_be_visible()
         expect(page.locator(".verdict")).to_contain_text("Why the result is unknown")
 
-    def test_expectations_name_the_lines_that_met_them(self, shared: Page, tmp_path: Path) -> None:
-        """A line that is named is a way to its moment."""
+    def test_expectations_link_to_the_events_that_met_them(
+        self, shared: Page, tmp_path: Path
+    ) -> None:
         lines = recorded("local-late-proposer")
         folder = write_run(tmp_path, "expected", lines)
         path = folder / "verdict.json"
@@ -106,7 +103,6 @@ class TestVerdict:
     def test_a_recorded_run_links_to_the_shortest_counterexample(
         self, shared: Page, tmp_path: Path
     ) -> None:
-        """Of the same variant, whichever scenario it was; a run of none has no such link."""
         files = story_files("broken--accept-below-promise")
         for name in ("events.jsonl", "run.json", "verdict.json", "why.json"):
             (tmp_path / name).write_bytes(files[name])

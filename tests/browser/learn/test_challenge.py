@@ -12,7 +12,6 @@ from tests.support.web.sandbox import do, done, still
 
 
 def test_challenge_stays_visible_and_links_back(sandbox: Page) -> None:
-    """It survives a command and a reload, is put away with a button, and leads to the exhibit."""
     with still(sandbox) as page:
         go(page, "#exhibit=two-phases.4")
         challenge = lesson_words(page, "two-phases")["challenge"]
@@ -40,7 +39,7 @@ def test_challenge_stays_visible_and_links_back(sandbox: Page) -> None:
 
 
 def test_see_the_whole_run_closes_the_lesson(sandbox: Page) -> None:
-    """It begins at its start, where what the caption says has not happened yet."""
+    """The run opens at its start, where the caption would be wrong."""
     with still(sandbox) as page:
         go(page, "#exhibit=degradation.3")
         stage(page).get_by_role("button", name="See the whole run").click()

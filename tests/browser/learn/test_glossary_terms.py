@@ -10,7 +10,6 @@ from tests.support.web.stage import CALM, SIZES
 
 @pytest.fixture(scope="module")
 def address(three_runs: str) -> str:
-    """The address of the web UI."""
     return three_runs
 
 
@@ -21,7 +20,6 @@ def glossary_entry(page: Page, term: str) -> dict[str, str]:
 
 
 def test_hover_explains_a_term_until_the_mouse_leaves(visit: Visit) -> None:
-    """The tooltip also gives the paper's term, and stays open under the mouse."""
     page = visit("#intro=4", **CALM)
     expect(page.locator(".guide dfn")).to_have_text("ballot")
     page.locator(".guide dfn .term").hover()
@@ -34,7 +32,6 @@ def test_hover_explains_a_term_until_the_mouse_leaves(visit: Visit) -> None:
 
 
 def test_focus_explains_a_term_and_escape_closes_only_the_tooltip(visit: Visit) -> None:
-    """The tooltip also closes when the caption changes."""
     page = visit("#intro=2", **CALM)
     terms, tooltip = page.locator(".caption .term"), page.get_by_role("tooltip")
     expect(page.locator(".guide[data-arrived]")).to_be_visible()
@@ -53,7 +50,6 @@ def test_focus_explains_a_term_and_escape_closes_only_the_tooltip(visit: Visit) 
 
 
 def test_a_tap_explains_a_term_inside_a_phones_screen(visit: Visit) -> None:
-    """A tap elsewhere closes the tooltip."""
     page = visit("#intro=2", viewport=SIZES["phone"], has_touch=True, **CALM)
     expect(page.locator(".guide[data-arrived]")).to_be_visible()
     page.locator(".caption .term", has_text="acceptor").tap()
@@ -64,7 +60,6 @@ def test_a_tap_explains_a_term_inside_a_phones_screen(visit: Visit) -> None:
 
 
 def test_the_stages_caption_explains_its_terms(visit: Visit) -> None:
-    """The welcome screen rests on a caption that says "chosen"."""
     page = visit(**CALM)
     page.locator("#say .term", has_text="chosen").hover()
     expect(page.get_by_role("tooltip")).to_contain_text(glossary_entry(page, "chosen")["meaning"])

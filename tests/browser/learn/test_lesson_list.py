@@ -17,7 +17,6 @@ from tests.support.web.page import Visit
 
 
 def test_list_opens_a_lesson_and_marks_it_once_answered(visit: Visit) -> None:
-    """The browser's Back button returns to the list."""
     page = visit("#lessons", details=False, **VISIT)
     cards = stage(page).locator(".lesson")
     answered = stage(page).locator(".lesson[data-answered]")
@@ -34,7 +33,6 @@ def test_list_opens_a_lesson_and_marks_it_once_answered(visit: Visit) -> None:
 
 @pytest.mark.parametrize("link", ["#lessons", "#variants"])
 def test_list_is_accessible_and_fits_a_phone(visit: Visit, link: str) -> None:
-    """In the light and the dark theme."""
     page = visit(link, details=False, viewport={"width": 360, "height": 740})
     expect(stage(page).locator("li").first).to_be_visible()
     assert page.evaluate("document.documentElement.scrollWidth") <= 360

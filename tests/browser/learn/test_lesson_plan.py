@@ -28,7 +28,7 @@ def test_every_web_link_is_checked() -> None:
 
 @pytest.mark.parametrize(("text", "link"), LINKS, ids=[link for _, link in LINKS])
 def test_link_opens_the_quoted_moment(page: Page, text: str, link: str) -> None:
-    """The link's text is part of the headline, and the run has reached that caption's event."""
+    """In the document, a link's text quotes part of the headline."""
     go(page, link)
     expect(stage(page).locator("#guide-title")).to_contain_text(text)
     if link.startswith(("#intro", "#exhibit")):

@@ -22,7 +22,6 @@ def cell(page: Page, row: str, slot: int):
 
 @pytest.mark.parametrize(("lesson", "size"), WALKS if THOROUGH else WALKS[1:3])
 def test_every_screen_shows_its_caption_and_slot(visit: Visit, lesson: str, size: str) -> None:
-    """Nothing on the ring overlaps, and only the lesson on reads has the bars."""
     page = visit(f"#exhibit={lesson}", viewport=SIZES[size], **CALM)
     expect(page.locator(".guide[data-arrived]")).to_be_visible()
     for _, screen in zip(guided(page), multi_lessons()[lesson]["screens"], strict=True):
@@ -36,7 +35,6 @@ def test_every_screen_shows_its_caption_and_slot(visit: Visit, lesson: str, size
 
 
 def test_grid_shows_the_no_op_only_after_the_prediction(visit: Visit) -> None:
-    """A wrong answer is explained, and a new term has a tooltip."""
     page = visit("#exhibit=gaps.4", viewport=SIZES["laptop"], **CALM)
     expect(cell(page, "n1", 2)).to_contain_text("color=red")
     expect(page.locator(".show")).not_to_contain_text("no-op")
@@ -55,7 +53,6 @@ def test_grid_shows_the_no_op_only_after_the_prediction(visit: Visit) -> None:
 
 
 def test_bars_mark_the_stale_read_only_after_the_prediction(visit: Visit) -> None:
-    """Until then the read is pending."""
     page = visit("#exhibit=reads.3", **CALM)
     expect(page.locator(".operation.pending")).to_contain_text("get fruit")
     expect(page.locator(".operation.conflicting")).to_have_count(0)
@@ -65,7 +62,6 @@ def test_bars_mark_the_stale_read_only_after_the_prediction(visit: Visit) -> Non
 
 @pytest.mark.parametrize("lesson", MULTI_LESSONS if THOROUGH else MULTI_LESSONS[1:2])
 def test_challenge_opens_in_the_sandbox_and_leads_back(visit: Visit, lesson: str) -> None:
-    """The challenge's text stays beside a Multi-Paxos run."""
     words = multi_lessons()[lesson]["words"]
     link = f"#exhibit={lesson}.{len(words['beats'])}"
     page = visit(link, **CALM)
@@ -78,7 +74,6 @@ def test_challenge_opens_in_the_sandbox_and_leads_back(visit: Visit, lesson: str
 
 
 def test_known_bug_shows_its_diff_evidence_and_lesson(visit: Visit) -> None:
-    """The list's search finds the bugs of Multi-Paxos."""
     page = visit("#variants", **CALM)
     page.locator("#variant-text").fill("multi-paxos")
     stage(page).get_by_role("button", name=re.compile("^leader-reads-alone")).click()
@@ -90,7 +85,6 @@ def test_known_bug_shows_its_diff_evidence_and_lesson(visit: Visit) -> None:
 
 
 def test_multi_paxos_code_is_loaded_only_when_its_story_is_opened(visit: Visit) -> None:
-    """The first screen and the list of runs do not need it."""
     urls: list[str] = []
     page = visit(
         "", prepare=lambda new: new.on("request", lambda one: urls.append(one.url)), **CALM

@@ -40,7 +40,7 @@ __all__ = ["VISIT"]
 
 @pytest.fixture(scope="module")
 def room(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Any]:
-    """All that it says, with the places of its moments."""
+    """The texts of the tours and lessons, and the event at which each caption is shown."""
     return told(write_stories(tmp_path_factory.mktemp("stories")))
 
 
@@ -49,14 +49,14 @@ PHONE = {"width": 390, "height": 844}
 
 @pytest.fixture(scope="module")
 def wide(browser: Browser, address: str) -> Iterator[Page]:
-    """A page for whoever goes to a place of their own; each question is answered by one test."""
+    """A shared page. It remembers answers, so only one test may answer each question."""
     with visiting(browser, address) as open_page:
         yield open_page("#tour=1", **VISIT)
 
 
 @pytest.fixture(scope="module")
 def phone(browser: Browser, address: str) -> Iterator[Page]:
-    """A page on a phone, where nobody answers a question."""
+    """A shared page of a phone's size. Tests must not answer its questions."""
     with visiting(browser, address) as open_page:
         yield open_page("#tour=1", details=False, **{**VISIT, "viewport": PHONE})
 
@@ -67,7 +67,7 @@ def at_step(page: Page, number: int) -> None:
 
 
 def walk(page: Page, places: list[dict[str, Any]]) -> None:
-    """Go through a guide by keyboard, predicting right; each scene must come."""
+    """Step through a guide by keyboard, answer correctly, and check each scene's event."""
     for number, place in enumerate(places):
         if number:
             page.keyboard.press("n")
@@ -82,7 +82,6 @@ def walk(page: Page, places: list[dict[str, Any]]) -> None:
 def test_the_tour_goes_from_moment_to_moment_by_keyboard(
     visit: Callable[..., Page], room: dict[str, Any]
 ) -> None:
-    """Six steps, each with its moment on the screen; Back leads back, Escape leaves."""
     page = visit("#tour=1")
     walk(page, places_of(room, "tour"))
     expect(page).to_have_url(re.compile(r"#tour=6\.2$"))
@@ -98,7 +97,7 @@ def test_the_tour_goes_from_moment_to_moment_by_keyboard(
 def test_the_main_tour_has_its_own_links_and_ends_at_the_sandbox(
     visit: Callable[..., Page], room: dict[str, Any]
 ) -> None:
-    """Only its last step lists violations, although the simplified protocol has some too."""
+    """Only the last step lists violations, although the simplified protocol has some too."""
     page = visit("#intro=3")
     at_event(page, places_of(room, "intro/majority")[0]["scene"]["at"])
     expect(stage(page).locator(".broken")).to_have_count(0)
@@ -118,7 +117,7 @@ def test_the_main_tour_has_its_own_links_and_ends_at_the_sandbox(
 
 
 def test_the_tour_draws_the_accept_that_it_asks_about(visit: Callable[..., Page]) -> None:
-    """It was sent before n3 crashed, and arrives after the restart."""
+    """The Accept was sent before n3 crashed, and arrives after the restart."""
     page = visit("#intro=4.2", details=False, reduced_motion="reduce")
     expect(page.locator(".guide[data-arrived]")).to_be_visible()
     expect(page.locator("#ring .message-label")).to_have_text(["Accept(1.n5, pear)"])
@@ -126,10 +125,9 @@ def test_the_tour_draws_the_accept_that_it_asks_about(visit: Callable[..., Page]
 
 
 @pytest.mark.parametrize("exhibit", EXHIBITS if THOROUGH else EXHIBITS[::4])
-def test_an_exhibit_goes_from_question_to_challenge(
+def test_a_lesson_goes_from_question_to_challenge(
     wide: Page, room: dict[str, Any], exhibit: str
 ) -> None:
-    """Predict, run, see, change."""
     page = go(wide, f"#exhibit={exhibit}")
     walk(page, places_of(room, f"exhibit/{exhibit}"))
     (words,) = [one for one in room["exhibits"] if one["id"] == exhibit]
@@ -138,8 +136,9 @@ def test_an_exhibit_goes_from_question_to_challenge(
     expect(stage(page).locator("[data-learn=sandbox]")).to_be_visible()
 
 
-def test_a_prediction_is_judged_once_and_then_explained(wide: Page, room: dict[str, Any]) -> None:
-    """Every answer stays, marked and with its reason; a second try is ignored."""
+def test_only_the_first_prediction_counts_and_every_answer_is_explained(
+    wide: Page, room: dict[str, Any]
+) -> None:
     page = go(wide, "#tour=3")
     (place,) = places_of(room, "tour/must-push")
     at_event(page, place["scene"]["at"])
@@ -166,7 +165,6 @@ def test_a_prediction_is_judged_once_and_then_explained(wide: Page, room: dict[s
 
 
 def test_skipping_a_question_shows_the_answer_without_a_verdict(wide: Page) -> None:
-    """A question never blocks the tour."""
     page = go(wide, "#tour=5")
     stage(page).get_by_role("button", name="Show me the answer").click()
     expect(stage(page).locator(".guess.right")).to_be_visible()
@@ -186,7 +184,6 @@ ON_TOP = """answers => answers.map(answer => {
     ["#tour=3", "#tour=5", *(f"#exhibit={one}" for one in EXHIBITS)][:: 1 if THOROUGH else 3],
 )
 def test_on_a_phone_nothing_covers_the_answers(phone: Page, hash_: str) -> None:
-    """All of them are in sight, where a finger meets them, before anything is scrolled."""
     page = go(phone, hash_)
     expect(page.locator("#ring .node").first).to_be_visible()
     expect(stage(page).locator(".guess")).to_have_count(3)
@@ -206,7 +203,6 @@ UNCOVERED = """ring => {
 
 @pytest.mark.parametrize("hash_", ["#tour=1", "#tour=4", "#exhibit=minority"])
 def test_on_a_phone_the_caption_does_not_cover_the_ring(phone: Page, hash_: str) -> None:
-    """The ring stands between the screen's upper edge and the caption's."""
     page = go(phone, hash_)
     expect(page.locator("#ring .node").first).to_be_visible()
     settled(page)
@@ -223,8 +219,7 @@ STICKY = """async guide => {
 
 
 @pytest.mark.parametrize("hash_", ["#tour=2", "#tour=4.5", "#exhibit=persistence.3"])
-def test_the_caption_stays_in_sight_while_one_scrolls(wide: Page, hash_: str) -> None:
-    """Whoever looks further down still reads what to look for, and can go on."""
+def test_the_caption_stays_visible_during_scrolling(wide: Page, hash_: str) -> None:
     page = go(wide, hash_)
     expect(page.locator("#now-title")).to_be_visible()
     settled(page)
@@ -232,16 +227,13 @@ def test_the_caption_stays_in_sight_while_one_scrolls(wide: Page, hash_: str) ->
     expect(stage(page).get_by_role("button", name="Next")).to_be_in_viewport()
 
 
-def test_each_caption_of_the_tour_is_the_one_of_its_moment(
-    wide: Page, room: dict[str, Any]
-) -> None:
-    """The numbers that a caption names stand on the page beside it."""
+def test_the_quorum_meters_match_the_tours_captions(wide: Page, room: dict[str, Any]) -> None:
     page = go(wide, "#tour=2.4")
     at_event(page, places_of(room, "tour/duel")[3]["scene"]["at"])
     expect_caption(page, step_words(page, "duel")["beats"][3])
     meter = page.locator(".meters li").first
     expect(meter).to_contain_text("apple")
-    # Chosen, though its proposer has heard of none: both numbers are told.
+    # The value is chosen, but its proposer has received no Accepted yet.
     expect(meter.locator(".dots.accepted .count")).to_have_text(["3", "0"])
     expect(meter.locator(".dots.accepted .count.full")).to_have_text("3")
     expect(page.locator(".meters h3")).to_contain_text("Quorum: 3 of 5")
@@ -253,7 +245,6 @@ def test_each_caption_of_the_tour_is_the_one_of_its_moment(
 
 
 def test_an_accepted_that_is_not_on_disk_is_marked(wide: Page) -> None:
-    """Chosen by what was said is not chosen by what is on disk, and the exhibit says which."""
     page = go(wide, "#exhibit=persistence.3")
     row = page.locator(".acceptors tbody tr", has_text="n2")
     expect(row).to_contain_text("power lost")
@@ -264,14 +255,13 @@ def test_an_accepted_that_is_not_on_disk_is_marked(wide: Page) -> None:
     rows = text_from(page, "learn/words.js", "words.table.rows")
     expect(kept).to_contain_text([row["where"] for row in rows])
     expect(kept.nth(1).locator("td")).to_have_text(["✓ kept", "✗ lost", "✗ not yet"])
-    # Where everybody writes first there is nothing to tell.
+    # Nothing is marked if every acceptor syncs before it replies.
     page.evaluate("location.hash = '#tour=1.3'")
     expect(page.locator(".choice li.chosen")).to_contain_text("lemon")
     expect(page.locator(".by-word, .acceptors .ahead")).to_have_count(0)
 
 
 def test_later_events_stay_hidden_in_the_tour(wide: Page) -> None:
-    """No arrow is drawn right of the cursor; out of the tour there are some."""
     ink = """() => {
         const canvas = document.getElementById("spacetime");
         const { width, height } = canvas;
@@ -286,7 +276,7 @@ def test_later_events_stay_hidden_in_the_tour(wide: Page) -> None:
     at_event(page, 13)
     settled(page)
     hidden = page.evaluate(ink)
-    # Nor do words tell it: neither the list nor "leads to".
+    # The event list and the "leads to" text hide later events too.
     for place in (".events li.future", ".reasons", ".so"):
         expect(page.locator(place).filter(visible=True)).to_have_count(0)
     page.keyboard.press("Escape")
@@ -297,10 +287,9 @@ def test_later_events_stay_hidden_in_the_tour(wide: Page) -> None:
     assert hidden < 5, "more than lanes and background"
 
 
-def test_a_link_leads_back_into_tour_exhibit_and_variant(
+def test_links_open_the_tour_a_lesson_and_the_variants(
     visit: Callable[..., Page], room: dict[str, Any]
 ) -> None:
-    """The address follows, and is followed; nonsense leads to the beginning."""
     page = visit("#tour=4.2")
     at_event(page, places_of(room, "tour/wall")[1]["scene"]["at"])
     page.keyboard.press("n")
@@ -332,10 +321,9 @@ RECORD = """() => {
 
 
 @pytest.mark.parametrize(("motion", "jumps"), [("reduce", True), ("no-preference", False)])
-def test_the_cursor_jumps_where_motion_is_unwelcome(
+def test_the_cursor_jumps_only_with_reduced_motion(
     wide: Page, room: dict[str, Any], motion: Literal["reduce", "no-preference"], jumps: bool
 ) -> None:
-    """And else goes line by line, so that one sees what led there."""
     first, second = places_of(room, "tour/alone")[:2]
     wide.emulate_media(reduced_motion=motion)
     page = go(wide, "#tour=1")
@@ -348,12 +336,12 @@ def test_the_cursor_jumps_where_motion_is_unwelcome(
     seen = page.evaluate("window.places.length")
     page.evaluate("window.places = null")
     page.emulate_media(reduced_motion="reduce")
-    # From there to there at once; or past lines between, however few frames there are.
+    # A jump shows two positions. An animation shows more, however few frames it gets.
     assert (seen == 2) == jumps, seen
 
 
 def test_each_caption_is_announced(wide: Page) -> None:
-    """In a live region that stays where it is, so that a screen reader reads each new one."""
+    """A screen reader announces changes only in a live region that stays in the document."""
     page = go(wide, "#tour=1")
     first, second, *_ = step_words(page, "alone")["beats"]
     expect_caption(page, first)
@@ -365,8 +353,9 @@ def test_each_caption_is_announced(wide: Page) -> None:
     assert page.evaluate("window.kept.map(one => one.isConnected)") == [True, True]
 
 
-def test_a_missing_story_shows_an_error(visit: Callable[..., Page]) -> None:
-    """The caption stays, and nothing is asked for again and again."""
+def test_a_missing_story_shows_an_error_and_is_not_requested_again(
+    visit: Callable[..., Page],
+) -> None:
     page = visit("#tour=1")
     at_event(page, 13)
     asked: list[str] = []
@@ -386,10 +375,9 @@ def test_a_missing_story_shows_an_error(visit: Callable[..., Page]) -> None:
     assert len(asked) == count
 
 
-def test_the_sandbox_opens_with_the_recipe_of_the_exhibit(
+def test_the_sandbox_opens_with_the_recipe_of_the_lesson(
     sandbox: Page, room: dict[str, Any]
 ) -> None:
-    """What is handed over is what stands in the exhibit, and its run is shown."""
     (recipe,) = [
         place["open"]["recipe"]
         for place in places_of(room, "exhibit/one-value")
@@ -425,8 +413,7 @@ STICKS_OUT = """stage => {
         ("#variant=number-reused", 390),
     ],
 )
-def test_axe_finds_nothing(wide: Page, hash_: str, judged: int) -> None:
-    """Labels, contrast, roles and order, wide or on a phone, in CI both; on neither sticks anything out."""
+def test_views_are_accessible(wide: Page, hash_: str, judged: int) -> None:
     page = go(wide, hash_)
     expect(page.locator("#now-title, .variant-list").first).to_be_visible()
     if hash_ == "#tour=3":
@@ -447,8 +434,7 @@ def test_axe_finds_nothing(wide: Page, hash_: str, judged: int) -> None:
     page.set_viewport_size({"width": 1360, "height": 900})
 
 
-def test_the_tour_is_taken_with_the_keyboard_alone(visit: Callable[..., Page]) -> None:
-    """From the menu to the first prediction, with Tab and Enter."""
+def test_the_tour_works_with_tab_and_enter(visit: Callable[..., Page]) -> None:
     page = visit("")
     page.keyboard.press("Tab")
     expect(page.get_by_role("navigation").get_by_role("button", name="Tour")).to_be_focused()
@@ -468,8 +454,9 @@ def test_the_tour_is_taken_with_the_keyboard_alone(visit: Callable[..., Page]) -
     expect_caption(page, step_words(page, "one-acceptor")["beats"][0])
 
 
-def test_the_side_tab_lists_tour_exhibits_and_variants(wide: Page, room: dict[str, Any]) -> None:
-    """A table of contents, which opens each."""
+def test_the_learn_tab_lists_the_tour_lessons_and_variants(
+    wide: Page, room: dict[str, Any]
+) -> None:
     page = wide
     page.keyboard.press("Escape")
     expect(stage(page)).to_have_count(0)

@@ -36,19 +36,18 @@ def wide(browser: Browser, address: str) -> Iterator[Page]:
 
 
 def repairing(page: Page, name: str = "promise-omits-accepted") -> Page:
-    """A variant with its editor open, and in it what is broken."""
+    """Open a variant's editor with the broken source in it."""
     go(page, f"#variant={name}")
     expect(stage(page).locator(".guide-name")).to_have_text(name)
     if page.locator("#repair-source").count() == 0:
         stage(page).get_by_role("button", name="Fix the bug").click()
-        # Nobody looks for it further down.
+        # The editor scrolls into view by itself.
         expect(page.locator("#repair-source")).to_be_in_viewport()
     stage(page).get_by_role("button", name="Reset").click()
     return page
 
 
 def test_the_list_of_variants_is_filtered(wide: Page) -> None:
-    """By rule, by lesson and by keyword."""
     page = go(wide, "#variants")
     entries = stage(page).locator(".variant-list li")
     expect(entries).to_have_count(len(ALL_VARIANTS))
@@ -68,7 +67,6 @@ def test_the_list_of_variants_is_filtered(wide: Page) -> None:
 
 
 def test_a_variant_shows_its_change_at_the_violation(wide: Page) -> None:
-    """With plus and minus, in words for a screen reader, beside the events that prove it."""
     name = "promise-omits-accepted"
     page = go(wide, f"#variant={name}")
     (variant,) = [one for one in variants_json()["variants"] if one["name"] == name]
@@ -105,7 +103,6 @@ def test_every_card_names_its_rule_and_gives_one_figure(wide: Page) -> None:
 
 
 def test_number_reused_shows_its_diff_and_the_reused_ballot(visit: Callable[..., Page]) -> None:
-    """The ring shows Prepare(1.n1) on its way to two acceptors that already promised 1.n1."""
     page = visit("#variant=number-reused", details=False, **VISIT)
     expect(stage(page).locator(".diff-row.del code")).to_have_text("return stored")
     expect(stage(page).locator(".diff-note")).to_contain_text("recover() at each restart")
@@ -135,7 +132,6 @@ def test_variant_without_a_story_shows_no_unrelated_run(wide: Page) -> None:
 
 
 def test_repair_on_the_server_engine_says_how_to_get_pyodide(visit: Callable[..., Page]) -> None:
-    """Edited code cannot be submitted, but the server still computes the variant's sandbox."""
     offer = {"available": True, "engine": "server", "why": "", "pyodide": None}
 
     def prepare(page: Page) -> None:
@@ -151,7 +147,6 @@ def test_repair_on_the_server_engine_says_how_to_get_pyodide(visit: Callable[...
 
 
 def test_every_variant_can_be_opened(wide: Page) -> None:
-    """Also those whose change is a setting, and that no story shows."""
     page = go(wide, "#variants")
     for variant in variants_json()["variants"][:: 1 if THOROUGH else 4]:
         page.evaluate(f"location.hash = '#variant={variant['name']}'")
@@ -163,7 +158,6 @@ def test_every_variant_can_be_opened(wide: Page) -> None:
 
 
 def test_editor_indents_on_tab_and_is_no_keyboard_trap(wide: Page) -> None:
-    """Tab indents, Shift+Tab takes it back, Escape and Tab leave; no key of the page works in it."""
     page = repairing(wide)
     editor = page.get_by_label("The handler's source")
     editor.focus()
@@ -183,7 +177,6 @@ def test_editor_indents_on_tab_and_is_no_keyboard_trap(wide: Page) -> None:
 
 
 def test_without_a_sandbox_all_but_repair_and_running_works(visit: Callable[..., Page]) -> None:
-    """And the page says what is missing."""
     missing_engine = {"available": False, "why": "Pyodide is not here.", "pyodide": None}
 
     def prepare(page: Page) -> None:
@@ -202,15 +195,21 @@ def test_without_a_sandbox_all_but_repair_and_running_works(visit: Callable[...,
 
 
 def test_open_in_sandbox_waits_for_the_list_of_stories(visit: Callable[..., Page]) -> None:
-    """That list has the seed and the node count, without which a different run would open."""
+    """The list has the seed and the node count, without which a different run would open."""
     held: list[Route] = []
+    is_released = False
 
     def hold(route: Route) -> None:
-        held.append(route)
+        # The request may reach this handler only after the release.
+        if is_released:
+            route.continue_()
+        else:
+            held.append(route)
 
     page = visit("#variant=small-quorum", prepare=lambda page: page.route("**/stories.json", hold))
     fork = stage(page).get_by_role("button", name="Open in the sandbox")
     expect(fork).to_be_disabled()
+    is_released = True
     for route in held:
         route.continue_()
     expect(fork).to_be_enabled()
@@ -218,7 +217,7 @@ def test_open_in_sandbox_waits_for_the_list_of_stories(visit: Callable[..., Page
 
 @contextlib.contextmanager
 def with_stand_in(browser: Browser, address: str, repair: str, **settings: Any) -> Iterator[Page]:
-    """A page whose engine has a method of the test's own, and no Python that has to start."""
+    """Open a page with a fake engine that has this ``repair`` method and needs no Pyodide."""
     offer = {"available": True, "why": "", "pyodide": ""}
     script = f"export class Engine {{ static async start() {{ return new Engine(); }} {repair} }}"
 
@@ -235,21 +234,21 @@ def with_stand_in(browser: Browser, address: str, repair: str, **settings: Any) 
 
 
 def repaired_here(variant: str, source: str) -> str:
-    """What the engine's Python answers, without the engine."""
+    """Return the engine's answer to a repair, computed in this process."""
     request = json.dumps({"do": "repair", "variant": variant, "source": source})
     return border.answer(request, scenario_data())[0]
 
 
 @pytest.fixture(scope="module")
 def stand_in(browser: Browser, address: str) -> Iterator[Page]:
-    """A page whose engine answers a repair when a test calls ``answerNow`` with what it finds."""
+    """A page whose engine answers a repair when the test calls ``answerNow``."""
     repair = "repair() { return new Promise((done) => { window.answerNow = done; }); }"
     with with_stand_in(browser, address, repair) as page:
         yield page
 
 
 def asked(page: Page) -> Any:
-    """Have a source tried by the engine that stands in; the answer's part of the page."""
+    """Submit the source to the fake engine, and return the element for the result."""
     repairing(page)
     page.evaluate("window.answerNow = undefined")
     stage(page).get_by_role("button", name="Run", exact=True).click()
@@ -258,7 +257,6 @@ def asked(page: Page) -> Any:
 
 
 def test_incomplete_search_is_reported_as_incomplete(stand_in: Page) -> None:
-    """Neither the headline nor the row speaks of every schedule."""
     answer = asked(stand_in)
     model = {"bounds": "3 nodes", "distinct": 182_564, "complete": False, "broken": []}
     sentence = "None of the first states breaks a rule."
@@ -300,12 +298,12 @@ def test_result_is_discarded_if_the_source_or_variant_changed(
 
 
 LOW = {"width": 1360, "height": 700}
-"""So low that an answer has no room on the screen."""
+"""A window so low that the result needs scrolling."""
 
 
 @pytest.fixture(scope="module")
 def engine(sandbox: Page) -> Iterator[Page]:
-    """A low page whose engine has started; each repair makes it start again."""
+    """A low page with Pyodide, which restarts for each repair."""
     sandbox.set_viewport_size({"width": LOW["width"], "height": LOW["height"]})
     sandbox.emulate_media(reduced_motion="reduce")
     yield sandbox
@@ -315,7 +313,7 @@ def engine(sandbox: Page) -> Iterator[Page]:
 
 @pytest.fixture(scope="module")
 def python(request: pytest.FixtureRequest, browser: Browser, address: str) -> Iterator[Page]:
-    """A low page whose repairs are judged by the same Python: in CI by the engine's, else by this one."""
+    """A low page whose repairs run in Pyodide with the full lists, and else in this process."""
     if THOROUGH:
         yield request.getfixturevalue("engine")
         return
@@ -332,7 +330,7 @@ BROKEN_LINE = "Promise(self.instance, message.ballot, None)"
 
 
 def repaired(page: Page, change: Callable[[str], str]) -> Any:
-    """Run an edited handler; the answer's part of the page."""
+    """Run an edited handler, and return the element with the result."""
     repairing(page)
     editor = page.get_by_label("The handler's source")
     broken = next(
@@ -347,14 +345,13 @@ def repaired(page: Page, change: Callable[[str], str]) -> Any:
     expect(answer).to_be_empty()
     stage(page).get_by_role("button", name="Run", exact=True).click()
     expect(answer.locator("h4, .bad").first).to_be_visible(timeout=180_000)
-    # It has come into sight by itself, and the button kept the focus for the next try.
+    # The result scrolls into view, and the button keeps the focus for the next attempt.
     expect(answer.locator("h4, .bad").first).to_be_in_viewport(ratio=1)
     expect(stage(page).get_by_role("button", name="Run", exact=True)).to_be_focused()
     return answer
 
 
 def test_a_correct_repair_is_accepted(engine: Page) -> None:
-    """The counterexample breaks nothing, every schedule is searched, a value is chosen."""
     answer = repaired(
         engine,
         lambda text: text.replace(
@@ -366,8 +363,7 @@ def test_a_correct_repair_is_accepted(engine: Page) -> None:
     expect(answer).to_contain_text("): no violation")
 
 
-def test_the_correct_handler_is_accepted_too(python: Page) -> None:
-    """As it stands in the core."""
+def test_the_shown_solution_is_accepted(python: Page) -> None:
     page = repairing(python)
     stage(page).get_by_role("button", name="Show the solution").click()
     editor = page.get_by_label("The handler's source")
@@ -389,7 +385,6 @@ def test_the_correct_handler_is_accepted_too(python: Page) -> None:
 def test_solution_is_accepted_for_a_hook_and_a_setting(
     python: Page, name: str, label: str, source: str
 ) -> None:
-    """What is correct stands in the editor under the name of what is broken."""
     page = repairing(python, name)
     editor = page.get_by_label(label)
     expect(editor).not_to_have_value(re.compile("return stored$|True"))
@@ -402,14 +397,13 @@ def test_solution_is_accepted_for_a_hook_and_a_setting(
 
 
 def test_wrong_repair_is_rejected(python: Page) -> None:
-    """It still omits what was accepted."""
     answer = repaired(python, lambda text: text.replace("None)", "None and self.accepted)"))
     expect(answer.locator("h4")).to_contain_text("✗ Not fixed")
     expect(answer).to_contain_text("still violates R2")
 
 
 def test_refusing_everything_is_no_repair(python: Page) -> None:
-    """It breaks no rule, and no value can be chosen."""
+    """A handler that rejects every message violates no rule, but no value can be chosen."""
     answer = repaired(
         python,
         lambda text: text.replace("if message.ballot < self.promised:", "if True:"),
@@ -419,7 +413,6 @@ def test_refusing_everything_is_no_repair(python: Page) -> None:
 
 
 def test_syntax_error_is_reported_with_its_line(python: Page) -> None:
-    """A sentence, not a traceback."""
     answer = repaired(python, lambda text: text.replace("if message", "if if message", 1))
     expect(answer).to_contain_text("Line 3")
     expect(answer.locator("h4")).to_have_count(0)
@@ -429,10 +422,9 @@ def test_syntax_error_is_reported_with_its_line(python: Page) -> None:
     ("room", "said"),
     [("variants", "variants"), ("variant=no-such", "There is no variant named “no-such”.")],
 )
-def test_a_link_to_the_variants_has_a_run_behind_it(
+def test_closing_a_linked_list_of_variants_shows_a_run(
     visit: Callable[..., Page], room: str, said: str
 ) -> None:
-    """Nothing goes on loading; there is a list to choose from; whoever closes it finds a run."""
     page = visit(f"#{room}")
     expect(stage(page)).to_contain_text(said)
     entries = stage(page).locator(".variant-list li")
@@ -446,8 +438,7 @@ def test_a_link_to_the_variants_has_a_run_behind_it(
     expect(page.locator(".run-title")).to_contain_text("survives rivals")
 
 
-def test_a_variant_is_chosen_where_an_unknown_one_was_asked_for(wide: Page) -> None:
-    """What stood behind the list gives way to the run of the one that was chosen."""
+def test_a_link_to_an_unknown_variant_offers_the_others(wide: Page) -> None:
     page = go(wide, "#variant=no-such")
     stage(page).locator(".variant-list button").filter(has_text="number-shared").click()
     expect(stage(page).locator(".guide-name")).to_have_text("number-shared")

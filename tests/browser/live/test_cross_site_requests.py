@@ -55,21 +55,19 @@ class _Strange(http.server.BaseHTTPRequestHandler):
     body = b""
 
     def do_GET(self) -> None:
-        """The one page of it."""
         self.send_response(200)
         self.send_header("Content-Type", "text/html")
         self.end_headers()
         self.wfile.write(self.body)
 
     def log_message(self, *_: object) -> None:
-        """Say nothing."""
+        pass
 
 
 @pytest.mark.parametrize("host", ["127.0.0.1", "localhost"])
-def test_another_site_in_the_same_browser_can_do_nothing(
+def test_another_site_in_the_same_browser_cannot_read_or_send_commands(
     site: Page, commands: list[Any], browser: Browser, host: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Fetch, form, beacon, stream, picture and frame, from another port and another name."""
     came: list[str] = []
     more = threading.Condition()
 
@@ -95,7 +93,7 @@ def test_another_site_in_the_same_browser_can_do_nothing(
             tried = opened.evaluate(ATTACK, site.url)
             opened.wait_for_load_state("networkidle")
             with more:
-                # Nobody tells when a beacon, or the form of a frame, has arrived.
+                # The browser does not report when a beacon or a frame's form has arrived.
                 assert more.wait_for(lambda: came.count("POST") >= POSTS, timeout=60), came
             opened.close()
         finally:

@@ -37,13 +37,13 @@ FORMS = {fault.press[0] if "…" in str(fault.press[0]) else "": fault for fault
 """One fault for each form of the panel, and one that is a button alone."""
 LIVE = FAULTS if THOROUGH else tuple(FORMS.values())
 BY_KEYS = FAULTS if THOROUGH else tuple(fault for fault in FAULTS if fault not in LIVE)
-"""Both worlds have the same panel: each fault is pressed in one of them here, and in both in CI."""
+"""The panel is the same live and in the sandbox, so the short lists try each fault in one."""
 LIMITS = {"lines": 20_000, "ms": 3_000}
-"""Who is never answered asks again, for two minutes unless told otherwise."""
+"""Without limits, a proposer that gets no replies would retry for two minutes."""
 
 
 def node(page: Page, name: str, state: str) -> None:
-    """The ring shows a node as up, down or paused."""
+    """Wait until the ring shows a node as up, down or paused."""
     classes = page.locator(f'.ring .node[aria-label^="{name},"]')
     if state == "up":
         expect(classes).not_to_have_class(re.compile(r"\b(down|paused)\b"))
@@ -56,7 +56,6 @@ def node(page: Page, name: str, state: str) -> None:
 
 @pytest.fixture(scope="module")
 def watched(browser: Browser, site: Site) -> Iterator[Page]:
-    """One page that watches and commands it."""
     with visiting(browser, site.url) as visit:
         page = visit(f"#live&token={site.token}")
         expect(page.locator(".run-bar .now")).to_be_visible()
@@ -65,7 +64,7 @@ def watched(browser: Browser, site: Site) -> Iterator[Page]:
 
 @pytest.fixture
 def tab(watched: Page, site: Site) -> Iterator[Page]:
-    """The page with n2 selected; nothing stays hurt."""
+    """The shared page with n2 selected. All faults are undone afterwards."""
     select(watched, "n2")
     yield watched
     mend(site)
@@ -77,7 +76,7 @@ def tab(watched: Page, site: Site) -> Iterator[Page]:
 
 
 def mend(site: Site) -> None:
-    """Heal, resume and start whatever needs it."""
+    """Heal the network, and resume or start every node that needs it."""
     if site.live()["faults"]:
         site.command(heal="all")
     if paused := site.live()["paused"]:
@@ -87,7 +86,7 @@ def mend(site: Site) -> None:
 
 
 def lines_of(site: Site, after: int, wanted: Sequence[Step]) -> None:
-    """Read the live run's lines behind a cursor until each of these has come."""
+    """Read the live run's events after a cursor until all wanted ones have arrived."""
     left = list(wanted)
     with Listener(site, after) as listener:
         for told in listener:
@@ -99,10 +98,9 @@ def lines_of(site: Site, after: int, wanted: Sequence[Step]) -> None:
 
 
 @pytest.mark.parametrize("fault", LIVE, ids=lambda fault: fault.name)
-def test_live_each_button_posts_its_step_and_the_run_obeys(
+def test_live_each_button_posts_its_step_and_the_log_records_it(
     tab: Page, site: Site, fault: Fault
 ) -> None:
-    """The button posts its step, the server applies it, and the log records it."""
     for step in fault.before:
         site.command(**step)
     lines_of(site, 0, fault.ready)
@@ -111,7 +109,7 @@ def test_live_each_button_posts_its_step_and_the_run_obeys(
         first = str(fault.press[0])
         expect(tab.locator(".commands").get_by_role("button", name=first)).to_be_enabled()
     after = site.live()["line_count"]
-    # Until it is answered it is not done, and the answer in sight is the last one's.
+    # Until the response arrives, the panel shows the previous command's result.
     with tab.expect_response("**/live/commands") as answered:
         press(tab, fault.press)
     assert answered.value.status == 200
@@ -131,7 +129,6 @@ def test_live_each_button_posts_its_step_and_the_run_obeys(
 def test_live_disk_faults_of_a_crashed_node(
     browser: Browser, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
-    """n2's disk is corrupted and n3's is lost. Neither serves again, and the UI says why."""
     home = tmp_path_factory.mktemp("home")
     with (
         lab_web(home, "--world", "local", "--nodes", "3") as (site, _),
@@ -139,7 +136,7 @@ def test_live_disk_faults_of_a_crashed_node(
         visiting(browser, site.url) as visit,
     ):
         assert site.post("live/begin", {})[0] == 200
-        # A disk that holds nothing has nothing to be hurt.
+        # An empty disk cannot be corrupted.
         site.command(propose={"at": "n1", "value": "apple"})
         learned = ({"event": "value_learned", "node": name} for name in ("n1", "n2", "n3"))
         lines_of(site, 0, list(learned))
@@ -166,7 +163,7 @@ def test_live_disk_faults_of_a_crashed_node(
 
 @pytest.fixture(scope="module")
 def shared(sandbox: Page) -> Iterator[Page]:
-    """The page whose engine has started; nothing plays by itself."""
+    """The sandbox with reduced motion, so that nothing plays by itself."""
     with still(sandbox) as page:
         yield page
 
@@ -175,7 +172,6 @@ def shared(sandbox: Page) -> Iterator[Page]:
 def test_in_the_sandbox_each_button_is_the_last_command_of_the_link(
     shared: Page, fault: Fault
 ) -> None:
-    """The link's recipe reproduces the fault's events and its effects."""
     made = recipe(*fault.before, seed=100 + NAMES.index(fault.name), limits=LIMITS)
     open_recipe(shared, made)
     select(shared, "n2")
@@ -195,7 +191,6 @@ def test_in_the_sandbox_each_button_is_the_last_command_of_the_link(
 
 
 def test_sandbox_disk_faults_of_a_crashed_node(shared: Page) -> None:
-    """By keyboard: n2's disk is corrupted, and n3's is lost."""
     apple = {"propose": {"at": "n1", "value": "apple"}}
     open_recipe(shared, recipe(apple, {"kill": ["n2", "n3"]}, seed=150))
     for name, button, fault in (
@@ -218,7 +213,6 @@ def test_sandbox_disk_faults_of_a_crashed_node(shared: Page) -> None:
 
 
 def test_sandbox_proposal_and_manual_delivery(shared: Page) -> None:
-    """The proposed value is learned, and manual delivery then holds every message."""
     open_recipe(shared, recipe(seed=151))
     select(shared, "n2")
     settled(shared)
@@ -237,7 +231,7 @@ def test_sandbox_proposal_and_manual_delivery(shared: Page) -> None:
 
 
 def test_disks_that_lie_and_a_power_loss_end_in_a_violation(shared: Page) -> None:
-    """Syncs were only pretended, so after a power loss a majority has forgotten apple."""
+    """The disks only pretended to sync, so after a power loss a majority has forgotten apple."""
     apple = {"propose": {"at": "n1", "value": "apple"}}
     open_recipe(shared, recipe(apple, seed=152, variant="sync-lies"))
     expect(shared.locator("#tab-verdict")).not_to_contain_text("✗")

@@ -37,7 +37,7 @@ from tests.support.web.server import Page, lab_web
 
 @pytest.fixture(scope="module")
 def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Page]:
-    """``paxos-lab web`` beside local processes."""
+    """``paxos-lab web`` with local processes."""
     home = tmp_path_factory.mktemp("home")
     with lab_web(home, "--world", "local") as (found, _):
         yield found
@@ -45,7 +45,7 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Page]:
 
 @pytest.fixture(scope="module")
 def going(site: Page) -> Page:
-    """The same, with a live run that goes on."""
+    """The server, with an active live run."""
     status, told = site.post("live/begin", {})
     assert status == 200, told
     return site
@@ -60,14 +60,14 @@ def visit(browser: Browser, site: Page) -> Iterator[Visit]:
 
 @pytest.fixture(scope="module")
 def opened(browser: Browser, going: Page) -> Iterator[Tab]:
-    """The live run, watched by somebody who may command."""
+    """A page that shows the live run and has the token."""
     with visiting(browser, going.url) as visit:
         yield watched(visit, going)
 
 
 @pytest.fixture
 def tab(opened: Tab, going: Page) -> Iterator[Tab]:
-    """The same page for each test: it shows the present and its buttons, and nothing stays hurt."""
+    """The shared page. Afterwards it follows the run again, and all faults are undone."""
     yield opened
     opened.unroute_all()
     opened.get_by_role("tab", name="Commands").click()
@@ -84,14 +84,14 @@ def tab(opened: Tab, going: Page) -> Iterator[Tab]:
 
 @pytest.fixture
 def settings_set_back(going: Page) -> Iterator[None]:
-    """What a test changes of them at every node is as it was for the next one."""
+    """Restore the nodes' settings after the test."""
     yield
     usual = Settings()
     going.command(configure={"patience_ms": usual.patience_ms, "backoff": usual.backoff})
 
 
 def watched(visit: Visit, site: Page, **settings: object) -> Tab:
-    """The live view, once its first lines have come."""
+    """Open the live view, and wait for its first events."""
     page = visit(f"#live&token={site.token}", **settings)
     expect(page.locator(".run-bar .now")).to_be_visible()
     expect(page.locator(".sentence")).not_to_be_empty()
@@ -99,7 +99,7 @@ def watched(visit: Visit, site: Page, **settings: object) -> Tab:
 
 
 def events(page: Tab) -> int:
-    """How many events are shown."""
+    """Return the number of events that the page has received."""
     settled(page)
     text = page.locator(".run-bar").inner_text()
     found = re.search(r"([\d,]+) events?", text)
@@ -109,7 +109,6 @@ def events(page: Tab) -> int:
 
 class TestCommands:
     def test_proposed_value_is_shown_as_chosen(self, tab: Tab) -> None:
-        """The answer says that the node was asked; the table then fills by itself."""
         select(tab, "n2")
         do(tab, "Propose…")
         tab.get_by_label("Instance").last.select_option("new")
@@ -120,7 +119,6 @@ class TestCommands:
         expect(tab.locator(".choice")).to_contain_text("accepted by")
 
     def test_kill_and_start_affect_the_process(self, tab: Tab, going: Page) -> None:
-        """The ring shows it once it has been confirmed; memory is lost, and the disk stays."""
         select(tab, "n3")
         do(tab, "Kill")
         expect(answer(tab)).to_contain_text("exit code 137")
@@ -133,7 +131,6 @@ class TestCommands:
         expect(node(tab, "n3")).not_to_have_class(re.compile(r"\bdown\b"))
 
     def test_the_keyboard_kills_proposes_and_partitions(self, tab: Tab, going: Page) -> None:
-        """Keys for the same: k, p, and x for the nodes that were marked."""
         tab.keyboard.press("4")
         tab.keyboard.press("k")
         done(tab, "kill n4")
@@ -157,14 +154,13 @@ class TestCommands:
         expect(tab.locator(".ring path.wall")).to_have_count(0)
 
     def test_a_line_across_the_ring_partitions_the_network(self, tab: Tab, going: Page) -> None:
-        """While it is drawn the two sides are shown; a line too short parts nothing."""
         end = line_begun(tab)
         expect(tab.locator("#say")).to_contain_text("must have nodes on both sides")
         tab.mouse.move(*end, steps=6)
         expect(tab.locator("#say")).to_contain_text(
             re.compile(r"Release to partition n\d n\d from")
         )
-        # Which nodes the line parts from which is what the hint has said.
+        # The hint names the two sides.
         one, other = re.findall(r"((?:n\d ?)+)(?: from|\.)", tab.locator("#say").inner_text())
         expect(tab.locator(".ring .halo")).to_have_count(2)
         tab.mouse.up()
@@ -173,8 +169,7 @@ class TestCommands:
         expect(tab.locator(".ring .split-line")).to_have_count(0)
         assert going.live()["faults"][0]["verb"] == "partition"
 
-    def test_pause_is_no_crash_and_resume_ends_it(self, tab: Tab) -> None:
-        """A paused node keeps its memory."""
+    def test_a_paused_node_keeps_its_memory_and_can_be_resumed(self, tab: Tab) -> None:
         select(tab, "n5")
         do(tab, "Pause")
         expect(node(tab, "n5")).to_have_class(re.compile(r"\bpaused\b"))
@@ -183,8 +178,7 @@ class TestCommands:
         done(tab, "resume n5")
         expect(node(tab, "n5")).not_to_have_class(re.compile(r"\bpaused\b"))
 
-    def test_rules_for_messages_are_made_and_released(self, tab: Tab, going: Page) -> None:
-        """Each has a name, and is in the list of what is in force."""
+    def test_message_faults_are_injected_and_released(self, tab: Tab, going: Page) -> None:
         do(tab, "Messages…")
         tab.locator(".form").get_by_label("Fault").select_option("hold")
         tab.locator(".form").get_by_label("Kind").select_option("learn")
@@ -207,7 +201,6 @@ class TestCommands:
 
     @pytest.mark.usefixtures("settings_set_back")
     def test_settings_are_changed_at_every_node(self, tab: Tab, going: Page) -> None:
-        """Those that were filled in; each node's own log says that it has taken them."""
         do(tab, "Settings…")
         expect(tab.locator(".form").get_by_role("button", name="Apply")).to_be_disabled()
         tab.get_by_label("Phase timeout").fill("1500")
@@ -225,7 +218,7 @@ class TestCommands:
         expect(tab.get_by_label("Phase timeout")).to_have_value("")
 
     def test_refused_command_shows_the_reason(self, tab: Tab) -> None:
-        """A disk can be damaged while its node is down only."""
+        """A disk can be damaged only while its node is down."""
         select(tab, "n1")
         do(tab, "Disk…")
         do(tab, "Corrupt a byte")
@@ -234,7 +227,7 @@ class TestCommands:
 
     @pytest.mark.parametrize("step", ["deliver", "fire"])
     def test_manual_delivery_commands_are_refused(self, tab: Tab, step: str) -> None:
-        """There is no button for it here; what the server says to it stands where answers stand."""
+        """The panel has no button for these commands, so the test replaces a request's body."""
         tab.route(
             "**/live/commands",
             lambda route: route.continue_(
@@ -253,8 +246,7 @@ class TestCommands:
 
 
 class TestTime:
-    def test_looking_back_detaches_and_going_live_comes_back(self, tab: Tab, going: Page) -> None:
-        """The run goes on meanwhile; the button and the key g lead back to now."""
+    def test_stepping_back_stops_following_until_go_live(self, tab: Tab, going: Page) -> None:
         for key in ("Home", "Shift+ArrowRight"):
             tab.keyboard.press(key)
         expect(tab.locator('.run-bar [data-feed="behind"]')).to_be_visible()
@@ -273,7 +265,6 @@ class TestTime:
         expect(tab.locator(".run-bar .now")).to_be_visible()
 
     def test_other_modes_keep_the_live_run(self, tab: Tab) -> None:
-        """Coming back finds it as it is by then."""
         before = events(tab)
         choose(tab, "Back to the recorded run")
         expect(tab.locator(".run-title")).to_contain_text("survives rivals")
@@ -282,7 +273,6 @@ class TestTime:
         assert events(tab) >= before
 
     def test_verdict_is_updated_during_the_run(self, tab: Tab, going: Page) -> None:
-        """The checker judges what there is so far."""
         going.command(propose={"at": "n3", "value": "plum", "instance": "new"})
         tab.get_by_role("tab", name="Verdict").click()
         expect_verdict(tab, "so-far")
@@ -291,8 +281,8 @@ class TestTime:
 
 
 class TestToken:
-    def test_the_token_leaves_the_address_at_once(self, tab: Tab, going: Page) -> None:
-        """A copied link or a picture of the screen must not give it away."""
+    def test_the_token_is_removed_from_the_url(self, tab: Tab, going: Page) -> None:
+        """A copied link or a screenshot must not reveal the token."""
         assert going.token not in tab.evaluate("location.href")
         tab.reload()
         expect(tab.locator(".run-bar .now")).to_be_visible()
@@ -300,7 +290,6 @@ class TestToken:
         expect(tab.locator(".commands").get_by_role("button", name="Kill")).to_be_visible()
 
     def test_tab_without_a_token_is_read_only(self, visit: Visit, going: Page) -> None:
-        """And is told what to do."""
         page = visit("#live")
         expect(page.locator(".run-bar .now")).to_be_visible()
         expect(page.locator("main")).to_contain_text("It ends in #token=")
@@ -311,8 +300,7 @@ class TestToken:
 
 class TestAccess:
     @pytest.mark.parametrize("width", [390, 1360] if THOROUGH else [390])
-    def test_axe_finds_nothing(self, visit: Visit, going: Page, width: int) -> None:
-        """With a node chosen and a form open."""
+    def test_views_are_accessible(self, visit: Visit, going: Page, width: int) -> None:
         page = watched(
             visit,
             going,
@@ -321,7 +309,7 @@ class TestAccess:
         )
         select(page, "n2")
         do(page, "Messages…")
-        # Lines that come while it looks would change what it looks at.
+        # Stop following, because new events would change the page while axe runs.
         page.keyboard.press("Home")
         assert_accessible(page)
         assert page.evaluate("document.documentElement.scrollWidth") <= width
@@ -330,7 +318,6 @@ class TestAccess:
 def test_without_docker_a_run_of_local_nodes_is_started_and_ended(
     browser: Browser, tmp_path_factory: pytest.TempPathFactory, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The server needs no option. Afterwards the run is an ordinary one, with a verdict."""
     home = tmp_path_factory.mktemp("home")
     monkeypatch.setenv("DOCKER_HOST", f"unix://{home}/no-engine.sock")
     with (
@@ -351,7 +338,7 @@ def test_without_docker_a_run_of_local_nodes_is_started_and_ended(
         action(page, "end-run").click()
         expect(page.locator(".ended")).to_have_attribute("data-run", run)
         action(page, "open-run").click()
-        # Its first line asks for a guess, and the verdict would be the answer.
+        # The first event asks for a prediction, which hides the verdict.
         expect(page.locator(".predict")).to_be_visible()
         page.locator("h1").click()
         page.keyboard.press("ArrowRight")
@@ -363,7 +350,7 @@ def test_without_docker_a_run_of_local_nodes_is_started_and_ended(
 
 @pytest.fixture(scope="module")
 def lines(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """Where simulated lines are kept."""
+    """A folder that caches the simulated events."""
     return tmp_path_factory.mktemp("lines")
 
 
@@ -378,7 +365,6 @@ STREAM_AT_HAND = """
 
 
 def test_reconnect_loses_and_duplicates_no_event(browser: Browser, lines: Path) -> None:
-    """A hidden page closes its stream; it and one whose network went go on exactly where they were."""
     count = 3_000
     complaints: list[str] = []
     with (
@@ -414,8 +400,7 @@ def cut_off(page: Tab) -> None:
     )
 
 
-def test_a_page_that_is_cut_off_says_so_beside_its_buttons(browser: Browser, going: Page) -> None:
-    """A command that is given all the same says that nobody answered; then it goes on by itself."""
+def test_a_lost_connection_is_reported_and_restored(browser: Browser, going: Page) -> None:
     # The browser writes each try that failed to its console.
     with visiting(browser, going.url, complains=False) as visit:
         page = watched(visit, going, prepare=lambda page: page.add_init_script(STREAM_AT_HAND))
@@ -435,7 +420,7 @@ def test_a_page_that_is_cut_off_says_so_beside_its_buttons(browser: Browser, goi
 def test_another_run_that_began_meanwhile_is_shown_from_its_start(
     browser: Browser, going: Page
 ) -> None:
-    """The lines that a hidden page has had are another run's, and its cursor means nothing here."""
+    """The hidden page's cursor refers to the previous run."""
     # A browser writes the refusal of that cursor to its console.
     with visiting(browser, going.url, complains=False) as visit:
         page = watched(visit, going)

@@ -7,7 +7,7 @@ from tests.support.web.server import lab_web, live_run
 
 
 def test_live_view_follows_into_the_next_part_and_says_so(browser, tmp_path, monkeypatch):
-    """A node that is down in the new part does not make its live verdict unknown."""
+    """A node that is down in the new part must not make the live verdict unknown."""
     monkeypatch.setenv("PAXOS_LAB_PART_EVENTS", "400")
     with (
         lab_web(tmp_path, "--world", "local", "--nodes", "3") as (site, _),

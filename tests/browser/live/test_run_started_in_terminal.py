@@ -10,7 +10,6 @@ __all__ = ["terminal"]
 
 
 def test_open_page_finds_the_run(terminal, browser):
-    """The page shows the start and the end of the run without a click."""
     with lab_web(terminal.home) as (site, _), visiting(browser, site.url) as visit:
         page = visit(f"#live&token={site.token}")
         expect(action(page, "begin-run")).to_be_visible()

@@ -21,17 +21,16 @@ from tests.support.web.server import Page, scripted
 
 
 class Told(Simulated):
-    """A live run of three nodes that says of itself what it is made to say."""
+    """A fake live run of three nodes, whose status the test can extend."""
 
     said: Mapping[str, Any] = {}
 
     def state(self) -> dict[str, Any]:
-        """Three nodes, and what is to be said."""
         return {**super().state(), "members": ["n1", "n2", "n3"], **self.said}
 
 
 class World:
-    """Where one such run is. Implements ``orchestrator.web.live.controller.World``."""
+    """A fake ``orchestrator.web.live.controller.World`` that starts such runs."""
 
     def __init__(self, folder: Path, lines: list[Line], said: Mapping[str, Any]) -> None:
         self._folder = folder
@@ -40,11 +39,9 @@ class World:
         self.runs: list[Told] = []
 
     def offer(self) -> Offer:
-        """Always there."""
         return Offer(available=True, why="A cluster that is told.", world="local")
 
     def begin(self, bells: Bells) -> Told:
-        """Begin; lines come by hand."""
         run = Told(self._folder, self._lines, 0, bells)
         run.said = self._said
         self.runs.append(run)
@@ -53,7 +50,7 @@ class World:
 
 @contextmanager
 def going(folder: Path, lines: list[Line], **said: Any) -> Iterator[tuple[Page, Told]]:
-    """A live run that has begun, brings these lines by hand, and says this of itself."""
+    """Serve a live run with this status, whose events the test releases with ``bring``."""
     world = World(folder, lines, said)
     with serving_controller(folder / "logs", LiveController(world)) as site:
         status, told = site.post("live/begin", {})
@@ -62,11 +59,7 @@ def going(folder: Path, lines: list[Line], **said: Any) -> Iterator[tuple[Page, 
 
 
 def judge(run: Told, lines: list[Line]) -> list[dict[str, Any]]:
-    """Say what the checker says of these lines, as the judge of a live run does.
-
-    Returns:
-        The violations that it found.
-    """
+    """Publish the verdict on these events as the live checker does, and return its violations."""
     verdict = check_lines(lines)
     counts = {"line_count": len(lines), "feed_count": len(lines)}
     content = {**verdict.as_json(), **counts}
@@ -76,7 +69,6 @@ def judge(run: Told, lines: list[Line]) -> list[dict[str, Any]]:
 
 
 def test_violation_is_reported_at_once(browser: Browser, tmp_path: Path) -> None:
-    """The rule, the two events, the way to them; before it all was well, and play stops at it."""
     lines = scripted("R4-ignores-reported-values")
     by_name = {line_id(line): place for place, line in enumerate(lines)}
     (broken, _) = check_lines(lines).as_json()["violations"]
@@ -115,7 +107,7 @@ def test_violation_is_reported_at_once(browser: Browser, tmp_path: Path) -> None
 
 
 def stops_there(page: Tab, place: int) -> None:
-    """From the beginning all is well, and playing ends where it is not."""
+    """Check that playback from the start stops at the violation."""
     page.locator("h1").click()
     page.keyboard.press("Home")
     expect(page.locator("#now-title")).to_contain_text("event 1 of")
@@ -134,11 +126,10 @@ STRANGE: dict[str, Any] = {
     "instances": {MARKUP: 1},
     "instance": MARKUP,
 }
-"""All that a live run may say of itself, from a stranger."""
+"""A live run's status with markup in every text field."""
 
 
 def test_untrusted_text_is_not_markup(browser: Browser, tmp_path: Path) -> None:
-    """Values, reasons, names of faults, answers and refusals: shown as they are, and no markup."""
     lines = json.loads(
         json.dumps(scripted("R4-ignores-reported-values")).replace('"apple"', json.dumps(MARKUP))
     )
@@ -173,7 +164,7 @@ def test_untrusted_text_is_not_markup(browser: Browser, tmp_path: Path) -> None:
 
 
 def test_the_key_for_a_node_that_is_down_starts_it(browser: Browser, tmp_path: Path) -> None:
-    """As soon as the ring shows it, though the server has not said yet that it knows."""
+    """The ring shows the crash before the server's status lists the node as down."""
     lines = build("client n1 apple\nn2 killed")
     commands = ["kill", "start"]
     with (

@@ -10,8 +10,7 @@ from tests.support.web.sandbox import branches, do, open_recipe, propose, recipe
 
 
 class TestAccess:
-    def test_axe_finds_nothing(self, sandbox: Page) -> None:
-        """With two branches, a form and an open message."""
+    def test_views_are_accessible(self, sandbox: Page) -> None:
         with still(sandbox):
             page = open_recipe(sandbox, recipe(seed=82, nodes=5, commands=[propose("apple")]))
             page.keyboard.press("Home")

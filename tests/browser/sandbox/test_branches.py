@@ -10,7 +10,6 @@ from tests.support.web.sandbox import branches, do, open_recipe, place, propose,
 
 class TestBranches:
     def test_a_command_in_the_past_forks_the_run(self, sandbox: Page) -> None:
-        """Both branches are kept. The fork and the first difference are marked and linked."""
         page = open_recipe(sandbox, recipe(seed=41, nodes=5, commands=[propose("apple")]))
         expect(branches(page)).to_have_count(0)
         page.keyboard.press("Home")
@@ -27,14 +26,13 @@ class TestBranches:
         expect(branches(page).nth(1).locator(".differs")).to_have_count(1)
         page.get_by_role("button", name="Go to the first difference").click()
         expect(page.locator(".sentence")).to_contain_text("n3")
-        # The links of a node may go down before its exit is told.
+        # A node's links may go down before its exit is logged.
         page.keyboard.press("Shift+ArrowRight")
         expect(page.locator(".ring .node.down")).to_have_count(1)
         page.get_by_role("button", name="original run", exact=True).click()
         expect(page.locator(".ring .node.down")).to_have_count(0)
 
-    def test_branches_are_named_compared_and_dropped(self, sandbox: Page) -> None:
-        """Deleting a branch keeps the others."""
+    def test_branches_are_renamed_compared_and_deleted(self, sandbox: Page) -> None:
         page = open_recipe(sandbox, recipe(seed=42, nodes=5, commands=[propose("apple")]))
         page.keyboard.press("Home")
         page.keyboard.press("Shift+ArrowRight")
@@ -53,7 +51,6 @@ class TestBranches:
         expect(page.locator(".ring .node.paused")).to_have_count(0)
 
     def test_two_branches_are_compared_at_their_first_difference(self, sandbox: Page) -> None:
-        """The event before the difference is equal; then each side shows its own event."""
         page = open_recipe(sandbox, recipe(seed=45, nodes=5, commands=[propose("apple")]))
         page.keyboard.press("Home")
         for _ in range(2):
@@ -94,7 +91,6 @@ class TestBranches:
         page.keyboard.press("Escape")
 
     def test_a_story_is_forked_at_its_moment(self, sandbox: Page) -> None:
-        """The sandbox reproduces the story, and continues from the current event."""
         page = sandbox
         page.evaluate("location.hash = '#story=partition'")
         expect(page.locator(".run-title")).to_contain_text("only the majority side can choose")

@@ -34,7 +34,7 @@ def part(page: Page) -> None:
 
 @pytest.fixture(autouse=True)
 def usual_level(sandbox: Page) -> None:
-    """Who has every event told has more to stop at behind a command."""
+    """Reset the level of detail, which decides whether a command is followed by more stops."""
     if sandbox.locator("#filter-level").count() > 0:
         sandbox.locator("#filter-level").select_option("detail")
 
@@ -57,7 +57,6 @@ class TestAfterACommand:
         assert [next(iter(one["do"])) for one in commands] == ["propose", "partition", "propose"]
 
     def test_commands_right_after_a_start_do_not_fork(self, sandbox: Page) -> None:
-        """Kill, start and partition make one run with three commands."""
         page = open_recipe(sandbox, recipe(seed=172, nodes=5))
         select_node(page, "n1")
         for name in ("Kill", "Start"):
@@ -69,7 +68,7 @@ class TestAfterACommand:
         expect(branches(page)).to_have_count(0)
 
     def test_a_command_after_stepping_back_forks(self, sandbox: Page) -> None:
-        """It forks even at the event where the previous command left the cursor."""
+        """The run forks even at the event where the previous command left the cursor."""
         page = open_recipe(sandbox, recipe(seed=173, nodes=5, commands=[propose("apple")]))
         page.keyboard.press("End")
         part(page)
@@ -92,7 +91,6 @@ class TestExplore:
     def test_the_headline_names_what_was_searched(
         self, sandbox: Page, ballots: str, *, is_whole: bool
     ) -> None:
-        """It makes no claim about incompletely searched ballots, and is scrolled into view."""
         page = open_recipe(sandbox, recipe(seed=174 + is_whole, nodes=5, commands=[propose("fig")]))
         page.set_viewport_size({"width": 1360, "height": 900})
         page.keyboard.press("Home")

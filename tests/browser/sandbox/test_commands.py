@@ -23,8 +23,7 @@ from tests.support.web.sandbox import (
 
 
 class TestStopped:
-    def test_a_violation_stops_play_and_leaves_the_commands(self, sandbox: Page) -> None:
-        """The panel reports the violation. The next command is appended, and does not fork."""
+    def test_a_violation_stops_playback_and_keeps_the_commands_tab(self, sandbox: Page) -> None:
         page = open_recipe(
             sandbox,
             recipe(
@@ -55,11 +54,8 @@ class TestStopped:
         expect(page.locator(".violations")).to_contain_text("R4")
 
 
-class TestWhereOneStands:
-    """After a command: at the end it goes on with the run, in the past it takes another turn."""
-
+class TestCursorPosition:
     def test_a_command_during_playback_is_appended(self, sandbox: Page) -> None:
-        """Consecutive commands make no branch, by mouse or by keyboard."""
         page = open_recipe(sandbox, recipe(seed=91, nodes=3))
         page.get_by_label("Speed").select_option("0.25")
         select(page, "n1")
@@ -86,7 +82,6 @@ class TestWhereOneStands:
         expect(branches(page)).to_have_count(0)
 
     def test_a_command_after_pausing_forks(self, sandbox: Page) -> None:
-        """The command applies to the paused event."""
         page = open_recipe(sandbox, recipe(seed=92, nodes=3))
         page.get_by_label("Speed").select_option("0.25")
         select(page, "n1")
@@ -106,7 +101,6 @@ class TestWhereOneStands:
         expect(branches(page)).to_have_count(2)
 
     def test_commands_at_one_past_event_share_a_branch(self, sandbox: Page) -> None:
-        """A command after the cursor has moved on makes another branch."""
         page = open_recipe(sandbox, recipe(seed=93, nodes=5, commands=[propose("apple")]))
         page.keyboard.press("Home")
         for _ in range(2):
@@ -135,7 +129,6 @@ class TestWhereOneStands:
         expect(branches(page)).to_have_count(3)
 
     def test_two_queued_commands_in_the_past_share_a_branch(self, sandbox: Page) -> None:
-        """Both were given at the same event."""
         page = open_recipe(sandbox, recipe(seed=94, nodes=5, commands=[propose("apple")]))
         page.keyboard.press("Home")
         page.keyboard.press("Shift+ArrowRight")
@@ -165,7 +158,6 @@ class TestWhereOneStands:
         expect(page.locator(".ring .node.down")).to_have_count(2)
 
     def test_reduced_motion_jumps_to_the_end(self, sandbox: Page) -> None:
-        """There is no automatic playback."""
         page = open_recipe(sandbox, recipe(seed=95, nodes=3))
         page.emulate_media(reduced_motion="reduce")
         select(page, "n1")
@@ -177,8 +169,8 @@ class TestWhereOneStands:
         expect(page.locator(".choice")).to_contain_text("accepted by")
         page.emulate_media(reduced_motion="no-preference")
 
-    def test_a_run_that_ends_with_a_dead_node_opens_where_it_rests(self, sandbox: Page) -> None:
-        """The closing event only reads the node's disk, so it is skipped."""
+    def test_a_run_with_a_crashed_node_opens_before_its_closing_events(self, sandbox: Page) -> None:
+        """The closing events only read the node's disk."""
         kill = {"after": 9_999, "do": {"kill": "n2"}}
         made = recipe(seed=97, nodes=3, commands=[propose("apple"), kill])
         expected = run_in_python(made)
@@ -186,8 +178,7 @@ class TestWhereOneStands:
         assert place(page) == expected["line_count"] - expected["closing"]
         assert expected["closing"] > 0
 
-    def test_the_end_is_where_the_run_rests(self, sandbox: Page) -> None:
-        """The events that only read disks come later; pressing End again goes there."""
+    def test_end_stops_before_the_closing_events_unless_pressed_again(self, sandbox: Page) -> None:
         kill = {"after": 9_999, "do": {"kill": "n2"}}
         made = recipe(seed=72, nodes=3, commands=[propose("apple"), kill])
         expected = run_in_python(made)
@@ -206,11 +197,8 @@ class TestWhereOneStands:
         assert place(page) == expected["line_count"]
 
 
-class TestMeanwhile:
-    """Before the engine has answered."""
-
+class TestBeforeTheEngineAnswers:
     def test_stepping_back_during_a_command_keeps_the_cursor(self, sandbox: Page) -> None:
-        """The run grows at its end, and the cursor does not follow."""
         page = open_recipe(
             sandbox, recipe(seed=57, nodes=3, manual=True, commands=[propose("apple")])
         )
@@ -229,7 +217,6 @@ class TestMeanwhile:
         assert place(page) > before
 
     def test_two_queued_commands_are_both_applied(self, sandbox: Page) -> None:
-        """The second builds on the result of the first."""
         page = open_recipe(
             sandbox, recipe(seed=58, nodes=3, manual=True, commands=[propose("apple")])
         )
@@ -244,7 +231,6 @@ class TestMeanwhile:
             expect(waiting.filter(has_text="Promise n3 → n1")).to_have_count(1)
 
     def test_leaving_the_sandbox_during_a_command_is_respected(self, sandbox: Page) -> None:
-        """The result is there when the user returns."""
         # No address leads to the replay's greeting, so it has a story to come back to.
         sandbox.evaluate("location.hash = '#story=basic'")
         expect(sandbox.locator(".run-title")).to_contain_text("chosen in two phases")
@@ -279,7 +265,6 @@ class TestMeanwhile:
 
 class TestFaults:
     def test_dragging_across_the_ring_partitions_the_sandbox(self, sandbox: Page) -> None:
-        """The keyboard shortcut does the same."""
         page = open_recipe(sandbox, recipe(seed=43, nodes=5, commands=[propose("apple")]))
         for key in ("Shift+Digit4", "Shift+Digit5", "x"):
             page.keyboard.press(key)
@@ -289,7 +274,6 @@ class TestFaults:
         expect(page.locator(".ring path.wall")).to_have_count(0)
 
     def test_every_fault_is_available(self, sandbox: Page) -> None:
-        """Power loss and failpoints work, and an impossible command is refused with a reason."""
         page = open_recipe(sandbox, recipe(seed=46, nodes=5, commands=[propose("apple")]))
         select(page, "n5")
         do(page, "Disk…")
@@ -305,7 +289,6 @@ class TestFaults:
         done(page, "kill n5 before its next write")
 
     def test_a_new_run_resets_the_forms(self, sandbox: Page) -> None:
-        """Values typed for one run must not apply to the next."""
         for seed, crash, told in ((47, "power", "cut the power of n2"), (48, None, "kill n2")):
             page = open_recipe(sandbox, recipe(seed=seed, nodes=3, commands=[propose("apple")]))
             select(page, "n2")

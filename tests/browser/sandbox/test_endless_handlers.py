@@ -6,7 +6,6 @@ from tests.support.web.lessons import go, stage
 
 
 def test_a_handler_that_never_ends_is_stopped(sandbox: Page) -> None:
-    """*Stop* ends it, says so, and the editor can be used again."""
     page = go(sandbox, "#variant=ignore-accepted")
     expect(stage(page).locator(".guide-name")).to_have_text("ignore-accepted")
     stage(page).get_by_role("button", name="Fix the bug").click()

@@ -10,7 +10,6 @@ class TestEngine:
     def test_page_is_usable_while_the_engine_starts(
         self, browser: Browser, sandbox_address: str
     ) -> None:
-        """A story plays meanwhile, and how far the start has come is shown."""
         with visiting(browser, sandbox_address) as visit:
             page = visit()
             expect(page.locator(".sentence")).to_be_visible()
@@ -21,7 +20,7 @@ class TestEngine:
             expect(page.locator(".chip.point").first).to_be_visible()
 
     def test_missing_engine_is_explained(self, browser: Browser, sandbox_address: str) -> None:
-        """This happens on a static site that was built without Pyodide."""
+        """A static site that was built without Pyodide has no engine."""
         with visiting(browser, sandbox_address) as visit:
             missing = {"available": False, "why": "Pyodide is not there.", "pyodide": None}
 
@@ -36,7 +35,6 @@ class TestEngine:
 
 class TestDropped:
     def test_dropped_log_is_checked_in_the_tab(self, sandbox: Page) -> None:
-        """It came without a verdict; the engine is there already."""
         lines = scripted("R4-ignores-reported-values")
         drop(sandbox, {"mine.jsonl": text_of(lines)})
         expect(sandbox.locator(".run-bar .verdict-violated")).to_be_visible()
@@ -46,7 +44,7 @@ class TestDropped:
         choose(sandbox, "Sandbox")
 
     def test_logs_of_single_nodes_are_checked_together(self, sandbox: Page) -> None:
-        """What breaks the rule stands in two of them; each alone has nothing against it."""
+        """The evidence is spread over two logs, and neither shows the violation alone."""
         lines = scripted("R4-ignores-reported-values")
         files = {
             f"{node}.jsonl": text_of(line for line in lines if line["node"] == node)

@@ -21,15 +21,15 @@ __all__ = ["VISIT"]
 
 SERVED = "20260101-120000-broken"
 WAY_OUT = "broken--ignore-accepted-shortest"
-"""A story whose recording stands for a run that nobody here has played."""
+"""A story whose files are served as a recorded run."""
 AT = 12
-"""The event from which it can still go wrong, and has not."""
+"""An event before the violation, from which the violation is still possible."""
 MISSING = {"available": False, "why": "Pyodide is not there.", "pyodide": None}
 
 
 @pytest.fixture(scope="module")
 def shared(browser: Browser, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Page]:
-    """One page whose engine has started, with a recorded run that breaks a rule."""
+    """A page whose engine has started, on a server with a run that violates a rule."""
     logs = tmp_path_factory.mktemp("logs")
     (logs / SERVED).mkdir()
     for name, content in story_files(WAY_OUT).items():
@@ -44,29 +44,25 @@ def shared(browser: Browser, tmp_path_factory: pytest.TempPathFactory) -> Iterat
 
 
 def lines_of(story: str) -> list[Line]:
-    """The lines of a story."""
     return [json.loads(row) for row in story_files(story)["events.jsonl"].splitlines()]
 
 
 def moment(line: Line) -> tuple[str, str, int]:
-    """What happened where and when."""
     return line["node"], line["event"], line["at_ns"]
 
 
 def in_the_sandbox(page: Page) -> None:
-    """The sandbox is the mode that is shown."""
     expect(page.locator("main.mode-sandbox")).to_be_visible()
 
 
 def made_anew(page: Page) -> None:
-    """The sandbox shows what was asked for last, and no run of an earlier test."""
+    """Wait until the sandbox has computed the requested run."""
     in_the_sandbox(page)
     expect(page.locator(".busy-chip")).to_have_count(0)
     expect(page.locator(".run-bar")).to_contain_text("Seed")
 
 
 def without_engine(page: Page) -> None:
-    """As on a server that has no Pyodide."""
     page.route("**/sandbox.json", lambda route: route.fulfill(json=MISSING))
 
 
@@ -82,16 +78,15 @@ def without_engine(page: Page) -> None:
         ("accepts-once", "Scenario “bridge”", "bridge--accepts-once"),
     ],
 )
-def test_a_variants_run_is_played_again_in_the_sandbox(
+def test_the_sandbox_reproduces_a_variants_story(
     shared: Page, variant: str, way: str, story: str
 ) -> None:
-    """The sandbox reproduces the variant's story, with the same events and verdict."""
     shared.evaluate(f"location.hash = '#variant={variant}'")
     expect(stage(shared).locator(".guide-name")).to_have_text(variant)
     stage(shared).get_by_role("button", name=way, exact=True).click()
     lines = lines_of(story)
     expect(shared.locator("#now-title")).to_contain_text(f"of {len(lines):,}")
-    # What was expected of it is told behind a recording's end, by whoever recorded it.
+    # The recorder appends these events, so the sandbox does not have them.
     lines = [line for line in lines if line["event"] != "expectation_checked"]
     stage(shared).get_by_role("button", name="Open in the sandbox").click()
     made_anew(shared)
@@ -106,8 +101,7 @@ def test_a_variants_run_is_played_again_in_the_sandbox(
     assert [moment(line) for line in again] == [moment(line) for line in lines]
 
 
-def test_a_variant_without_a_run_begins_at_rest(shared: Page) -> None:
-    """The sandbox opens an empty run of the variant."""
+def test_a_variant_without_a_story_opens_an_empty_run(shared: Page) -> None:
     names = [one["name"] for one in variants_json()["variants"] if not one["stories"]]
     assert names, "there is a variant that no story shows"
     shared.evaluate(f"location.hash = '#variant={names[0]}'")
@@ -122,11 +116,9 @@ def test_a_variant_without_a_run_begins_at_rest(shared: Page) -> None:
 # --- begin there ------------------------------------------------------------------------
 
 
-def test_a_newcomer_breaks_it(visit: Callable[..., Page]) -> None:
-    """From the first page, without a form to fill in, into a cluster that waits for a client.
-
-    There one click has a value chosen.
-    """
+def test_the_welcome_screen_opens_a_sandbox_that_is_ready_for_a_proposal(
+    visit: Callable[..., Page],
+) -> None:
     need_engine()
     page = visit()
     action(page, "sandbox").click()
@@ -141,8 +133,7 @@ def test_a_newcomer_breaks_it(visit: Callable[..., Page]) -> None:
     expect(page.locator(".choice")).to_contain_text("accepted by")
 
 
-def test_without_an_engine_the_newcomer_is_told(visit: Callable[..., Page]) -> None:
-    """The recorded run is still available."""
+def test_the_welcome_screen_reports_a_missing_engine(visit: Callable[..., Page]) -> None:
     page = visit(prepare=without_engine)
     action(page, "sandbox").click()
     expect(page.get_by_text("Pyodide is not there.").first).to_be_visible()
@@ -155,8 +146,8 @@ def test_without_an_engine_the_newcomer_is_told(visit: Callable[..., Page]) -> N
 # --- judging ----------------------------------------------------------------------------
 
 
-def test_a_log_is_judged_where_the_engine_has_not_started(visit: Callable[..., Page]) -> None:
-    """Only on request, because starting the engine takes seconds."""
+def test_a_dropped_log_is_checked_on_request(visit: Callable[..., Page]) -> None:
+    """The check does not start by itself, because starting the engine takes seconds."""
     need_engine()
     page = visit("#story=basic")
     drop(page, {"mine.jsonl": text_of(scripted("R4-ignores-reported-values"))})
@@ -171,8 +162,7 @@ def test_a_log_is_judged_where_the_engine_has_not_started(visit: Callable[..., P
     expect(page.get_by_role("button", name="Check this log")).to_have_count(0)
 
 
-def test_without_an_engine_no_button_promises_a_verdict(visit: Callable[..., Page]) -> None:
-    """The UI says that there is no verdict, and offers no button."""
+def test_without_an_engine_no_button_offers_a_check(visit: Callable[..., Page]) -> None:
     page = visit("#story=basic", prepare=without_engine)
     drop(page, {"mine.jsonl": text_of(scripted("R4-ignores-reported-values"))})
     expect(page.locator(".run-title")).to_have_text("mine.jsonl")
@@ -201,7 +191,6 @@ def dropped(page: Page) -> None:
 def test_a_recorded_runs_counterexample_opens_in_the_sandbox(
     shared: Page, opens: Callable[[Page], None]
 ) -> None:
-    """The sandbox reproduces the counterexample, and the checker reports the violation."""
     opens(shared)
     expect(shared.locator("#now-title")).to_contain_text(f"event {AT} of")
     shared.get_by_role("tab", name="Commands").click()

@@ -12,8 +12,7 @@ from tests.support.web.tools import follow
 
 
 class TestLinks:
-    def test_a_link_is_the_run(self, sandbox: Page) -> None:
-        """Opening it from another run shows the same event."""
+    def test_a_link_restores_the_run_and_the_event(self, sandbox: Page) -> None:
         page = open_recipe(
             sandbox,
             recipe(
@@ -54,7 +53,6 @@ class TestLinks:
 
     @pytest.mark.parametrize("text", ["x", "AAAA", base64.urlsafe_b64encode(b"{}").decode()])
     def test_a_damaged_link_shows_an_error(self, sandbox: Page, text: str) -> None:
-        """Nothing is run. A valid link to the current run clears the error."""
         follow(sandbox, "story=basic")
         told = sandbox.get_by_role("alert")
         expect(told).to_have_count(0)
@@ -64,7 +62,6 @@ class TestLinks:
         expect(told).to_have_count(0)
 
     def test_a_run_too_long_for_a_link_says_so(self, sandbox: Page) -> None:
-        """The run can be exported as a scenario instead."""
         said = sandbox.evaluate(
             """async () => {
                 const { packRecipe } = await import("./sandbox/recipe.js");

@@ -9,7 +9,6 @@ from tests.support.web.sandbox import branches, do, done, open_recipe, place, pr
 
 class TestMessages:
     def test_manual_delivery_holds_every_message(self, sandbox: Page) -> None:
-        """Held messages are listed, a click delivers one, and an earlier event can be forked."""
         page = open_recipe(
             sandbox, recipe(seed=55, nodes=3, manual=True, commands=[propose("apple")])
         )
@@ -32,8 +31,7 @@ class TestMessages:
         # Faults of the network have nothing to act on here.
         expect(page.get_by_role("button", name="Partition…")).to_have_count(0)
 
-    def test_what_cannot_be_delivered_says_why(self, sandbox: Page) -> None:
-        """A message to a crashed node is marked, and clicking it gives no command."""
+    def test_a_message_to_a_crashed_node_cannot_be_delivered(self, sandbox: Page) -> None:
         kill = {"after": 9_999, "do": {"kill": "n2"}}
         page = open_recipe(
             sandbox, recipe(seed=70, nodes=3, manual=True, commands=[propose("apple"), kill])
@@ -54,7 +52,6 @@ class TestMessages:
         assert not Axe().run(page, context="section.held").response["violations"]
 
     def test_a_held_message_shows_its_payload(self, sandbox: Page) -> None:
-        """All other messages are delivered normally, and the hint says so."""
         hold = {"hold": {"name": "wait", "kinds": ["accept"], "to": ["n2"]}}
         commands = [{"after": 0, "do": hold}, propose("apple", after=4)]
         page = open_recipe(sandbox, recipe(seed=71, nodes=3, commands=commands))
@@ -68,7 +65,6 @@ class TestMessages:
         done(page)
 
     def test_matching_held_messages_are_released_oldest_first(self, sandbox: Page) -> None:
-        """The younger ones say so and give no command until the older one is delivered."""
         hold = {"hold": {"name": "wait", "kinds": ["prepare"], "to": ["n2"]}}
         commands = [{"after": 0, "do": hold}, {"after": 0, "do": {"kill": "n3"}}]
         page = open_recipe(
@@ -95,7 +91,6 @@ class TestMessages:
         expect(waiting).not_to_have_count(count)
 
     def test_a_run_can_switch_to_manual_delivery(self, sandbox: Page) -> None:
-        """The events before the switch are unchanged."""
         page = open_recipe(sandbox, recipe(seed=74, nodes=3, commands=[propose("apple")]))
         page.keyboard.press("Home")
         page.keyboard.press("Shift+ArrowRight")

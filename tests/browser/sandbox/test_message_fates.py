@@ -18,13 +18,13 @@ MS = 1_000_000
 
 @pytest.fixture(scope="module")
 def shared(sandbox: Page) -> Iterator[Page]:
-    """The page whose engine has started; nothing plays by itself."""
+    """The sandbox with reduced motion, so that nothing plays by itself."""
     with still(sandbox) as page:
         yield page
 
 
 def received(lines: list[Line], message: str) -> list[int]:
-    """When a message came, each time that it came."""
+    """Return each time at which a message was received."""
     return [
         line["at_ns"]
         for line in lines
@@ -33,12 +33,12 @@ def received(lines: list[Line], message: str) -> list[int]:
 
 
 def by_key(page: Page) -> None:
-    """Open the message of the line at the cursor."""
+    """Open the message of the event at the cursor."""
     page.keyboard.press("m")
 
 
 def on_the_ring(page: Page) -> None:
-    """Click what flies on the ring."""
+    """Click a message on the ring."""
     page.locator(".ring .flight").first.click()
 
 
@@ -48,22 +48,19 @@ def on_the_canvas(page: Page) -> None:
 
 
 def dropped(before: int, after: list[int], _at: int) -> bool:
-    """It never comes."""
     return before > 0 and after == []
 
 
 def delayed(before: int, after: list[int], _at: int) -> bool:
-    """It comes 50 ms later, to the nanosecond."""
     return after == [before + 50 * MS]
 
 
 def doubled(before: int, after: list[int], _at: int) -> bool:
-    """It comes as before, and once more."""
     return len(after) == 2 and before in after
 
 
 def delivered(before: int, after: list[int], at: int) -> bool:
-    """It comes right after the line of the command, before it would have, and no second time."""
+    """Return whether the message arrived once, directly after the command and earlier than before."""
     return len(after) == 1 and at <= after[0] < min(before, at + MS // 100)
 
 
@@ -81,7 +78,7 @@ FATES = (
 @pytest.mark.parametrize(
     ("seed", "opens", "name", "verb", "more", "holds"), FATES if THOROUGH else FATES[:4]
 )
-def test_each_fate_of_a_message_does_what_its_button_says(
+def test_each_command_to_a_message_has_its_effect_in_the_log(
     shared: Page,
     seed: int,
     opens: Callable[[Page], None],
@@ -90,7 +87,6 @@ def test_each_fate_of_a_message_does_what_its_button_says(
     more: dict[str, int],
     holds: Callable[[int, list[int], int], bool],
 ) -> None:
-    """Select a message by key, ring or canvas, and check the effect in the branch's log."""
     made = recipe(APPLE, seed=seed)
     _, lines = played(made)
     sent = next(line for line in lines if line["event"] == "prepare_sent" and line["to"] == "n3")
@@ -116,7 +112,6 @@ def test_each_fate_of_a_message_does_what_its_button_says(
 
 
 def test_dragging_across_the_ring_makes_a_partition(shared: Page) -> None:
-    """The caption names both sides during the drag, and a short drag does nothing."""
     open_recipe(shared, recipe(seed=210, nodes=5))
     line_begun(shared)
     hint = shared.locator("#say")

@@ -84,7 +84,7 @@ def expect_reply(page: Page, text: str) -> None:
 
 
 def test_student_makes_a_gap_and_the_next_leader_fills_it(visit):
-    """These are the steps in the manual. The link then opens the same moment."""
+    """These are the steps in the manual."""
     page = opened(visit)
     click(page, "#tool-put", "n1", "#tool-by_hand", "#tool-put", "n1", "#tool-put", "n1")
     expect_slot(page, 3)
@@ -106,7 +106,6 @@ def test_student_makes_a_gap_and_the_next_leader_fills_it(visit):
 
 
 def test_playback_goes_through_the_slots_to_the_end(visit):
-    """With animation, a second command is appended to the run, and starts no branch."""
     made = recipe(PUT, protocol="multi")
     page = opened(visit, f"#sandbox={packed(made)}", reduced_motion="no-preference")
     for _ in range(3):
@@ -120,7 +119,6 @@ def test_playback_goes_through_the_slots_to_the_end(visit):
 
 
 def test_menu_has_the_other_requests_and_the_replacement(visit):
-    """Keys and values stay text, and the run can be exported as a scenario."""
     page = opened(visit)
     from_menu(page, "n2", "CAS…", Key="<b>k", Value="<img src=x>")
     expect_reply(page, "cas <b>k=<img src=x> at n2: done")
@@ -136,7 +134,7 @@ def test_menu_has_the_other_requests_and_the_replacement(visit):
 
 
 def test_command_in_a_story_forks_it_at_that_moment(visit):
-    """Slot 2 is shown, in which the cursor differs from the position in the whole log."""
+    """In slot 2, the cursor differs from the position in the whole log."""
     page = visit("#story=multi-leader-crash&slot=2", **CALM)
     expect_slot(page, 2)
     expect(page).to_have_url(re.compile("&at="))
@@ -151,7 +149,6 @@ def test_command_in_a_story_forks_it_at_that_moment(visit):
 
 
 def test_new_run_offers_the_variants_of_the_chosen_protocol(visit):
-    """The broken leader answers a read with a stale value, which the verdict reports."""
     page = visit("#sandbox", **CALM)
     action(page, "new-run").click(timeout=120_000)
     form = page.locator(".new-run")

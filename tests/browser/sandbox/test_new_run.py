@@ -17,8 +17,7 @@ from tests.support.web.sandbox import (
 
 
 class TestNewRun:
-    def test_a_form_makes_a_run_and_invites_a_proposal(self, sandbox: Page) -> None:
-        """The form sets the seed, nodes, ballot scheme, variant and network conditions."""
+    def test_the_form_starts_a_run_with_the_chosen_settings(self, sandbox: Page) -> None:
         page = open_recipe(sandbox, recipe(seed=32, nodes=5))
         action(page, "new-run").click()
         page.locator("#new-seed").fill("33")
@@ -38,7 +37,6 @@ class TestNewRun:
         expect(page.locator(".choice")).to_contain_text("apple")
 
     def test_an_empty_run_is_described_as_idle(self, sandbox: Page) -> None:
-        """The verdict is not unknown, and message filter events are not reported."""
         page = open_recipe(sandbox, recipe(seed=34, nodes=5))
         expect(page.locator(".run-bar")).to_contain_text("nothing to check yet")
         expect(page.locator(".sentence")).to_contain_text("has started and is idle")
@@ -54,7 +52,6 @@ class TestNewRun:
         expect(page.locator(".run-bar")).not_to_contain_text("nothing to check yet")
 
     def test_the_previous_run_is_kept(self, sandbox: Page) -> None:
-        """A new run does not discard the user's branches."""
         page = open_recipe(sandbox, recipe(seed=35, nodes=5, commands=[propose("apple")]))
         page.keyboard.press("Home")
         select(page, "n2")
@@ -73,8 +70,7 @@ class TestNewRun:
         page.get_by_role("button", name="Back to seed 36").click()
         expect(page.locator(".run-bar")).to_contain_text("Seed 36")
 
-    def test_a_broken_variant_is_offered_by_what_it_does(self, sandbox: Page) -> None:
-        """The option is a description, and the selected variant's name is shown beside it."""
+    def test_a_broken_variant_is_offered_by_its_description(self, sandbox: Page) -> None:
         page = open_recipe(sandbox, recipe(seed=38, nodes=5))
         action(page, "new-run").click()
         choice = page.locator("#new-variant")
@@ -87,7 +83,6 @@ class TestNewRun:
         action(page, "new-run").click()
 
     def test_settings_are_changed_at_every_node(self, sandbox: Page) -> None:
-        """Only the settings that were filled in change."""
         page = open_recipe(sandbox, recipe(seed=37, nodes=5, commands=[propose("apple")]))
         page.keyboard.press("End")
         do(page, "Settings…")

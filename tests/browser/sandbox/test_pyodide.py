@@ -50,12 +50,12 @@ HOSTILE = {
 
 
 class Tab:
-    """The page's engine, as the tests ask it.
+    """A tab that runs the engine.
 
     Attributes:
         page: the page.
-        progress: what it told while it started.
-        asked: the address of every request that the page and its worker made.
+        progress: the engine's progress reports while it started.
+        asked: the URL of every request of the page and its worker.
     """
 
     def __init__(self, page: Page, url: str) -> None:
@@ -67,14 +67,13 @@ class Tab:
         self.progress: list[dict[str, Any]] = page.evaluate(START)
 
     def ask(self, verb: str, *args: object) -> dict[str, Any]:
-        """Ask the engine: ``{"result": ...}`` or ``{"error": sentence}``."""
+        """Call the engine, and return ``{"result": ...}`` or ``{"error": message}``."""
         told: dict[str, Any] = self.page.evaluate(ASK, [verb, list(args)])
         return told
 
 
 @pytest.fixture(scope="session")
 def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    """The page's server."""
     need_pyodide()
     with serving(tmp_path_factory.mktemp("logs")) as url:
         yield url
@@ -82,7 +81,7 @@ def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
 
 @pytest.fixture(scope="session")
 def tab(browser: Browser, address: str) -> Iterator[Tab]:
-    """One page for all of these tests: Python is started once. Its console must stay empty."""
+    """A shared tab, so that Python starts once. Its console must stay empty."""
     context = browser.new_context()
     complaints: list[str] = []
     hear(context, complaints)
@@ -95,7 +94,6 @@ def tab(browser: Browser, address: str) -> Iterator[Tab]:
 
 class TestSameBytes:
     def test_multi_paxos_gives_the_bytes_of_cpython(self, tab: Tab) -> None:
-        """A fork of a scenario, with both kinds of delivery and a replacement."""
         steps = [{"by_hand": True}, {"get": "fruit"}, {"automatic": True}, {"replace": "n3"}]
         made = recipe(*((70, step) for step in steps), scenario="multi/leader-crash", nodes=3)
         here = run(made, scenario_data())
@@ -104,15 +102,14 @@ class TestSameBytes:
 
     @pytest.mark.parametrize("name", MANY)
     def test_log_has_the_same_hash_as_in_cpython(self, tab: Tab, name: str) -> None:
-        """The protocol, chance, storage and encoding are the same on every Python."""
         here = run(MANY[name], scenario_data())
         told = tab.ask("run", MANY[name])
         assert told["result"]["sha256"] == here["sha256"]
         assert told["result"] == here
 
     @pytest.mark.parametrize("seed", [1, 2, 3, 2**53 - 1] if THOROUGH else [2**53 - 1])
-    def test_for_several_seeds(self, tab: Tab, seed: int) -> None:
-        """The largest seed that a link may hold among them."""
+    def test_log_has_the_same_hash_for_other_seeds(self, tab: Tab, seed: int) -> None:
+        """The last seed is the largest that a link can hold."""
         made = recipe((6, PEAR), (30, {"kill": "n4"}), seed=seed)
         there, here = tab.ask("run", made)["result"], run(made, scenario_data())
         assert there["sha256"] == here["sha256"]
@@ -135,7 +132,9 @@ class TestServerEngine:
         ],
         ids=["fork", "non-ASCII", "invalid", "violation", "state limit", "log", "variants"],
     )
-    def test_it_answers_exactly_like_pyodide(self, tab: Tab, request_: tuple[Any, ...]) -> None:
+    def test_the_server_answers_exactly_like_pyodide(
+        self, tab: Tab, request_: tuple[Any, ...]
+    ) -> None:
         """Both answers are serialised in the browser, so even the order of keys must agree."""
         in_browser, on_server = tab.page.evaluate(
             """async ([verb, ...args]) => {
@@ -151,7 +150,6 @@ class TestServerEngine:
 
 class TestEngine:
     def test_start_reports_progress(self, tab: Tab) -> None:
-        """Every stage, in order, and bytes that grow."""
         stages = list(dict.fromkeys(one["stage"] for one in tab.progress))
         assert stages == ["pyodide", "core", "python", "ready"]
         loaded = [one["loaded"] for one in tab.progress if one["stage"] == "pyodide"]
@@ -159,33 +157,29 @@ class TestEngine:
         assert loaded[-1] > 10_000_000
 
     def test_nothing_is_loaded_from_another_origin(self, tab: Tab, address: str) -> None:
-        """It works without a network."""
         assert any(url.endswith("/core.zip") for url in tab.asked)
         assert [url for url in tab.asked if not url.startswith(address)] == []
 
     def test_invalid_recipe_gets_an_error_message(self, tab: Tab) -> None:
-        """And the engine goes on."""
         told = tab.ask("run", recipe() | {"v": 2})
         assert told["error"] == "V: the sandbox reads recipes of version 1, not 2."
         assert tab.ask("run", recipe())["result"]["stopped"] == "rest"
 
     def test_dropped_log_is_checked(self, tab: Tab) -> None:
-        """The same verdict as that of the run; and a sentence for what is no log."""
         here = run(MANY["counterexample"], scenario_data())
         told = tab.ask("judge", here["lines"], here["run"])
         assert told["result"]["verdict"] == here["verdict"]
         assert "line 1 is not a log event" in tab.ask("judge", "hello").get("error", "").lower()
 
     def test_repair_is_checked(self, tab: Tab) -> None:
-        """With the source of the classes read out of the archive."""
+        """The engine must read the source of the classes from the core archive."""
         assert tab.ask("repair", "accept-below-promise", ACCEPT)["result"]["repaired"]
         told = tab.ask(
             "repair", "accept-below-promise", ACCEPT.replace("self.promised", "self.prmised")
         )
         assert "of your handler fails: AttributeError" in told["error"]
 
-    def test_explore_from_an_event(self, tab: Tab) -> None:
-        """By the engine that needs no numpy, with the same answer as here."""
+    def test_exploring_from_an_event_gives_the_result_of_cpython(self, tab: Tab) -> None:
         made = recipe((6, PEAR), variant="accept-below-promise", nodes=3)
         request = {"recipe": made, "at": 30}
         told = tab.ask("whatif", request)["result"]
@@ -193,11 +187,9 @@ class TestEngine:
         assert told == whatif(request, scenario_data())
 
     def test_the_variants_are_listed(self, tab: Tab) -> None:
-        """All of them."""
         assert len(tab.ask("variants")["result"]["variants"]) > 20
 
     def test_requests_are_answered_in_their_order(self, tab: Tab) -> None:
-        """One at a time, however many are given at once."""
         order = tab.page.evaluate(
             """async (recipes) => {
               const order = [];
@@ -210,7 +202,6 @@ class TestEngine:
         assert order == [0, 1, 2]
 
     def test_a_request_that_takes_too_long_is_cancelled(self, tab: Tab) -> None:
-        """The worker is ended and another started; what waited behind it is answered."""
         told = tab.page.evaluate(
             """async ([endless, short]) => {
               const first = globalThis.engine.repair("accept-below-promise", endless);
@@ -226,7 +217,6 @@ class TestEngine:
 
     @pytest.mark.parametrize("what", HOSTILE)
     def test_edited_handler_cannot_affect_the_next_run(self, tab: Tab, what: str) -> None:
-        """It is answered, in a sentence; and it leaves nothing behind in the rules."""
         told = tab.page.evaluate(
             """async ([source, recipe]) => {
               const said = globalThis.engine.repair("accept-below-promise", source).catch((error) => error.message);
@@ -242,7 +232,7 @@ class TestEngine:
         assert told["after"]["verdict"] == expected["verdict"]
 
 
-class TestTrouble:
+class TestFailedStart:
     def start(
         self,
         browser: Browser,
@@ -250,7 +240,7 @@ class TestTrouble:
         lost: str,
         instead: Callable[[Route], None] = lambda route: route.fulfill(status=404, body="no"),
     ) -> str:
-        """The sentence of an engine that gets a file otherwise than it is."""
+        """Start an engine with one request intercepted, and return its error or "it started"."""
         context = browser.new_context()
         thrown: list[str] = []
         context.on("weberror", lambda error: thrown.append(str(error.error)))
@@ -279,11 +269,10 @@ class TestTrouble:
     def test_a_missing_file_is_named(
         self, browser: Browser, address: str, lost: str, named: str
     ) -> None:
-        """The page says what is missing, and does not wait for ever."""
         assert named in self.start(browser, address, lost)
 
     def test_aborted_download_is_retried(self, browser: Browser, address: str) -> None:
-        """It does so when the machine's networks change, as they do while containers start."""
+        """A browser aborts downloads when the machine's networks change, as when containers start."""
         routes: list[Route] = []
 
         def drop_first(route: Route) -> None:
@@ -304,7 +293,6 @@ class TestTrouble:
     def test_invalid_snapshot_is_ignored(
         self, browser: Browser, address: str, memory: bytes
     ) -> None:
-        """Python starts in the tab, as where the server has none."""
         pattern = "**/started.bin"
         told = self.start(browser, address, pattern, lambda route: route.fulfill(body=memory))
         assert told == "it started"
@@ -323,7 +311,6 @@ class TestTrouble:
         assert len(loads) == 1
 
     def test_next_request_retries_a_failed_start(self, tab: Tab) -> None:
-        """Who asks meanwhile is told why; nobody waits for ever."""
         cancelled = """async (endless) => {
           const asked = globalThis.engine.repair("accept-below-promise", endless).catch((error) => error);
           globalThis.engine.cancel();
@@ -338,7 +325,7 @@ class TestTrouble:
     def test_a_policy_that_forbids_webassembly_is_named(
         self, browser: Browser, address: str
     ) -> None:
-        """Python would wait for ever without a word."""
+        """Pyodide itself would hang without an error."""
 
         def forbid(route: Route) -> None:
             answer = route.fetch()
@@ -351,6 +338,6 @@ class TestTrouble:
 
 
 def test_different_seeds_give_different_hashes(tab: Tab) -> None:
-    """Were the two logs compared by nothing, this would pass as well."""
+    """A constant hash would pass the tests that compare hashes."""
     other = run(recipe((6, PEAR), seed=8), scenario_data())
     assert tab.ask("run", recipe((6, PEAR), seed=9))["result"]["sha256"] != other["sha256"]

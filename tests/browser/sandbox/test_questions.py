@@ -9,8 +9,7 @@ from tests.support.web.sandbox import branches, done, open_recipe, propose, reci
 
 
 class TestQuestions:
-    def test_why_is_answered_with_its_evidence(self, sandbox: Page) -> None:
-        """Each piece of evidence links to its event."""
+    def test_an_explanation_links_to_its_evidence(self, sandbox: Page) -> None:
         page = open_recipe(sandbox, recipe(seed=61, nodes=5, commands=[propose("apple")]))
         page.get_by_label("Find", exact=True).last.fill("sends Accept(")
         first = page.locator(".event-rows li button").first
@@ -25,7 +24,6 @@ class TestQuestions:
         expect(page).to_have_url(re.compile(f"at={name}"))
 
     def test_exploring_correct_paxos_finds_no_violation(self, sandbox: Page) -> None:
-        """The result also lists the values that can still be chosen."""
         page = open_recipe(sandbox, recipe(seed=62, nodes=3, commands=[propose("apple")]))
         page.keyboard.press("End")
         page.get_by_label("Further ballots").select_option("1")
@@ -35,7 +33,6 @@ class TestQuestions:
         expect(page.locator(".explore .answer")).to_contain_text("apple")
 
     def test_a_variants_counterexample_opens_as_a_branch(self, sandbox: Page) -> None:
-        """The branch ends in the violation."""
         page = open_recipe(
             sandbox,
             recipe(
@@ -55,7 +52,6 @@ class TestQuestions:
         expect(page.locator("#tab-verdict")).to_contain_text("✗")
 
     def test_a_counterexample_of_an_automatic_run_opens_as_a_branch(self, sandbox: Page) -> None:
-        """The branch keeps the earlier events, and continues with manual delivery."""
         made = recipe(seed=64, nodes=3, variant="small-quorum", commands=[propose("apple")])
         page = open_recipe(sandbox, made)
         page.keyboard.press("Home")
@@ -84,7 +80,7 @@ class TestQuestions:
 
     @pytest.mark.parametrize("width", [1360, 390])
     def test_the_reason_for_no_branch_is_shown_as_text(self, sandbox: Page, width: int) -> None:
-        """It may quote a long, untrusted value from the log."""
+        """The reason may quote a long, untrusted value from the log."""
         page = open_recipe(sandbox, recipe(seed=66 + (width == 390), nodes=3))
         page.set_viewport_size({"width": width, "height": 900})
         strange = "<img src=x onerror=alert(1)>" + "w" * 4_000

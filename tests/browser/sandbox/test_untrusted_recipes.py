@@ -18,7 +18,6 @@ NAME = "<img src=x onerror='document.title=3'>"
 
 
 def test_values_faults_answers_and_names_of_branches_are_text(sandbox: Page) -> None:
-    """Check the table, the event list, the forms, the command history and the branch list."""
     made = recipe(
         {"hold": {"name": NAME, "kinds": ["learned"]}},
         {"propose": {"at": "n1", "value": MARKUP, "name": NAME}},

@@ -31,7 +31,7 @@ def open_link(visit, made, at=""):
 
 
 def test_link_opens_and_takes_commands(visit):
-    """No file of Pyodide is requested: its 404 would appear in the console."""
+    """A request for a file of Pyodide would fail the test with a 404 in the console."""
     page = open_link(visit, recipe(PROPOSAL))
     page.get_by_role("tab", name="Commands").click()
     select(page, "n2")
@@ -40,7 +40,6 @@ def test_link_opens_and_takes_commands(visit):
 
 
 def test_dropped_log_is_checked(visit):
-    """The log has no verdict, so the server computes one."""
     page = open_link(visit, recipe())
     drop(page, {"mine.jsonl": text_of(scripted("R4-ignores-reported-values"))})
     expect(page.locator(".run-bar .verdict-violated")).to_be_visible()
@@ -64,7 +63,6 @@ def test_stop_kills_the_search_and_the_next_one_works(visit, monkeypatch):
 
 
 def test_edited_code_is_never_sent(visit, monkeypatch):
-    """The engine rejects it with the server's advice on how to get Pyodide."""
     children = Children(monkeypatch)
     message = visit().evaluate(
         """async () => {
@@ -87,7 +85,6 @@ def test_edited_code_is_never_sent(visit, monkeypatch):
     ids=["limit", "proxy error", "no server"],
 )
 def test_failed_request_is_explained(browser, address, respond, message):
-    """A limit's message is shown as the server wrote it."""
     with visiting(browser, address, complains=False) as visit:
         link = f"#sandbox={packed(recipe())}"
         page = visit(link, prepare=lambda page: page.route("**/sandbox/compute", respond))

@@ -22,7 +22,6 @@ PHONE: Final = {"viewport": {"width": 390, "height": 844}}
 
 @pytest.fixture(scope="module")
 def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    """The page, with two good runs and a violated one."""
     logs = tmp_path_factory.mktemp("logs")
     write_run(logs, CRASH, recorded("local-crash-after-promise"), title="A node is killed")
     write_run(logs, LATE, recorded("local-late-proposer"), title="Wanted pear, pushes apple")
@@ -32,7 +31,7 @@ def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
 
 
 def crashed() -> str:
-    """The line at which a node has crashed."""
+    """Return the ID of the event at which a node crashes."""
     return next(
         line_id(line)
         for line in recorded("local-crash-after-promise")
@@ -49,14 +48,15 @@ OTHER_VIEWS: Final = {
     "compare": (f"#compare=run:{CRASH},run:{LATE}", "", ".compare-told"),
     "find": (f"#run={CRASH}", "/", "#find-text"),
 }
-"""Elsewhere the tests of each room judge it, and tests/browser/details/test_accessibility.py a violated run on a controller."""
+"""Other files run axe on each of these views too."""
 JUDGED: Final = VIEWS | (OTHER_VIEWS if THOROUGH else {})
 
 
 class TestAxe:
     @pytest.mark.parametrize(("hash_", "keys", "seen"), JUDGED.values(), ids=JUDGED)
-    def test_on_a_phone(self, visit: Callable[..., Page], hash_: str, keys: str, seen: str) -> None:
-        """Each view stands there before it is judged, and is no wider than the screen."""
+    def test_views_are_accessible_and_fit_a_phone(
+        self, visit: Callable[..., Page], hash_: str, keys: str, seen: str
+    ) -> None:
         page = visit(hash_, reduced_motion="reduce", **PHONE)
         expect(page.locator("h2").first).to_be_visible()
         for key in keys:
@@ -65,8 +65,7 @@ class TestAxe:
         assert_accessible(page)
         assert page.evaluate("document.documentElement.scrollWidth") <= 390
 
-    def test_the_zoomed_out_view(self, visit: Callable[..., Page]) -> None:
-        """Where single messages can no longer be told apart."""
+    def test_the_zoomed_out_view_is_accessible(self, visit: Callable[..., Page]) -> None:
         page = visit(reduced_motion="reduce")
         drop(page, {"long.jsonl": text_of(long_run(16_000))})
         expect(page.locator(".happening h2")).to_contain_text("of 16,")
@@ -75,7 +74,7 @@ class TestAxe:
 
 
 def swiped(page: Page, places: list[tuple[float, float]]) -> None:
-    """A finger goes down, from place to place, and up."""
+    """Drag a finger along these points."""
     client = page.context.new_cdp_session(page)
     (first, *rest) = [{"x": x, "y": y} for x, y in places]
     client.send("Input.dispatchTouchEvent", {"type": "touchStart", "touchPoints": [first]})
@@ -85,7 +84,7 @@ def swiped(page: Page, places: list[tuple[float, float]]) -> None:
 
 
 def box_of(page: Page, selector: str) -> FloatRect:
-    """Where something is, once it has been scrolled to."""
+    """Scroll to an element, and return its box."""
     found = page.locator(selector).first
     # A drawing that is due might move it.
     settled(page)
@@ -97,7 +96,6 @@ def box_of(page: Page, selector: str) -> FloatRect:
 
 @pytest.fixture(scope="module")
 def phone(browser: Browser, address: str) -> Iterator[Page]:
-    """The page on a phone that knows fingers only."""
     settings = {"has_touch": True, "is_mobile": True, **PHONE}
     with visiting(browser, address) as visit:
         yield visit(f"#run={CRASH}", prepare=watching_sight, **settings)
@@ -106,11 +104,9 @@ def phone(browser: Browser, address: str) -> Iterator[Page]:
 class TestTouch:
     @pytest.fixture
     def touched(self, phone: Page) -> Page:
-        """A run there that nobody has touched."""
         return reopened(phone, f"#run={CRASH}")
 
-    def test_a_finger_scrubs(self, touched: Page) -> None:
-        """A tap leads to a moment, and a finger that is drawn along to a later one."""
+    def test_touch_moves_the_scrubber(self, touched: Page) -> None:
         page = touched
         scrubber = page.get_by_role("slider", name="Event")
         box = box_of(page, ".scrubber")
@@ -123,14 +119,13 @@ class TestTouch:
         there = int(scrubber.input_value())
         assert there == pytest.approx(most * 0.4, abs=most * 0.08)
         expect(page.locator("#now-title")).to_contain_text(f"event {there + 1} of")
-        # What is told of the moment is longer or shorter than before, and moves what lies below.
+        # The new event's description may have another height, which moves the scrubber.
         box = box_of(page, ".scrubber")
         y, knob = box["y"] + box["height"] / 2, box["x"] + box["width"] * 0.4
         swiped(page, [(knob + step * box["width"] * 0.1, y) for step in range(4)])
         awaited(page, f"Number(document.querySelector('.scrubber').value) > {there + most * 0.15}")
 
-    def test_a_finger_drags_the_view(self, touched: Page) -> None:
-        """To the left and back, at the same scale."""
+    def test_touch_pans_the_view(self, touched: Page) -> None:
         page = touched
         page.keyboard.press("Home")
         box = box_of(page, "#spacetime")
@@ -144,10 +139,7 @@ class TestTouch:
         swiped(page, way[::-1])
         awaited(page, f"window.sight[0] < {there[0] - 2}")
 
-    def test_a_finger_selects_a_node_on_the_ring_and_an_event_in_the_view(
-        self, touched: Page
-    ) -> None:
-        """A tap is a click."""
+    def test_a_tap_selects_a_node_or_an_event(self, touched: Page) -> None:
         page = touched
         box = box_of(page, ".ring .node:nth-of-type(3) .body")
         page.touchscreen.tap(box["x"] + box["width"] / 2, box["y"] + box["height"] / 2)

@@ -52,14 +52,14 @@ growing_sources = pytest.mark.parametrize(
 
 @dataclass(frozen=True, slots=True)
 class Shown:
-    """A run on the page.
+    """A run that a page shows.
 
     Attributes:
-        source: where it comes from, as in ``SOURCES``.
-        page: shows it.
-        lines: its log.
-        has_scenario: whether a scenario stands behind it.
-        has_link: whether a link may lead to it.
+        source: one of ``SOURCES``.
+        page: the page.
+        lines: the run's events.
+        has_scenario: whether the run can be exported as a scenario.
+        has_link: whether a link can open the run.
     """
 
     source: str
@@ -69,27 +69,26 @@ class Shown:
     has_link: bool = True
 
     def at(self) -> int:
-        """Which event the cursor stands at, from 1."""
+        """Return the number of the event at the cursor, counted from 1."""
         settled(self.page)
         found = re.search(r"event ([\d,]+) of", self.page.locator(".happening").inner_text())
         assert found is not None
         return int(found[1].replace(",", ""))
 
     def view(self) -> str:
-        """The pixels of the space-time view."""
+        """Return the pixels of the space-time view."""
         settled(self.page)
         data: str = self.page.evaluate("document.getElementById('spacetime').toDataURL()")
         return data
 
 
 def of_story(name: str) -> list[Line]:
-    """The lines of a story."""
     return [json.loads(row) for row in story_files(name)["events.jsonl"].splitlines()]
 
 
 @pytest.fixture(scope="module")
 def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    """The page with runs, stories, a live run that rests, and the engine."""
+    """A web UI with runs, stories, an idle live run and the sandbox engine."""
     folder = tmp_path_factory.mktemp("feed")
     write_runs(folder / "logs")
     log = folder / f"simulated-{LIVE_COUNT}.jsonl"
@@ -101,7 +100,7 @@ def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
 
 @pytest.fixture(scope="module")
 def tab(browser: Browser, address: str) -> Iterator[Page]:
-    """One page that goes from source to source; nothing goes wrong in it."""
+    """A shared page for all sources except the sandbox."""
     with visiting(browser, address) as visit:
         yield visit(f"#run={PARTITION}")
 
@@ -112,7 +111,7 @@ def go(page: Page, hash_: str) -> None:
 
 
 def is_shown(page: Page, lines: list[Line]) -> None:
-    """Wait until the page has a run of so many lines, and no other source's."""
+    """Wait until the page shows a run with this many events."""
     expect(page.locator(".happening")).to_contain_text(re.compile(rf"of {len(lines):,}\b"))
 
 
@@ -123,7 +122,7 @@ def show(source: str, page: Page) -> Shown:
         go(page, f"#run={PARTITION}")
         shown = Shown(source, page, lines)
     elif source == "file":
-        # A log alone: nobody says which scenario it was.
+        # A log without its run.json names no known scenario.
         lines = [
             {**line, "scenario": "mine"} if line["event"] == "run_started" else line
             for line in on_a_real_day(of_story("late-proposer"))
@@ -144,7 +143,6 @@ def show(source: str, page: Page) -> Shown:
 
 @pytest.fixture(scope="module")
 def opened(request: pytest.FixtureRequest, tab: Page) -> Iterator[Shown]:
-    """A run of each source, one after another."""
     if request.param == "sandbox":
         page = open_recipe(request.getfixturevalue("sandbox"), RECIPE)
         yield Shown("sandbox", page, played(RECIPE)[1])
@@ -157,7 +155,7 @@ def opened(request: pytest.FixtureRequest, tab: Page) -> Iterator[Shown]:
 
 @pytest.fixture
 def shown(opened: Shown) -> Shown:
-    """It, with no sheet open, nothing picked and nothing searched for."""
+    """The opened run at its first event, with no sheet, selection or search."""
     for _ in range(2):
         opened.page.keyboard.press("Escape")
     opened.page.get_by_role("tab", name="Verdict").click()
@@ -168,7 +166,6 @@ def shown(opened: Shown) -> Shown:
 
 @every_source
 def test_stepping_forwards_and_backwards(shown: Shown) -> None:
-    """By event, by turning point, to both ends; and back shows what was seen before."""
     page = shown.page
     assert shown.at() == 1
     seen = []
@@ -194,8 +191,7 @@ def test_stepping_forwards_and_backwards(shown: Shown) -> None:
 
 
 @every_source
-def test_its_messages_are_found_and_opened(shown: Shown) -> None:
-    """As many as the log has; a match leads to its event, and its message says where it went."""
+def test_messages_are_found_and_opened(shown: Shown) -> None:
     page = shown.page
     page.keyboard.press("/")
     expect(page.locator("#find-text")).to_be_focused()
@@ -215,8 +211,7 @@ def test_its_messages_are_found_and_opened(shown: Shown) -> None:
 
 
 @growing_sources
-def test_its_events_are_listed_and_filtered(shown: Shown) -> None:
-    """By node; an entry leads to its moment."""
+def test_events_are_filtered_by_node(shown: Shown) -> None:
     page = shown.page
     page.get_by_label("Node", exact=True).last.select_option("n2")
     settled(page)
@@ -229,9 +224,8 @@ def test_its_events_are_listed_and_filtered(shown: Shown) -> None:
 
 @growing_sources
 def test_the_view_zooms_and_the_minimap_moves_it(shown: Shown) -> None:
-    """Where somebody presses is in sight then; what happens stays what it was."""
     page = shown.page
-    # A line that asks for a guess hides what follows it; nothing follows the last one.
+    # A prediction hides later events, so go to the last event.
     page.keyboard.press("End")
     page.keyboard.press("0")
     whole = shown.view()
@@ -256,7 +250,6 @@ def test_the_view_zooms_and_the_minimap_moves_it(shown: Shown) -> None:
 
 @growing_sources
 def test_later_events_can_be_hidden_and_causes_highlighted(shown: Shown) -> None:
-    """Each by a key, and each is seen in the drawing."""
     page = shown.page
     # Far out there are signs of ballots, and no arrows that could be lit.
     for key in ("0", *["+"] * 8, *["Shift+ArrowRight"] * 6):
@@ -266,7 +259,7 @@ def test_later_events_can_be_hidden_and_causes_highlighted(shown: Shown) -> None
     assert shown.view() != before
     page.keyboard.press("h")
     assert shown.view() == before
-    # Not all of what happened led to the last line.
+    # Some events are not causes of the last one.
     page.keyboard.press("End")
     before = shown.view()
     page.keyboard.press("c")
@@ -276,22 +269,21 @@ def test_later_events_can_be_hidden_and_causes_highlighted(shown: Shown) -> None
 
 
 def made(shown: Shown, button: str) -> bytes:
-    """Press a button of the share sheet, and take what it hands over."""
+    """Click a button of the export sheet, and return the downloaded file."""
     with shown.page.expect_download() as download:
         shown.page.get_by_role("button", name=button, exact=True).click()
     return Path(download.value.path()).read_bytes()
 
 
 def share(shown: Shown) -> Page:
-    """Its page with the sheet open."""
+    """Open the export sheet."""
     choose(shown.page, "Export")
     expect(shown.page.locator(".share")).to_be_visible()
     return shown.page
 
 
 @every_source
-def test_it_is_shared_as_picture_and_report(shown: Shown) -> None:
-    """A report tells the story; a picture is well-formed, or pixels."""
+def test_pictures_and_a_report_are_exported(shown: Shown) -> None:
     share(shown)
     report = made(shown, "HTML report").decode()
     assert "<h2>Events</h2>" in report
@@ -303,8 +295,7 @@ def test_it_is_shared_as_picture_and_report(shown: Shown) -> None:
 
 
 @every_source
-def test_it_is_shared_as_log_and_for_other_programs(shown: Shown) -> None:
-    """The log is the very bytes; what others get keeps their rules."""
+def test_the_exact_log_and_valid_traces_are_exported(shown: Shown) -> None:
     share(shown)
     assert made(shown, "Log").decode() == text_of(shown.lines)
     events = shiviz_events(made(shown, "ShiViz log").decode())
@@ -318,8 +309,9 @@ def test_it_is_shared_as_log_and_for_other_programs(shown: Shown) -> None:
 
 
 @every_source
-def test_it_is_shared_as_scenario_and_link_where_it_has_them(shown: Shown, tmp_path: Path) -> None:
-    """The lab reads the one; where there is none a sentence says why."""
+def test_scenario_and_link_are_exported_if_the_source_has_them(
+    shown: Shown, tmp_path: Path
+) -> None:
     page = share(shown)
     if shown.has_scenario:
         path = tmp_path / "shared.yaml"
@@ -342,8 +334,7 @@ def test_it_is_shared_as_scenario_and_link_where_it_has_them(shown: Shown, tmp_p
 
 
 @every_source
-def test_it_is_compared_with_a_story(shown: Shown) -> None:
-    """What is shown stands on one side, and where they part is told."""
+def test_the_run_is_compared_with_a_story(shown: Shown) -> None:
     page = shown.page
     choose(page, "Compare")
     page.get_by_label("First run", exact=True).select_option("shown:")
@@ -355,8 +346,7 @@ def test_it_is_compared_with_a_story(shown: Shown) -> None:
 
 
 @growing_sources
-def test_it_plays_and_stops(shown: Shown) -> None:
-    """With Space, and with Space again."""
+def test_space_starts_and_stops_playback(shown: Shown) -> None:
     page = shown.page
     page.keyboard.press("Space")
     expect(page.get_by_role("button", name="Pause").first).to_be_visible()
@@ -380,7 +370,6 @@ class TestStories:
         return page
 
     def test_explanations_need_no_engine(self, tab: Page) -> None:
-        """From the answers that came with it: who reported what had to be pushed."""
         page = self.of(tab, "late-proposer")
         page.get_by_label("Find", exact=True).last.fill("must propose 'apple'")
         first = page.locator(".event-rows li button").first
@@ -394,7 +383,6 @@ class TestStories:
         page.get_by_label("Find", exact=True).last.fill("")
 
     def test_a_counterexample_quotes_its_evidence(self, tab: Page) -> None:
-        """It opens at the violation; each quoted event is a way to its moment."""
         page = self.of(tab, COUNTEREXAMPLE)
         expect(page.locator(".run-bar .verdict-violated")).to_be_visible()
         expect(page.locator(".violations")).to_be_visible()
@@ -402,7 +390,6 @@ class TestStories:
         expect(page.locator(".violations")).to_have_count(0)
 
     def test_a_counterexample_is_forked_into_the_sandbox(self, sandbox: Page) -> None:
-        """The same run, in the tab, with the same verdict; another turn can be taken there."""
         page = self.of(sandbox, COUNTEREXAMPLE)
         settled(page)
         said = page.locator(".sentence").inner_text()
@@ -418,7 +405,6 @@ class TestStories:
 
 
 def test_a_folder_is_dropped_with_its_verdict(tab: Page, tmp_path: Path) -> None:
-    """As a file manager hands it over: the log and what stands beside it are read."""
     lines = scripted("R4-ignores-reported-values")
     folder = write_run(tmp_path, "20260101-mine", lines)
     session = tab.context.new_cdp_session(tab)

@@ -21,7 +21,6 @@ SECTIONS = ["Tour", "Lessons", "Sandbox", "Live cluster", "Runs", "Known bugs"]
 
 @pytest.fixture(scope="module")
 def address(three_runs: str) -> str:
-    """The address of a server with three recorded runs."""
     return three_runs
 
 
@@ -32,7 +31,6 @@ def current(page: Page) -> Locator:
 
 @pytest.mark.parametrize("size", sizes("small", "phone"))
 def test_sections_and_title_are_visible_without_a_click(visit: Visit, size: str) -> None:
-    """The header stays low and within the window at every size."""
     page = visit("#story=basic", viewport=SIZES[size], **CALM)
     buttons = page.locator(".line nav button")
     expect(buttons).to_have_text(SECTIONS)
@@ -44,7 +42,6 @@ def test_sections_and_title_are_visible_without_a_click(visit: Visit, size: str)
 
 
 def test_each_section_opens_with_one_click_and_is_marked(visit: Visit) -> None:
-    """No section is marked on the first screen."""
     page = visit(**CALM)
     expect(page.locator(".welcome")).to_be_visible()
     expect(current(page)).to_have_count(0)
@@ -64,7 +61,6 @@ def test_each_section_opens_with_one_click_and_is_marked(visit: Visit) -> None:
 
 
 def test_a_link_marks_its_section(visit: Visit) -> None:
-    """The mark follows what is shown, not the last click."""
     page = visit("#story=basic", **CALM)
     for link, name in {
         "#exhibit=binding": "Lessons",
@@ -94,7 +90,6 @@ def test_a_guide_hides_the_title_of_its_run(visit: Visit, link: str, key: str) -
 
 
 def test_the_live_cluster_has_its_full_name_before_it_has_a_run(visit: Visit) -> None:
-    """The title matches the entry in the navigation."""
     page = visit(**CALM)
     choose(page, "Live cluster")
     expect(page.locator(".run-title")).to_have_text("Live cluster")
@@ -102,7 +97,6 @@ def test_the_live_cluster_has_its_full_name_before_it_has_a_run(visit: Visit) ->
 
 @pytest.mark.parametrize("size", ["small", "phone"])
 def test_tools_are_in_the_header_or_in_its_menu(visit: Visit, size: str) -> None:
-    """Only a narrow window has the More menu."""
     page = visit("#story=basic", viewport=SIZES[size], **CALM)
     expect(page.get_by_role("button", name="More")).to_have_count(int(size == "phone"))
     for name, sheet in {"Export": "share", "Compare": "compare", "Shortcuts": "help"}.items():
@@ -113,7 +107,6 @@ def test_tools_are_in_the_header_or_in_its_menu(visit: Visit, size: str) -> None
 
 
 def test_the_latest_run_is_one_click_away(visit: Visit, address: str) -> None:
-    """Both the first screen and the header link to it."""
     page = visit(**CALM)
     latest = page.request.get(f"{address}runs.json").json()["runs"][0]
     offer = page.locator(".latest-run")
@@ -129,7 +122,6 @@ def test_the_latest_run_is_one_click_away(visit: Visit, address: str) -> None:
 
 
 def test_the_latest_run_is_offered_only_if_there_is_one(browser: Browser, tmp_path: Path) -> None:
-    """Its title is shown as text."""
     with serving(tmp_path) as address, visiting(browser, address) as visit:
         page = visit(**CALM)
         choose(page, "Runs")

@@ -14,7 +14,6 @@ __all__ = ["VISIT"]
 
 
 def test_held_messages_are_visible_in_manual_delivery(sandbox: Page) -> None:
-    """It is all that one does there: it stands above the buttons, and needs no scrolling."""
     made = recipe(seed=191, nodes=5, manual=True, commands=[propose("pear")])
     page = open_recipe(sandbox, made)
     page.set_viewport_size({"width": 1360, "height": 900})
@@ -28,8 +27,7 @@ def test_held_messages_are_visible_in_manual_delivery(sandbox: Page) -> None:
     page.set_viewport_size({"width": 1360, "height": 1000})
 
 
-def test_without_a_node_the_panel_says_what_to_do_first(sandbox: Page) -> None:
-    """Below the nodes; and nothing more once one is chosen."""
+def test_the_panel_asks_for_a_node_until_one_is_selected(sandbox: Page) -> None:
     page = open_recipe(sandbox, recipe(seed=192, nodes=3, commands=[propose("pear")]))
     hint = page.locator(".commands").get_by_text("Choose a node to see its commands")
     nodes = page.locator(".commands > .pick-node")
@@ -41,7 +39,6 @@ def test_without_a_node_the_panel_says_what_to_do_first(sandbox: Page) -> None:
 
 
 def test_a_command_key_forks_a_story_into_the_sandbox(sandbox: Page) -> None:
-    """What was recorded stays as it was; from here on it goes another way."""
     for story in ("story=broken--stale-promises-shortest", "story=basic"):
         follow(sandbox, story)
     sandbox.keyboard.press("2")
@@ -51,7 +48,6 @@ def test_a_command_key_forks_a_story_into_the_sandbox(sandbox: Page) -> None:
 
 
 def test_a_bare_sandbox_link_opens_the_sandbox(sandbox: Page) -> None:
-    """As #live leads to the live run."""
     sandbox.evaluate("location.hash = '#story=basic'")
     expect(sandbox.locator("main.mode-story")).to_be_visible()
     sandbox.evaluate("location.hash = '#sandbox'")
@@ -61,7 +57,6 @@ def test_a_bare_sandbox_link_opens_the_sandbox(sandbox: Page) -> None:
 
 
 def test_no_button_offers_the_scenario_of_a_live_run(visit: Callable[..., Page]) -> None:
-    """It stands in the run's folder, and that is said."""
     page = visit("#story=basic")
     found = page.evaluate(
         """async () => {

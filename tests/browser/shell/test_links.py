@@ -17,13 +17,11 @@ __all__ = ["shared"]
 
 @pytest.fixture(scope="module")
 def address(three_runs: str) -> str:
-    """The page, with the three runs that these tests share."""
     return three_runs
 
 
 class TestAddress:
     def test_a_link_restores_the_moment(self, shared: Page, visit: Visit) -> None:
-        """Run, line and instance are in the address."""
         page = reopened(shared, run(CRASH))
         for _ in range(5):
             page.keyboard.press("Shift+ArrowRight")
@@ -37,8 +35,7 @@ class TestAddress:
         chosen = "element => element.value"
         assert other.get_by_label("Instance").evaluate(chosen) != "0"
 
-    def test_a_changed_address_is_followed(self, shared: Page) -> None:
-        """Someone pastes a link into the open page."""
+    def test_a_pasted_link_is_followed(self, shared: Page) -> None:
         lines = recorded("local-partition")
         at = place(lines, "value_learned")
         page = reopened(shared, run(CRASH))
@@ -46,8 +43,8 @@ class TestAddress:
         page.evaluate("hash => { location.hash = hash; }", run(PARTITION, at=line_id(lines[at])))
         expect(page.locator(".sentence")).to_have_text(narrate(lines[at]), use_inner_text=True)
 
-    def test_an_address_that_was_just_entered_is_not_written_over(self, visit: Visit) -> None:
-        """The page may be drawn before the browser tells it of the new address."""
+    def test_a_newly_entered_url_is_not_overwritten(self, visit: Visit) -> None:
+        """The page may be drawn before the browser sends the hashchange event."""
         late = """
             window.toldOf = new Promise((told) => {
                 window.addEventListener("hashchange", (event) => {
@@ -70,7 +67,7 @@ class TestAddress:
         expect(page).to_have_url(re.compile(f"{entered}&at="))
 
     def test_fast_stepping_writes_the_final_position_to_the_url(self, visit: Visit) -> None:
-        """One browser refuses to write it 100 times in half a minute, another forgets to."""
+        """Browsers reject or ignore more than about 100 changes of the URL in half a minute."""
         noted = """
             window.writtenMs = [];
             window.aheadMs = 0;
@@ -95,8 +92,7 @@ class TestAddress:
         assert len(written) > 35
         assert min(late - soon for soon, late in pairwise(written[34:])) > 400
 
-    def test_the_address_that_was_entered_last_is_what_is_shown(self, visit: Visit) -> None:
-        """A run waits for the list of runs; whoever goes elsewhere meanwhile stays there."""
+    def test_the_latest_url_wins_over_one_that_is_still_loading(self, visit: Visit) -> None:
         held: list[Route] = []
 
         def hold(route: Route) -> None:
@@ -119,7 +115,7 @@ class TestAddress:
         assert page.evaluate("location.hash").startswith("#story=tour")
 
     def test_a_sheet_closes_when_a_link_or_a_choice_leads_elsewhere(self, shared: Page) -> None:
-        """It was about what was shown, and its own link would hide the new one."""
+        """The sheet is about the previous run, and its own link would replace the new one."""
         page = reopened(shared, run(CRASH))
         sheet = page.locator(".sheet")
         for name in ("Compare", "Export", "Shortcuts"):
@@ -141,19 +137,16 @@ class TestAddress:
         expect(sheet).to_have_count(0)
 
     def test_an_invalid_link_shows_an_error_and_a_run(self, shared: Page) -> None:
-        """Nobody is left before an empty page."""
         page = reopened(shared, "#nonsense=1")
         expect(page.get_by_role("alert")).to_contain_text("This link is not valid")
         expect(page.locator(".sentence")).to_be_visible()
 
     def test_a_moment_that_is_not_in_the_run_is_named(self, shared: Page) -> None:
-        """The run is shown all the same."""
         page = reopened(shared, run(PARTITION, at="n9/1/1"))
         expect(page.locator(".notice")).to_contain_text("has no event n9/1/1")
         expect(page.locator(".sentence")).to_be_visible()
 
-    def test_a_link_to_a_run_that_is_gone_says_so(self, visit: Visit) -> None:
-        """And offers the others."""
+    def test_a_link_to_a_missing_run_shows_an_error_and_the_other_runs(self, visit: Visit) -> None:
         page = visit(run("20200101-gone"))
         expect(page.get_by_role("alert")).to_contain_text("20200101-gone")
         expect(page.locator(".runs .run")).to_have_count(3)

@@ -9,7 +9,6 @@ from tests.support.web.page import drop
 
 
 def test_a_dropped_log_with_missing_events_shows_a_notice(visit: Callable[..., Page]) -> None:
-    """It is opened all the same."""
     page = visit("#story=basic")
     rows = story("partition")
     own = [named(row) for row in rows if row["node"] == "n3"]

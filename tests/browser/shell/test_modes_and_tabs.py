@@ -18,15 +18,13 @@ __all__ = ["shared"]
 
 @pytest.fixture(scope="module")
 def address(three_runs: str) -> str:
-    """The page, with the three runs that these tests share."""
     return three_runs
 
 
 class TestLoading:
-    """A browser drops what it loads when the machine's networks change."""
+    """A browser aborts its requests when the machine's networks change."""
 
     def test_failed_requests_are_retried(self, browser: Browser, address: str) -> None:
-        """A module, one that it imports, and a style sheet: the page comes whole."""
         lost = ["main.js", "shell/page.js", "style.css"]
         asked: list[str] = []
 
@@ -49,7 +47,6 @@ class TestLoading:
             expect(page.locator("body")).to_have_css("margin", "0px")
 
     def test_a_script_that_never_loads_shows_an_error(self, browser: Browser, address: str) -> None:
-        """With what to do; and then it works."""
         with visiting(browser, address, complains=False) as open_page:
             page = open_page(
                 prepare=lambda page: page.route("**/main.js", lambda route: route.abort())
@@ -62,7 +59,7 @@ class TestLoading:
             expect(page.locator(".sentence")).to_be_visible()
 
     def test_a_mismatched_module_gets_its_own_error(self, browser: Browser, address: str) -> None:
-        """Waiting does not help then."""
+        """Unlike a lost connection, a mismatch is not fixed by waiting."""
         with visiting(browser, address, complains=False) as open_page:
             body = "export const header = 1;"
             page = open_page(
@@ -78,7 +75,6 @@ class TestLoading:
 
 @pytest.mark.parametrize("held", ["boot.js", "catalogue.json"])
 def test_the_loading_message_is_centred(browser: Browser, address: str, held: str) -> None:
-    """Both before the first script arrives and while the page's data loads."""
     page = browser.new_page(viewport={"width": 1000, "height": 800})
     page.route(f"**/{held}", lambda _route: None)
     with page.expect_request(f"**/{held}"):
@@ -115,12 +111,11 @@ def test_a_lesson_opened_while_the_page_loads_waits_for_the_catalogue(
 
 
 class TestNoScript:
-    """No script of the page has come that could say why."""
+    """No script has loaded that could show an error."""
 
     SHOWN = "document.getAnimations().forEach(one => one.finish())"
 
     def test_the_html_explains_a_missing_first_script(self, browser: Browser, address: str) -> None:
-        """After a while, with what to do."""
         page = browser.new_page()
         page.route("**/boot.js", lambda route: route.abort())
         page.goto(address)
@@ -131,7 +126,7 @@ class TestNoScript:
     def test_a_page_that_is_opened_as_a_file_says_what_it_needs(
         self, browser: Browser, tmp_path: Path
     ) -> None:
-        """Browsers load no module from there; with the policy of a published page, too."""
+        """Browsers load no modules from a file: URL."""
         for name, path in page_files().items():
             (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
             (tmp_path / name).write_bytes(path.read_bytes())
@@ -153,14 +148,13 @@ NO_SITE_DATA = """
 """
 
 
-def test_a_browser_that_keeps_no_site_data_shows_the_page(visit: Visit) -> None:
-    """Theme and token are kept as long as it is open."""
+def test_theme_and_token_work_without_browser_storage(visit: Visit) -> None:
     page = visit("#token=given", prepare=lambda page: page.add_init_script(NO_SITE_DATA))
     expect(page.locator(".say")).not_to_be_empty()
     theme = page.locator("html").get_attribute("data-theme")
     page.get_by_role("button", name=re.compile("(Dark|Light) theme")).click()
     expect(page.locator("html")).not_to_have_attribute("data-theme", str(theme))
-    # Whoever has not chosen follows the system.
+    # The chosen theme must win over a change of the system's theme.
     page.emulate_media(color_scheme="dark" if theme == "light" else "light")
     page.emulate_media(color_scheme="light" if theme == "light" else "dark")
     settled(page)
@@ -170,7 +164,6 @@ def test_a_browser_that_keeps_no_site_data_shows_the_page(visit: Visit) -> None:
 
 class TestShell:
     def test_without_a_link_a_story_is_shown_at_once(self, visit: Visit) -> None:
-        """And the address leads to it, once a person has begun to go through it."""
         page = visit()
         expect(page.locator(".run-title")).to_have_text(
             "A chosen value survives rivals, a partition and a crash"
@@ -180,8 +173,7 @@ class TestShell:
         page.keyboard.press("End")
         expect(page).to_have_url(re.compile("#story=tour"))
 
-    def test_a_mode_keeps_what_it_showed(self, shared: Page) -> None:
-        """Going to another one and back loses nothing."""
+    def test_a_run_keeps_its_position_while_another_section_is_open(self, shared: Page) -> None:
         page = reopened(shared, run(PARTITION))
         for _ in range(4):
             page.keyboard.press("Shift+ArrowRight")
@@ -193,7 +185,6 @@ class TestShell:
         expect(page.locator(".sentence")).to_have_text(said_then, use_inner_text=True)
 
     def test_the_side_panels_are_tabs(self, shared: Page) -> None:
-        """One at a time; the arrows go from one to the next."""
         page = reopened(shared, run(PARTITION))
         for name in ("Commands", "Learn", "Find", "Verdict"):
             page.get_by_role("tab", name=name).click()
@@ -202,7 +193,6 @@ class TestShell:
         expect(page.get_by_role("tab", name="Commands")).to_be_focused()
 
     def test_sheets_open_one_at_a_time_and_close_with_escape(self, shared: Page) -> None:
-        """Runs, share, compare, help."""
         page = reopened(shared, run(PARTITION))
         for name in ("Runs", "Export", "Compare", "Shortcuts"):
             choose(page, name)
@@ -211,8 +201,7 @@ class TestShell:
         page.keyboard.press("Escape")
         expect(page.locator(".sheet")).to_have_count(0)
 
-    def test_a_recorded_run_cannot_be_commanded(self, shared: Page) -> None:
-        """It says so, and what can be asked about it."""
+    def test_a_recorded_run_takes_no_commands(self, shared: Page) -> None:
         page = reopened(shared, run(PARTITION))
         page.get_by_role("tab", name="Commands").click()
         expect(page.locator("#panel")).to_contain_text("This run is recorded")
@@ -240,7 +229,6 @@ AS_SHOWN = """async (text) => {
 
 class TestSentences:
     def test_commands_in_messages_are_shown_as_code(self, shared: Page) -> None:
-        """What stands between backticks; and only text ever comes of it."""
         page = reopened(shared, run(PARTITION))
         for text, shown in SENTENCES.items():
             codes, whole, tags = page.evaluate(AS_SHOWN, text)

@@ -16,7 +16,7 @@ __all__ = ["VISIT", "shared"]
 
 
 def followed(page: Page, hash_: str) -> Page:
-    """Enter a room by its address, from a run that is shown."""
+    """Open a run, and then follow a link."""
     reopened(page, "#story=basic")
     page.evaluate("hash => { location.hash = hash; }", hash_)
     return page
@@ -41,15 +41,13 @@ class TestLists:
     def test_an_entry_opens_its_story(
         self, shared: Page, entry: str, hash_: str, title: str
     ) -> None:
-        """A story, and a counterexample; the address names it."""
         page = reopened(shared, "#story=basic")
         expect(page.locator(".run-title")).to_contain_text("chosen in two phases")
         choose_story(page, entry)
         expect(page.locator(".run-title")).to_contain_text(title)
         expect(page).to_have_url(re.compile(re.escape(hash_)))
 
-    def test_an_entry_of_the_variants_opens_it(self, shared: Page) -> None:
-        """With its change, its run and its own address."""
+    def test_an_entry_opens_its_variant(self, shared: Page) -> None:
         page = followed(shared, "#variants")
         stage(page).locator(".variant", has_text="number-reused").first.click()
         expect(stage(page).locator(".guide-name")).to_have_text("number-reused")
@@ -59,7 +57,7 @@ class TestLists:
 
     @pytest.mark.parametrize("hash_", ["#tour=2", "#exhibit=binding", "#variants"])
     def test_choosing_another_run_closes_the_guide(self, shared: Page, hash_: str) -> None:
-        """Its caption would speak of a run that is no longer shown."""
+        """The caption would describe a run that is no longer shown."""
         # Only a scene that has come can be left: its run closes what is open.
         page = (followed if hash_ == "#variants" else reopened)(shared, hash_)
         expect(stage(page)).to_be_visible()
@@ -69,7 +67,6 @@ class TestLists:
         expect(page).to_have_url(re.compile("#story=partition"))
 
     def test_dropping_a_file_or_switching_mode_closes_the_guide(self, shared: Page) -> None:
-        """And whoever follows a link to another run."""
         page = followed(shared, "#tour=2")
         expect(stage(page)).to_be_visible()
         drop(page, {"mine.jsonl": text_of(scripted("R4-ignores-reported-values"))})
@@ -88,7 +85,6 @@ class TestLists:
 
 class TestTour:
     def test_the_tour_resumes_where_it_was_left(self, shared: Page) -> None:
-        """At the step and the caption at which it was left."""
         page = followed(shared, "#intro=2")
         expect(stage(page).locator("[aria-current=step]")).to_have_text("2")
         page.keyboard.press("n")
@@ -100,9 +96,8 @@ class TestTour:
         expect(stage(page).locator("[aria-current=step]")).to_have_text("2")
 
 
-class TestGuessing:
+class TestPredictions:
     def test_later_events_can_be_hidden_for_a_prediction(self, shared: Page) -> None:
-        """Where a run asks for a guess; the verdict is hidden, too, and the button is used up."""
         page = reopened(shared, "#story=partition")
         page.keyboard.press("Home")
         shown = page.get_by_role("button", name="Show later events")
@@ -121,8 +116,7 @@ class TestGuessing:
 
 
 class TestLink:
-    def test_it_is_copied(self, shared: Page) -> None:
-        """What the clipboard holds then leads to this moment."""
+    def test_the_link_is_copied_to_the_clipboard(self, shared: Page) -> None:
         page = reopened(shared, "#story=basic")
         page.context.grant_permissions(["clipboard-read", "clipboard-write"])
         page.keyboard.press("End")
@@ -135,7 +129,6 @@ class TestLink:
         assert page.evaluate("navigator.clipboard.readText()") == field.input_value()
 
     def test_a_link_is_discarded_when_the_cursor_moves(self, shared: Page) -> None:
-        """Whoever goes on, or opens another run, is not offered the old one."""
         page = reopened(shared, "#story=basic")
         choose(page, "Export")
         page.get_by_role("button", name="Make the link").click()
@@ -148,7 +141,7 @@ class TestLink:
 
 
 def many_instances(count: int) -> list[Line]:
-    """A log in which one node is asked for a value in each of so many instances."""
+    """Return a log with one client request in each of this many instances."""
     _, lines = played(recipe({"propose": {"at": "n1", "value": "wish-1"}}))
     first = next(place for place, line in enumerate(lines) if line["event"] == "propose_received")
     named = {f"wish-{number}": number for number in range(1, count + 1)}
@@ -162,7 +155,7 @@ def many_instances(count: int) -> list[Line]:
 
 class TestManyInstances:
     def test_an_instance_is_selected_by_its_number(self, shared: Page) -> None:
-        """A list of three hundred would be no help; a number that no instance has shows all."""
+        """A list of 300 instances would be too long to choose from."""
         page = reopened(shared, "#story=basic")
         drop(page, {"many.jsonl": text_of(many_instances(310))})
         expect(page.locator(".run-title")).to_have_text("A sandbox of 3 nodes")
@@ -180,10 +173,9 @@ class TestManyInstances:
 
 class TestStrip:
     def test_dragging_on_the_overview_pans_the_view(self, shared: Page) -> None:
-        """It follows the pointer while the button is down, and no longer."""
         page = reopened(shared, "#story=partition")
         page.locator("h1").click()
-        # The first line asks for a guess, and hides what follows it.
+        # The first event asks for a prediction, which hides later events.
         page.keyboard.press("ArrowRight")
         for _ in range(6):
             page.keyboard.press("+")

@@ -16,13 +16,11 @@ __all__ = ["shared"]
 
 @pytest.fixture(scope="module")
 def address(three_runs: str) -> str:
-    """The page, with the three runs that these tests share."""
     return three_runs
 
 
 class TestChoosing:
     def test_a_run_is_chosen_from_the_list(self, shared: Page) -> None:
-        """Each with its title and verdict; then the address leads to it."""
         page = reopened(shared, "#story=basic")
         choose(page, "Runs")
         expect(page.locator(".runs .run")).to_have_count(3)
@@ -32,7 +30,6 @@ class TestChoosing:
         expect(page).to_have_url(re.compile(run(PARTITION)))
 
     def test_another_run_can_be_chosen_afterwards(self, shared: Page) -> None:
-        """The list opens again, and going back is one press of Escape."""
         page = reopened(shared, run(PARTITION))
         choose(page, "Runs")
         page.keyboard.press("Escape")
@@ -41,8 +38,7 @@ class TestChoosing:
         page.locator(".runs").get_by_role("button", name="A node is killed").click()
         expect(page.locator(".run-title")).to_contain_text("killed")
 
-    def test_a_log_can_be_dropped(self, shared: Page) -> None:
-        """It needs no server's knowledge, so no link leads to it."""
+    def test_a_dropped_log_opens_and_has_no_link(self, shared: Page) -> None:
         lines = recorded("local-late-proposer")
         page = reopened(shared, run(PARTITION))
         drop(page, {"mine.jsonl": text_of(lines)})
@@ -51,7 +47,6 @@ class TestChoosing:
         expect(page).to_have_url(re.compile("^[^#]*$"))
 
     def test_the_nodes_own_logs_are_merged(self, shared: Page) -> None:
-        """Each node's order kept, and no line before its cause."""
         lines = recorded("local-late-proposer")
         nodes = {line["node"] for line in lines}
         files = {
@@ -65,8 +60,8 @@ class TestChoosing:
         expect(page.locator(".acceptors tbody tr").first).to_contain_text("apple")
         expect(page.locator(".choice")).to_contain_text("accepted by")
 
-    def test_files_can_be_picked_verdict_and_all(self, shared: Page, tmp_path: Path) -> None:
-        """The keyboard's way to drop a run."""
+    def test_picked_files_open_with_their_verdict(self, shared: Page, tmp_path: Path) -> None:
+        """The file picker is the keyboard's alternative to dropping files."""
         folder = write_run(tmp_path, "picked", scripted("R4-ignores-reported-values"))
         page = reopened(shared, run(PARTITION))
         choose(page, "Runs")
@@ -86,7 +81,6 @@ class TestChoosing:
     def test_a_file_that_is_not_a_log_shows_an_error(
         self, shared: Page, name: str, text: str, expected: str
     ) -> None:
-        """It says what is wrong, and leaves what was shown in place."""
         page = shared
         page.keyboard.press("Escape")
         expect(page.get_by_role("alert")).to_have_count(0)
@@ -95,8 +89,8 @@ class TestChoosing:
         expect(page.get_by_role("alert")).to_contain_text(expected)
         expect(page.locator(".sentence")).to_be_visible()
 
-    def test_a_broken_line_is_named(self, shared: Page) -> None:
-        """A log with a hole would tell a false story, so nothing of it is shown."""
+    def test_a_log_with_an_invalid_line_is_rejected(self, shared: Page) -> None:
+        """A log with a missing event would be misleading."""
         rows = text_of(recorded("local-late-proposer")).splitlines()
         rows[16] = rows[16][:40]
         page = reopened(shared, run(PARTITION))
@@ -104,7 +98,7 @@ class TestChoosing:
         expect(page.get_by_role("alert")).to_contain_text("mine.jsonl is invalid at line 17")
 
     def test_an_unfinished_last_line_is_left_out(self, shared: Page) -> None:
-        """A run that goes on, or was killed, can be watched as far as it has come."""
+        """The log of a run that is active or was killed can end in the middle of a line."""
         text = text_of(recorded("local-late-proposer"))
         page = reopened(shared, run(PARTITION))
         drop(page, {"mine.jsonl": text[:-30]})

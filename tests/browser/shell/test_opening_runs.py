@@ -21,7 +21,6 @@ DOCKER = DATA / "fixtures" / "whatif" / "docker-late-proposer"
 
 @pytest.fixture(scope="module")
 def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    """The page, with a short run and a long one."""
     logs = tmp_path_factory.mktemp("logs")
     write_run(logs, RUN, recorded("local-partition"))
     write_run(logs, LONG, list(log_lines(25_000)), title="A long one")
@@ -30,8 +29,9 @@ def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
 
 
 @pytest.mark.parametrize("beside", [True, False])
-def test_a_log_of_containers_is_dropped(shared: Page, beside: bool) -> None:
-    """It says that it is one where its table lies beside it; the run is read by itself."""
+def test_a_dropped_docker_log_names_its_world_only_with_run_json(
+    shared: Page, beside: bool
+) -> None:
     log = DOCKER.with_suffix(".jsonl").read_text("utf-8")
     files = {"events.jsonl": log}
     if beside:
@@ -58,7 +58,6 @@ def test_a_log_of_containers_is_dropped(shared: Page, beside: bool) -> None:
 def test_a_link_to_a_run_closes_the_current_section(
     shared: Page, room: str, link: str, title: str
 ) -> None:
-    """The room closes, and the address stays the one that was entered."""
     page = reopened(shared, "#story=partition")
     page.evaluate("hash => { location.hash = hash; }", f"#{room}")
     expect(page.locator(".stage")).to_be_visible()
@@ -72,7 +71,6 @@ def test_a_link_to_a_run_closes_the_current_section(
 
 @pytest.mark.parametrize("what", ["Log", "Chrome trace"])
 def test_exporting_a_deleted_log_shows_an_error(browser: Browser, address: str, what: str) -> None:
-    """In a sentence, and as no fault of the page; nothing is saved, and it may be asked again."""
     # The browser writes each answer that does not come to its console.
     with visiting(browser, address, complains=False) as visit:
         saved: list[object] = []
@@ -89,7 +87,7 @@ def test_exporting_a_deleted_log_shows_an_error(browser: Browser, address: str, 
         assert saved == []
         page.unroute("**/events.jsonl")
         if what == "Log":
-            # Of single lines none is asked for again before a moment has passed.
+            # Only the log can be retried at once. Reads of single events wait before a retry.
             with page.expect_download() as come:
                 export(page, what)
             assert come.value.suggested_filename
@@ -97,7 +95,7 @@ def test_exporting_a_deleted_log_shows_an_error(browser: Browser, address: str, 
 
 
 def export(page: Page, what: str) -> None:
-    """Ask for a file in the share sheet."""
+    """Click a button of the export sheet, which is opened if necessary."""
     if page.locator(".share").count() == 0:
         choose(page, "Export")
     page.locator(".share-files").get_by_role("button", name=what, exact=True).click()

@@ -30,11 +30,11 @@ TOUR: Final = "A chosen value survives rivals, a partition and a crash"
 
 @contextmanager
 def served(folder: Path) -> Iterator[str]:
-    """``python -m http.server`` over a folder; its address."""
+    """Serve a folder as ``python -m http.server`` does, and yield its URL."""
 
     class Quiet(SimpleHTTPRequestHandler):
         def log_message(self, *_args: object) -> None:
-            """Say nothing."""
+            pass
 
     handler = functools.partial(Quiet, directory=str(folder))
     with ThreadingHTTPServer(("127.0.0.1", 0), handler) as server:
@@ -47,13 +47,13 @@ def served(folder: Path) -> Iterator[str]:
 
 @dataclass(frozen=True, slots=True)
 class Published:
-    """The page from a plain web server, below a folder.
+    """The site on a plain web server, below a sub-path.
 
     Attributes:
-        page: how a reader opens it, with nothing but its address.
-        url: where.
-        complaints: what it has written to its console as errors and warnings.
-        asked: each address that it asked for, and the answer's status.
+        page: the page.
+        url: the site's URL.
+        complaints: the errors and warnings in its console.
+        asked: the URL and status of each response.
     """
 
     page: Page
@@ -62,13 +62,13 @@ class Published:
     asked: list[tuple[str, int]]
 
     def follow(self, hash_: str) -> None:
-        """Go there as a link does that is pasted into the open page."""
+        """Follow a link in the open page."""
         self.page.evaluate("hash => { location.hash = hash; }", hash_)
 
 
 @pytest.fixture(scope="module")
 def opened(made: Path, browser: Browser) -> Iterator[Published]:
-    """The page, opened once for all that follows."""
+    """One page for all tests of the site."""
     with served(made.parent.parent) as url:
         context = browser.new_context(
             viewport={"width": 1360, "height": 1000}, reduced_motion="reduce"
@@ -87,21 +87,19 @@ _ENGINE_AT_HAND: Final = """async () => {
     const { start } = Engine;
     Engine.start = (...settings) => window.engine = start.apply(Engine, settings);
 }"""
-"""Keeps the engine that the page starts, for whoever wants to ask it more."""
+"""Exposes the engine that the page starts, so that a later test can use it."""
 
 
 @pytest.mark.timeout(600)
 class TestInTheBrowser:
-    def test_it_opens_with_a_story(self, opened: Published) -> None:
-        """No link is needed to see something, and what it is."""
+    def test_the_site_opens_with_a_story(self, opened: Published) -> None:
         page = opened.page
         expect(page.locator(".title")).to_contain_text(TOUR)
         expect(page.locator(".say")).not_to_be_empty()
         expect(action(page, "tour")).to_be_visible()
         assert any("/stories/tour/" in url for url, _ in opened.asked)
 
-    def test_an_exhibit_is_played(self, opened: Published) -> None:
-        """Its caption, and the story that it is about."""
+    def test_a_lesson_opens_and_advances(self, opened: Published) -> None:
         opened.follow("#exhibit=binding")
         page = opened.page
         expect_lesson(page, "binding")
@@ -111,18 +109,16 @@ class TestInTheBrowser:
         expect(page).to_have_url(re.compile(r"#exhibit=binding\.2$"))
         expect(page.locator("#ring .result-chosen")).to_be_visible()
 
-    def test_it_explains_how_to_get_a_live_cluster(self, opened: Published) -> None:
-        """There is none here: the sentence is that of ``live.json``, and nothing can be begun."""
+    def test_the_site_explains_how_to_get_a_live_cluster(self, opened: Published) -> None:
         page = opened.page
         page.get_by_role("navigation").get_by_role("button", name="Live cluster").click()
         expect(page.locator(".start")).to_contain_text("This is a published copy of the web UI")
         expect(page.locator(".start")).to_contain_text("make web")
         expect(action(page, "begin-run")).to_have_count(0)
 
-    def test_its_sandbox_accepts_commands(self, opened: Published) -> None:
-        """From the first card on: Python starts, a value is proposed by a button, and is chosen."""
+    def test_the_sandbox_accepts_commands(self, opened: Published) -> None:
         page = opened.page
-        # The first card stands beside what the page shows when no link leads elsewhere.
+        # The welcome card is shown only if the URL has no link.
         opened.follow("#variants")
         opened.follow("#")
         page.evaluate(_ENGINE_AT_HAND)
@@ -135,16 +131,14 @@ class TestInTheBrowser:
         expect(page.locator("#ring .result-chosen")).to_contain_text(value)
         expect_verdict(page, "so-far")
 
-    def test_its_sandbox_runs_multi_paxos(self, opened: Published) -> None:
-        """A put is chosen in the first slot."""
+    def test_the_sandbox_runs_multi_paxos(self, opened: Published) -> None:
         page = opened.page
         opened.follow("#sandbox=multi")
         page.locator("#tool-put").click(timeout=180_000)
         page.locator(".tool-nodes").get_by_role("button", name="n1").click()
         expect(page.locator("#ring .result-chosen")).to_contain_text("x=")
 
-    def test_its_engine_gives_the_bytes_of_cpython(self, opened: Published) -> None:
-        """Of a fork of a scenario."""
+    def test_the_engine_gives_the_bytes_of_cpython(self, opened: Published) -> None:
         told = opened.page.evaluate(
             """async (recipe) => {
               const { Engine } = await import(new URL("sandbox/engine.js", document.baseURI));
@@ -158,7 +152,7 @@ class TestInTheBrowser:
         assert told == run(MANY["fork of a scenario"], scenario_data())["sha256"]
 
     def test_sandbox_link_opens_below_the_sub_path(self, opened: Published) -> None:
-        """The worker, Pyodide and the core archive were all loaded by relative URLs."""
+        """The worker, Pyodide and the core archive must be loaded by relative URLs."""
         made = recipe({"propose": {"at": "n1", "value": "linked"}}, seed=41)
         opened.follow(f"#sandbox={packed(made)}")
         expect(opened.page.locator("#ring .result-chosen")).to_contain_text("linked")
@@ -166,7 +160,7 @@ class TestInTheBrowser:
             assert (f"{opened.url}{name}", 200) in opened.asked
 
     def test_a_recorded_run_opens(self, opened: Published) -> None:
-        """Though this server answers no part of a file."""
+        """Python's http.server does not support range requests."""
         opened.follow("#run=20260101-a-run")
         expect(opened.page.locator(".title")).to_contain_text(
             "An acceptor is killed after it wrote its promise"
@@ -178,7 +172,7 @@ class TestInTheBrowser:
         assert any("/runs/20260101-a-run/" in url for url, _ in opened.asked)
 
     def test_no_request_fails_and_the_console_is_clean(self, opened: Published) -> None:
-        """The last of these tests: over all that was done above."""
+        """This test must be the last in its class, because it checks what the others have caused."""
         assert opened.complaints == []
         assert [entry for entry in opened.asked if entry[1] >= 400] == []
         assert len(opened.asked) > 100

@@ -11,9 +11,8 @@ from tests.support.web.malformed_logs import ODD, text_of, with_proposer
 from tests.support.web.page import choose, drop
 
 
-class TestProposersOfOthers:
+class TestOtherImplementations:
     def test_unexpected_proposer_state_is_displayed(self, visit: Callable[..., Page]) -> None:
-        """And off it again; nothing stays at the moment before, and the ring is drawn."""
         page = visit("#story=basic")
         for number, odd in enumerate(ODD):
             lines, at = with_proposer(odd)
@@ -27,21 +26,21 @@ class TestProposersOfOthers:
 
 
 def named_gzip(data: bytes, name: bytes) -> bytes:
-    """Packed data that says what its file was called."""
+    """Compress data, with a file name in the gzip header."""
     packed = gzip.compress(data)
     return packed[:3] + b"\x08" + packed[4:10] + name + b"\0" + packed[10:]
 
 
 class TestForms:
-    """The page reads what `paxos-lab check` reads; tests/unit/paxos/checker/test_input_formats.py has the forms."""
+    """The formats themselves are tested in tests/unit/paxos/checker/test_input_formats.py."""
 
     def test_a_log_compressed_in_parts_is_opened(
         self, visit: Callable[..., Page], tmp_path: Path
     ) -> None:
-        """Browsers refuse what follows the first part, where Node goes on."""
+        """Unlike Node.js, browsers reject the data after the first gzip member."""
         first, *rows = PLAIN.splitlines(keepends=True)
         path = tmp_path / "mine.jsonl.gz"
-        # What looks like the beginning of a part may stand within one.
+        # The bytes that start a gzip member can also occur inside one.
         packed = [named_gzip(first, b"\x1f\x8b\x08\x01"), *map(gzip.compress, rows)]
         path.write_bytes(b"".join(packed))
         page = visit("#story=basic")

@@ -22,8 +22,7 @@ OVERFLOW = """() => [...document.querySelectorAll(".says, .says > :is(.guide, .m
 
 
 class TestPanel:
-    def test_it_follows_the_caption(self, visit: Visit) -> None:
-        """No rule is highlighted before the first proposal."""
+    def test_the_highlighted_rule_follows_the_caption(self, visit: Visit) -> None:
         page = visit("#story=late-proposer", **CALM)
         active = page.locator(".algorithm-rules .active")
         expect(page.locator(".algorithm-rules li")).to_have_count(5)
@@ -38,7 +37,6 @@ class TestPanel:
         expect(page.locator(".algorithm .changed")).to_have_count(0)
 
     def test_one_click_shows_the_python_and_the_bug(self, visit: Visit) -> None:
-        """The dialog opens at the current rule, with the variant's diff above it."""
         page = visit(BROKEN, **CALM)
         changed = page.locator(".algorithm-rules .changed")
         expect(changed).to_have_attribute("data-rule", "2a")
@@ -63,7 +61,6 @@ class TestPanel:
         assert say(page).inner_text() == caption
 
     def test_a_failed_download_can_be_repeated(self, visit: Visit) -> None:
-        """The error appears in the dialog, with a button."""
         page = visit("#story=basic", **CALM)
         page.route("**/algorithm.json", lambda route: route.fulfill(body="{"), times=1)
         page.get_by_role("button", name="Show the Python").click()
@@ -71,8 +68,7 @@ class TestPanel:
         page.get_by_role("button", name="Try again").click()
         expect(page.locator("dialog code")).to_contain_text("def begin")
 
-    def test_hiding_is_remembered(self, visit: Visit) -> None:
-        """The choice survives a reload."""
+    def test_the_panel_stays_hidden_after_a_reload(self, visit: Visit) -> None:
         page = visit("#story=basic", **CALM)
         toggle = page.get_by_role("button", name="The algorithm")
         toggle.click()
@@ -82,8 +78,7 @@ class TestPanel:
         toggle.press("Enter")
         expect(page.locator(".algorithm-rules")).to_be_visible()
 
-    def test_it_is_folded_on_a_phone(self, visit: Visit) -> None:
-        """It opens on a tap, and fits the width."""
+    def test_the_panel_is_folded_on_a_phone(self, visit: Visit) -> None:
         page = visit(BROKEN, viewport=SIZES["phone"], **CALM)
         toggle = page.get_by_role("button", name="The algorithm")
         expect(toggle).to_have_attribute("aria-expanded", "false")
@@ -92,8 +87,8 @@ class TestPanel:
         assert page.evaluate("document.documentElement.scrollWidth") == SIZES["phone"]["width"]
 
     @pytest.mark.parametrize("size", ["laptop", "projector"] if THOROUGH else ["laptop"])
-    def test_it_fits_beside_every_step_of_the_tour(self, visit: Visit, size: str) -> None:
-        """The first steps hide it, because they come before ballots are introduced."""
+    def test_the_panel_fits_beside_every_step_of_the_tour(self, visit: Visit, size: str) -> None:
+        """The first steps hide the panel, because they come before ballots are introduced."""
         page = visit("#intro=1", viewport=SIZES[size], **CALM)
         offered = []
         for place in guided(page):
@@ -105,8 +100,7 @@ class TestPanel:
 
 class TestSpeed:
     @pytest.mark.parametrize("link", ["#story=basic", "#intro=1"])
-    def test_pointer_and_keyboard_change_it(self, visit: Visit, link: str) -> None:
-        """The details view shows the same speed."""
+    def test_pointer_and_keyboard_change_the_speed(self, visit: Visit, link: str) -> None:
         page = visit(link, **CALM)
         control = page.get_by_role("group", name="Playback speed")
         control.get_by_role("button", name="Faster").click()
@@ -190,7 +184,6 @@ def exported(page: Page, button: str) -> bytes:
 def test_the_exported_ring_looks_like_the_screen(
     visit: Visit, theme: Literal["light", "dark"]
 ) -> None:
-    """Both files are compared with a screenshot, pixel by pixel."""
     page = visit("#story=late-proposer", color_scheme=theme, **CALM)
     for _ in range(3):
         page.keyboard.press("ArrowRight")

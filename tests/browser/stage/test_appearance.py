@@ -31,23 +31,20 @@ _WRITTEN = """{
 
 class TestInABrowser:
     @pytest.mark.parametrize("hash_", ["#story=partition&at=n1/1/42", "#tour=3"])
-    def test_only_values_have_a_colour(self, shared: Page, hash_: str) -> None:
-        """While nothing is broken; a lost message's cross is red."""
+    def test_only_values_and_lost_messages_have_a_colour(self, shared: Page, hash_: str) -> None:
         page = reopened(shared, hash_)
         expect(page.locator(".acceptors")).to_be_visible()
         for _ in in_both_themes(page):
             assert [one for one in page.evaluate(_COLOURED) if '"cross"' not in one] == []
 
-    def test_that_all_is_well_so_far_is_said_once(self, shared: Page) -> None:
-        """The bar speaks of the whole run, and says so."""
+    def test_the_current_verdict_is_shown_once(self, shared: Page) -> None:
         page = reopened(shared, "#story=partition&at=n1/1/42")
         expect(page.locator(".rules")).to_be_visible()
         expect(page.get_by_text("safe so far")).to_have_count(1)
         expect(page.locator("#tab-verdict .mark")).to_be_hidden()
         expect(page.locator(".run-bar")).to_contain_text("whole run: safety held")
 
-    def test_reasons_end_at_a_whole_line(self, shared: Page) -> None:
-        """Their room, and each of them, is a whole number of lines high."""
+    def test_the_explanation_box_cuts_no_line_in_half(self, shared: Page) -> None:
         page = reopened(shared, "#story=partition&at=n1/1/42")
         for _ in range(20):
             page.keyboard.press("ArrowRight")
@@ -61,10 +58,9 @@ class TestInABrowser:
         ("hash_", "canvas"),
         [("#story=basic", "spacetime"), ("#compare=story:basic,story:partition", "compare-a")],
     )
-    def test_lanes_are_drawn_anew_when_the_typeface_comes(
+    def test_lanes_are_redrawn_when_the_font_has_loaded(
         self, visit: Visit, hash_: str, canvas: str
     ) -> None:
-        """However late that is."""
         held: list[Route] = []
         page = visit("#story=basic", prepare=lambda page: page.add_init_script(_WRITTEN))
         address = page.url.split("#")[0]

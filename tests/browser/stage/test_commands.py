@@ -21,7 +21,6 @@ either_way = pytest.mark.parametrize("by", ["pointer", "keyboard"])
 
 @pytest.fixture(scope="module")
 def sandbox(browser: Browser, sandbox_address: str) -> Iterator[Page]:
-    """The stage of a sandbox whose engine has started."""
     with visiting(browser, sandbox_address) as visit:
         watch = partial(recording, selector=".toast")
         page = visit(f"#sandbox={packed(recipe())}", prepare=watch, **CALM)
@@ -32,14 +31,13 @@ def sandbox(browser: Browser, sandbox_address: str) -> Iterator[Page]:
 
 @pytest.fixture(scope="module")
 def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
-    """A server whose live runs are made of local processes."""
     with lab_web(tmp_path_factory.mktemp("home"), "--world", "local") as (served, _):
         yield served
 
 
 @pytest.fixture
 def cluster(request: pytest.FixtureRequest, browser: Browser) -> Iterator[Page]:
-    """The stage of five nodes that nobody has asked for anything."""
+    """The stage of an idle cluster of five nodes, in the sandbox or live."""
     if request.param == "sandbox":
         yield open_recipe(request.getfixturevalue("sandbox"), recipe(nodes=5))
         return
@@ -79,7 +77,6 @@ def command(at: Locator, name: str, by: str) -> None:
     indirect=["cluster"],
 )
 def test_each_command_to_nodes_and_network(cluster: Page, by: str) -> None:
-    """The ring shows each effect, the menu closes, and the focus returns to the node."""
     page, n2 = cluster, node(cluster, "n2")
     for name, status in (("Pause", "paused"), ("Resume", "up"), ("Kill", "down"), ("Start", "up")):
         command(n2, name, by)
@@ -110,7 +107,6 @@ def test_each_command_to_nodes_and_network(cluster: Page, by: str) -> None:
 
 
 def test_keyboard_shortcuts_give_commands(sandbox: Page) -> None:
-    """A digit selects a node, `k` kills, `p` asks for a value, and `x` needs marked nodes."""
     open_recipe(sandbox, recipe())
     sandbox.keyboard.type("2k")
     expect(node(sandbox, "n2")).to_contain_class("down")
@@ -124,7 +120,6 @@ def test_keyboard_shortcuts_give_commands(sandbox: Page) -> None:
 
 @pytest.mark.parametrize("value", ["", "  "])
 def test_an_empty_value_shows_an_error(sandbox: Page, value: str) -> None:
-    """The form stays open."""
     open_recipe(sandbox, recipe())
     command(node(sandbox, "n1"), "Propose…", "pointer")
     sandbox.get_by_label("Value").fill(value)
@@ -136,7 +131,7 @@ def test_an_empty_value_shows_an_error(sandbox: Page, value: str) -> None:
 
 
 def test_a_click_beside_a_menu_closes_it(sandbox: Page) -> None:
-    """A phone has no Escape."""
+    """A phone has no Escape key."""
     open_recipe(sandbox, recipe())
     node(sandbox, "n1").click()
     expect(sandbox.locator("#at")).to_be_visible()
@@ -145,7 +140,7 @@ def test_a_click_beside_a_menu_closes_it(sandbox: Page) -> None:
 
 
 def last_command(page: Page, count: int) -> Any:
-    """Of the recipe in the address, once that has so many."""
+    """Wait until the recipe in the URL has this many commands, and return the last."""
     while len(commands := unpacked(link := page.url)["commands"]) != count:
         expect(page).not_to_have_url(link)
     return commands[-1]["do"]
@@ -153,8 +148,9 @@ def last_command(page: Page, count: int) -> Any:
 
 @either_way
 @pytest.mark.parametrize("name", ["Deliver it now", "Delay it by 50 ms", "Drop it"])
-def test_each_command_to_a_message(sandbox: Page, name: str, by: str) -> None:
-    """In the past, so that it forks; the focus goes to the sender."""
+def test_a_command_to_a_message_forks_the_run_and_focuses_the_sender(
+    sandbox: Page, name: str, by: str
+) -> None:
     made = recipe(commands=[propose("apple")])
     open_recipe(sandbox, made)
     for key in ("Home", "ArrowRight"):
@@ -167,7 +163,6 @@ def test_each_command_to_a_message(sandbox: Page, name: str, by: str) -> None:
 
 @either_way
 def test_manual_delivery_needs_no_menu(sandbox: Page, by: str) -> None:
-    """The focus stays on the ring."""
     open_recipe(sandbox, recipe(manual=True, commands=[propose("apple")]))
     waiting = sandbox.locator("#ring .flight.prepare")
     for left in (2, 1, 0):
@@ -176,8 +171,7 @@ def test_manual_delivery_needs_no_menu(sandbox: Page, by: str) -> None:
         expect(sandbox.locator("#ring :focus")).to_have_count(1)
 
 
-def test_each_of_a_pile_of_messages_can_be_clicked(sandbox: Page) -> None:
-    """Three proposers' Prepares are held, at every screen size."""
+def test_each_of_many_held_messages_can_be_clicked_at_every_size(sandbox: Page) -> None:
     wishes = [propose(value, f"n{at}") for at, value in enumerate(("apple", "pear", "fig"), 1)]
     open_recipe(sandbox, recipe(nodes=5, manual=True, commands=wishes))
     hidden = """all => all.filter(one => {
@@ -195,8 +189,7 @@ def test_each_of_a_pile_of_messages_can_be_clicked(sandbox: Page) -> None:
 
 
 @either_way
-def test_a_recorded_run_is_taken_into_the_sandbox(sandbox: Page, by: str) -> None:
-    """A command forks the run at the current event."""
+def test_a_command_forks_a_recorded_run_into_the_sandbox(sandbox: Page, by: str) -> None:
     sandbox.evaluate("location.hash = 'story=late-proposer'")
     expect(sandbox.locator('.title[data-run="late-proposer"]')).to_be_visible()
     expect(say(sandbox)).to_contain_text("Five nodes")
@@ -208,8 +201,8 @@ def test_a_recorded_run_is_taken_into_the_sandbox(sandbox: Page, by: str) -> Non
     expect(node(sandbox, "n2")).to_be_focused()
 
 
-def test_a_live_cluster_is_seen_as_it_happens(browser: Browser, site: Site) -> None:
-    """Real processes decide in milliseconds; on the stage their messages fly all the same."""
+def test_messages_of_a_live_cluster_are_animated(browser: Browser, site: Site) -> None:
+    """Real processes decide in milliseconds, which is too fast to follow."""
     with live_run(site), visiting(browser, site.url) as visit:
         watch = partial(recording, selector="#ring .message-label.accept text")
         page = visit(f"#live&token={site.token}", details=False, prepare=watch)

@@ -20,7 +20,6 @@ VISIT = {"details": False, "reduced_motion": "reduce"}
 
 @pytest.fixture(scope="module")
 def logs(tmp_path_factory):
-    """A folder with one safe run and one that violates rules."""
     folder = tmp_path_factory.mktemp("logs")
     write_run(folder, "gap", with_gap())
     write_run(folder, "broken", violating("no-sessions")[0])
@@ -29,7 +28,6 @@ def logs(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def address(logs):
-    """The URL of a web UI that serves these runs."""
     with serving(logs) as url:
         yield url
 
@@ -41,7 +39,6 @@ def enter_slot(page, name):
 
 
 def test_the_picker_selects_slots_and_the_link_restores_them(visit):
-    """An unknown slot leaves the selection unchanged."""
     page = visit("#run=gap")
     expect_slot(page, 1)
     page.get_by_role("button", name="Next slot").click()
@@ -64,7 +61,6 @@ def test_the_picker_selects_slots_and_the_link_restores_them(visit):
 
 
 def test_a_violation_opens_at_its_slot_with_the_runs_verdict(visit):
-    """The other slots link to it."""
     _, verdict = violating("no-sessions")
     slots = {one["instance"] for one in verdict["violations"]}
     page = visit("#run=broken", details=True)
@@ -83,7 +79,6 @@ def test_a_violation_opens_at_its_slot_with_the_runs_verdict(visit):
 
 
 def test_unsupported_tools_say_so_and_the_export_has_the_real_log(visit):
-    """The exported log is the original, not a projection."""
     page = visit("#run=gap&slot=3", details=True)
     page.locator("#tab-do").click()
     expect(page.locator("#panel")).to_contain_text("cannot explore a Multi-Paxos run")
@@ -97,7 +92,6 @@ def test_unsupported_tools_say_so_and_the_export_has_the_real_log(visit):
 
 
 def test_dropped_logs_open_and_only_they_load_the_code(visit):
-    """Markup in keys and values stays text."""
     urls = []
 
     def record(tab):
@@ -135,7 +129,7 @@ def test_a_long_log_opens_from_the_server(logs, visit):
 
 @pytest.mark.slow
 def test_a_static_export_opens_the_run(logs, browser, tmp_path, monkeypatch):
-    """The site includes the modules that load on demand."""
+    """The site must include the modules that load on demand."""
     monkeypatch.setattr(static_site.stories, "list_stories", list)
     monkeypatch.setattr(static_site.stories, "stories_json", lambda: {"v": 1, "stories": []})
     static_site.make_site(tmp_path / "site", logs, ["gap"])
@@ -144,7 +138,6 @@ def test_a_static_export_opens_the_run(logs, browser, tmp_path, monkeypatch):
 
 
 def test_a_live_run_follows_the_newest_slot_until_one_is_selected(browser, tmp_path):
-    """The first events arrive before any slot exists."""
     lines = steady(["apple", "pear", "plum"]).lines
     second, third = (
         next(at for at, line in enumerate(lines) if line.get("slot") == slot) for slot in (2, 3)

@@ -16,8 +16,7 @@ from tests.support.web.stage import (
 pytestmark = pytest.mark.smoke
 
 
-def test_everybody_can_use_it(visit: Visit) -> None:
-    """A picture with messages in the air, a menu, and a rule that is broken."""
+def test_the_stage_and_a_node_menu_are_accessible(visit: Visit) -> None:
     page = visit("#story=late-proposer", **CALM)
     for _ in range(3):
         page.keyboard.press("ArrowRight")
@@ -27,8 +26,7 @@ def test_everybody_can_use_it(visit: Visit) -> None:
     assert_accessible(page)
 
 
-def test_one_sentence_at_a_time(visit: Visit) -> None:
-    """Forwards and backwards, by keys and by buttons; and why, on demand."""
+def test_keys_and_buttons_step_from_caption_to_caption(visit: Visit) -> None:
     page = visit("#story=late-proposer", **CALM)
     expect(say(page)).to_contain_text("Five nodes must agree")
     page.keyboard.press("ArrowRight")
@@ -43,8 +41,7 @@ def test_one_sentence_at_a_time(visit: Visit) -> None:
     expect(say(page)).to_have_text("n1 proposes apple, with no competition.")
 
 
-def test_the_end_is_not_told_before_it_comes(visit: Visit) -> None:
-    """Turning points that are to come have a place on the strip, and no name."""
+def test_the_strip_does_not_name_later_key_moments(visit: Visit) -> None:
     page = visit("#story=late-proposer", **CALM)
     expect(page.locator(".strip li")).not_to_have_count(0)
     assert "apple" not in (page.locator(".strip").text_content() or "")
@@ -53,8 +50,7 @@ def test_the_end_is_not_told_before_it_comes(visit: Visit) -> None:
     expect(page.locator(".strip")).to_contain_text("apple chosen")
 
 
-def test_time_passes_by_itself_and_stops_to_be_read(visit: Visit) -> None:
-    """Messages fly while it plays; the run rests at the sentence that was asked for."""
+def test_a_step_animates_messages_and_stops_at_the_next_caption(visit: Visit) -> None:
     page = visit("#story=basic", details=False)
     page.keyboard.press("ArrowRight")
     expect(page.locator("#ring .flight.prepare").first).to_be_visible()
@@ -63,8 +59,7 @@ def test_time_passes_by_itself_and_stops_to_be_read(visit: Visit) -> None:
     expect(page.locator("#ring .flight.prepare")).to_have_count(4)
 
 
-def test_details_show_the_same_moment(visit: Visit) -> None:
-    """They open beside the stage, and the next visit begins with them."""
+def test_details_show_the_same_moment_and_stay_open_after_a_reload(visit: Visit) -> None:
     page = visit("#story=late-proposer", **CALM)
     for _ in range(4):
         page.keyboard.press("ArrowRight")
@@ -81,8 +76,7 @@ def test_details_show_the_same_moment(visit: Visit) -> None:
     expect(say(page)).to_contain_text("nobody knows it yet")
 
 
-def test_a_breach_stops_the_stage_and_its_proofs_stay(visit: Visit) -> None:
-    """They are 1 and 2 on ring and strip, also while one goes through them."""
+def test_the_stage_opens_at_a_violation_and_numbers_its_evidence(visit: Visit) -> None:
     page = visit("#story=tour--ignore-accepted", **CALM)
     expect(page.locator(".verdict-sign")).to_have_text("Safety violated")
     expect(say(page)).to_contain_text("its Promises do not justify")
@@ -94,16 +88,14 @@ def test_a_breach_stops_the_stage_and_its_proofs_stay(visit: Visit) -> None:
     expect(page.locator(".event-rows .number")).to_have_count(2)
 
 
-def test_two_chosen_values_split_the_middle(visit: Visit) -> None:
-    """Which must never happen, and is seen at a glance."""
+def test_the_ring_names_both_of_two_chosen_values(visit: Visit) -> None:
     page = visit("#story=tour--ignore-accepted", **CALM)
     page.keyboard.press("End")
     expect(page.locator("#ring .result-broken")).to_contain_text("apple")
     expect(page.locator("#ring .result-broken")).to_contain_text("pear")
 
 
-def test_back_goes_back(visit: Visit) -> None:
-    """To the run that was shown before, at its moment; steps leave no trail."""
+def test_the_browsers_back_button_restores_the_previous_run_and_moment(visit: Visit) -> None:
     page = visit("#story=basic", **CALM)
     for _ in range(3):
         page.keyboard.press("ArrowRight")
@@ -116,8 +108,7 @@ def test_back_goes_back(visit: Visit) -> None:
     expect(say(page)).to_have_text(str(told))
 
 
-def test_back_goes_back_before_the_next_run_has_come(visit: Visit) -> None:
-    """It must not take the stage when it comes after all."""
+def test_a_run_that_loads_after_the_back_button_is_not_shown(visit: Visit) -> None:
     held = []
     page = visit("#story=basic", **CALM)
     story = "**/stories/broken--intro-without-phase-1/events.jsonl"
@@ -132,8 +123,7 @@ def test_back_goes_back_before_the_next_run_has_come(visit: Visit) -> None:
     expect(page.locator(".title")).to_have_attribute("data-run", "basic")
 
 
-def test_full_screen_leaves_ring_sentence_and_verdict(visit: Visit) -> None:
-    """For a room: the menu comes back when the pointer goes up."""
+def test_full_screen_hides_the_navigation_until_the_pointer_reaches_it(visit: Visit) -> None:
     page = visit("#story=basic", viewport=SIZES["projector"], **CALM)
     page.mouse.move(600, 600)
     page.keyboard.press("f")
@@ -144,7 +134,6 @@ def test_full_screen_leaves_ring_sentence_and_verdict(visit: Visit) -> None:
 
 
 def test_escape_closes_a_menu_before_it_leaves_the_tour(visit: Visit) -> None:
-    """Whoever only looked at a node keeps their place."""
     page = visit("#tour=2", **CALM)
     next(guided(page))
     node(page, "n3").click()
@@ -154,8 +143,7 @@ def test_escape_closes_a_menu_before_it_leaves_the_tour(visit: Visit) -> None:
     expect(page.locator(".guide")).to_be_visible()
 
 
-def test_every_sign_of_the_ring_is_explained(visit: Visit) -> None:
-    """Beside the keys."""
+def test_the_help_explains_every_symbol_of_the_ring(visit: Visit) -> None:
     page = visit("#story=basic", **CALM)
     page.keyboard.press("?")
     for sign in (
@@ -177,8 +165,7 @@ def test_every_sign_of_the_ring_is_explained(visit: Visit) -> None:
         expect(page.locator(".help dt", has_text=sign).first).to_be_visible()
 
 
-def test_the_marked_row_is_the_node_that_is_spoken_of(visit: Visit) -> None:
-    """In the details, event by event."""
+def test_the_highlighted_row_is_the_node_of_the_current_event(visit: Visit) -> None:
     page = visit("#story=basic", **CALM)
     for key in ("ArrowRight", "d"):
         page.keyboard.press(key)
@@ -189,8 +176,7 @@ def test_the_marked_row_is_the_node_that_is_spoken_of(visit: Visit) -> None:
         expect(page.locator(".sentence")).to_contain_text(marked)
 
 
-def test_the_wheel_scrolls_over_the_ring(visit: Visit) -> None:
-    """In a window too low for all of it, which still has its ring."""
+def test_the_wheel_scrolls_a_low_window_over_the_ring(visit: Visit) -> None:
     page = visit("#tour=3", viewport={"width": 640, "height": 360}, **CALM)
     node(page, "n1").hover()
     page.mouse.wheel(0, 2000)

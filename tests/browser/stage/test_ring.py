@@ -27,7 +27,6 @@ def dimmed(page: Page) -> list[str]:
 def test_a_broadcast_has_one_label_and_a_button_per_message(
     visit: Visit, event: str, label: str
 ) -> None:
-    """Each message of the broadcast can be selected with the keyboard."""
     page = open_at(visit, "basic", event, instance=1, node="n1")
     kind = event.removesuffix("_sent")
     assert labels(page, f".message-label.{kind}") == [label]
@@ -39,7 +38,6 @@ def test_a_broadcast_has_one_label_and_a_button_per_message(
 
 
 def test_a_promise_shows_its_report_and_a_nack_the_higher_ballot(visit: Visit) -> None:
-    """The second row of the label has the part that the proposer acts on."""
     page = open_at(visit, "tour", "promise_sent", node="n3", ballot="3.n5")
     assert "Promise(3.n5) / reports (2.n1, apple)" in labels(page)
     page = open_at(visit, "tour", "nack_sent", node="n3", ballot="1.n1")
@@ -47,15 +45,13 @@ def test_a_promise_shows_its_report_and_a_nack_the_higher_ballot(visit: Visit) -
 
 
 def test_a_stale_accept_differs_from_a_new_one(visit: Visit) -> None:
-    """Each shows its ballot, and the preempted one is marked."""
     page = open_at(visit, "tour", "accept_sent", ballot="1.n5")
     page.locator("#ring .collapsed").click()
     assert "Accept(1.n1, apple) / stale, delayed" in labels(page, ".message-label.late")
     assert labels(page, ".message-label.accept:not(.late)")[0].startswith("Accept(1.n5, pear)")
 
 
-def test_nodes_say_their_state_and_a_crashed_node_is_grey(visit: Visit) -> None:
-    """The crashed node keeps the state on its disk, and no text covers another."""
+def test_nodes_show_their_state_and_a_crashed_node_is_grey(visit: Visit) -> None:
     page = open_at(visit, "tour", "fault_applied", fault="kill")
     assert labels(page, '.node[data-node="n3"]') == [
         "n3 / promised 3.n5 / accepted 2.n1 / apple / crashed"
@@ -70,7 +66,6 @@ def test_nodes_say_their_state_and_a_crashed_node_is_grey(visit: Visit) -> None:
 
 
 def test_the_instance_is_shown_with_earlier_results(visit: Visit) -> None:
-    """Lemon stays visible after the run has moved on to the next instance."""
     page = open_at(visit, "tour", "propose_received", value="apple")
     assert labels(page, ".results") == [
         "Instance 2 / nothing chosen yet / instance 1 chose / lemon"
@@ -79,8 +74,7 @@ def test_the_instance_is_shown_with_earlier_results(visit: Visit) -> None:
     assert labels(page, ".results") == ["Instance 1 / nothing chosen yet"]
 
 
-def test_what_the_caption_does_not_mention_recedes(visit: Visit) -> None:
-    """Other nodes are dimmed. Other messages become a count that can be expanded."""
+def test_nodes_and_messages_outside_the_caption_are_dimmed_or_collapsed(visit: Visit) -> None:
     page = open_at(visit, "tour", "fault_applied", fault="kill")
     assert dimmed(page) == ["n1", "n2", "n4", "n5"]
     expect(page.locator("#ring .flight")).to_have_count(0)
@@ -97,7 +91,6 @@ def test_what_the_caption_does_not_mention_recedes(visit: Visit) -> None:
 
 
 def test_a_beat_overrides_the_focus(visit: Visit) -> None:
-    """The beat's list replaces the nodes of the current event."""
     page = visit("#exhibit=majorities", **CALM)
     next(guided(page))
     page.evaluate(
@@ -112,7 +105,6 @@ def test_a_beat_overrides_the_focus(visit: Visit) -> None:
 
 @pytest.mark.parametrize("size", sizes("small"))
 def test_a_beat_shows_two_majorities_and_cut_links_connect_nothing(visit: Visit, size: str) -> None:
-    """The shared acceptor is marked, and the cut links are named."""
     page = visit("#exhibit=majorities", viewport=SIZES[size], **CALM)
     next(guided(page))
     assert labels(page, ".majority-label") == ["majority n1, n2, n3", "majority n3, n4, n5"]
@@ -130,7 +122,6 @@ def test_a_beat_shows_two_majorities_and_cut_links_connect_nothing(visit: Visit,
     ("timer", "text"), [("patience", "phase timeout: "), ("retry", "back-off: ")]
 )
 def test_a_running_timer_is_shown_on_its_proposer(visit: Visit, timer: str, text: str) -> None:
-    """The arc disappears when the proposer has finished."""
     page = open_at(visit, "crash-majority", "timer_set", node="n1", timer=timer)
     expect(node(page, "n1").locator(f".timer.{timer}")).to_have_count(1)
     assert text in str(node(page, "n1").get_attribute("aria-label"))
@@ -142,7 +133,6 @@ def test_a_running_timer_is_shown_on_its_proposer(visit: Visit, timer: str, text
 def test_two_chosen_values_are_proved_by_majorities_and_the_wrong_accept(
     visit: Visit, size: str
 ) -> None:
-    """The proof stays on the ring while the user steps through its events."""
     pear = {"ballot": "3.n5", "value": "pear"}
     page = open_at(
         visit, "tour--ignore-accepted", "state_persisted", size, node="n3", accepted=pear
@@ -166,7 +156,6 @@ def test_two_chosen_values_are_proved_by_majorities_and_the_wrong_accept(
     expect(page.locator("#ring .majority")).to_have_count(0)
 
 
-def test_a_reused_ballot_is_visible(visit: Visit) -> None:
-    """Both uses of the ballot are labelled, although no acceptor has received either."""
+def test_both_uses_of_a_reused_ballot_are_labelled(visit: Visit) -> None:
     page = visit("#story=broken--number-reused-shortest", **CALM)
     assert labels(page, ".exhibit") == ["Prepare(1.n1) / 1", "Prepare(1.n1) / sent again / 2"]

@@ -40,7 +40,7 @@ LONG = ("W" * 200, "a wish of very many words " * 7)
 
 @pytest.fixture(scope="module")
 def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    """The stories; ten instances on other numbers of nodes; long values; a guest."""
+    """A web UI with runs on 3, 7 and 9 nodes, with long values, and with an external client."""
     logs = tmp_path_factory.mktemp("logs")
     for nodes in (3, 7, 9):
         home = tmp_path_factory.mktemp("home")
@@ -73,8 +73,9 @@ def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
 
 @pytest.mark.parametrize("share", range(SHARES))
 @pytest.mark.parametrize("size", SIZES)
-def test_every_stop_of_every_story(visit: Visit, size: str, share: int) -> None:
-    """Each at its own number of nodes; axe looks at its end."""
+def test_no_text_is_covered_or_clipped_at_any_stop_of_a_story(
+    visit: Visit, size: str, share: int
+) -> None:
     names = STORIES[share::SHARES]
     page = visit(f"#story={names[0]}", viewport=SIZES[size], **CALM)
     for name in names:
@@ -89,8 +90,9 @@ def test_every_stop_of_every_story(visit: Visit, size: str, share: int) -> None:
     ("size", "nodes"),
     list(product(SIZES, (3, 7, 9))) if THOROUGH else [("laptop", 3), ("small", 7), ("phone", 9)],
 )
-def test_ten_instances_on_other_numbers_of_nodes(visit: Visit, size: str, nodes: int) -> None:
-    """The ring shows the caption's instance, so the disks match in each of the ten."""
+def test_ring_and_caption_agree_in_ten_instances_at_other_cluster_sizes(
+    visit: Visit, size: str, nodes: int
+) -> None:
     page = visit(f"#run=of-{nodes}", viewport=SIZES[size], **CALM)
     expect(page.locator("#ring .node")).to_have_count(nodes)
     assert len({said for said in walk(page) if ON_DISK.match(said)}) == 10
@@ -103,14 +105,13 @@ def test_ten_instances_on_other_numbers_of_nodes(visit: Visit, size: str, nodes:
     list(product(SIZES, (5, 9))) if THOROUGH else [("projector", 5), ("phone", 9)],
 )
 def test_long_values_are_shortened(visit: Visit, size: str, nodes: int) -> None:
-    """Two neighbours propose values of the maximum length."""
     page = visit(f"#run=long-{nodes}", viewport=SIZES[size], **CALM)
     assert any("WWW…" in said for said in walk(page))
 
 
 @pytest.mark.parametrize("size", sizes("phone"))
 def test_an_external_client_is_drawn_without_acceptor_state(visit: Visit, size: str) -> None:
-    """It writes no log, so it is known only from the events of the nodes."""
+    """An external client writes no log, so it is known only from the nodes' events."""
     page = visit("#run=guest", viewport=SIZES[size], **CALM)
     assert any(map(ON_DISK.match, walk(page)))
     expect(node(page, "g1")).to_be_visible()
@@ -118,7 +119,6 @@ def test_an_external_client_is_drawn_without_acceptor_state(visit: Visit, size: 
 
 
 def test_the_duel_shows_its_messages_on_a_phone(visit: Visit) -> None:
-    """Both proposers' Accepts have full labels, and the preempted one is marked as stale."""
     page = open_at(visit, "tour", "accept_sent", "phone", ballot="1.n5")
     page.locator("#ring .collapsed").click()
     assert flaws(page) == []
@@ -140,7 +140,7 @@ if THOROUGH:
 
 
 def projected(visit: Visit, link: str, zoom: float) -> Page:
-    """In full screen at 1920x1080: a browser's zoom makes pixels larger, and fewer."""
+    """Open a link in full screen at 1920x1080, with this browser zoom."""
     viewport = {"width": round(1920 / zoom), "height": round(1080 / zoom)}
     page = visit(f"#{link}", viewport=viewport, device_scale_factor=zoom, **CALM)
     ready(page)
@@ -154,8 +154,9 @@ def projected(visit: Visit, link: str, zoom: float) -> Page:
 
 
 @pytest.mark.parametrize(("link", "zoom"), GUIDES)
-def test_full_screen_cuts_nothing_of_a_guide(visit: Visit, link: str, zoom: float) -> None:
-    """Caption, question, reasons and the way on are in sight, and not by being tiny."""
+def test_a_guide_is_complete_and_legible_in_full_screen(
+    visit: Visit, link: str, zoom: float
+) -> None:
     page = projected(visit, link, zoom)
     font_sizes = []
     for _ in guided(page):
@@ -167,8 +168,7 @@ def test_full_screen_cuts_nothing_of_a_guide(visit: Visit, link: str, zoom: floa
 
 
 @pytest.mark.parametrize("zoom", [1, 1.5, 3] if THOROUGH else [3])
-def test_full_screen_cuts_nothing_of_a_story(visit: Visit, zoom: float) -> None:
-    """With its reasons, and with what proves its breach."""
+def test_a_story_and_its_evidence_are_complete_in_full_screen(visit: Visit, zoom: float) -> None:
     page = projected(visit, "story=tour--ignore-accepted", zoom)
     page.keyboard.press("w")
     assert len(walk(page)) > 10

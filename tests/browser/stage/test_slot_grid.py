@@ -31,7 +31,6 @@ COLLISIONS = """() => {
 
 @pytest.fixture(scope="module")
 def address(tmp_path_factory):
-    """The URL of a web UI with a run that has a gap, and one with a long batch name."""
     logs = tmp_path_factory.mktemp("logs")
     write_run(logs, "gap", with_gap())
     cluster = steady(["nobody"], key="lock")
@@ -56,8 +55,7 @@ def press(page, name):
     return page.locator("#say").inner_text()
 
 
-def test_next_and_back_follow_the_run_from_slot_to_slot(visit):
-    """With 'Stay in this slot', they do not."""
+def test_next_and_back_change_the_slot_unless_stay_is_checked(visit):
     page = visit("#run=gap&slot=2")
     expect_slot(page, 2)
     first = page.locator("#say").inner_text()
@@ -79,8 +77,7 @@ def test_next_and_back_follow_the_run_from_slot_to_slot(visit):
         expect_moment(page, kind, "no-op")
 
 
-def test_play_goes_on_through_the_later_slots_to_the_end(visit):
-    """The run is animated."""
+def test_playback_continues_through_the_later_slots_to_the_end(visit):
     page = visit("#run=cas&slot=1", reduced_motion="no-preference")
     expect_slot(page, 1)
     for _ in range(2):
@@ -94,7 +91,6 @@ def test_play_goes_on_through_the_later_slots_to_the_end(visit):
 
 
 def test_selecting_a_column_keeps_the_moment_and_so_does_its_link(visit):
-    """The ring and the grid give a batch the same colour."""
     page = visit("#run=gap&slot=4")
     expect_slot(page, 4)
     before = page.locator(".slot-grid tbody").text_content()
@@ -115,7 +111,6 @@ def test_selecting_a_column_keeps_the_moment_and_so_does_its_link(visit):
 
 @pytest.mark.parametrize("size", SIZES if THOROUGH else ["small", "phone"])
 def test_a_long_batch_name_is_complete_and_nothing_overlaps(visit, size):
-    """This holds for messages and for nodes."""
     page = visit("#run=cas&slot=2", viewport=SIZES[size])
     expect(page.locator("#ring .message-label").first).to_contain_text(CAS)
     assert flaws(page) + page.evaluate(COLLISIONS) == []

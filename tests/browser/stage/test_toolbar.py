@@ -24,7 +24,6 @@ from tests.support.web.stage import (
 
 @pytest.fixture(scope="module")
 def shared(browser: Browser, sandbox_address: str) -> Iterator[Page]:
-    """The stage of a sandbox whose engine has started."""
     with visiting(browser, sandbox_address) as visit:
         page = visit(f"#sandbox={packed(recipe())}", **CALM)
         # Starting Python in the browser is slow on a busy machine.
@@ -42,14 +41,12 @@ def sandbox(shared: Page) -> Iterator[Page]:
 
 @pytest.fixture(scope="module")
 def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
-    """A server whose live runs use local processes."""
     with lab_web(tmp_path_factory.mktemp("home"), "--world", "local") as (served, _):
         yield served
 
 
 @pytest.fixture
 def live(browser: Browser, site: Site) -> Iterator[Page]:
-    """The stage of a live cluster of five local processes."""
     with live_run(site), visiting(browser, site.url) as visit:
         page = visit(f"#live&token={site.token}", **CALM)
         expect(page.locator("#ring .node.up")).to_have_count(5)
@@ -79,7 +76,6 @@ def playback(page: Page) -> Locator:
 def test_the_toolbar_gives_each_common_command(
     request: pytest.FixtureRequest, cluster: str
 ) -> None:
-    """The focus returns to the tool's button, and each proposal offers a new value."""
     page = request.getfixturevalue(cluster)
     expect(page.locator('.toolbar-row [data-hint="drag"]')).to_be_visible()
     expect(control(page, "#tool-start")).to_be_disabled()
@@ -106,7 +102,6 @@ def test_the_toolbar_gives_each_common_command(
 
 
 def test_an_open_tool_takes_its_node_from_the_ring(sandbox: Page) -> None:
-    """The click gives the command instead of opening the node's menu."""
     click(sandbox, "#tool-kill")
     node(sandbox, "n2").click()
     expect(node(sandbox, "n2")).to_contain_class("down")
@@ -142,7 +137,6 @@ def test_playback_continues_after_a_click_and_a_command(sandbox: Page) -> None:
 
 
 def test_a_command_in_the_past_shows_its_branch_and_a_way_back(sandbox: Page) -> None:
-    """The new branch plays on by itself, and stays available from the original run."""
     open_recipe(sandbox, recipe(nodes=5, commands=[propose("apple")]))
     for key in ("Home", "ArrowRight"):
         sandbox.keyboard.press(key)
@@ -171,7 +165,6 @@ def test_a_live_command_returns_the_stage_to_the_present(live: Page) -> None:
 
 
 def test_on_a_phone_a_menu_covers_no_node(sandbox: Page) -> None:
-    """The menu starts below the lowest node, and its first buttons are on the screen."""
     sandbox.set_viewport_size(SIZES["phone"])
     bottom = "all => Math.max(...all.map(one => one.getBoundingClientRect().bottom))"
     for name in ("n1", "n2", "n3", "n4", "n5"):
@@ -185,7 +178,6 @@ def test_on_a_phone_a_menu_covers_no_node(sandbox: Page) -> None:
 
 
 def test_the_controls_fit_every_screen(sandbox: Page) -> None:
-    """They stay between the ring and whatever follows it."""
     click(sandbox, "#tool-partition")
     overlaps = """controls => {
         const box = controls.getBoundingClientRect();
@@ -203,7 +195,7 @@ def test_the_controls_fit_every_screen(sandbox: Page) -> None:
 
 
 def test_the_first_challenge_notices_when_it_is_solved(sandbox: Page) -> None:
-    """Two proposals on the same side do not count. Once closed, it is not offered again."""
+    """Two proposals on the same side of the partition do not count."""
     challenge = sandbox.locator(".first-challenge")
     expect(challenge).to_contain_text("Step 1 of 3")
     click(sandbox, "#tool-partition", "n4", "n5", "Apply")

@@ -28,27 +28,24 @@ STORY = "**/stories/tour/events.jsonl"
 
 @pytest.fixture(scope="module")
 def address(three_runs: str) -> str:
-    """The page, with the three runs that these tests share."""
     return three_runs
 
 
 class TestWelcome:
-    def test_the_simplest_run_plays_once_and_rests_where_it_is_done(self, visit: Visit) -> None:
-        """It ends when every node has learned, and gives no riddle of the tour away."""
+    def test_one_instance_plays_until_every_node_has_learned(self, visit: Visit) -> None:
         page = visit(details=False, prepare=lambda page: recording(page, PLAY))
         expect(page.locator(".welcome")).to_contain_text(
             text_from(page, "words.js", "words.welcomeHow")
         )
         expect_moment(page, "all_learned", "lemon")
         expect(page.locator(PLAY)).to_have_text("Play")
-        # Whoever looks late sees the end of it alone; what was shown meanwhile is kept.
+        # Playback may have ended before the test looks, so check the recorded labels.
         assert recorded_texts(page)[-2:] == ["Pause", "Play"]
         expect(page.get_by_role("button", name="Still to come").first).to_be_visible()
-        # Whoever loads it again has seen nothing else, and is met again.
+        # The URL has no link, so a reload shows the welcome screen again.
         assert page.evaluate("location.hash") == ""
 
-    def test_with_reduced_motion_it_shows_the_end_at_once(self, visit: Visit) -> None:
-        """Nothing plays by itself."""
+    def test_with_reduced_motion_the_end_is_shown_at_once(self, visit: Visit) -> None:
         page = visit(
             details=False,
             reduced_motion="reduce",
@@ -57,8 +54,7 @@ class TestWelcome:
         expect_moment(page, "all_learned", "lemon")
         assert recorded_texts(page) == ["Play"]
 
-    def test_the_tour_begins_there(self, shared: Page) -> None:
-        """Its first step is shown, and the card is gone for good."""
+    def test_the_tour_button_starts_the_tour_and_closes_the_card(self, shared: Page) -> None:
         page = reopened(shared, "")
         action(page, "tour").click()
         expect(page).to_have_url(re.compile("#intro=1"))
@@ -70,8 +66,7 @@ class TestWelcome:
         shown = page.get_by_role("button", name="Show later events")
         expect(shown).to_have_attribute("aria-pressed", "true")
 
-    def test_a_step_by_hand_stops_it_and_escape_closes_the_card(self, shared: Page) -> None:
-        """What is to come stays hidden until it is asked for, or another run is opened."""
+    def test_a_manual_step_stops_playback_and_escape_closes_the_card(self, shared: Page) -> None:
         page = reopened(shared, "")
         expect(page.locator(".welcome")).to_be_visible()
         page.keyboard.press("ArrowRight")
@@ -83,12 +78,11 @@ class TestWelcome:
         expect(shown).to_have_attribute("aria-pressed", "false")
         page.evaluate("hash => { location.hash = hash; }", run(PARTITION))
         expect(page.locator(".run-title")).to_contain_text("both sides propose")
-        # Its first line asks for a guess; from the next on all is shown.
+        # The first event asks for a prediction, which hides later events.
         page.keyboard.press("ArrowRight")
         expect(shown).to_have_attribute("aria-pressed", "true")
 
     def test_a_link_skips_the_welcome_screen(self, visit: Visit) -> None:
-        """They came for that very run, and nothing moves by itself."""
         page = visit("#story=tour")
         expect(page.locator(".sentence")).to_be_visible()
         # It would be welcomed with the first drawing, and play two frames after it.
@@ -98,8 +92,9 @@ class TestWelcome:
         expect(page.locator(PLAY)).to_have_text("Play")
 
     @pytest.mark.parametrize("width", [1360, 390])
-    def test_it_is_read_without_scrolling_and_by_everybody(self, visit: Visit, width: int) -> None:
-        """Once it rests both ways to begin are in sight, and axe finds nothing."""
+    def test_the_welcome_screen_is_accessible_and_needs_no_scrolling(
+        self, visit: Visit, width: int
+    ) -> None:
         viewport = {"width": width, "height": 900}
         page = visit(details=False, reduced_motion="reduce", viewport=viewport)
         expect_moment(page, "all_learned", "lemon")
@@ -112,7 +107,6 @@ class TestWelcome:
         assert page.evaluate("document.documentElement.scrollWidth") <= width
 
     def test_leaving_before_the_story_loads_is_not_undone(self, visit: Visit) -> None:
-        """And finds it on coming back."""
         held: list[Route] = []
         let_go: list[bool] = []
 
@@ -139,10 +133,7 @@ class TestWelcome:
             "A chosen value survives rivals, a partition and a crash"
         )
 
-    def test_break_it_yourself_leads_to_a_cluster_that_waits_for_a_client(
-        self, visit: Visit
-    ) -> None:
-        """Where there is no Pyodide the page says what is missing."""
+    def test_the_sandbox_button_reports_a_missing_pyodide(self, visit: Visit) -> None:
         missing = {"available": False, "why": "Pyodide is not there.", "pyodide": None}
 
         def without(page: Page) -> None:
