@@ -488,7 +488,7 @@ def _begun(proposer: protocol.Proposer, values: Sequence[str]) -> Iterator[proto
     else:
         alternatives = [(protocol.PendingRequest(_REQUEST, value),) for value in values]
     for pending in alternatives:
-        begun, _ = replace(proposer, pending=pending, attempt=0).begin()
+        begun, _ = replace(proposer, wishes=pending, attempt=0).begin()
         if begun.phase is protocol.Phase.PREPARING and begun.ballot != proposer.ballot:
             # ``highest`` is reset, because ``_floors`` supplies it again for each new ballot.
             yield _at_start(begun)
@@ -504,7 +504,7 @@ def _at_start(proposer: protocol.Proposer) -> protocol.Proposer:
         reported=None,
         highest=protocol.Ballot.ZERO,
         attempt=0,
-        pending=pending,
+        wishes=pending,
     )
 
 

@@ -211,7 +211,7 @@ def give_up(local: Local) -> Local | None:
     pending = tuple(replace(one, sent=one.value == value) for one in proposer.pending)
     if not any(one.sent for one in pending):
         return None
-    asked = replace(memory, proposer=replace(proposer, pending=pending))
+    asked = replace(memory, proposer=replace(proposer, wishes=pending))
     given = _fired(protocol.Timer.GIVE_UP, next(one.request for one in pending if one.sent))
     if not any(
         isinstance(effect, protocol.Answer) and effect.outcome is protocol.Outcome.FAILED
@@ -406,7 +406,7 @@ def _projected(instance: protocol.Instance) -> protocol.Instance:
     proposer, learner = instance.proposer, instance.learner
     if proposer.attempt > 1 or any(one.sent or one.answered for one in proposer.pending):
         pending = tuple(replace(one, sent=False, answered=False) for one in proposer.pending)
-        proposer = replace(proposer, attempt=min(proposer.attempt, 1), pending=pending)
+        proposer = replace(proposer, attempt=min(proposer.attempt, 1), wishes=pending)
     if learner.unanswered or learner.ask_ms or learner.own_ballot_planned:
         learner = replace(learner, unanswered=(), ask_ms=0, own_ballot_planned=False)
     if proposer is instance.proposer and learner is instance.learner:

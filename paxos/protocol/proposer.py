@@ -6,11 +6,9 @@ proposal that a Promise reported, or with the client's value if none reported
 one. If the ballot cannot reach a majority, it retries with a higher ballot.
 """
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from enum import StrEnum
-from typing import TYPE_CHECKING
 
-from paxos.protocol._aliases import AcceptsWishes
 from paxos.protocol.ballot import Ballot, NodeId, Proposal, RangeExhausted, next_round, node_name
 from paxos.protocol.config import Config
 from paxos.protocol.copying import replace
@@ -67,7 +65,7 @@ class Report:
 
 
 @dataclass(frozen=True, slots=True)
-class Proposer(metaclass=AcceptsWishes):
+class Proposer:
     """The state of one proposer in one instance. Only ``last_round`` survives a crash.
 
     Attributes:
@@ -78,8 +76,7 @@ class Proposer(metaclass=AcceptsWishes):
         attempt: the number of ballots started for the pending requests.
         promises: the promises for ``ballot``, one per acceptor, sorted by node.
         refused_by: the acceptors that sent Nack for ``ballot``, sorted.
-        pending: the pending client requests, oldest first. Empty if the ballot
-            was started only to learn the chosen value.
+        wishes: the released name of the field that holds :attr:`pending`.
         pushing: the proposal sent in phase 2, once that has started.
         reported: the Promise that determined the value of ``pushing``; ``None``
             if the proposer was free to use a client's value.
@@ -93,11 +90,14 @@ class Proposer(metaclass=AcceptsWishes):
     attempt: int = 0
     promises: tuple[Report, ...] = ()
     refused_by: tuple[NodeId, ...] = ()
-    pending: tuple[PendingRequest, ...] = ()
+    wishes: tuple[PendingRequest, ...] = ()
     pushing: Proposal | None = None
     reported: Report | None = None
-    if TYPE_CHECKING:  # The name of ``pending`` in earlier releases, which still works.
-        wishes: tuple[PendingRequest, ...] = field(default=(), kw_only=True)
+
+    @property
+    def pending(self) -> tuple[PendingRequest, ...]:
+        """The pending client requests, oldest first. Empty if a ballot runs only to learn."""
+        return self.wishes
 
     def on_propose(self, wish: ProposeRequested) -> tuple["Proposer", list[Effect]]:
         """Handle a client request: start a ballot, or add the request to the running one.
@@ -112,7 +112,7 @@ class Proposer(metaclass=AcceptsWishes):
             self.pushing is not None and self.pushing.value == call.value
         )
         joined = replace(
-            self, pending=(*self.pending, PendingRequest(call.request, call.value, sent))
+            self, wishes=(*self.pending, PendingRequest(call.request, call.value, sent))
         )
         timer = SetTimer(
             call.instance, Timer.GIVE_UP, call.request, call.timeout_ms, call.timeout_ms
@@ -228,7 +228,7 @@ class Proposer(metaclass=AcceptsWishes):
             phase=Phase.ACCEPTING,
             pushing=pushing,
             reported=reported,
-            pending=tuple(
+            wishes=tuple(
                 replace(one, sent=True) if one.value == value else one for one in self.pending
             ),
         )
@@ -319,10 +319,10 @@ class Proposer(metaclass=AcceptsWishes):
             updated = tuple(
                 replace(one, answered=True) if one is waiting else one for one in self.pending
             )
-            return replace(self, pending=updated), [
+            return replace(self, wishes=updated), [
                 Answer(instance, request, Outcome.UNKNOWN, waiting.value, None, self.lacking())
             ]
-        dropped = replace(self, pending=tuple(one for one in self.pending if one is not waiting))
+        dropped = replace(self, wishes=tuple(one for one in self.pending if one is not waiting))
         answer = Answer(instance, request, Outcome.FAILED, waiting.value, None, self.lacking())
         if dropped.pending or self.phase not in (Phase.PREPARING, Phase.BACKING_OFF):
             return dropped, [answer]
@@ -352,7 +352,7 @@ class Proposer(metaclass=AcceptsWishes):
                 effects.append(
                     Answer(instance, waiting.request, Outcome.CHOSEN, waiting.value, learned, "")
                 )
-        return replace(self, phase=Phase.DONE, pending=()), effects
+        return replace(self, phase=Phase.DONE, wishes=()), effects
 
     def lacking(self) -> str:
         """Explain to a client why the current ballot has not succeeded. The text is logged."""
@@ -374,7 +374,7 @@ class Proposer(metaclass=AcceptsWishes):
         ):
             # No client is waiting, so stop. If this node has accepted a proposal and
             # `own_ballots` is on, `Timer.OWN_BALLOT` starts another ballot later.
-            return replace(self, phase=Phase.IDLE, pending=()), []
+            return replace(self, phase=Phase.IDLE, wishes=()), []
         most_ms = 0
         if settings.backoff:
             doublings = min(self.attempt - 1, 20)
@@ -393,7 +393,7 @@ class Proposer(metaclass=AcceptsWishes):
                 effects.append(
                     Answer(instance, waiting.request, outcome, waiting.value, None, reason)
                 )
-        return replace(self, phase=Phase.IDLE, pending=()), effects or [Ignore(reason)]
+        return replace(self, phase=Phase.IDLE, wishes=()), effects or [Ignore(reason)]
 
     def _patience(self) -> SetTimer:
         patience_ms = self.config.settings.patience_ms
@@ -409,6 +409,5 @@ def _names(nodes: tuple[NodeId, ...]) -> str:
     return ", ".join(node_name(node) for node in nodes) or "nobody"
 
 
-# The names in earlier releases.
+# The name in earlier releases.
 Wish = PendingRequest
-Proposer.wishes = Proposer.pending  # type: ignore[misc]

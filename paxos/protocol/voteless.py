@@ -65,7 +65,7 @@ class Relay(Proposer):
         The timer is needed because only ``TimeoutFired`` lists the reachable voters.
         """
         call = wish  # The parameter keeps its released name.
-        return replace(self, pending=(*self.pending, PendingRequest(call.request, call.value))), [
+        return replace(self, wishes=(*self.pending, PendingRequest(call.request, call.value))), [
             self._timer(Timer.PASS, call.request, 0),
             self._timer(Timer.GIVE_UP, call.request, call.timeout_ms),
         ]
@@ -87,7 +87,7 @@ class Relay(Proposer):
             return self, [Ignore("no voter can be reached"), again]
         voter, turn_ms = voters[self.attempt % len(voters)], 2 * settings.patience_ms
         pending = tuple(replace(one, sent=True) if one is waiting else one for one in self.pending)
-        return replace(self, pending=pending, attempt=self.attempt + 1), [
+        return replace(self, wishes=pending, attempt=self.attempt + 1), [
             Pass(self.config.instance, request, voter, waiting.value, turn_ms),
             self._timer(Timer.PASS, request, turn_ms),
         ]
@@ -100,7 +100,7 @@ class Relay(Proposer):
         outcome, reason = Outcome.FAILED, "could reach no node that has one"
         if waiting.sent:
             outcome, reason = Outcome.UNKNOWN, "has heard of no choice since it passed the wish on"
-        return replace(self, pending=tuple(one for one in self.pending if one is not waiting)), [
+        return replace(self, wishes=tuple(one for one in self.pending if one is not waiting)), [
             Answer(
                 instance, request, outcome, waiting.value, None, f"it has no vote, and {reason}"
             ),

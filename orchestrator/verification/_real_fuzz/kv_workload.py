@@ -14,7 +14,7 @@ from paxos.chance import Chance
 from paxos.events import line_id
 from paxos.lab._multi.kv_interface import KvReply, KvRequest
 from paxos.lab._multi.kv_operations import as_call, reply_fields, request_fields
-from paxos.lab._multi.workload import _OPERATIONS
+from paxos.lab._multi.workload import OPERATIONS
 from paxos.scenario._multi.actions import Request
 
 SETTINGS: Final = {"checkpoint_slot_count": 10, "election_timeout_ms": 200}
@@ -55,7 +55,7 @@ class KvRequests:
         first = self._members.index(node)
         nodes = [*self._members[first:], *self._members[:first]][:_ATTEMPT_COUNT]
         attempts = [(one, chance.between(*_TIMEOUTS_MS) / 1000) for one in nodes]
-        return self._send(chance.among(_OPERATIONS), chance.among(_KEYS), attempts)
+        return self._send(chance.among(OPERATIONS), chance.among(_KEYS), attempts)
 
     def request_decision(self, node: str) -> str:
         """Put a new value."""

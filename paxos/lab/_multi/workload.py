@@ -12,7 +12,7 @@ from paxos.scenario._multi.actions import Request, Workload
 CLIENT_PREFIX: Final = "workload-"
 """The prefix of a workload's client names: ``workload-1.3`` is client 3 of the first workload."""
 
-_OPERATIONS: Final = (*("put",) * 4, *("get",) * 3, *("cas",) * 2, "delete")
+OPERATIONS: Final = (*("put",) * 4, *("get",) * 3, *("cas",) * 2, "delete")
 
 
 class WorkloadClient:
@@ -31,7 +31,7 @@ class WorkloadClient:
         serial = next(self._serials, None)
         if serial is None:
             return None
-        op, key = self._chance.among(_OPERATIONS), f"k{self._chance.between(1, self._key_count)}"
+        op, key = self._chance.among(OPERATIONS), f"k{self._chance.between(1, self._key_count)}"
         value = f"v{serial}{self._suffix}" if op in {"put", "cas"} else None
         return Request(op, key, value, self._seen.get(key) if op == "cas" else None)
 

@@ -22,7 +22,7 @@ class AnswersWhenPromised(Proposer):
             if not one.answered
         ]
         pending = tuple(replace(one, answered=True) for one in pushed.pending)
-        return replace(pushed, pending=pending), [*effects, *answers]
+        return replace(pushed, wishes=pending), [*effects, *answers]
 
 
 VARIANT = Variant(

@@ -258,7 +258,7 @@ def _check_ignored(
     assert (after.acceptor, after.learner) == (before.acceptor, plan), f"{given}: {reasons}"
     if after.proposer != before.proposer:
         assert re.search("is blocked by|no number left", reasons[0]), f"{given}: {reasons}"
-        rest = replace(before.proposer, phase=Phase.IDLE, pending=(), attempt=0)
+        rest = replace(before.proposer, phase=Phase.IDLE, wishes=(), attempt=0)
         assert replace(after.proposer, attempt=0) == rest, f"{given}: {reasons}"
 
 

@@ -11,7 +11,6 @@ from orchestrator.results.journal import NODE as LAB
 from orchestrator.web.live._recording.packed_lines import PackedLines
 from paxos.events import Line, ends_together, node_key
 from paxos.scenario import Lines
-from paxos.scenario.judge import _text
 from paxos.scenario.model import Learned
 
 _NEEDED_FOR_CUT: Final = ("incarnation", "seq", "cause")
@@ -186,4 +185,6 @@ class LiveWatch(Watch):
         if found is None:
             known.pop(line["node"], None)
         else:
-            known[intern(line["node"])] = intern(_text(found["value"]))
+            value = found["value"]
+            text = f"a value of {value['bytes']} bytes" if isinstance(value, dict) else value
+            known[intern(line["node"])] = intern(text)

@@ -159,7 +159,7 @@ def without_small_talk(instance: Instance) -> Instance:
     attempt = min(instance.proposer.attempt, 1)
     return replace(
         instance,
-        proposer=replace(instance.proposer, pending=wishes, attempt=attempt),
+        proposer=replace(instance.proposer, wishes=wishes, attempt=attempt),
         learner=replace(instance.learner, unanswered=(), ask_ms=0, own_ballot_planned=False),
     )
 

@@ -308,7 +308,7 @@ def sender(
         node.proposer,
         phase=Phase.PREPARING,
         promises=promises,
-        pending=tuple(PendingRequest(number, value) for number, value in enumerate(wishes, 1)),
+        wishes=tuple(PendingRequest(number, value) for number, value in enumerate(wishes, 1)),
     )
     return Local(
         replace(node, proposer=proposer), disk=DiskState(disk, disk), ghost=ghost or Ghost()

@@ -3,7 +3,6 @@
 import abc
 import copy
 import dataclasses
-import inspect
 import pickle
 
 import pytest
@@ -52,17 +51,17 @@ def test_wish_is_pending_request():
 
 
 @every_class
-def test_constructor_and_attribute_take_either_name(kind):
+def test_field_keeps_its_name_and_is_read_as_pending(kind):
     proposer = kind(CONFIG, wishes=APPLE)
-    assert proposer == kind(CONFIG, pending=APPLE) == copy.deepcopy(proposer)
+    assert proposer == copy.deepcopy(proposer)
+    assert "wishes" in dataclasses.asdict(proposer)
     assert proposer.wishes == proposer.pending == APPLE
 
 
 @every_class
 @pytest.mark.parametrize("replace", [dataclasses.replace, copying.replace])
-def test_replace_takes_either_name(kind, replace):
-    proposer = kind(CONFIG, pending=APPLE)
-    assert replace(proposer, wishes=PEAR) == replace(proposer, pending=PEAR)
+def test_replace_changes_pending(kind, replace):
+    proposer = kind(CONFIG, wishes=APPLE)
     assert replace(proposer, wishes=PEAR).pending == PEAR
     assert replace(proposer, wishes=()).pending == ()
     assert replace(proposer, attempt=1).wishes == APPLE
@@ -74,13 +73,8 @@ def test_on_propose_takes_the_keyword_wish(kind):
     assert after.wishes == APPLE
 
 
-@every_class
-def test_signature_lists_both_names(kind):
-    assert {"wishes", "pending"} <= inspect.signature(kind).parameters.keys()
-
-
 def test_class_pattern_matches_wishes():
-    match Proposer(CONFIG, pending=APPLE):
+    match Proposer(CONFIG, wishes=APPLE):
         case Proposer(wishes=(Wish(value=value),)):
             assert value == "apple"
         case _:
@@ -95,7 +89,7 @@ def test_proposer_that_overrides_nothing_is_still_rejected(tmp_path):
 
 
 def test_pickle_of_release_0_3_0_loads():
-    assert pickle.loads(PICKLED) == Proposer(CONFIG, pending=APPLE)  # noqa: S301 - our own bytes
+    assert pickle.loads(PICKLED) == Proposer(CONFIG, wishes=APPLE)  # noqa: S301 - our own bytes
 
 
 # What 0.3.0 wrote for pickle.dumps(Proposer(CONFIG, wishes=APPLE), 2).

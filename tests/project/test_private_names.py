@@ -1,0 +1,102 @@
+"""A name with a leading underscore is used only in its own file. See CONTRIBUTING.md."""
+
+import ast
+
+import pytest
+
+from tests.support.paths import ROOT
+
+PACKAGES = ("paxos", "node", "orchestrator")
+STANDARD_LIBRARY = {"_asdict", "_exit", "_fields", "_getframe", "_make", "_replace"}
+"""Documented names of named tuples, ``os`` and ``sys``."""
+
+EXCEPTIONS = {
+    # The Docker SDK has no public way to reach the socket of a stream.
+    "_response": {"container_client.py"},
+    # A broken variant differs from the correct handler only by its bug, so it calls the same
+    # helpers. The web UI shows the source of one of them.
+    "_persist": {
+        "accept_below_promise.py",
+        "promise_not_raised.py",
+        "promise_omits_accepted.py",
+        "promised_as_accepted.py",
+        "strict_accept.py",
+    },
+    "_push": {"_algorithm.py", "one_promise.py", "skips_phase_1.py"},
+    # Members of released classes. Without the underscore they would be supported for good.
+    "_agenda": {"takeover.py"},
+    "_arrive": {"world.py"},
+    "_cluster": {"_legacy.py"},
+    "_disk_swapper": {"replacement_actions.py"},
+    "_end_with_cluster": {"_container_daemon.py"},
+    "_events_up_to": {"runner.py"},
+    "_lost": {"world.py"},
+    "_multi_backend": {"backend.py"},
+    "_recorder": {"terminal_api.py"},
+    "_switch_to_manual": {"takeover.py"},
+}
+"""The files that still use each name of another file. Remove entries; do not add any."""
+
+
+def is_private(name):
+    return name.startswith("_") and not name.startswith("__")
+
+
+def own_names(tree):
+    """Yield the members that a file defines, or uses as its own through ``self`` or ``cls``."""
+    for node in ast.walk(tree):
+        match node:
+            case ast.FunctionDef(name=name) | ast.AsyncFunctionDef(name=name):
+                yield name
+            case ast.ClassDef(name=name) | ast.AnnAssign(target=ast.Name(id=name)):
+                yield name
+            case ast.Attribute(value=ast.Name(id="self" | "cls"), attr=name):
+                yield name
+
+
+def foreign_names(source):
+    """Yield the private names that a file imports, or reads from an object of another file.
+
+    A subclass may use the private members of its base through ``self`` and ``super()``.
+    """
+    tree = ast.parse(source)
+    allowed = {*own_names(tree), *STANDARD_LIBRARY}
+    for node in ast.walk(tree):
+        match node:
+            case ast.ImportFrom(module=str(module)) if module.partition(".")[0] in PACKAGES:
+                folder = ROOT / module.replace(".", "/")
+                for name in (alias.name for alias in node.names if is_private(alias.name)):
+                    if not (folder / name).is_dir() and not (folder / f"{name}.py").exists():
+                        yield name
+            case ast.Attribute(value=ast.Call(func=ast.Name(id="super"))):
+                pass
+            case ast.Attribute(attr=name) if is_private(name) and name not in allowed:
+                yield name
+
+
+def test_no_source_file_uses_a_private_name_of_another():
+    """Move a shared helper to a private module, and give it a plain name there."""
+    found = {
+        (name, path.name)
+        for package in PACKAGES
+        for path in (ROOT / package).rglob("*.py")
+        if "_pb2" not in path.name
+        for name in foreign_names(path.read_text(encoding="utf-8"))
+    }
+    assert found == {(name, file) for name, files in EXCEPTIONS.items() for file in files}
+
+
+@pytest.mark.parametrize(
+    ("source", "expected"),
+    [
+        ("from paxos.checker.history import History, _find", ["_find"]),
+        ("from paxos.checker import history\nhistory._find()", ["_find"]),
+        ("def read(world):\n    return world._agenda", ["_agenda"]),
+        ("from paxos import _limits, _multi", []),
+        ("from paxos._limits import MAX_BYTES", []),
+        ("class A:\n    def same(self, other):\n        return self._x == other._x", []),
+        ("class B(A):\n    def run(self):\n        super()._step()", []),
+    ],
+)
+def test_private_names_are_found_but_private_modules_are_allowed(source, expected):
+    assert list(foreign_names(source)) == expected
