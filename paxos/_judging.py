@@ -6,7 +6,9 @@ from typing import Any, Final
 
 from paxos.checker import Verdict, log_files
 from paxos.checker._multi.kinds import is_multi
+from paxos.checker._multi.start import Start
 from paxos.checker._results.explanations import check_and_explain_slots
+from paxos.checker._results.verdicts import multi_verdict
 from paxos.checker._shards.history import load_spooled
 from paxos.checker._shards.results import judge_and_explain_in_shards
 from paxos.checker.log import Log
@@ -35,7 +37,23 @@ def not_applicable() -> dict[str, Any]:
 
 def by_the_rules(log: Log) -> tuple[Verdict, dict[str, Any]]:
     """Return the verdict and explanations of a log loaded with ``also=ALSO``; do not replay."""
+    if is_multi(log) and not log.is_mixed:
+        checked, whys = check_and_explain_slots(log, None, LIMIT)
+        return multi_verdict(log, checked), whys
     return judge(log.without(ALSO)), explain_log(log)
+
+
+def check_part(folder: Path) -> tuple[Verdict, dict[str, Any], Start]:
+    """Check a part of a Multi-Paxos run, and also return the start of the next part."""
+    with TemporaryFile() as file:
+        is_long = needs_shards(log_files(folder))
+        log = load_spooled([folder], file) if is_long else load(folder)
+        checked, whys = check_and_explain_slots(
+            log, file if is_long else None, LIMIT, hands_over=True
+        )
+        assert checked.next_start is not None, "the check was asked to hand over"
+        verdict = multi_verdict(log, checked).with_conformance(not_applicable())
+    return verdict, whys, checked.next_start
 
 
 def rules_of_path(*paths: str | Path) -> tuple[Verdict, dict[str, Any]]:

@@ -18,6 +18,7 @@ step would keep its new state but lose its record.
 import asyncio
 from typing import Final
 
+from node._multi import clock
 from node._multi.executor import Executor, Transport
 from node._multi.inputs import Arrival, InputQueue, OutcomeUnknown, Timers
 from node.config import Config
@@ -29,7 +30,7 @@ from paxos._multi import effects
 from paxos._multi.calls import CallRefused, Calls
 from paxos._multi.commands import Command, Name, Result, split_into_batches
 from paxos._multi.messages import Accept, Prepare
-from paxos._multi.recorder import input_event
+from paxos._multi.recorder import TIMED, input_event
 from paxos._multi.records import Checkpoint
 from paxos._multi.replica import Replica
 from paxos.chance import Chance
@@ -308,7 +309,7 @@ class Driver:
         given = arrival.given
         done = self.replica.step(given)
         if event := input_event(given, done, arrival.cause, self._causes):
-            self._log.gather(event)
+            self._log.gather(event | clock.reading() if event["event"] in TIMED else event)
         if self._causes and isinstance(given, effects.Requested):
             for command in given.commands:
                 self._causes.pop(command.name, None)

@@ -13,6 +13,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Protocol
 
+from node._multi import clock
 from node._multi.inputs import Arrival, Timers
 from node.log import Log
 from node.runtime.failpoints import Failpoints
@@ -133,6 +134,8 @@ class Executor:
         if isinstance(effect, SetTimer):
             event["after_ms"] = self.chance.between(effect.least_ms, effect.most_ms)
             self.timers.set(effect.timer, event["after_ms"])
+        elif isinstance(effect, Answer):
+            event |= clock.reading()
         self.log.gather(event)
         if isinstance(effect, Send):
             self.transport.send(effect.to, effect.message, str(self.log.last), ended)

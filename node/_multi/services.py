@@ -99,6 +99,7 @@ class MultiControl(BaseControl):
             entries=_first_entries(store, request.key_limit),
             settings=asdict(replica.context.settings),
             durable_voting_disk=voting_disk_in(self._driver.durable_store, self._log.node),
+            store=store.dump() if request.with_store else "",
         )
 
     async def _admit(self, request: wire.AdmitRequest, _context: Context) -> wire.AdmitReply:

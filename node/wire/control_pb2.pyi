@@ -667,18 +667,22 @@ class ReplicaStateRequest(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
     KEY_LIMIT_FIELD_NUMBER: _builtins.int
+    WITH_STORE_FIELD_NUMBER: _builtins.int
     key_limit: _builtins.int
     """How many of the store's first keys to return. The reply holds fewer if
     they exceed 1 MiB.
     """
+    with_store: _builtins.bool
+    """Whether to return the whole store, which can take more than 8 MiB."""
     def __init__(
         self,
         *,
         key_limit: _builtins.int = ...,
+        with_store: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["key_limit", b"key_limit"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["key_limit", b"key_limit", "with_store", b"with_store"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -747,6 +751,7 @@ class ReplicaStateReply(_message.Message):
     ENTRIES_FIELD_NUMBER: _builtins.int
     SETTINGS_FIELD_NUMBER: _builtins.int
     DURABLE_VOTING_DISK_FIELD_NUMBER: _builtins.int
+    STORE_FIELD_NUMBER: _builtins.int
     role: _builtins.str
     """leader, candidate or follower"""
     applied_slot: _builtins.int
@@ -764,6 +769,8 @@ class ReplicaStateReply(_message.Message):
     """This node's voting disk according to its last synced checkpoint. A
     replacement is complete when this equals `disk`.
     """
+    store: _builtins.str
+    """If requested: the store after applied_slot, in the form of a checkpoint."""
     @_builtins.property
     def highest(self) -> _paxos_pb2.Ballot:
         """The highest ballot that the node has heard of. The node treats the owner of
@@ -806,10 +813,11 @@ class ReplicaStateReply(_message.Message):
         entries: _abc.Iterable[Global___StoreEntry] | None = ...,
         settings: _abc.Mapping[_builtins.str, _builtins.int] | None = ...,
         durable_voting_disk: _builtins.str = ...,
+        store: _builtins.str = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["highest", b"highest", "promised", b"promised"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["accepted_slots", b"accepted_slots", "applied_slot", b"applied_slot", "checkpoint_slot", b"checkpoint_slot", "disk", b"disk", "durable_voting_disk", b"durable_voting_disk", "entries", b"entries", "epoch", b"epoch", "highest", b"highest", "key_count", b"key_count", "promised", b"promised", "revision", b"revision", "role", b"role", "session_count", b"session_count", "settings", b"settings", "store_bytes", b"store_bytes", "votes", b"votes", "voting_disks", b"voting_disks"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["accepted_slots", b"accepted_slots", "applied_slot", b"applied_slot", "checkpoint_slot", b"checkpoint_slot", "disk", b"disk", "durable_voting_disk", b"durable_voting_disk", "entries", b"entries", "epoch", b"epoch", "highest", b"highest", "key_count", b"key_count", "promised", b"promised", "revision", b"revision", "role", b"role", "session_count", b"session_count", "settings", b"settings", "store", b"store", "store_bytes", b"store_bytes", "votes", b"votes", "voting_disks", b"voting_disks"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

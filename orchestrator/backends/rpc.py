@@ -36,6 +36,8 @@ _TRANSIENT: Final = frozenset({"DEADLINE_EXCEEDED", "UNAVAILABLE", "CANCELLED"})
 
 # A restarted node has the same address, so reconnect often. gRPC also uses the minimum
 # backoff as its connection timeout, so the minimum must be long enough for a busy machine.
+_MAX_REPLY_BYTES: Final = 64 << 20
+"""Enough for the whole store of a Multi-Paxos node."""
 CHANNEL_OPTIONS: Final = (
     ("grpc.initial_reconnect_backoff_ms", 50),
     ("grpc.min_reconnect_backoff_ms", 2_000),
@@ -313,7 +315,8 @@ class Clients:
 
     def _channel(self, address: str) -> grpc.Channel:
         if address not in self._channels:
-            self._channels[address] = grpc.insecure_channel(address, options=CHANNEL_OPTIONS)
+            options = [*CHANNEL_OPTIONS, ("grpc.max_receive_message_length", _MAX_REPLY_BYTES)]
+            self._channels[address] = grpc.insecure_channel(address, options=options)
         return self._channels[address]
 
 

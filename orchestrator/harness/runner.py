@@ -8,6 +8,7 @@ from functools import partial
 from typing import Final
 
 from node.wire.control_pb2 import InfoReply
+from orchestrator.backends._multi.client import current_stores
 from orchestrator.backends._node_api import node_api
 from orchestrator.backends._timeouts import WAIT_LIMIT_S
 from orchestrator.backends.base import Cluster, Condition, Sink
@@ -181,6 +182,9 @@ class Runner:
         }
         if protocol is MULTI and _is_first_run(record.watch, starts):
             starts = {node: (incarnation, 1) for node, (incarnation, _) in starts.items()}
+        if protocol is MULTI:
+            # The checker's model starts from these, because the log lacks the earlier commands.
+            record.initial_stores = current_stores(self._clients, self._present)
         # A replay needs the settings, and the run may not include the event that lists them.
         record.settings = dict(zip(self._present, settings, strict=True))
         roster = self._cluster.roster

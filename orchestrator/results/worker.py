@@ -16,8 +16,10 @@ from typing import Any, BinaryIO, Final
 
 from orchestrator.results._streaming.feed_index import FeedIndex, outline
 from orchestrator.results._streaming.moving_cut import MovingCut
+from orchestrator.results._streaming.multi_judgement import MultiJudgement
 from orchestrator.results.consistent_cut import LAB_LATE_NS, At
 from orchestrator.utils.json_io import compact
+from paxos._protocols import MULTI
 from paxos.checker import OK, VIOLATED
 from paxos.checker.verdict import judge
 from paxos.checker.why import ALSO
@@ -164,11 +166,12 @@ def serve(feed: BinaryIO, requests: BinaryIO, answers: BinaryIO) -> None:
     line of JSON, ``{"judged_count", "has_more", "verdict", "why"}``, where the last two give
     the sizes in bytes of the documents that follow.
     """
-    judgement: Judgement | None = None
+    judgement: Judgement | MultiJudgement | None = None
     for row in requests:
         asked = json.loads(row)
         table = asked["table"]
-        judgement = judgement or Judgement(feed, tuple(table["members"]))
+        kind = MultiJudgement if table.get("protocol") == MULTI.name else Judgement
+        judgement = judgement or kind(feed, tuple(table["members"]))
         judgement.read(asked["size"], asked["now_ns"])
         found = judgement.judge(table, asked["now_ns"])
         parts = [compact(found[name]) if name in found else b"" for name in ("verdict", "why")]

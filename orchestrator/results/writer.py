@@ -16,6 +16,7 @@ from orchestrator.results.worker import COLUMNS
 from orchestrator.utils.json_io import compact, indented
 from orchestrator.utils.paths import Places
 from paxos.checker import OK, RULES, VIOLATED, Verdict, merge
+from paxos.checker._multi.start import Start
 from paxos.events import Line, encode
 from paxos.events._multi.rules import LOG_RULES
 from paxos.lab.run import RunRecord
@@ -173,6 +174,8 @@ def _write_folder(
     event_count: int,
 ) -> Verdict:
     _write_json(folder / "run.json", _table(place, record))
+    if record.initial_stores:
+        Start(record.initial_stores).write(folder, record.run)
     history = record.operations.history()
     _write_bytes(folder / "history.jsonl", (compact(entry) + b"\n" for entry in history))
     if rows:

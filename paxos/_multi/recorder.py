@@ -7,8 +7,9 @@ A driver logs each event at a fixed point:
 - a ``Persist``: after the sync.
 
 The driver adds the header fields to every event. It also adds the record's ``number`` to the event
-of a ``Persist``, and ``after_ms`` to the event of a ``SetTimer``. The driver logs link changes
-itself; this module returns no event for them.
+of a ``Persist``, and ``after_ms`` to the event of a ``SetTimer``. It adds its clock's name and reading
+to the events in ``TIMED``. The driver logs link changes itself; this module returns no event for
+them.
 """
 
 import hashlib
@@ -21,6 +22,8 @@ from paxos._multi.commands import Command, Name, Result, decode_batch, to_json
 from paxos._multi.records import Checkpoint, Pairs, Record
 from paxos.events import Line, logged_value
 from paxos.protocol import AcceptorRecord, Ignore, NodeId, RoundRecord, node_name
+
+TIMED: Final = frozenset({"commands_received", "commands_answered"})
 
 # Cached, because one batch appears in about ten events, and logging a long batch means hashing it.
 _logged_batch: Final = lru_cache(maxsize=16)(logged_value)

@@ -130,6 +130,7 @@ class RunRecord:
         left: a short description of each user-injected fault that is still active.
         is_interrupted: the user interrupted the run. The part before that is still recorded.
         elapsed_s: the time from the first event to the last.
+        initial_stores: the stores that Multi-Paxos nodes began the run with, by their last slot.
     """
 
     scenario: Scenario
@@ -143,6 +144,7 @@ class RunRecord:
     left: tuple[str, ...] = ()
     is_interrupted: bool = False
     elapsed_s: float = 0.0
+    initial_stores: dict[int, str] = field(default_factory=dict)
 
     @property
     def world(self) -> World:

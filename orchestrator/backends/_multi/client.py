@@ -1,6 +1,6 @@
 """The calls that only Multi-Paxos nodes serve."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING
 
 from node.wire import control_pb2
@@ -32,6 +32,18 @@ def replica_state(
         node, "ReplicaState", request, timeout_s
     )
     return reply
+
+
+def current_stores(clients: "Clients", nodes: Iterable[str]) -> dict[int, str]:
+    """Return the nodes' stores by their last applied slot, without those that are still empty.
+
+    Raises:
+        NodeSilent: a node did not answer in time.
+    """
+    request = control_pb2.ReplicaStateRequest(with_store=True)
+    replies = [clients.call_control(node, "ReplicaState", request) for node in nodes]
+    # A node of release 0.3.0 does not return its store.
+    return {one.applied_slot: one.store for one in replies if one.applied_slot and one.store}
 
 
 def admit_disk(

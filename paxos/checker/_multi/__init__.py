@@ -9,6 +9,11 @@
 ``one_slot``      returns a slot as a single-decree log, for other tools;
 ``model``         the key-value store, written independently of the nodes' store;
 ``node_rules``, ``store_rules``, ``client_rules``  the rules L1 to L4, which only Multi-Paxos has;
-``operations``, ``linearizability``  the clients' history, and the search for an order;
+``reruns``        finds the write that a node ran twice;
+``calls``         the clients' calls, and their order by the clock; ``causal_order`` without one;
+``history_rule``  the rule ``linearizable``: the ``witness`` first, then a search where it fails;
+``operations``, ``linearizability``  that search, for one key at a time;
+``start``, ``handover``  the state before a log, and what a part passes on to the next;
+``incremental``   checks a log piece by piece while it is written;
 ``tally``, ``labels``, ``summary``   findings, and their wording.
 """

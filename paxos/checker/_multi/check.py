@@ -1,16 +1,20 @@
 """The check of a Multi-Paxos log: all rules, one shard of slots at a time."""
 
 from collections import Counter, defaultdict
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, replace
+from itertools import chain
+from math import inf
 from typing import IO, Final
 
 from paxos.checker._multi import client_rules, store_rules
+from paxos.checker._multi.calls import CallLog
 from paxos.checker._multi.client_rules import ClientRules
-from paxos.checker._multi.kinds import SINGLE_DECREE, USED
+from paxos.checker._multi.handover import Handover
+from paxos.checker._multi.history_rule import REAL_TIME, HistoryRule
+from paxos.checker._multi.kinds import PHASE_1, SINGLE_DECREE, USED, WHOLE_DISK
 from paxos.checker._multi.log_facts import LogFacts
 from paxos.checker._multi.node_rules import NodeRules
-from paxos.checker._multi.operations import Conflict, check_history
 from paxos.checker._multi.projection import Placed, Slot, project, slots_named
 from paxos.checker._multi.shards import Shards, SpooledOrder
 from paxos.checker._multi.slot_history import (
@@ -20,10 +24,10 @@ from paxos.checker._multi.slot_history import (
     apply_slot_rules,
     has_earlier_ballot,
 )
+from paxos.checker._multi.start import Start, first_positions, read_start
 from paxos.checker._multi.store_rules import StoreRules
-from paxos.checker._multi.summary import Omission, Summary, counted
+from paxos.checker._multi.summary import Omission, Summary, counted, headline_of
 from paxos.checker._multi.tally import Tally
-from paxos.checker._order.writers import find_event
 from paxos.checker._shards.choices import PackedChoices
 from paxos.checker.facts import Fact
 from paxos.checker.gaps import ALL_RULES, Doubt, Gaps, doubts_of_other_runs
@@ -49,9 +53,15 @@ _OMISSIONS: Final = {
     _BALLOTS: ("slot", "", "the Promises for {} whose leader's election " + _EARLIER),
     store_rules.STORES: ("checkpoint", "", "the content of {}, because " + _NO_MODEL),
     store_rules.ANSWERS: ("answer", "", "the results in {}, because " + _NO_MODEL),
+    REAL_TIME: (
+        "operation",
+        "",
+        "the order in real time of {}, because the nodes logged no common clock",
+    ),
     client_rules.REPLIES: ("reply", "replies", "{} for which the log has no node's answer"),
     client_rules.COMMANDS: ("command", "", "the origin of {} whose arrival is not in this log"),
 }
+_OF_LATER_SLOTS: Final = PHASE_1 | WHOLE_DISK
 _COVERAGE: Final[Mapping[str, tuple[str, Callable[[Line], bool]]]] = {
     "slot_applied": ("a node applied a slot", bool),
     "commands_answered": ("a node answered commands", bool),
@@ -76,6 +86,7 @@ class Checked:
     Attributes:
         counts: the number of checks that each rule made.
         violations: in merged order, with events of the log as evidence, not projected events.
+        next_start: what the next part of the run needs, if that was asked for.
     """
 
     order: Order
@@ -87,10 +98,16 @@ class Checked:
     coverage: Mapping[str, int]
     event_count: int
     summary: Summary
+    next_start: Start | None
 
 
 def check(
-    log: Log, file: IO[bytes] | None = None, explainer: Callable[[], OnShard] | None = None
+    log: Log,
+    file: IO[bytes] | None = None,
+    explainer: Callable[[], OnShard] | None = None,
+    start: Start | None = None,
+    *,
+    hands_over: bool = False,
 ) -> Checked:
     """Apply all rules to a log.
 
@@ -99,54 +116,88 @@ def check(
         explainer: returns a callback for explanations. It is called again if the check starts
             over. As in ``apply_rules``, the check starts over if it finds a violation while an
             incarnation has no events.
+        start: the state before the log. The default is the ``start.json`` beside its files.
+        hands_over: also find the ``start`` of the part that follows this log.
+
+    Raises:
+        LogFormatError: ``start.json`` is damaged.
     """
+    if start is None and log.files and log.run is not None:
+        start = read_start(log.files[0].parent, log.run.run)
+    if start is None or not start.leads_to(log):
+        start = Start(has_past=bool(log.run and log.run.previous_part))
     order = Order(log.lines) if file is None else SpooledOrder(log.lines, file)
-    gaps = Gaps(log, order)
-    checked = _Check(log, order, gaps, explainer and explainer()).run(file)
+
+    def run(gaps: Gaps) -> Checked:
+        return _Check(log, order, gaps, start, explainer and explainer()).run(file, hands_over)
+
+    checked = run(gaps := Gaps(log, order))
     if gaps.silent and checked.violations:
-        gaps = Gaps(log, order, silence_hides=True)
-        checked = _Check(log, order, gaps, explainer and explainer()).run(file)
+        checked = run(Gaps(log, order, silence_hides=True))
     return checked
 
 
-def _log_facts_of(log: Log) -> LogFacts:
-    """Return empty facts that know where the nodes' logs begin."""
-    return LogFacts(
-        {
-            node: (min(spans), spans[min(spans)].numbers[0])
-            for node, spans in log.spans.items()
-            if spans and node != ORCHESTRATOR
-        },
-        is_later_part=bool(log.run and log.run.previous_part),
-    )
-
-
 class _Check:
-    def __init__(self, log: Log, order: Order, gaps: Gaps, on_shard: OnShard | None) -> None:
+    def __init__(
+        self, log: Log, order: Order, gaps: Gaps, start: Start, on_shard: OnShard | None
+    ) -> None:
         self._log, self._order, self._gaps, self._on_shard = log, order, gaps, on_shard
-        self._log_facts = _log_facts_of(log)
-        self._tally = Tally(order, gaps)
-        self._setting = Setting(log, order, gaps, self._log_facts)
-        self._store = StoreRules(self._tally, self._log_facts)
-        self._doubts: list[Doubt] = []
+        self._start = start
+        self._earlier = list(enumerate(start.events, -len(start.events)))
+        self._begins = first_positions(log) | dict(start.begins)
+        self._log_facts = LogFacts(self._begins, has_past=start.has_past)
+        self._tally = Tally(log, order, gaps, self._earlier)
+        self._setting = Setting(log, self._tally, gaps, self._log_facts)
+        self._calls = CallLog()
+        self._store = StoreRules(self._tally, self._log_facts, self._calls, start)
+        # The first slot that an election or a restart in this log may concern.
+        self._lowest_shared = inf
         self._labels: dict[int, str] = {}
         self._chosen = PackedChoices()
         self._coverage = Counter({"a value was chosen": 0})
         self._coverage.update({fact: 0 for fact, _ in _COVERAGE.values()})
 
-    def _merged(self) -> Iterable[Line]:
-        return self._order.merged if isinstance(self._order, SpooledOrder) else self._order.lines
+    def _merged(self) -> Iterator[Placed]:
+        own = self._order.merged if isinstance(self._order, SpooledOrder) else self._order.lines
+        return chain(self._earlier, enumerate(own))
 
-    def run(self, file: IO[bytes] | None) -> Checked:
-        for numbers, events in self._read(file):
-            self._check_shard(numbers, events)
-        operation_count, conflicts = self._check_operations()
-        violations = [] if self._log.is_mixed else self._tally.violations
+    def run(self, file: IO[bytes] | None, hands_over: bool) -> Checked:
+        tally, start, store = self._tally, self._start, self._store
+        clients = ClientRules(tally, self._log_facts)
+        handover = Handover(self._log_facts, self._calls) if hands_over else None
+        shards = self._read(file, [clients, *filter(None, [handover])])
+        first = handover.first_slot(self._gaps.members, start.first_slot) if handover else 0
+        stores = None if handover else start.stores
+        for numbers, events in shards:
+            for number, own in self._check_shard(numbers, events):
+                if stores is None and number >= first:
+                    stores = store.stores_before(first)
+                store.check_slot(number, own)
+        stores = store.stores_before(first) if stores is None else stores
+        clients.finish(
+            lambda command: (
+                bool(start.ends) and (not start.has_all_writes or store.may_be_old(command))
+            )
+        )
+        operation_count = HistoryRule(
+            tally,
+            self._calls,
+            store,
+            lambda: (line for _, line in self._merged() if not _is_misplaced(line)),
+            has_past=self._log_facts.has_past or not start.has_all_writes,
+        ).check()
+        for operation, name in self._calls.unknown.items():
+            reason = f"the checker does not know the operation {show('value', operation)} ({name})"
+            tally.doubt(reason, *(name for name in LOG_RULES if name != "L1"))
+        violations = sorted(
+            () if self._log.is_mixed else tally.violations,
+            key=lambda one: (one.place, RULE_NAMES.index(one.rule)),
+        )
         return Checked(
             self._order,
             self._gaps.members,
-            self._tally.checked,
-            sorted(violations, key=lambda one: (one.place, RULE_NAMES.index(one.rule))),
+            tally.checked,
+            violations,
             self._all_doubts(),
             self._chosen,
             dict(self._coverage),
@@ -155,62 +206,83 @@ class _Check:
                 len(self._chosen),
                 operation_count,
                 tuple(self._omissions()),
-                conflicts if violations else {},
+                tally.conflicts if violations else {},
                 self._labels,
-                tuple(self._tally.wrong_answers) if violations else (),
+                tuple(tally.wrong_answers) if violations else (),
+                *headline_of(violations, tally.anomalies if violations else ()),
             ),
+            handover and self._next_start(handover, first, stores),
         )
 
-    def _read(self, file: IO[bytes] | None) -> Shards:
+    def _read(self, file: IO[bytes] | None, readers: list[ClientRules | Handover]) -> Shards:
         """Split the merged log into shards, and apply the rules that span slots on the way."""
-        shards, log_facts = Shards(file), self._log_facts
-        nodes, clients = NodeRules(self._tally), ClientRules(self._tally, log_facts)
+        shards = Shards(file)
+        adds = [one.add for one in (shards, NodeRules(self._tally), self._calls, *readers)]
         stray: Line | None = None
-        for placed in enumerate(self._merged()):
-            line = placed[1]
+        for placed in self._merged():
+            place, line = placed
+            if place == 0:
+                # The earlier part has counted its own checks.
+                self._tally.checked.clear()
             if _is_misplaced(line):
                 stray = stray or line
                 continue
-            log_facts.add(line)
-            shards.add(placed)
-            nodes.add(placed)
-            clients.add(placed)
-            if (fact := _COVERAGE.get(line["event"])) is not None:
+            self._log_facts.add(line, is_earlier=place < 0)
+            for add in adds:
+                add(placed)
+            if place >= 0 and (fact := _COVERAGE.get(line["event"])) is not None:
                 self._coverage[fact[0]] += fact[1](line)
-        clients.finish()
+            if place >= 0 and line["event"] in _OF_LATER_SLOTS:
+                self._lowest_shared = min(self._lowest_shared, line["slot"])
         if stray is not None:
             reason = f"{line_id(stray)} is not a valid event for its writer in a Multi-Paxos run"
-            self._doubts.append(Doubt(ALL_RULES, reason))
+            self._tally.doubt(reason, *ALL_RULES)
         return shards
 
-    def _check_shard(self, numbers: range, events: list[Placed]) -> None:
+    def _check_shard(self, numbers: range, events: list[Placed]) -> list[tuple[int, list[Placed]]]:
+        """Apply the single-decree rules to a shard, and return each slot's events for the model."""
         named: set[int] = set()
+        lowest = max(self._lowest_shared, self._start.first_slot)
         by_slot: defaultdict[int, list[Placed]] = defaultdict(list)
         for placed in events:
-            line = placed[1]
-            named.update(slots_named(line))
+            place, line = placed
+            if place >= 0:
+                named.update(slots_named(line))
+            elif lowest < numbers.stop:
+                # A slot of an earlier part is checked again only if a new event may concern it.
+                named.update(one for one in slots_named(line) if one >= lowest)
             if line["event"] in store_rules.EVENTS and line["slot"] in numbers:
                 by_slot[line["slot"]].append(placed)
         slots = project(events, filter(numbers.__contains__, named), self._log_facts)
         for slot in slots:
+            slot.began_earlier |= slot.number < self._start.first_slot
             self._check_slot(slot)
-        for number in sorted(by_slot):
-            self._store.check_slot(number, by_slot[number])
         if self._on_shard is not None:
             self._on_shard(slots, self._explained)
+        return sorted(by_slot.items())
 
     def _check_slot(self, slot: Slot) -> None:
         tally = self._tally
         history, findings = apply_slot_rules(self._setting, slot)
+        values = {value_key(one.value) for one in history.instances[slot.number].chosen}
         for found in findings:
             tally.checked[found.rule] += found.judged
-            tally.violations += [self._for_real_log(one, history) for one in found.violations]
-            self._doubts += found.doubts
+            tally.doubts += found.doubts
+            for index, violation in enumerate(found.violations):
+                # The rule reports the second choice before any wrong learning.
+                is_second_choice = found.rule == "agreement" and len(values) > 1 and not index
+                anomaly = "two values chosen" if is_second_choice else ""
+                tally.add(self._for_real_log(violation, history), anomaly)
         if slot.began_earlier:
             tally.skipped.update((rule, _SLOTS) for rule in SLOT_RULES)
         elif has_earlier_ballot(slot, self._log_facts):
             tally.skipped["R4", _BALLOTS] += 1
         chosen = _first_choice(history, slot)
+        if (
+            chosen is not None
+            and history.order.place(history.instances[slot.number].chosen[0].moment) < 0
+        ):
+            return
         # A slot that began before the log may have a chosen value that the log does not show,
         # so such a slot is never listed as having no chosen value.
         if chosen is not None or ((slot.proposed or slot.opened) and not slot.began_earlier):
@@ -218,7 +290,6 @@ class _Check:
             self._coverage["a value was chosen"] += chosen is not None
             if chosen is not None and len(self._labels) < _LABEL_COUNT:
                 self._labels[slot.number] = history.reworded(quoted(chosen.value))
-                values = {value_key(one.value) for one in history.instances[slot.number].chosen}
                 if len(values) > 1:
                     self._labels[slot.number] += f", the first of {len(values)} values,"
 
@@ -226,46 +297,43 @@ class _Check:
         facts: list[Fact] = []
         return Judged(*apply_slot_rules(self._setting, slot, facts.append), facts)
 
-    def _real(self, name: str) -> Line:
-        line = find_event(self._log.lines, name)
-        assert line is not None, f"the evidence cites {name}, which is not in the log"
-        return line
-
     def _for_real_log(self, violation: Violation, history: SlotHistory) -> Violation:
-        names = dict.fromkeys(map(line_id, violation.lines))
-        lines = tuple(map(self._real, names))
-        at, sentence = self._real(line_id(violation.at)), history.reworded(violation.sentence)
+        names, sentence = list(map(line_id, violation.lines)), history.reworded(violation.sentence)
+        if violation.rule in {"R4", "R5"} and (
+            trigger := history.trigger_of(violation.rule, violation.at)
+        ):
+            names.append(trigger[0])
+            sentence += f"; {trigger[1]}"
+        lines = tuple(map(self._tally.event, dict.fromkeys(names)))
+        at = self._tally.event(line_id(violation.at))
         return replace(violation, sentence=sentence, lines=lines, at=at)
 
-    def _check_operations(self) -> tuple[int, dict[tuple[str, str], Conflict]]:
-        tally = self._tally
-        # A log may begin after the nodes' start and still show every command.
-        shows_all = not (tally.skipped or self._store.has_lost_track)
-        starts_empty = not self._log_facts.has_past or shows_all
-        found = check_history(self._merged(), starts_empty=starts_empty)
-        tally.checked["linearizable"] = found.operation_count
-        self._doubts += [Doubt(("linearizable",), reason) for reason in found.undecided]
-        conflicts = {}
-        for conflict in found.conflicts:
-            # The conflict exists only from its last event on. Reporting it at that event lists
-            # it after any violation that caused it.
-            lines = tuple(sorted(map(self._real, conflict.events), key=self._order.place))
-            at = lines[-1]
-            if not tally.shows_all_before(at):
-                reason = f"a write to {show('value', conflict.key)} may be among the missing events"
-                self._doubts.append(Doubt(("linearizable",), reason))
-                continue
-            sentence = conflict.sentence[0].lower() + conflict.sentence[1:].removesuffix(".")
-            place = self._order.place(at)
-            tally.violations.append(
-                Violation("linearizable", "", at.get("slot", 0), sentence, lines, at, place)
-            )
-            conflicts[line_id(at), sentence] = conflict
-        return found.operation_count, conflicts
+    def _next_start(self, handover: Handover, first: int, stores: Mapping[int, str]) -> Start:
+        start = self._start
+        if not self._tally.is_whole:
+            # The rules would take a missing event for proof that something did not happen.
+            return Start(stores, has_past=True)
+        events, has_all_writes = handover.events(self._merged(), first)
+        ends = {
+            node: (max(spans), spans[max(spans)].last)
+            for node, spans in self._log.spans.items()
+            if node in self._begins and spans
+        }
+        return Start(
+            stores,
+            dict(start.ends) | ends,
+            self._begins,
+            events,
+            first,
+            self._log_facts.has_past or self._store.has_lost_track,
+            has_all_writes and start.has_all_writes,
+        )
 
     def _all_doubts(self) -> list[Doubt]:
         open_ends = {own.open_end for own in self._gaps.nodes.values()}
-        doubts = [one for one in self._gaps.doubts if one.reason not in open_ends] + self._doubts
+        doubts = [
+            one for one in self._gaps.doubts if one.reason not in open_ends
+        ] + self._tally.doubts
         doubts[:0] = doubts_of_other_runs(self._log, doubts)
         # A doubt that affects all single-decree rules affects the Multi-Paxos rules too.
         return [

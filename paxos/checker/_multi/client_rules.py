@@ -1,10 +1,12 @@
 """The checks of a command's way from its client to a slot (L4), and of the reply (L3)."""
 
+from collections.abc import Callable
 from typing import Final
 
+from paxos.checker._multi.calls import content_of
 from paxos.checker._multi.labels import command_text, result_text
 from paxos.checker._multi.log_facts import LogFacts, Process, process_of
-from paxos.checker._multi.model import COMMAND_FIELDS, batch_text, can_run
+from paxos.checker._multi.model import OPERATIONS, batch_text, can_run
 from paxos.checker._multi.projection import Placed
 from paxos.checker._multi.tally import Tally
 from paxos.checker.history import value_key
@@ -13,12 +15,6 @@ from paxos.events import Line, line_id
 COMMANDS: Final = "command"
 REPLIES: Final = "reply"
 """The labels under which L4 and L3 count a check that is skipped because an event is absent."""
-
-
-def _fingerprint(command: Line) -> int:
-    """Return a number that identifies a command, whether its long values are in full or not."""
-    fields = map(command.get, COMMAND_FIELDS)
-    return hash(tuple(value_key(one) if isinstance(one, str | dict) else one for one in fields))
 
 
 class ClientRules:
@@ -48,7 +44,7 @@ class ClientRules:
         """Take the next event."""
         line = placed[1]
         match line["event"]:
-            case "slot_opened":
+            case "slot_opened" if placed[0] >= 0:
                 self._check_batch(placed)
             case "commands_received":
                 for command in line["commands"]:
@@ -68,12 +64,18 @@ class ClientRules:
                 self._completed[line_id(invoked)] = invoked, placed
                 self._compare(line_id(invoked))
 
-    def finish(self) -> None:
-        """Report what is still unmatched at the end of the log."""
+    def finish(self, may_be_earlier: Callable[[Line], bool]) -> None:
+        """Report what is still unmatched at the end of the log.
+
+        Args:
+            may_be_earlier: returns whether a command may have arrived in an earlier part of the
+                run, which did not pass its arrival on.
+        """
         tally = self._tally
         for placed, command in self._not_received.values():
             line = placed[1]
-            if self._log_facts.joined_late or not tally.shows_all_before(line):
+            is_unknown = self._log_facts.joined_late or may_be_earlier(command)
+            if is_unknown or not tally.shows_all_before(line):
                 tally.checked["L4"] -= 1
                 tally.skipped["L4", COMMANDS] += 1
                 continue
@@ -87,7 +89,7 @@ class ClientRules:
                 tally.skipped["L3", REPLIES] += 1
 
     def _receive(self, line: Line, command: Line) -> None:
-        key = _fingerprint(command)
+        key = hash(content_of(command))
         self._received.add(key)
         early = self._not_received.get(key)
         # If a Forward names no cause, a command's arrival and its proposal are unordered, and
@@ -104,6 +106,9 @@ class ClientRules:
         """Check L4: a proposed value encodes the commands listed with it, all from clients."""
         line, commands = placed[1], placed[1]["commands"]
         is_listed = value_key(batch_text(commands)) == value_key(line["value"])
+        if any(one["op"] not in OPERATIONS for one in commands):
+            # The checker cannot encode such a batch, and the verdict says that it is unknown.
+            return
         if not is_listed or not all(map(can_run, commands)):
             wrong = "holds an invalid command" if is_listed else "differs from the listed commands"
             sentence = f"{line['node']} proposed a value that {wrong} ({line_id(line)})"
@@ -113,7 +118,7 @@ class ClientRules:
         elif line["origin"] != "reported":
             self._tally.checked["L4"] += len(commands)
             for command in commands:
-                if (key := _fingerprint(command)) not in self._received:
+                if (key := hash(content_of(command))) not in self._received:
                     self._not_received.setdefault(key, (placed, command))
 
     def _compare(self, call: str) -> None:

@@ -23,9 +23,16 @@ def command_text(command: Line) -> str:
     if isinstance(value, str):
         value = logged_value(value)
     value = "" if value is None else f" = {quoted(value)}"
-    key = command["key"]
-    key = key if len(key) <= _KEY_LENGTH else f"{key[: _KEY_LENGTH - 1]}…"
-    return f"{show('op', command['op']):.20} {show('value', key)}{value}"
+    return f"{show('op', command['op']):.20} {_quoted_key(command['key'])}{value}"
+
+
+def key_text(key: str) -> str:
+    """Format a key for a sentence. It is quoted unless it is one short word."""
+    return key if key.isascii() and key.isalnum() and len(key) <= _KEY_LENGTH else _quoted_key(key)
+
+
+def _quoted_key(key: str) -> str:
+    return show("value", key if len(key) <= _KEY_LENGTH else f"{key[: _KEY_LENGTH - 1]}…")
 
 
 def result_text(result: Line) -> str:

@@ -21,7 +21,7 @@ class LogFacts:
 
     Args:
         begins: the incarnation and ``seq`` of each node's first event in the log.
-        is_later_part: whether the log continues another part of the same run.
+        has_past: whether the cluster is known to have had a history before the log.
 
     Attributes:
         starts: the ``node_started`` of each process.
@@ -31,11 +31,11 @@ class LogFacts:
         proposing: (epoch, ballot) for each ballot that was used in phase 2.
     """
 
-    def __init__(self, begins: dict[str, tuple[int, int]], *, is_later_part: bool = False) -> None:
+    def __init__(self, begins: dict[str, tuple[int, int]], *, has_past: bool = False) -> None:
         self._begins: dict[str, Key] = {node: key_at(*at) for node, at in begins.items()}
         self.starts: dict[Process, Line] = {}
         self.joined_late = {(node, at[0]) for node, at in begins.items() if at[1] > 1}
-        self.has_past = is_later_part or bool(self.joined_late)
+        self.has_past = has_past or bool(self.joined_late)
         self.begun: set[tuple[int, str]] = set()
         self.proposing: set[tuple[int, str]] = set()
         self._last_slots: dict[tuple[int, str], int] = {}
@@ -44,8 +44,8 @@ class LogFacts:
         # The epochs in which each process has voted, as an ordered set.
         self._votes: dict[tuple[Process, int], None] = {}
 
-    def add(self, line: Line) -> None:
-        """Take the next event of the merged log."""
+    def add(self, line: Line, *, is_earlier: bool = False) -> None:
+        """Take the next event of the merged log, or one that an earlier part passed on."""
         match line["event"]:
             case "multi_accept_sent" | "multi_accept_received":
                 self.proposing.add((epoch_of(line["slot"]), line["ballot"]))
@@ -65,7 +65,7 @@ class LogFacts:
             case "node_started":
                 self.starts[process_of(line)] = line
             case "multi_recovered":
-                self._add_recovery(line)
+                self._add_recovery(line, is_earlier=is_earlier)
             case "epoch_started" if isinstance(line["disks"], dict):
                 self._admitted.setdefault(epoch_of(line["slot"]), line["disks"])
 
@@ -73,10 +73,11 @@ class LogFacts:
         key = epoch_of(slot), ballot
         self._last_slots[key] = max(self._last_slots.get(key, 0), slot if last is None else last)
 
-    def _add_recovery(self, line: Line) -> None:
+    def _add_recovery(self, line: Line, *, is_earlier: bool) -> None:
         disk = line["node"], self._named_disk(process_of(line))
         is_blank = not (line["slot"] or line["round"] or line["accepted"])
-        if disk not in self._disks_read and not (is_blank and line["promised"] == NO_PROMISE):
+        is_first = not is_earlier and disk not in self._disks_read
+        if is_first and not (is_blank and line["promised"] == NO_PROMISE):
             self.has_past = True
         self._disks_read.add(disk)
         for pair in line["accepted"]:

@@ -1,6 +1,7 @@
 """The single-decree rules' view of one projected slot."""
 
 import copy
+from collections.abc import Callable
 from dataclasses import replace
 from functools import cached_property
 from typing import Final
@@ -9,6 +10,7 @@ from paxos.checker._multi.kinds import epoch_of
 from paxos.checker._multi.labels import with_batch_labels
 from paxos.checker._multi.log_facts import LogFacts
 from paxos.checker._multi.projection import Slot
+from paxos.checker._multi.tally import Tally
 from paxos.checker.facts import Tell
 from paxos.checker.gaps import Gaps
 from paxos.checker.history import Durable, History, InstanceHistory
@@ -25,21 +27,27 @@ SLOT_RULES: Final = tuple(name for name in RULES if name != "R7")
 class _SlotOrder(Order):
     """The happened-before relation of the real log, applied to the events of one slot."""
 
-    def __init__(self, real: Order, lines: list[Line]) -> None:
-        self.lines, self._real = lines, real
+    def __init__(self, real: Order, place_of: Callable[[Line], int], lines: list[Line]) -> None:
+        self.lines, self._place_of = lines, place_of
         self._count_up_to = real._count_up_to
         self._changes, self._index = real._changes, real._index
 
     def place(self, line: Line) -> int:
         # A rule also cites a real event: the start of a node whose disk does not vote.
-        return int(line["place"]) if "place" in line else self._real.place(line)
+        return int(line["place"]) if "place" in line else self._place_of(line)
+
+    def before(self, earlier: Line, later: Line) -> bool:
+        # An earlier part of the run passes on too few events to trace a chain of messages.
+        if (place := self.place(earlier)) < 0:
+            return place <= self.place(later)
+        return super().before(earlier, later)
 
 
 class Setting:
     """What the histories of all slots share."""
 
-    def __init__(self, log: Log, order: Order, gaps: Gaps, log_facts: LogFacts) -> None:
-        self.log, self.order, self.log_facts = log, order, log_facts
+    def __init__(self, log: Log, tally: Tally, gaps: Gaps, log_facts: LogFacts) -> None:
+        self.log, self.tally, self.log_facts = log, tally, log_facts
         self.gaps = gaps
         # This copy adds a gap at the start of every node's log. With it, a rule concludes nothing
         # from the absence of an event.
@@ -80,7 +88,8 @@ class SlotHistory(History):
         setting = self._setting
         gaps = copy.copy(setting.gaps_at_start if self._is_partial else setting.gaps)
         gaps.voteless = setting.voteless(self._epoch)
-        return _SlotOrder(setting.order, self._slot.events), gaps, [self._slot.number]
+        order = _SlotOrder(setting.tally.order, setting.tally.place, self._slot.events)
+        return order, gaps, [self._slot.number]
 
     def _fill(self) -> None:
         number = self._slot.number
@@ -108,6 +117,27 @@ class SlotHistory(History):
     def reworded(self, sentence: str) -> str:
         """Return a rule's sentence with this slot's batches in their short form."""
         return with_batch_labels(sentence, self._slot.opened)
+
+    def trigger_of(self, rule: str, at: Line) -> tuple[str, str] | None:
+        """Return the message that made a node propose (R4) or learn (R5), if the log shows it.
+
+        Returns:
+            The ID of the event that sent it, and a clause that names it and its sender.
+        """
+        kind, verb = ("promise", "propose") if rule == "R4" else ("accepted", "learn the value")
+        causes = [
+            line["cause"]
+            for line in self._slot.events
+            if line["event"] == f"{kind}_received" and "cause" in line and "ignored" not in line
+            if (line["node"], line["ballot"]) == (at["node"], at["ballot"])
+            if line["place"] < at["place"]
+        ]
+        cause = at.get("learned_from") or (causes[-1] if causes else "")
+        if not cause or not self._setting.tally.is_in_log(cause):
+            return None
+        sent = self._setting.tally.event(cause)
+        message = sent["event"].removeprefix("multi_").removesuffix("_sent").title()
+        return cause, f"the {message} from {sent['node']} ({cause}) made {at['node']} {verb}"
 
     @cached_property
     def _sent(self) -> dict[str, Line]:

@@ -1,12 +1,18 @@
 """L1 to L3 for one slot at a time: the applied values, the stores and the nodes' answers."""
 
 from collections import defaultdict
+from collections.abc import Hashable, Iterable
+from functools import cached_property
 from typing import Final
 
+from paxos.checker._multi.calls import Call, CallLog, Content, Name, content_of, name_of
 from paxos.checker._multi.labels import command_text, name_text, result_text, with_batch_labels
 from paxos.checker._multi.log_facts import LogFacts, process_of
-from paxos.checker._multi.model import Model, can_run, sha256
+from paxos.checker._multi.model import WRITES, Model, can_run, sha256
+from paxos.checker._multi.operations import ANYTHING
 from paxos.checker._multi.projection import Placed
+from paxos.checker._multi.reruns import Repeat, Reruns
+from paxos.checker._multi.start import Start
 from paxos.checker._multi.tally import Tally
 from paxos.checker.history import quoted, value_key
 from paxos.events import Line, line_id
@@ -25,7 +31,10 @@ EVENTS: Final = frozenset(
     {"slot_opened", "slot_learned", "slot_applied", "epoch_started", "commands_answered"}
 ).union(_STORE_DEEDS)
 
-_Results = dict[tuple[str, int], list[Line]]
+TWICE: Final = "write applied twice"
+
+_Results = dict[Name, list[tuple[Line, Line]]]
+"""The commands of a slot by name, each with the model's result."""
 
 
 class StoreRules:
@@ -35,13 +44,68 @@ class StoreRules:
         has_lost_track: whether a slot was applied that the model could not run.
     """
 
-    def __init__(self, tally: Tally, log_facts: LogFacts) -> None:
-        self._tally, self._log_facts = tally, log_facts
-        self._model = Model()
-        self._at = 0
+    def __init__(self, tally: Tally, log_facts: LogFacts, calls: CallLog, start: Start) -> None:
+        self._tally, self._log_facts, self._calls, self._start = tally, log_facts, calls, start
         self._epoch_end: Line | None = None
         self._opened: list[Line] = []
         self.has_lost_track = False
+        self._begin_at(0, "")
+
+    def _begin_at(self, slot: int, store: str) -> None:
+        self._model, self._at = Model.load(store), slot
+        self._first = slot, store, self._model.revision
+        self.__dict__.pop("_first_model", None)
+        self._reruns = Reruns(slot, store)
+        # Each write that the model has run: its content, and its revision if it changed the store.
+        self._writes: dict[Name, tuple[Content, int]] = {}
+
+    def _skip_to(self, slot: int) -> None:
+        """Continue from a store that the run began with, if one is ahead of the model."""
+        if known := [one for one in self._start.stores if self._at < one <= slot]:
+            self._begin_at(max(known), self._start.stores[max(known)])
+
+    def stores_before(self, slot: int) -> dict[int, str]:
+        """Return the stores from which the model can run ``slot``, before it is checked."""
+        self._skip_to(slot - 1)
+        later = {one: text for one, text in self._start.stores.items() if one > self._at}
+        return {self._at: self._model.dump()} | later
+
+    # --- what the model knows, once it has run all slots ----------------------------------
+
+    @property
+    def first_slot(self) -> int:
+        """The first slot that the model ran, or 0 if it began with an empty store."""
+        return self._first[0] and self._first[0] + 1
+
+    @cached_property
+    def _first_model(self) -> Model:
+        return Model.load(self._first[1])
+
+    def first_value(self, key: str) -> Hashable:
+        """Return a key's value before :attr:`first_slot`, or ``None`` if it had none."""
+        entry = self._first_model.entries.get(key)
+        return None if entry is None else value_key(entry["value"])
+
+    def value_at(self, key: str, revision: int) -> Hashable:
+        """Return a key's value at a revision, ``None`` if it had none, or else ``ANYTHING``."""
+        if not self._first[2] <= revision <= self._model.revision:
+            return ANYTHING
+        for content, changed in reversed(self._writes.values()):
+            if 0 < changed <= revision and content.key == key:
+                return content.value
+        return self.first_value(key)
+
+    def has_run(self, content: Content) -> bool:
+        """Return whether the model has run a write."""
+        return self._writes.get((content.session, content.number), (None,))[0] == content
+
+    def may_be_old(self, command: Line) -> bool:
+        """Return whether a command may have run before the model's first slot."""
+        if command["op"] not in WRITES:
+            return True
+        return self._first_model.repeated_result(*name_of(command)) is not None
+
+    # --- the rules ------------------------------------------------------------------------
 
     def check_slot(self, slot: int, events: list[Placed]) -> None:
         """Check the events of the next slot that has any."""
@@ -51,12 +115,15 @@ class StoreRules:
             by_type["store" if event in _STORE_DEEDS else event].append(placed)
         applied = by_type["slot_applied"]
         self._opened = [line for _, line in by_type["slot_opened"]]
-        self._check_values(applied, by_type["slot_learned"])
-        opened = _opening(applied, self._opened)
-        results = self._run(slot, applied, opened)
+        opened, results = _opening(applied, self._opened), None
+        if slot >= self._start.first_slot:
+            self._check_values(applied, by_type["slot_learned"])
+            self._skip_to(slot - 1)
+            results = self._run(slot, applied, opened)
+            self._skip_to(slot)
         self._check_stores(slot, by_type["store"] + by_type["epoch_started"])
         for placed in by_type["commands_answered"]:
-            for result in placed[1]["results"]:
+            for result in placed[1]["results"] if placed[0] >= 0 else ():
                 self._check_answer(placed, result, opened, results)
         if results is not None and self._model.epoch > slot // EPOCH_SLOT_COUNT:
             self._at, self._epoch_end = self._model.epoch * EPOCH_SLOT_COUNT, applied[0][1]
@@ -98,28 +165,42 @@ class StoreRules:
             self.has_lost_track = True
             return None
         self._at = slot
-        results: _Results = {}
+        self._reruns.add_batch(opened)
+        results: _Results = defaultdict(list)
         for command in opened["commands"]:
-            name = command["session"], command["number"]
-            results.setdefault(name, []).append(self._model.run(command))
+            before = self._model.revision
+            result = self._model.run(command)
+            results[name_of(command)].append((command, result))
+            if _is_saved(result):
+                self._reruns.repeats.append(Repeat(opened, command))
+            elif command["op"] in WRITES:
+                changed = result["revision"] if result["revision"] > before else 0
+                self._writes[name_of(command)] = content_of(command), changed
         return results
 
     def _is_unreached(self, line: Line) -> bool:
         """Return whether the log proves that no node has reached the slot of this event."""
         is_complete = not self.has_lost_track and not self._log_facts.has_past
-        return is_complete and self._tally.shows_all_before(line)
+        is_known = line["slot"] >= self._start.first_slot
+        return is_complete and is_known and self._tally.shows_all_before(line)
 
     def _check_stores(self, slot: int, claims: list[Placed]) -> None:
         """Check L2: each checkpoint, snapshot and new epoch matches the model at that slot."""
-        tally, digest = self._tally, ""
+        tally, text, digest = self._tally, "", ""
         for placed in claims:
+            if placed[0] < 0:
+                continue
             line, first = placed[1], claims[0][1]
             deed = _STORE_DEEDS.get(line["event"], "started an epoch")
             subject = f"{line['node']} {deed} at slot {slot_name(slot)} ({line_id(line)})"
-            if slot != self._at:
-                if "digest" in line and line["digest"] != first["digest"]:
+            is_blank = not slot and line.get("digest") == sha256("")
+            if slot != self._at and not is_blank:
+                if "digest" in line and line["digest"] != first.get("digest", line["digest"]):
                     sentence = f"{subject} that differs from {first['node']}'s ({line_id(first)})"
                     tally.broken("L2", "digest", placed, sentence, first)
+                elif claims[0][0] < 0 and "digest" in line and "digest" in first:
+                    # An earlier part compared that digest with the model.
+                    tally.checked["L2"] += 1
                 elif self._is_unreached(line):
                     sentence = f"{subject}, but the applied commands do not lead to that slot"
                     tally.broken("L2", "unreached", placed, sentence)
@@ -131,52 +212,122 @@ class StoreRules:
                 if line["disks"] != self._model.disks:
                     sentence = f"{subject}, but the applied commands admitted different disks"
                     tally.broken("L2", "disks", placed, sentence)
-                continue
-            digest = digest or self._model.digest()
             # A disk without a checkpoint has an empty text in place of the store.
-            if line["digest"] != digest and (slot or line["digest"] != sha256("")):
-                sentence = (
-                    f"{subject} with the digest {line['digest']:.12}, but the commands up to "
-                    f"that slot give a store with the digest {digest:.12}"
-                )
-                tally.broken("L2", "digest", placed, sentence)
+            elif not is_blank:
+                text = text or self._model.dump()
+                if line["digest"] == (digest := digest or sha256(text)):
+                    self._reruns.confirm(slot, text)
+                elif not tally.is_reported("L2", "digest", line):
+                    self._explain_store(placed, subject, digest)
+
+    def _explain_store(self, placed: Placed, subject: str, expected: str) -> None:
+        """Report a store that differs from the model, with the difference if it can be found."""
+        tally, digest = self._tally, placed[1]["digest"]
+        if found := self._reruns.find(lambda model, _: sha256(model.dump()) == digest):
+            repeat, model = found
+            difference = self._model.first_difference(model) or "the revision"
+            sentence = (
+                f"{_ran_again(placed[1], repeat)}; then {subject} in which {difference} differs"
+            )
+            tally.broken("L2", "digest", placed, sentence, repeat.opened, anomaly=TWICE)
+        elif digest == sha256(bare := self._model.dump(with_sessions=False)):
+            missing = self._model.first_difference(Model.load(bare))
+            sentence = f"{subject} that has the right keys but no sessions: {missing} is missing"
+            tally.broken("L2", "digest", placed, sentence)
+        else:
+            sentence = (
+                f"{subject} with the digest {digest:.12}, but the commands up to that slot give a "
+                f"store with the digest {expected:.12}"
+            )
+            tally.broken("L2", "digest", placed, sentence)
 
     def _check_answer(
         self, placed: Placed, answer: Line, opened: Line | None, results: _Results | None
     ) -> None:
-        """Check L3: an answer is the command's result in this slot, or its session's saved one."""
-        line, tally = placed[1], self._tally
-        name = answer["session"], answer["number"]
+        """Check L3: an answer is the result of the command that arrived, in this slot or earlier."""
+        line, tally, name = placed[1], self._tally, name_of(answer)
         given = {key: one for key, one in answer.items() if key not in {"session", "number"}}
-        has_model = line["slot"] == self._at
-        allowed = (results or {}).get(name, [])
-        if has_model and (repeated := self._model.repeated_result(*name)) is not None:
-            allowed = [*allowed, repeated]
-        if given in allowed:
+        calls = list(self._calls.answered_at(placed[0], answer))
+        # What the model would answer to each command with this name. ``None`` is any command.
+        allowed: list[tuple[Content | None, Line]] = [
+            (
+                self._writes.get(name, (None,))[0] if _is_saved(result) else content_of(command),
+                result,
+            )
+            for command, result in (results or {}).get(name, ())
+        ]
+        if line["slot"] == self._at and (saved := self._model.repeated_result(*name)) is not None:
+            allowed.append((self._writes.get(name, (None,))[0], saved))
+        matching = [content for content, result in allowed if result == given]
+        for call in calls:
+            call.fits = None in matching or call.content in matching
+        wrong = [call for call in calls if not call.fits and name not in self._calls.ambiguous]
+        if matching and not wrong:
             tally.checked["L3"] += 1
             return
+        # The model cannot judge a slot whose result it only took from a node's store.
+        has_model = line["slot"] == self._at and (
+            results is not None or not self._at == self._first[0] > 0
+        )
         commands = [] if opened is None else opened["commands"]
-        command = next((one for one in commands if (one["session"], one["number"]) == name), None)
-        is_from_session = answer.get("repeated") or answer["status"] == "superseded"
+        listed = next((one for one in commands if name_of(one) == name), None)
         # Even without the model, a first answer must be for a command of the slot.
-        if not has_model and (opened is None or command is not None or is_from_session):
+        if not has_model and (opened is None or listed is not None or _is_saved(answer)):
             tally.skipped["L3", ANSWERS] += 1
+            for call in wrong:
+                call.fits = None
             return
         tally.checked["L3"] += 1
+        expected = None if matching or not allowed else allowed[0][1]
+        self._explain_answer(placed, answer, opened, wrong, listed, expected)
+
+    def _explain_answer(
+        self,
+        placed: Placed,
+        answer: Line,
+        opened: Line | None,
+        calls: Iterable[Call],
+        listed: Line | None,
+        expected: Line | None,
+    ) -> None:
+        """Report a wrong answer. ``expected`` is the model's, if it has one for this command."""
+        line, tally, call = placed[1], self._tally, next(iter(calls), None)
+        is_other = call is not None and listed is not None and content_of(listed) != call.content
+        case = "not in the log" if expected is None or is_other else "wrong"
+        if tally.is_reported("L3", case, line):
+            return
+        command = call.command if call else listed
         what = f"a request ({name_text(answer)})" if command is None else command_text(command)
-        subject = f"{line['node']} answered {what} with {result_text(given)} ({line_id(line)})"
-        evidence = () if opened is None else (opened,)
-        ran_twice = bool(allowed and allowed[0].get("repeated") and not answer.get("repeated"))
-        wrong = {"session": name[0], "number": name[1], "ran_twice": ran_twice}
-        if allowed:
-            sentence = f"{subject}, but the applied commands give {result_text(allowed[0])}"
-            tally.broken("L3", "wrong", placed, sentence, *evidence, answer=wrong)
+        subject = f"{line['node']} answered {what} with {result_text(answer)} ({line_id(line)})"
+        evidence, anomaly = [] if opened is None else [opened], ""
+        slot = f"slot {slot_name(line['slot'])}"
+        if expected is not None and not is_other:
+            sentence = f"{subject}, but the applied commands give {result_text(expected)}"
+            if listed and expected.get("repeated") and not answer.get("repeated") and opened:
+                sentence, anomaly = f"{_ran_again(line, Repeat(opened, listed))}; {sentence}", TWICE
+            elif found := self._reruns.find(lambda _, results: answer in results):
+                sentence, anomaly = f"{_ran_again(line, found[0])}; then {sentence}", TWICE
+                evidence.insert(0, found[0].opened)
         else:
-            sentence = (
-                f"{subject} as of slot {slot_name(line['slot'])}, but that request is not in that slot, "
-                "and is not a write that was applied earlier"
-            )
-            tally.broken("L3", "not in the log", placed, sentence, *evidence, answer=wrong)
+            sentence = f"{subject} as of {slot}, but that command is not in {slot}"
+            if listed is not None and is_other:
+                sentence += f", which has {command_text(listed)} under the same name"
+            if call is not None and call.has_changed_store and not self.has_run(call.content):
+                sentence, anomaly = f"{sentence}, and did not run earlier", "lost write"
+            evidence += [tally.event(call.arrival.id)] if call else []
+        ran_twice = bool(expected and expected.get("repeated") and not answer.get("repeated"))
+        named = {"session": answer["session"], "number": answer["number"], "ran_twice": ran_twice}
+        tally.broken("L3", case, placed, sentence, *evidence, answer=named, anomaly=anomaly)
+
+
+def _is_saved(result: Line) -> bool:
+    """Return whether a result comes from a session, and not from running the command."""
+    return bool(result.get("repeated")) or result["status"] == "superseded"
+
+
+def _ran_again(line: Line, repeat: Repeat) -> str:
+    command, slot = command_text(repeat.command), slot_name(repeat.opened["slot"])
+    return f"{line['node']} ran {command} again when it was repeated in slot {slot}"
 
 
 def _opening(applied: list[Placed], opened: list[Line]) -> Line | None:

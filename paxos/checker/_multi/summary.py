@@ -1,10 +1,46 @@
 """What the verdict on a Multi-Paxos log says besides the results of its rules."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, Final
 
 from paxos.checker._multi.operations import Conflict
+from paxos.checker.rules.findings import Violation
+from paxos.events._multi.slots import slot_name
+from paxos.events.rules import rule_label
+
+ANOMALIES: Final = (
+    "two values chosen",
+    "write applied twice",
+    "lost write",
+    "stale read",
+    "invented value",
+)
+"""The kinds of violation that have a name. One that can cause another comes before it."""
+
+
+def heading_of(violation: Violation) -> str:
+    """Return a phrase such as ``R1 (promise kept) was violated in slot 3``."""
+    rule = rule_label(violation.rule) + (f", part {violation.part}," if violation.part else "")
+    slot = f" in slot {slot_name(violation.instance)}" if violation.instance else ""
+    return f"{rule} was violated{slot}"
+
+
+def headline_of(
+    violations: Sequence[Violation], anomalies: Sequence[tuple[str, Violation]]
+) -> tuple[str, str]:
+    """Return the name of the most telling violation, if it has one, and a sentence about it."""
+    if anomalies:
+        name, found = min(anomalies, key=lambda one: (ANOMALIES.index(one[0]), one[1].place))
+        return name, _as_sentence(found.sentence)
+    if violations:
+        return "", f"{heading_of(violations[0])}: {violations[0].sentence}."
+    return "", ""
+
+
+def _as_sentence(clause: str) -> str:
+    # A node's name, such as n1, keeps its small letter.
+    return f"{clause[0] if clause[1].isdigit() else clause[0].upper()}{clause[1:]}."
 
 
 def counted(count: int, one: str, many: str = "") -> str:
@@ -31,6 +67,7 @@ class Summary:
             and the violation's sentence.
         labels: the chosen batch of each of the first slots, in its short form.
         wrong_answers: the entries of the key of that name in ``verdict.json``.
+        anomaly, headline: see :func:`headline_of`; both are empty if there is no violation.
     """
 
     slot_count: int
@@ -39,6 +76,8 @@ class Summary:
     conflicts: Mapping[tuple[str, str], Conflict]
     labels: Mapping[int, str]
     wrong_answers: tuple[dict[str, Any], ...]
+    anomaly: str
+    headline: str
 
     def scope(self) -> str:
         """Return a phrase such as ``12 slots, 30 operations``."""
@@ -52,21 +91,25 @@ class Summary:
         """Return the fields that only the ``verdict.json`` of a Multi-Paxos run has."""
         return {
             "protocol": "multi",
+            **({"headline": self.headline, "anomaly": self.anomaly} if self.headline else {}),
             "slot_count": self.slot_count,
             "operation_count": self.operation_count,
             "not_checked": self.not_checked(),
             "conflicts": [
                 {
                     "key": one.key,
-                    "sentence": one.sentence,
+                    "sentence": _as_sentence(sentence),
                     "operations": [
-                        {"text": text, "lines": list(events), "session": session, "number": number}
-                        for (text, events), (session, number) in zip(
-                            one.operations, one.names, strict=True
-                        )
+                        {
+                            "text": str(step),
+                            "lines": list(step.events),
+                            "session": step.session,
+                            "number": step.number,
+                        }
+                        for step in one.operations
                     ],
                 }
-                for one in self.conflicts.values()
+                for (_, sentence), one in self.conflicts.items()
             ],
             **({"wrong_answers": list(self.wrong_answers)} if self.wrong_answers else {}),
         }

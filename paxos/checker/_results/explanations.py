@@ -11,11 +11,13 @@ from paxos.checker._facts import Remembered
 from paxos.checker._multi.check import Checked, OnShard, check
 from paxos.checker._multi.projection import Slot
 from paxos.checker._multi.slot_history import SlotHistory
+from paxos.checker._multi.start import Start, first_positions
 from paxos.checker._results.evidence import Evidence
 from paxos.checker._results.sentences import MESSAGE_NAMES, explain_fact, explain_ignored
 from paxos.checker.history import History
 from paxos.checker.judged import Judged
 from paxos.checker.log import Log
+from paxos.checker.order import key_at, named
 from paxos.checker.rules import Violation
 from paxos.checker.stuck import find_stuck
 from paxos.events import Line, line_id
@@ -93,16 +95,25 @@ class Explanation:
 
 
 def check_and_explain_slots(
-    log: Log, file: IO[bytes] | None, limit: int, only: int | None = None
+    log: Log,
+    file: IO[bytes] | None,
+    limit: int,
+    only: int | None = None,
+    *,
+    start: Start | None = None,
+    hands_over: bool = False,
 ) -> tuple[Checked, dict[str, Any]]:
-    """Check a Multi-Paxos log, and explain every slot, or just the slot numbered ``only``."""
+    """Check a Multi-Paxos log, and explain every slot, or just the slot numbered ``only``.
+
+    See :func:`check` for ``start`` and ``hands_over``.
+    """
     attempts: list[_SlotExplanations] = []
 
-    def start() -> OnShard:
-        attempts[:] = [_SlotExplanations(limit, only)]
+    def explainer() -> OnShard:
+        attempts[:] = [_SlotExplanations(log, limit, only)]
         return attempts[0].add_shard
 
-    checked = check(log, file, start)
+    checked = check(log, file, explainer, start, hands_over=hands_over)
     attempts[0].add_violations(checked.violations)
     return checked, attempts[0].as_json()
 
@@ -110,8 +121,9 @@ def check_and_explain_slots(
 class _SlotExplanations:
     """The most informative explanations of the slots so far. ``instance`` is the slot."""
 
-    def __init__(self, limit: int, only: int | None) -> None:
+    def __init__(self, log: Log, limit: int, only: int | None) -> None:
         self._limit, self._only = limit, only
+        self._firsts = {node: key_at(*at) for node, at in first_positions(log).items()}
         self._counts: Counter[str] = Counter()
         # The rank of each explanation, the index of its event in the merged log, and its JSON.
         self._kept: list[tuple[tuple[bool, int], int, Any]] = []
@@ -121,16 +133,22 @@ class _SlotExplanations:
         broadcasts: dict[Broadcast, list[str]] = {}
         histories: dict[int, History] = {}
         for judged in (judge(slot) for slot in slots if self._only in {None, slot.number}):
-            answers += explanations_of(judged)
+            # An event with a negative place was explained in an earlier part of the run.
+            answers += (one for one in explanations_of(judged) if one.place >= 0)
             histories |= dict.fromkeys(judged.history.instances, judged.history)
             broadcasts |= broadcasts_of(judged.history)
 
         def as_json(answer: Explanation) -> dict[str, Any]:
             found, history = explanation_json(answer, broadcasts), histories[answer.instance]
             assert isinstance(history, SlotHistory), "a Multi-Paxos log must have slot histories"
-            return found | {"sentence": history.reworded(found["sentence"])}
+            events = [one for one in found["events"] if self._is_in_log(one)]
+            return found | {"sentence": history.reworded(found["sentence"]), "events": events}
 
         self._add(answers, as_json)
+
+    def _is_in_log(self, name: str) -> bool:
+        node, key = named(name)
+        return node in self._firsts and key >= self._firsts[node]
 
     def add_violations(self, violations: Iterable[Violation]) -> None:
         """Add the violations that were not found in any slot's projection."""

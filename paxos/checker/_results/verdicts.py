@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from paxos.checker._multi.check import RULE_NAMES, Checked
-from paxos.checker._multi.summary import Summary
+from paxos.checker._multi.summary import Summary, heading_of
 from paxos.checker._results.coverage import COVERAGE_TEXT, SOMETIMES
 from paxos.checker.gaps import ALL_RULES, Doubt, doubts_of_other_runs
 from paxos.checker.history import Chosen, History
@@ -20,7 +20,6 @@ from paxos.checker.rules import RULES, Violation
 from paxos.checker.sight import why_not_judged
 from paxos.events import line_id, node_key, show
 from paxos.events._multi.rules import LOG_RULES
-from paxos.events._multi.slots import slot_name
 from paxos.events.rules import rule_label
 from paxos.events.witnessed import NOT_JUDGED
 
@@ -122,6 +121,11 @@ class Verdict:
         return 0 if self._multi is None else self._multi.operation_count
 
     @property
+    def headline(self) -> str:
+        """A sentence that names the main violation of a Multi-Paxos run; otherwise empty."""
+        return "" if self._multi is None else self._multi.headline
+
+    @property
     def not_checked(self) -> list[dict[str, Any]]:
         """The parts of a Multi-Paxos log that were skipped, each with ``rules`` and a ``reason``."""
         return [] if self._multi is None else self._multi.not_checked()
@@ -202,6 +206,7 @@ class Verdict:
             rest: where the reader can find the items that the text leaves out.
         """
         parts = [
+            _wrapped(self.headline, width),
             self._table(width),
             self._unseen_text(width),
             self.breaches_text(rest=rest, width=width),
@@ -555,14 +560,14 @@ def _violation_text(violation: Violation, width: int, multi: Summary | None = No
     rule = rule_label(violation.rule) + (f", part {violation.part}," if violation.part else "")
     heading = f"{rule} was violated in instance {violation.instance}"
     if multi is not None:
-        heading = f"{rule} was violated" + f" in slot {slot_name(violation.instance)}" * bool(
-            violation.instance
-        )
+        heading = heading_of(violation)
     rows = [_wrapped(f"{heading}: {violation.sentence}.", width, "  ")]
     if multi and (conflict := multi.conflicts.get((line_id(violation.at), violation.sentence))):
         rows += [
-            _wrapped(f"  - {text}" + f" ({' to '.join(names)})" * bool(names), width, "    ")
-            for text, names in conflict.operations
+            _wrapped(
+                f"  - {one}" + f" ({' to '.join(one.events)})" * bool(one.events), width, "    "
+            )
+            for one in conflict.operations
         ]
         return "\n".join(rows)
     rows += [

@@ -163,11 +163,16 @@ class MultiNode(Node):
             self.busy = True
             self._continue(_Step(kind, slot, cause, deque(done)))
 
+    def _write_timed(self, event: Line) -> None:
+        if event["event"] in recorder.TIMED:
+            event |= {"clock": "virtual", "clock_ns": self.world.now_ns}
+        self.write(event)
+
     def _log_input(
         self, given: effects.Input, done: list[effects.Effect], cause: str | None
     ) -> None:
         if event := recorder.input_event(given, done, cause, self._command_causes):
-            self.write(event)
+            self._write_timed(event)
         if isinstance(given, effects.Requested):
             for command in given.commands:
                 self._command_causes.pop(command.name, None)
@@ -228,7 +233,7 @@ class MultiNode(Node):
                 return
             if isinstance(effect, effects.SetTimer):
                 event["after_ms"] = self._start_timer(effect)
-            self.write(event)
+            self._write_timed(event)
             if isinstance(effect, effects.Send):
                 packet = Packet(effects.Received(self.node_id, effect.message))
                 self.world.network.transmit(self, packet, effect.to, f"{self.prefix}{self.seq}")

@@ -170,6 +170,8 @@ class Cluster:
         self._seqs[node] += 1
         header = {"v": 1, "node": node_name(node), "incarnation": self._incarnations[node]}
         line = header | {"seq": self._seqs[node], "at_ns": 1000 * len(self.lines)} | event
+        if event["event"] in recorder.TIMED:
+            line |= {"clock": "test", "clock_ns": len(self.lines)}
         assert problems(line) == []
         self.lines.append(line)
         return line_id(line)

@@ -5,7 +5,7 @@
 A long live run is split into consecutive parts. An instance that started in a part is checked on
 that part's log, which holds all of the instance's events so far. An instance that started earlier,
 and has events in this part, is checked on the joined logs of several parts. A part of a Multi-Paxos
-run is checked on its own, as a log that starts in the middle.
+run is checked from the state that the part before it passed on.
 """
 
 import contextlib
@@ -33,9 +33,10 @@ from orchestrator.scenarios.files import schema_comment
 from orchestrator.utils import json_io
 from orchestrator.web.live._recording.closer import outcome_of
 from orchestrator.web.live.scenario_export import as_yaml
+from paxos._judging import check_part
 from paxos._protocols import MULTI
 from paxos.checker import OK, UNKNOWN, VIOLATED, Verdict
-from paxos.checker._multi.operations import check_history
+from paxos.checker._multi.start import START_FILE
 from paxos.events import Line, encode
 
 _NICE: Final = 5
@@ -67,12 +68,9 @@ def close_part(job_file: Path, staging: Path) -> list[dict[str, Any]]:
     if job["scenario"]:
         text = schema_comment(folder / "scenario.yaml") + as_yaml(job["scenario"])
         (staging / "scenario.yaml").write_text(text, encoding="utf-8")
-    outcome = _check(staging, table["run"], job["expectations"])
     if table.get("protocol") == MULTI.name:
-        if earlier and "operations" in outcome:
-            shared = _operations_up_to(earlier[0]["part"]["ends"], events_in(staging / MERGED))
-            outcome["operations"] = max(0, outcome["operations"] - shared)
-        return [outcome]
+        return [_check_multi(folder, staging, job)]
+    outcome = _check(staging, table["run"], job["expectations"])
 
     older = {number for number in survey.active | survey.recovered if number <= highest_before}
     older -= set(table["instances"].values())
@@ -92,18 +90,14 @@ def close_part(job_file: Path, staging: Path) -> list[dict[str, Any]]:
     return [outcome, *_check_continued([*sources, (table, staging)], continued)]
 
 
-def _operations_up_to(ends: dict[str, list[int]], events: Iterable[Event]) -> int:
-    """Count the operations that the previous part checked too, because the two logs overlap.
-
-    Args:
-        ends: the incarnation and ``seq`` of each node's last event in the previous part.
-    """
-    shared = (
-        line
-        for line, _ in events
-        if [line["incarnation"], line["seq"]] <= ends.get(line["node"], [])
-    )
-    return check_history(shared, starts_empty=False).operation_count
+def _check_multi(folder: Path, staging: Path, job: Mapping[str, Any]) -> dict[str, Any]:
+    """Check a Multi-Paxos part from its start, and give the next part its own start."""
+    with contextlib.suppress(FileNotFoundError):
+        shutil.copyfile(folder / START_FILE, staging / START_FILE)
+    verdict, whys, next_start = check_part(staging)
+    if run := job.get("next_run"):
+        next_start.write(folder.with_name(run), run)
+    return _save(staging, job["table"]["run"], verdict, whys, job["expectations"])
 
 
 def _earlier_parts(logs: Path, table: Table) -> list[Table]:
@@ -228,7 +222,12 @@ def _framed(
 
 
 def _check(folder: Path, run: str, expectations: list[Line]) -> dict[str, Any]:
-    found, whys = check_long_run(folder)
+    return _save(folder, run, *check_long_run(folder), expectations)
+
+
+def _save(
+    folder: Path, run: str, found: Verdict, whys: dict[str, Any], expectations: list[Line]
+) -> dict[str, Any]:
     verdict = found.with_expectations({**one, "kind": "expectation"} for one in expectations)
     write_verdict(folder, verdict, whys)
     is_met = all(one["met"] for one in expectations)

@@ -20,6 +20,8 @@ FEED: Final = "events.jsonl"
 PART_SIZE_VARIABLE: Final = "PAXOS_LAB_PART_EVENTS"
 _DEFAULT_PART_COUNT: Final = 250_000
 _LEAST_PART_COUNT: Final = 100
+MULTI_PART_BYTES: Final = 16 << 20
+"""The size at which a Multi-Paxos run starts a new part. One of its events can list a whole batch."""
 
 
 def part_size() -> int:

@@ -13,17 +13,19 @@ from orchestrator.results.consistent_cut import At
 from orchestrator.results.journal import NODE as LAB
 from orchestrator.web.live._recording.closer import Closer, Outcome, worst_verdict
 from orchestrator.web.live._recording.fault_record import FaultRecord
-from orchestrator.web.live._recording.part import Part, part_size
+from orchestrator.web.live._recording.part import MULTI_PART_BYTES, Part, part_size
 from orchestrator.web.live._recording.progress import ProgressReader, Seen
 from orchestrator.web.live._recording.watch import LiveWatch
 from orchestrator.web.live.commands import Situation
 from orchestrator.web.live.feed import Bells
 from orchestrator.web.live.scenario_export import Notes
 from paxos._protocols import MULTI, protocol_info
+from paxos.checker._multi.start import Start as InitialState
 from paxos.lab._multi.kv_operations import KvOperation
 from paxos.lab.operations import Operation
 
 _ARRIVAL_LIMIT_S: Final = 60.0
+_LONG_BYTES: Final = 16 << 20
 _HEADING: Final = (
     "run",
     "scenario",
@@ -63,7 +65,9 @@ class Recorder:
         self._situation = situation
         self._bells = bells
         self._find_ends = find_ends
-        self._size = self._limit = part_size()
+        self._size = part_size()
+        # How many times its usual size the current part may reach.
+        self._size_factor = 1
         self._closer = Closer()
         self._number = 1
         self._bounds: dict[str, Any] = {}
@@ -85,6 +89,8 @@ class Recorder:
 
         ``highest_instance`` is the highest instance that any node has seen so far.
         """
+        if self.played.initial_stores:
+            InitialState(self.played.initial_stores).write(self.part.folder, self.part.live.run)
         self.part.instances = dict(self._situation.instances)
         self.part.pieces = self.record.pieces
         self.part.checker.notice()
@@ -134,12 +140,16 @@ class Recorder:
     @property
     def is_short(self) -> bool:
         """Whether the run has one part, which is small enough to be checked in memory."""
-        return self._number == 1 and self.watch.part_count < LONG_COUNT
+        is_small = self.watch.part_count < LONG_COUNT and self.part.live.feed.size < _LONG_BYTES
+        return self._number == 1 and is_small
 
     @property
     def is_full(self) -> bool:
         """Whether the current part has reached its size limit."""
-        return self.watch.part_count >= self._limit
+        is_large = self.part.live.feed.size >= MULTI_PART_BYTES * self._size_factor
+        return self.watch.part_count >= self._size * self._size_factor or (
+            is_large and self._situation.protocol == MULTI.name
+        )
 
     @contextlib.contextmanager
     def remembering(self) -> Iterator[None]:
@@ -166,7 +176,7 @@ class Recorder:
             )
         except OSError as error:
             print(f"Cannot start the next part of the live run: {error}", file=sys.stderr)
-            self._limit += self._size
+            self._size_factor += 1
             return
         self.notes.end(seen)
         # Hold back the replies to clients, so that none is logged before the new run_started.
@@ -174,7 +184,11 @@ class Recorder:
             self.record.journal.write("run_finished", completed=True, reason="")
             job = self._job([])
             self._open(new, settings)
-        self._close(old, job, is_last=False)
+        ends = self._close(old, job | {"next_run": new.live.run}, is_last=False)
+        if self._situation.protocol == MULTI.name:
+            # The feeds of both parts have the events up to this consistent cut. The new part's
+            # directory leaves them out, and its check continues from the old part's state.
+            self._bounds["starts"] = {node: (at[0], at[1] + 1) for node, at in ends.items()}
         if not self._holds:
             self._forget_old_names()
             self.watch.forget_old_events()
@@ -203,7 +217,7 @@ class Recorder:
             node: [{"incarnation": at[0], "first": at[1], "last": None}]
             for node, at in starts.items()
         }
-        self.part, self._number, self._limit = new, self._number + 1, self._size
+        self.part, self._number, self._size_factor = new, self._number + 1, 1
         begins = {node: f"{node}/{at[0]}/{at[1]}" for node, at in starts.items()}
         table = new.table()
         heading = {name: table[name] for name in _HEADING if name in table}
@@ -269,12 +283,15 @@ class Recorder:
         own = {one.number for one in self._requests()}
         return [one for one in entries if one["operation"] in own]
 
-    def _close(self, part: Part, job: dict[str, Any], *, is_last: bool) -> None:
+    def _close(self, part: Part, job: dict[str, Any], *, is_last: bool) -> dict[str, At]:
+        """Queue a part for checking, and return the consistent cut at which it ends."""
         part.checker.close()
         # If the part contains a reply to a client, it must also contain the node events that
         # justify the reply. Those events may arrive late, so wait for them.
-        job["table"]["part"]["ends"] = self.watch.end_part(self._find_ends(), _ARRIVAL_LIMIT_S)
+        ends = self.watch.end_part(self._find_ends(), _ARRIVAL_LIMIT_S)
+        job["table"]["part"]["ends"] = ends
         self._closer.submit(part, job, is_last=is_last)
+        return ends
 
     def _requests(self) -> list[Operation]:
         """Return the requests that were sent in this part, or were pending at its start."""

@@ -1,0 +1,158 @@
+"""The rule ``linearizable``: the witness first, and a search only where the witness fails."""
+
+from collections.abc import Callable, Hashable, Iterable, Iterator
+from itertools import islice
+from typing import Final
+
+from paxos.checker._multi.calls import Call, CallLog, name_of, order_by_clock
+from paxos.checker._multi.causal_order import order_by_messages
+from paxos.checker._multi.labels import command_text, name_text
+from paxos.checker._multi.operations import ANYTHING, Conflict, search
+from paxos.checker._multi.store_rules import ANSWERS, StoreRules
+from paxos.checker._multi.tally import Tally
+from paxos.checker._multi.witness import Late, Witness
+from paxos.events import Line, show
+from paxos.events._multi.slots import slot_name
+
+RULE: Final = "linearizable"
+REAL_TIME: Final = "real time"
+"""The label under which the rule counts the calls whose order in real time is not known."""
+
+_MAX_CONFLICT_COUNT: Final = 20
+_MAX_LATE_COUNT: Final = 500
+"""How many late calls are examined for the clearest explanations."""
+
+
+class HistoryRule:
+    """The check of the clients' calls, after the model has run all slots.
+
+    Args:
+        merged: returns the events in merged order.
+        has_past: whether a command may have arrived at a node without that being known.
+    """
+
+    def __init__(
+        self,
+        tally: Tally,
+        log: CallLog,
+        store: StoreRules,
+        merged: Callable[[], Iterable[Line]],
+        *,
+        has_past: bool,
+    ) -> None:
+        self._tally, self._log, self._store, self._merged = tally, log, store, merged
+        self._has_past = has_past
+
+    def check(self) -> int:
+        """Report the violations, and return the number of answered calls that were checked."""
+        tally, log = self._tally, self._log
+        witness, late, has_clock = self._late_calls()
+        conflicts = self._conflicts(witness, late)
+        for conflict in conflicts:
+            tally.conflict(conflict)
+        answered = [
+            call
+            for call in log.calls
+            if call.answer and call.answer.place >= 0 and call.command["op"] != "admit"
+        ]
+        unfit = [call for call in answered if not call.fits]
+        count = len(answered) - self._search(unfit, {one.key for one in conflicts})
+        for session, number in sorted({name_of(one.command) for one in unfit} & log.ambiguous)[:1]:
+            name = name_text({"session": session, "number": number})
+            tally.doubt(f"a client sent different writes as {name}", RULE)
+        if has_clock or _is_ordered_by_messages(answered):
+            tally.checked[RULE] = count
+        else:
+            tally.skipped[RULE, REAL_TIME] = count
+        return count
+
+    def _late_calls(self) -> tuple[Witness, list[Late], bool]:
+        """Order the calls by the clock if possible, and otherwise by messages."""
+        if order_by_clock(self._log.moments):
+            witness, late = self._late_in_this_order()
+            # Copies of one virtual machine can share a clock's name. If such clocks make a correct
+            # call seem late, then the call's own command led to the answer that seems earlier.
+            if not any(map(self._contradicts_messages, late)):
+                return witness, late, True
+        order_by_messages(self._log.moments, self._merged())
+        witness, late = self._late_in_this_order()
+        # Without the missing events, a reply may be linked to the wrong answer.
+        return witness, late if self._tally.is_whole else [], False
+
+    def _late_in_this_order(self) -> tuple[Witness, list[Late]]:
+        witness = Witness(self._log, self._store)
+        found = witness.late_calls(self._has_all_arrivals)
+        new = (one for one in found if max(one.answer.place, one.earlier.place) >= 0)
+        return witness, list(islice(new, _MAX_LATE_COUNT))
+
+    def _has_all_arrivals(self, call: Call) -> bool:
+        is_complete = self._tally.is_whole and not self._has_past
+        return is_complete and self._store.has_run(call.content)
+
+    def _contradicts_messages(self, late: Late) -> bool:
+        return any(
+            self._tally.order.before(one.header, late.earlier.header) for one in late.arrivals
+        )
+
+    def _conflicts(self, witness: Witness, late: list[Late]) -> list[Conflict]:
+        """Explain the late calls: each node's first for each key, and the clearest if any are."""
+        found: dict[Hashable, Conflict] = {}
+        for one in late:
+            node = one.answer.header["node"]
+            if one.is_visible:
+                conflict = witness.conflict(one)
+                found.setdefault((node, conflict.anomaly and conflict.key), conflict)
+            elif one.call.fits and one.answer.place >= 0:
+                sentence = (
+                    f"{node} answered {command_text(one.call.command)} from slot "
+                    f"{slot_name(one.answer.header['slot'])} ({one.answer.id}), which was chosen "
+                    f"before that command arrived ({one.call.arrival.id})"
+                )
+                events = map(self._tally.event, (one.answer.id, one.call.arrival.id))
+                self._tally.broken(
+                    "L3", "old slot", (one.answer.place, next(events)), sentence, *events
+                )
+        named = [one for one in found.values() if one.anomaly]
+        return (named or list(found.values()))[:_MAX_CONFLICT_COUNT]
+
+    def _search(self, unfit: list[Call], explained: set[str]) -> int:
+        """Search the keys of the calls that have no place in the witness.
+
+        Returns:
+            The number of these calls that remain unchecked.
+        """
+        tally, store = self._tally, self._store
+        if not unfit:
+            return 0
+        first, initial = store.first_slot, store.first_value
+        if store.has_lost_track:
+            first, initial = self._log.first_listed_slot(), lambda _key: ANYTHING
+        unchecked = [
+            call
+            for call in unfit
+            if call.command["op"] == "range" or (call.answer and call.answer.header["slot"] < first)
+        ]
+        for call in unchecked:
+            if call.fits is None:
+                tally.skipped[RULE, ANSWERS] += 1
+            else:
+                tally.doubt(
+                    f"no search covers the wrong result of {command_text(call.command)}", RULE
+                )
+        keys = {call.command["key"] for call in set(unfit) - set(unchecked)} - explained
+        found: Iterator[Conflict | str] = search(self._log, keys, first, initial)
+        for one in islice(found, _MAX_CONFLICT_COUNT):
+            if isinstance(one, str):
+                tally.doubt(one, RULE)
+            elif tally.shows_all_before(tally.last_of(one.events)):
+                tally.conflict(one)
+            else:
+                key = show("value", one.key)
+                tally.doubt(f"a write to {key} may be among the missing events", RULE)
+        return len(unchecked)
+
+
+def _is_ordered_by_messages(calls: list[Call]) -> bool:
+    """Return whether the log orders all calls: one node took them, or one program made them."""
+    nodes = {call.arrival.header["node"] for call in calls}
+    return len(nodes) <= 1 or all("cause" in call.command for call in calls)

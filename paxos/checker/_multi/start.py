@@ -1,0 +1,106 @@
+"""What is known at the beginning of a log that does not start with an empty cluster.
+
+A run directory keeps this in ``start.json``. A run on kept disks has the stores that its nodes
+began with. A later part of a long run has what ``handover`` took from the part before it.
+"""
+
+import json
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any, Final
+
+from paxos._limits import check_json, read_bytes
+from paxos.checker._multi.model import Model
+from paxos.checker.log import ORCHESTRATOR, Log
+from paxos.checker.parsing import checked_line
+from paxos.events import Line, LogFormatError
+
+START_FILE: Final = "start.json"
+_LIMIT_BYTES: Final = 256 << 20
+
+Position = tuple[int, int]
+"""An incarnation and a ``seq`` in a node's log."""
+
+
+@dataclass(frozen=True, slots=True)
+class Start:
+    """The state before a log's first event.
+
+    Attributes:
+        stores: by slot, the store after that slot, in the form of a checkpoint.
+        ends: each node's last position in the earlier parts; empty if there are none.
+        begins: each node's first position in the run.
+        events: the events of the earlier parts that the rules still need, in merged order.
+        first_slot: ``events`` has all events of this slot and the later ones.
+        has_past: whether the run itself began in the middle of the cluster's history.
+        has_all_writes: whether ``events`` has the arrival of every write that may yet run.
+    """
+
+    stores: Mapping[int, str] = field(default_factory=dict)
+    ends: Mapping[str, Position] = field(default_factory=dict)
+    begins: Mapping[str, Position] = field(default_factory=dict)
+    events: Sequence[Line] = ()
+    first_slot: int = 0
+    has_past: bool = False
+    has_all_writes: bool = True
+
+    def leads_to(self, log: Log) -> bool:
+        """Return whether each node's log continues exactly where the earlier parts ended."""
+        return all(
+            node not in self.ends
+            or first == (self.ends[node][0], self.ends[node][1] + 1)
+            or (first[0] > self.ends[node][0] and first[1] == 1)
+            for node, first in first_positions(log).items()
+        )
+
+    def write(self, folder: Path, run: str) -> None:
+        """Write the file for a run or a part. A reader never sees it half written."""
+        fields = {name: getattr(self, name) for name in self.__slots__}
+        text = json.dumps({"v": 1, "run": run, **fields}, ensure_ascii=False, separators=(",", ":"))
+        draft = folder / f".{START_FILE}"
+        draft.write_text(text + "\n", encoding="utf-8")
+        draft.replace(folder / START_FILE)
+
+
+def first_positions(log: Log) -> dict[str, Position]:
+    """Return the position of each node's first event in a log."""
+    return {
+        node: (min(spans), spans[min(spans)].numbers[0])
+        for node, spans in log.spans.items()
+        if spans and node != ORCHESTRATOR
+    }
+
+
+def read_start(folder: Path, run: str) -> Start | None:
+    """Read the file in a directory. Return ``None`` if there is none for this run.
+
+    Raises:
+        LogFormatError: the file is damaged.
+    """
+    path = folder / START_FILE
+    if not path.is_file():
+        return None
+    try:
+        text = read_bytes(path, _LIMIT_BYTES)
+        check_json(text)
+        data = json.loads(text)
+        return _parsed(data) if data["run"] == run else None
+    except (ValueError, KeyError, TypeError, AttributeError, RecursionError) as error:
+        raise LogFormatError(
+            f"{path} is damaged ({error!s:.200}): delete it to check the log without the state "
+            "that it began with"
+        ) from error
+
+
+def _parsed(data: Any) -> Start:
+    stores = {int(slot): text for slot, text in data["stores"].items()}
+    for text in stores.values():
+        Model.load(text)
+    ends, begins = (
+        {node: (int(incarnation), int(seq)) for node, (incarnation, seq) in data[name].items()}
+        for name in ("ends", "begins")
+    )
+    events = list(map(checked_line, data["events"]))
+    flags = bool(data["has_past"]), bool(data["has_all_writes"])
+    return Start(stores, ends, begins, events, int(data["first_slot"]), *flags)

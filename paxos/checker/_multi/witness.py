@@ -1,0 +1,152 @@
+"""The check of the replicated log's order against real time.
+
+The log orders all commands: by slot, then by position in the batch. ``store_rules`` compares each
+result with the model's at that place. If, besides, no call is placed before a call that was
+answered before it arrived, then that order is a linearization (a *witness*). No search is needed.
+
+Every result also carries the store's revision. A result whose revision is older than that of an
+earlier answer fits no order at all, so it proves a violation even without the model.
+"""
+
+from collections import defaultdict
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from functools import cached_property
+
+from paxos.checker._multi.calls import Call, CallLog, Content, Moment
+from paxos.checker._multi.labels import command_text, key_text
+from paxos.checker._multi.operations import ANYTHING, Conflict, Step, shown
+from paxos.checker._multi.store_rules import StoreRules
+
+
+@dataclass(frozen=True, slots=True)
+class Late:
+    """A call whose result is from before an answer that preceded the call.
+
+    Attributes:
+        earlier: that answer.
+        arrivals: the arrivals of the call's command, of which a retried write has several.
+        is_visible: whether the result shows it. Otherwise only the slot is too old.
+    """
+
+    call: Call
+    answer: Moment
+    earlier: Moment
+    arrivals: list[Moment]
+    is_visible: bool
+
+
+class Witness:
+    """The calls of a log, with their positions in time."""
+
+    def __init__(self, log: CallLog, store: StoreRules) -> None:
+        self._log, self._store = log, store
+        # For each process and each of its answers: the newest answer up to that one.
+        self._newest: dict[int, list[Moment]] = defaultdict(list)
+        answers = (one for one in log.moments if "slot" in one.header)
+        for answer in sorted(answers, key=lambda one: one.end):
+            own = self._newest[answer.end[0]]
+            own.append(max([*own[-1:], answer], key=_age))
+
+    def late_calls(self, has_all_arrivals: Callable[[Call], bool]) -> Iterator[Late]:
+        """Yield the calls that the log places before a call that had been answered earlier.
+
+        Args:
+            has_all_arrivals: returns whether the log shows every arrival of a retried write. The
+                write may take effect after any of them.
+        """
+        for call in self._log.calls:
+            if call.answer is None or call.result is None or call.result["status"] == "superseded":
+                continue
+            earlier = self._newest_before(call.arrival)
+            if earlier is None or not _is_late(call, earlier):
+                continue
+            arrivals = [call.arrival]
+            if call.may_be_retry:
+                arrivals = self._arrivals[call.content] if has_all_arrivals(call) else []
+            bounds = list(map(self._newest_before, arrivals))
+            if bounds and all(one is not None and _is_late(call, one) for one in bounds):
+                is_visible = all(one is not None and _is_older(call, one) for one in bounds)
+                yield Late(call, call.answer, earlier, arrivals, is_visible)
+
+    def conflict(self, late: Late) -> Conflict:
+        """Explain a late call whose result shows that it is late."""
+        call, step, key = late.call, Step.answered(late.call), late.call.command["key"]
+        assert call.result is not None, "a late call must have a result"
+        node, other = late.answer.header["node"], late.earlier.header["node"]
+        if step.op == "get":
+            stale = f"{node} returned {_value_text(step.seen)} for {key_text(key)}"
+            writes = [one for one in self._writes[key] if _precedes(one.answer, call.arrival)]
+            newer = max(writes, key=_revision, default=None)
+            if newer and _revision(newer) > _revision(call) and newer.content.value != step.seen:
+                sources = [one for one in writes if one.content.value == step.seen]
+                steps = *map(Step.answered, [*sources[-1:], newer]), step
+                write = (
+                    "delete" if steps[-2].value is None else f"write of {shown(steps[-2].value)}"
+                )
+                after = f"the {write} at {steps[-2].events[-1].partition('/')[0]} had finished"
+                return Conflict(key, f"{stale}, after {after}", steps, "stale read")
+            current = self._store.value_at(key, late.earlier.revision)
+            if current not in (ANYTHING, step.seen):
+                change = "been deleted" if current is None else f"changed to {shown(current)}"
+                after = f"the key had {change} and {other} had answered as of that change or later"
+                return Conflict(
+                    key, f"{stale}, after {after}", (step,), "stale read", (late.earlier.id,)
+                )
+        sentence = (
+            f"{node} answered {command_text(call.command)} as of revision {_revision(call)}, but "
+            f"{other} had answered as of revision {late.earlier.revision} before that command arrived"
+        )
+        # A write that fits got the result of an equal command from an earlier slot, and never ran.
+        anomaly = "lost write" if call.has_changed_store and call.fits else ""
+        anomaly = "stale read" if step.op == "range" and call.fits is False else anomaly
+        return Conflict(key, sentence, (step,), anomaly, (late.earlier.id,))
+
+    def _newest_before(self, arrival: Moment) -> Moment | None:
+        known = (self._newest[one][count - 1] for one, count in enumerate(arrival.start) if count)
+        return max(known, key=_age, default=None)
+
+    @cached_property
+    def _arrivals(self) -> dict[Content, list[Moment]]:
+        found = defaultdict(list)
+        for call in self._log.calls:
+            if call.may_be_retry:
+                found[call.content].append(call.arrival)
+        return found
+
+    @cached_property
+    def _writes(self) -> dict[str, list[Call]]:
+        """The acknowledged writes that changed each key."""
+        found = defaultdict(list)
+        for call in self._log.calls:
+            if call.has_changed_store:
+                found[call.command["key"]].append(call)
+        return found
+
+
+def _age(answer: Moment) -> tuple[int, int]:
+    return answer.revision, answer.header["slot"]
+
+
+def _revision(call: Call) -> int:
+    return int(call.result["revision"]) if call.result else 0
+
+
+def _is_older(call: Call, earlier: Moment) -> bool:
+    """Return whether a call found the store at an older revision than an answer showed."""
+    return _revision(call) - call.has_changed_store < earlier.revision
+
+
+def _is_late(call: Call, earlier: Moment) -> bool:
+    if call.answer is None or call.result is None or call.result.get("repeated"):
+        return _is_older(call, earlier)
+    return _is_older(call, earlier) or call.answer.header["slot"] <= earlier.header["slot"]
+
+
+def _precedes(answer: Moment | None, arrival: Moment) -> bool:
+    process, number = answer.end if answer else (len(arrival.start), 0)
+    return process < len(arrival.start) and arrival.start[process] >= number
+
+
+def _value_text(value: object) -> str:
+    return "no value" if value is None else shown(value)
