@@ -211,7 +211,7 @@ class _Check:
                 tuple(tally.wrong_answers) if violations else (),
                 *headline_of(violations, tally.anomalies if violations else ()),
             ),
-            handover and self._next_start(handover, first, stores),
+            None if handover is None else self._next_start(handover, first, stores),
         )
 
     def _read(self, file: IO[bytes] | None, readers: list[ClientRules | Handover]) -> Shards:

@@ -124,7 +124,8 @@ class HistoryRule:
         tally, store = self._tally, self._store
         if not unfit:
             return 0
-        first, initial = store.first_slot, store.first_value
+        first = store.first_slot
+        initial: Callable[[str], Hashable] = store.first_value
         if store.has_lost_track:
             first, initial = self._log.first_listed_slot(), lambda _key: ANYTHING
         unchecked = [

@@ -11,7 +11,14 @@ from typing import Final
 
 from paxos.checker._multi.calls import Call, CallLog, Content, name_of
 from paxos.checker._multi.labels import key_text
-from paxos.checker._multi.linearizability import ILLEGAL, Finding, Operation, Outcome, linearize
+from paxos.checker._multi.linearizability import (
+    ILLEGAL,
+    Clock,
+    Finding,
+    Operation,
+    Outcome,
+    linearize,
+)
 from paxos.checker._multi.model import WRITES
 from paxos.checker.history import value_key
 from paxos.events.narration import show
@@ -131,11 +138,14 @@ def _by_key(
             groups[call.content if call.may_be_retry else call].append(call)
     placed: list[tuple[int, Operation[Step]]] = []
     unanswered = {one: slot for one, slot in log.proposed.items() if one.key in keys}
-    starts = {}
+    starts: dict[Content, Clock] = {}
     for calls in groups.values():
-        content, start = calls[0].content, tuple(map(min, zip(*_starts(calls), strict=False)))
-        # In a log that starts in the middle, the write may have first arrived before the log.
-        starts.setdefault(content, start := () if first_slot and calls[0].may_be_retry else start)
+        content = calls[0].content
+        start = tuple(map(min, zip(*(call.arrival.start for call in calls), strict=False)))
+        if first_slot and calls[0].may_be_retry:
+            # In a log that starts in the middle, the write may have first arrived before the log.
+            start = ()
+        starts.setdefault(content, start)
         answered = [
             (call.answer, call)
             for call in calls
@@ -161,10 +171,6 @@ def _by_key(
     for _, operation in sorted(placed, key=lambda pair: pair[0]):
         operations[operation.call.key].append(operation)
     return operations
-
-
-def _starts(calls: list[Call]) -> list[tuple[int, ...]]:
-    return [call.arrival.start for call in calls]
 
 
 def _unwritten_value(
