@@ -42,7 +42,7 @@ class Handover:
         self._latest: dict[Hashable, int] = {}
         self._promises: dict[Hashable, str] = {}
         self._promise_changes: set[int] = set()
-        # The ballots that may still matter: those of the latest requests and the highest promises.
+        # The ballots that may still matter: each node's latest Prepares and its latest Promise.
         self._ballots: dict[Hashable, _Ballot] = {}
         self._last_slots: dict[_Ballot, int] = {}
         self._invoked: dict[int, str] = {}
@@ -70,6 +70,9 @@ class Handover:
             self._last_slots[ballot] = max(line["slot"], self._last_slots.get(ballot, 0))
         elif event == "multi_prepare_sent":
             self._ballots["own", self._disk(line)] = _ballot_of(line)
+        elif event == "multi_prepare_received":
+            # The record and the Promise that follow from it may be in the next part.
+            self._ballots["received", self._disk(line)] = _ballot_of(line)
         elif event == "multi_promise_sent":
             self._ballots["promised", self._disk(line)] = _ballot_of(line)
         elif event == "command_invoked":

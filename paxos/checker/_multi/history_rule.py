@@ -97,12 +97,14 @@ class HistoryRule:
     def _conflicts(self, witness: Witness, late: list[Late]) -> list[Conflict]:
         """Explain the late calls: each node's first for each key, and the clearest if any are."""
         found: dict[Hashable, Conflict] = {}
+        # A wrong answer may name any slot, and so make a correct one seem old.
+        trusts_slots = all(call.fits is not False for call in self._log.calls)
         for one in late:
             node = one.answer.header["node"]
             if one.is_visible:
                 conflict = witness.conflict(one)
                 found.setdefault((node, conflict.anomaly and conflict.key), conflict)
-            elif one.call.fits and one.answer.place >= 0:
+            elif trusts_slots and one.call.fits and one.answer.place >= 0:
                 sentence = (
                     f"{node} answered {command_text(one.call.command)} from slot "
                     f"{slot_name(one.answer.header['slot'])} ({one.answer.id}), which was chosen "

@@ -4,8 +4,13 @@ import copy
 import random
 
 from paxos._multi.calls import CallRefused
+from paxos._multi.effects import Timer
 from paxos._multi.replica import Replica
 from paxos.checker import check_lines
+from paxos.checker._multi.calls import CallLog
+from paxos.checker._multi.causal_order import order_by_messages
+from paxos.checker._multi.operations import ANYTHING, search
+from paxos.variants._multi import VARIANTS
 from tests.support.multi.cluster import Cluster
 
 
@@ -107,3 +112,46 @@ def check_part(lines, begin, end=None):
 def violated(verdict):
     """Return the names of the violated rules."""
     return {violation.rule for violation in verdict.violations}
+
+
+def without_clock(lines):
+    """Return a log as release 0.3.0 wrote it."""
+    return [
+        {name: one for name, one in line.items() if not name.startswith("clock")} for line in lines
+    ]
+
+
+def searched(lines, *, starts_empty=True):
+    """Return what the search alone finds, with the calls ordered by happened-before."""
+    log = CallLog()
+    for placed in enumerate(lines):
+        log.add(placed)
+    order_by_messages(log.moments, lines)
+    keys = {call.command["key"] for call in log.calls}
+    first_slot = 0 if starts_empty else log.first_listed_slot()
+    return list(search(log, keys, first_slot, lambda _key: None if starts_empty else ANYTHING))
+
+
+def stale_read(*between):
+    """Return a cluster whose old leader n1 has answered a read with an overwritten value.
+
+    Args:
+        between: further commands that n2 and n3 run before that read.
+    """
+    cluster = Cluster(replica_class=VARIANTS["leader-reads-alone"].replica)
+    cluster.request(1, "put", "fruit", "apple")
+    cluster.settle()
+    cluster.request(2, "put", "fruit", "pear")
+    cluster.take()
+    cluster.fire(2, Timer.ELECTION)
+    cluster.flush(lambda packet: packet.to == 1)
+    for command in between:
+        cluster.request(*command)
+        cluster.flush(lambda packet: packet.to == 1)
+    cluster.request(1, "get", "fruit")
+    return cluster
+
+
+def last(lines, event):
+    """Return the last event of a type."""
+    return first(reversed(lines), event)

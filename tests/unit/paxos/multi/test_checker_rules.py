@@ -47,7 +47,7 @@ def lines():
 def test_a_correct_run_is_checked_by_every_rule(lines):
     verdict = check_lines(lines)
     found = verdict.as_json()
-    assert (found["verdict"], found["slot_count"], found["operation_count"]) == ("ok", 5, 4)
+    assert (found["verdict"], found["slot_count"], found["operation_count"]) == ("ok", 5, 5)
     assert list(verdict.rules) == RULES
     assert all(rule.judged for rule in verdict.rules.values())
     assert_transcript("multi-check/correct", f"{verdict.as_text()}\n")
@@ -299,6 +299,6 @@ def test_the_model_and_the_store_agree_up_to_their_limits(monkeypatch):
         command = Command(session, step // 3 + rng.randrange(3), op, key, *arguments)
         result = recorder._result(command.name, real.run(command))
         assert own.run(command.fields()) | {"session": session, "number": command.number} == result
-        assert own.digest() == recorder.digest(real.dump())
+        assert own.dump() == real.dump() == model.Model.load(real.dump()).dump()
         statuses.add(result["status"])
     assert len(statuses) == 5

@@ -7,8 +7,8 @@ from paxos._multi.commands import Status
 from paxos._multi.effects import Abandoned, LinkChanged, Timer
 from paxos._multi.messages import Accept, Forward, Prepare
 from paxos._multi.replica import Replica
-from paxos.checker._multi.operations import check_history
 from tests.support.multi.cluster import Cluster
+from tests.support.multi.logs import searched
 from tests.support.multi.schedules import (
     admit,
     among,
@@ -128,7 +128,7 @@ def test_a_restarted_node_does_not_reuse_the_name_of_a_command(command, next_com
     cluster.settle()
     assert name != old_name
     assert cluster.results[name].entry.value == "current"
-    assert check_history(cluster.lines).conflicts == ()
+    assert searched(cluster.lines) == []
 
 
 def test_a_read_ignores_the_clients_session():

@@ -8,10 +8,10 @@ import pytest
 
 from paxos._multi.effects import Timer
 from paxos._multi.messages import Accepted
+from paxos.checker import check_lines
 from paxos.checker._multi.linearizability import ILLEGAL, Operation, Outcome, linearize
-from paxos.checker._multi.operations import check_history
-from paxos.variants._multi import VARIANTS
 from tests.support.multi.cluster import Cluster, random_run
+from tests.support.multi.logs import last, searched, stale_read
 from tests.support.paths import ROOT
 from tests.support.thorough import THOROUGH
 
@@ -144,45 +144,27 @@ def test_search_that_reaches_its_limit_is_unknown():
 def test_correct_run_is_linearizable_from_any_starting_point(seed):
     """A later part of a long run starts in the middle of the log."""
     cluster = random_run(seed)
-    check = check_history(cluster.lines)
-    assert (check.conflicts, check.undecided) == ((), ())
-    assert check.operation_count == len(cluster.results) > 5
+    assert searched(cluster.lines) == []
+    assert check_lines(cluster.lines).operation_count == len(cluster.results) > 5
     for start in range(100, len(cluster.lines), 250):
-        assert check_history(cluster.lines[start:], starts_empty=False).conflicts == ()
-
-
-def stale_read(*, old_leader_hears):
-    """Return a cluster whose old leader n1 has answered a read with an overwritten value."""
-    cluster = Cluster(replica_class=VARIANTS["leader-reads-alone"].replica)
-    cluster.request(1, "put", "fruit", "apple")
-    cluster.settle()
-    cluster.request(2, "put", "fruit", "pear")
-    cluster.take()
-    cluster.fire(2, Timer.ELECTION)
-    cluster.flush(lambda packet: packet.to == 1)
-    if old_leader_hears:
-        # One of the orchestrator's clients calls n1 after another got its reply from n2.
-        answered = cluster.lines.index(last(cluster, "commands_answered"))
-        invoked = {"node": "orchestrator", "incarnation": 1, "event": "command_invoked"}
-        last(cluster, "commands_received")["commands"][0]["cause"] = "orchestrator/1/1"
-        cluster.lines.insert(answered + 1, invoked | {"seq": 3, "operation": 2})
-        completed = {"event": "command_completed", "seq": 2, "operation": 1, "outcome": "ok"}
-        cluster.lines.insert(answered + 1, invoked | completed)
-        cluster.lines.insert(0, invoked | {"seq": 1, "operation": 1})
-    cluster.request(1, "get", "fruit")
-    last(cluster, "commands_received")["commands"][0]["cause"] = "orchestrator/1/3"
-    return cluster
-
-
-def last(cluster, event):
-    """Return the last event of a type."""
-    return next(line for line in reversed(cluster.lines) if line["event"] == event)
+        assert searched(cluster.lines[start:], starts_empty=False) == []
 
 
 def test_stale_read_is_shown_with_the_writes_that_it_conflicts_with():
-    (conflict,) = check_history(stale_read(old_leader_hears=True).lines).conflicts
+    """One of the orchestrator's clients calls n1 after another got its reply from n2."""
+    lines = stale_read().lines
+    _, write, read = (one for one in lines if one["event"] == "commands_received")
+    write["commands"][0]["cause"], read["commands"][0]["cause"] = (
+        "orchestrator/1/1",
+        "orchestrator/1/3",
+    )
+    invoked = {"node": "orchestrator", "incarnation": 1, "event": "command_invoked"}
+    completed = {"event": "command_completed", "seq": 2, "operation": 1, "outcome": "ok"}
+    at = lines.index(read)
+    lines[at:at] = [invoked | completed, invoked | {"seq": 3, "operation": 2}]
+    (conflict,) = searched([invoked | {"seq": 1, "operation": 1}, *lines])
     assert conflict.key == "fruit"
-    assert [description for description, _ in conflict.operations] == [
+    assert list(map(str, conflict.operations)) == [
         "the put of 'apple' at n1, which found no value",
         "the put of 'pear' at n2, which found 'apple'",
         "the get at n1, which found 'apple'",
@@ -190,10 +172,8 @@ def test_stale_read_is_shown_with_the_writes_that_it_conflicts_with():
     assert len(conflict.events) == 6
 
 
-def test_timestamps_alone_never_order_two_operations():
-    """Without a message between them, the write and the stale read are concurrent."""
-    check = check_history(stale_read(old_leader_hears=False).lines)
-    assert (check.operation_count, check.conflicts) == (3, ())
+def test_happened_before_leaves_calls_to_separated_nodes_unordered():
+    assert searched(stale_read().lines) == []
 
 
 def test_write_without_a_reply_may_take_effect():
@@ -205,9 +185,9 @@ def test_write_without_a_reply_may_take_effect():
     name = cluster.request(2, "get", "fruit")
     cluster.settle()
     assert cluster.results[name].entry.value == "apple"
-    assert check_history(cluster.lines).conflicts == ()
+    assert searched(cluster.lines) == []
     without_write = [line for line in cluster.lines if line["event"] != "slot_opened"]
-    assert len(check_history(without_write).conflicts) == 1
+    assert len(searched(without_write)) == 1
 
 
 def test_name_that_a_client_uses_twice_is_reported_as_not_checked():
@@ -216,9 +196,8 @@ def test_name_that_a_client_uses_twice_is_reported_as_not_checked():
     for value in ("apple", "pear"):
         cluster.request(1, "put", "fruit", value, session="s", number=1)
         cluster.settle()
-    check = check_history(cluster.lines)
-    assert check.conflicts == ()
-    assert "same session and number" in check.undecided[0]
+    verdict = check_lines(cluster.lines)
+    assert (verdict.violations, verdict.rules["linearizable"].verdict) == ((), "unknown")
 
 
 def late_retry(*, lagging_node_leads):
@@ -236,9 +215,9 @@ def late_retry(*, lagging_node_leads):
     start = len(cluster.lines)
     cluster.request(1, "get", "fruit")
     cluster.flush(lambda packet: packet.to == 3)
-    answered = last(cluster, "commands_answered")
+    answered = last(cluster.lines, "commands_answered")
     cluster.request(3, "put", "fruit", "apple", **write)
-    retry = last(cluster, "commands_received")
+    retry = last(cluster.lines, "commands_received")
     cluster.settle()
     assert not cluster.results["s", 1].repeated
     # The retry is sent only after the read has returned.
@@ -258,8 +237,8 @@ def test_retry_of_a_write_from_an_earlier_part_is_no_violation(lagging_node_lead
     If that node still believes that it leads, it even proposes the write in the same slot.
     """
     lines, start = late_retry(lagging_node_leads=lagging_node_leads)
-    assert check_history(lines).conflicts == ()
-    assert check_history(lines[start:], starts_empty=False).conflicts == ()
+    assert searched(lines) == []
+    assert searched(lines[start:], starts_empty=False) == []
 
 
 def test_write_with_a_session_is_checked_in_the_part_in_which_it_was_chosen():
@@ -268,6 +247,6 @@ def test_write_with_a_session_is_checked_in_the_part_in_which_it_was_chosen():
     for number, value in enumerate(("apple", "pear"), 1):
         cluster.request(1, "put", "fruit", value, session="s", number=number)
         cluster.settle()
-    assert check_history(cluster.lines, starts_empty=False).operation_count == 2
-    last(cluster, "commands_answered")["results"][0]["entry"]["value"] = "plum"
-    assert len(check_history(cluster.lines, starts_empty=False).conflicts) == 1
+    assert searched(cluster.lines, starts_empty=False) == []
+    last(cluster.lines, "commands_answered")["results"][0]["entry"]["value"] = "plum"
+    assert len(searched(cluster.lines, starts_empty=False)) == 1
