@@ -27,7 +27,16 @@ export function liveBeside(app, act) {
       : going
         ? live.token ? html`<button data-action="end-run" @click=${act.end}>${texts.end}</button>` : nothing
         : live.info?.available && live.token ? html`<button class="primary" data-action="begin-run" @click=${act.begin}>${beginLabel(live.info)}</button>` : nothing}
+    ${app.details || live.ended !== null ? nothing : partNotice(live.info?.part, "small")}
   `;
+}
+
+/**
+ * Say which part of a long run is shown. On the stage it is no card, because a card would cover the caption.
+ * @param {LiveInfo["part"]} part @param {string} style
+ */
+function partNotice(part, style) {
+  return part === undefined ? nothing : html`<p class="${style} part" role="status" data-part=${part.number}>${texts.part(part)} <strong>${texts.earlier[part.verdict] ?? nothing}</strong></p>`;
 }
 
 /** @param {LiveInfo | null} info */
@@ -78,9 +87,8 @@ export function liveStage(app, act) {
     </div>`;
   }
   if (timeline !== null) {
-    const part = info?.part;
     return html`
-      ${part === undefined ? nothing : html`<p class="card part" role="status" data-part=${part.number}>${texts.part(part)} <strong>${texts.earlier[part.verdict] ?? nothing}</strong></p>`}
+      ${app.details ? partNotice(info?.part, "card") : nothing}
       ${token ? nothing : html`<p class="card notice">${texts.noToken}</p>`}
     `;
   }

@@ -181,7 +181,7 @@ def test_live_cluster_takes_requests_and_keeps_only_the_current_part(
         click(page, "#tool-put", "n1")
         expect_reply(page, "put x=1 at n1: done")
         site.command(workload={"clients": 1, "operations": 30})
-        expect(page.locator(".card[data-part]")).to_be_visible()
+        expect(page.locator("[data-part]")).to_be_visible()
         expect(page.locator("#tool-put")).to_be_visible()
         shown = re.search(r"([\d,]+) events?", page.locator(".beside").inner_text())
         assert shown is not None
