@@ -364,8 +364,8 @@ export const words = {
   /** @param {number} count */
   nextViolation: (count) => (count === 1 ? "Go to the violation" : `Go to the next of ${count} later violations`),
   ruleNames: /** @type {Record<string, string>} */ ({ agreement: "Agreement", validity: "Validity", linearizable: "Linearizability" }),
-  ruleMarks: /** @type {Record<string, string>} */ ({ ok: "✓", violated: "✗", unknown: "?", partly: "✓", "not judged": "–" }),
-  ruleVerdicts: /** @type {Record<string, string>} */ ({ ok: "holds", violated: "violated", unknown: "unknown", "not judged": "not checked" }),
+  ruleMarks: /** @type {Record<string, string>} */ ({ ok: "✓", violated: "✗", unknown: "?", partly: "✓", "not judged": "–", later: "–" }),
+  ruleVerdicts: /** @type {Record<string, string>} */ ({ ok: "holds", violated: "violated", unknown: "unknown", "not judged": "not checked", later: "violated later in this run" }),
   unknownWhy: "Why the result is unknown",
   expectations: "Expectations",
   met: "met",

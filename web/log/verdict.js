@@ -12,6 +12,7 @@
  * @property {string} text
  * @property {number} at the position of the event that violated the rule, or -1 if it is not in this log
  * @property {Quoted[]} events the evidence, in the checker's order; it may include later events, such as a write that came too late
+ * @property {string[]} proof the IDs of the events to show first, if a Multi-Paxos run has selected them
  * @property {string | null} request if an Accept violated the rule, its key from `requestOf`
  */
 /** @typedef {{text: string, met: boolean, evidence: (string | Quoted)[], mustHappen: boolean}} Expectation */
@@ -19,6 +20,7 @@
 /**
  * @typedef {object} Verdict
  * @property {"ok" | "violated" | "unknown"} verdict
+ * @property {string} headline a sentence about the main violation of a Multi-Paxos run, or ""
  * @property {number} events the number of events checked, or 0 if not stated
  * @property {number | null} lines for a live run, the number of events covered so far; null if all are covered
  * @property {{rule: string, title: string, verdict: string, reason: string}[]} rules `reason` says why a rule was not checked
@@ -38,6 +40,7 @@ export function readVerdict(raw, index) {
   const verdict = ["ok", "violated", "unknown"].includes(raw.verdict) ? raw.verdict : "unknown";
   return {
     verdict,
+    headline: text(raw.headline),
     events: Number.isInteger(raw.events) ? raw.events : 0,
     lines: Number.isInteger(raw.line_count) ? raw.line_count : null,
     rules: pairs(raw.rules).map(([rule, entry]) => ({
@@ -76,6 +79,7 @@ function violation(entry, index) {
     text: text(entry?.sentence),
     at: named >= 0 ? named : events.reduce((latest, event) => Math.max(latest, event.at), -1),
     events,
+    proof: list(entry?.proof).map(text),
     request: requestOf(list(entry?.events).find((event) => nameOf(event) === entry?.at)),
   };
 }
@@ -85,10 +89,12 @@ export const standingOf = ({ verdict, unjudged }) => (verdict === "ok" && unjudg
 
 /**
  * Return the two events that contradict each other: the event that violated the rule, and the first
- * other event of the evidence. Views with little space show only these two.
+ * other event of the evidence. Views with little space show only these two, unless the violation
+ * has its own selection.
  * @param {Violation} violation
  */
-export function proofOf({ at, events }) {
+export function proofOf({ at, events, proof }) {
+  if (proof.length > 1) return events.filter(({ name }) => proof.includes(name));
   const offending = events.find((event) => event.at === at);
   const witness = events.find((event) => event !== offending);
   return events.filter((event) => event === offending || event === witness);

@@ -50,13 +50,13 @@ export function grown(app, lines, { verdict, why }, following, jumps) {
 }
 
 /**
- * Apply the verdict of a log that had none. If the run is still shown, go to its first violation.
+ * Apply the verdict of a log that had none. If the run is still shown, go to its main violation.
  * @param {Parameters<typeof selectSlot>[0]} acts @param {MultiRun} run @param {any} verdict @param {any} why
  */
 export async function showVerdict(acts, run, verdict, why) {
   run.judge(verdict, why);
   const { timeline, cursor } = acts.get();
   if (timeline?.multi?.run !== run) return;
-  const { slot, at } = run.findings[0] ?? { slot: timeline.multi.slot, at: timeline.multi.momentAt(cursor) };
+  const { slot, at } = run.opening() ?? { slot: timeline.multi.slot, at: timeline.multi.momentAt(cursor) };
   await selectSlot(acts, slot, at);
 }

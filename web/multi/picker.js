@@ -71,7 +71,7 @@ export async function followRoute({ get, update, trouble }, settle) {
 
 /** @param {SlotView} view @param {Acts} acts */
 export function slotPicker(view, acts) {
-  const { log, findings } = view.run;
+  const { log } = view.run;
   const { slots } = log;
   if (slots.length === 0) return nothing;
   const rank = log.rankOf(view.slot);
@@ -89,7 +89,7 @@ export function slotPicker(view, acts) {
     acts.announce(words.noSuchSlot(name));
   };
   const last = slotName(slots[slots.length - 1]);
-  const [first] = findings;
+  const first = view.run.opening();
   // aria-disabled, because a disabled button would lose the keyboard focus.
   return html`
     <div class="slot-picker" data-slot=${view.slot} data-last-slot=${slots[slots.length - 1]} role="group" aria-label=${words.picker}>

@@ -15,8 +15,11 @@ import { buildTimeline, extended, withVerdict, withWhy } from "../log/timeline.j
 import { turnAt, turnsOf } from "../stage/key_moments.js";
 import { batchStyles } from "./batches.js";
 import { slotGrid } from "./grid.js";
+import { headlineViews } from "./headline.js";
 import { inOrder } from "./log.js";
+import { citedBy, conflictAt } from "./operations/conflicts.js";
 import { clientViews } from "./operations/index.js";
+import { answerText } from "./operations/labels.js";
 import { followRoute, slotPicker } from "./picker.js";
 import { NOTE, noteOf, project } from "./project.js";
 import { instanceOfSlot, parseSlot, slotName } from "./slots.js";
@@ -29,6 +32,8 @@ import { CAPTIONS, SENTENCES, multiWords as words } from "./words.js";
 /** The event that directly results from a kind of key moment, and is shown with it. @type {Record<string, string>} */
 const RESULTS = { quorum: "leader_elected", learned: "slot_applied", all_learned: "slot_applied" };
 const FAULTS = new Set(["kill", "restart", "pause", "resume", "wall", "heal"]);
+/** The most events to number as the proof of one violation. */
+const MAX_PROOF_COUNT = 3;
 
 /** @param {any} value @returns {any[]} */
 const list = (value) => (Array.isArray(value) ? value : []);
@@ -57,6 +62,10 @@ export class MultiRun {
     this.why = null;
     /** The violations, in log order. @type {Finding[]} */
     this.findings = [];
+    /** The verdict's sentence about the main violation. It is empty in the verdicts of release 0.3.0. */
+    this.headline = "";
+    /** The violation that the headline names, if it is in this log. @type {Finding | null} */
+    this.main = null;
     /** The data of the latency chart. @type {Timeline["core"]["latency"]} */
     this.latency = null;
   }
@@ -74,7 +83,30 @@ export class MultiRun {
       const slot = [entry?.slot, entry?.instance].find((one) => log.bySlot.has(one)) ?? log.slotAt(at);
       return { slot, at, evidence: [at, ...evidence].filter((one) => one >= 0), entry };
     });
-    this.findings = findings.sort((one, other) => one.at - other.at);
+    this.headline = typeof verdict?.headline === "string" ? verdict.headline : "";
+    // The headline ends with its violation's sentence, whose first letter it may capitalize.
+    const main = findings.find(({ entry, at }) => at >= 0 && typeof entry?.sentence === "string" && this.headline.endsWith(`${entry.sentence.slice(1)}.`));
+    this.main = main ?? null;
+    // Of several violations in one event, the views show the first.
+    this.findings = findings.sort((one, other) => one.at - other.at || Number(other === main) - Number(one === main));
+  }
+
+  /** Return the violation at which the run opens: the one that the headline names, or else the first. @returns {Finding | undefined} */
+  opening() {
+    return this.main ?? this.findings[0];
+  }
+
+  /**
+   * Return the IDs of the events that show a violation best: the answers to its operations, or else its
+   * first piece of evidence and the events that its sentence cites.
+   * @param {Finding} finding @returns {string[]}
+   */
+  proofOf(finding) {
+    const { at, events, sentence } = finding.entry ?? {};
+    const others = list(events).map((event) => (typeof event === "string" ? event : lineId(event ?? {}))).filter((id) => id !== at);
+    const answers = citedBy(this, finding).cited.map((one) => list(one?.lines).at(-1)).filter((id) => others.includes(id));
+    const cited = others.filter((id, index) => index === 0 || String(sentence).includes(`(${id})`));
+    return [at, ...(answers.length > 0 ? answers.slice(1 - MAX_PROOF_COUNT) : cited.slice(0, MAX_PROOF_COUNT - 1))];
   }
 
   /** Return the violations that a slot's view shows: its own, and the first of each rule in the run. @param {number} slot */
@@ -112,9 +144,11 @@ export class MultiRun {
     const { replicas } = this.log;
     const findings = this.findingsFor(slot);
     const cited = new Set([0, ...this.log.route.notesOf(slot), ...findings.flatMap(({ evidence }) => evidence)]);
+    const conflict = this.main === null ? null : conflictAt(this, this.main.at);
+    const answers = new Map(conflict?.operations.filter(({ outcome }) => outcome === "ok").map((one) => [one.answered, answerText(one)]));
     const events = project(real, slot, (value) => replicas.nameOf(slot, value)).flatMap((projected, index) => {
       const line = projected ?? (cited.has(positions[index]) ? noteOf(real[index]) : null);
-      if (line?.event === NOTE) line.text = narrate(this.catalogue, line.real);
+      if (line?.event === NOTE) line.text = answers.get(positions[index]) ?? narrate(this.catalogue, line.real);
       return line === null ? [] : [{ line, real: real[index], at: positions[index] }];
     });
     const lines = events.map(({ line }) => line);
@@ -133,7 +167,7 @@ export class MultiRun {
   }
 
   /**
-   * Find what a link shows. Without a slot, that is the slot of its event, or else of the first
+   * Find what a link shows. Without a slot, that is the slot of its event, or else of the main
    * violation, or else the first slot.
    * @param {{at?: string | number, slot?: string}} moment
    * @returns {Promise<{timeline: Timeline, at: number, notice: string | null}>}
@@ -145,7 +179,7 @@ export class MultiRun {
     const [event] = position < 0 ? [] : await log.read([position]);
     const ofEvent = event === undefined ? undefined : log.bySlot.has(event.slot) ? event.slot : log.route.slotAt(position);
     const exists = log.hasSlot(asked);
-    const timeline = await this.open(exists ? asked : (ofEvent ?? this.findings[0]?.slot ?? log.route.slotAt(0)), position);
+    const timeline = await this.open(exists ? asked : (ofEvent ?? this.opening()?.slot ?? log.route.slotAt(0)), position);
     const view = /** @type {SlotView} */ (timeline.multi);
     const isStart = name === undefined && this.findings.length === 0;
     const cursor = position >= 0 ? view.cursorAt(position) : isStart ? 0 : view.firstCursor(timeline);
@@ -157,6 +191,7 @@ export class SlotView {
   words = words;
   picker = slotPicker;
   clients = clientViews;
+  headline = headlineViews;
   grid = slotGrid;
   follow = followRoute;
 
@@ -242,9 +277,10 @@ export class SlotView {
     return Math.max(countWhile(this.events.length, (index) => this.events[index].at <= position) - 1, 0);
   }
 
-  /** Return where the slot opens: at its first violation, or else at its first Accept. @param {Timeline} timeline */
+  /** Return where the slot opens: at the main violation, or else at its first violation, or else at its first Accept. @param {Timeline} timeline */
   firstCursor(timeline) {
-    const finding = this.findings.find(({ slot, at }) => slot === this.slot && at >= 0);
+    const { main } = this.run;
+    const finding = main?.slot === this.slot ? main : this.findings.find(({ slot, at }) => slot === this.slot && at >= 0);
     if (finding !== undefined) return this.cursorAt(finding.at);
     return turnsOf({ timeline, instance: 0 }).find(({ kind }) => kind === "propose")?.rest ?? 0;
   }
@@ -254,11 +290,13 @@ export class SlotView {
     const { verdict, log } = this.run;
     if (verdict === null) return null;
     const projected = new Map(this.events.map(({ line, at }) => [at, line]));
-    const violations = this.findings.map(({ slot, at, entry }) => {
+    const violations = this.findings.map((finding) => {
+      const { slot, at, entry } = finding;
       const isOwn = slot === this.slot;
       const events = list(entry?.events).map((event) => (isOwn ? projected.get(log.positionOf(event)) : undefined) ?? event);
       const line = projected.get(at);
-      return { ...entry, instance: isOwn ? instanceOfSlot(slot) : null, events, at: line === undefined ? null : lineId(line) };
+      const proof = this.run.headline === "" ? [] : this.run.proofOf(finding);
+      return { ...entry, instance: isOwn ? instanceOfSlot(slot) : null, events, proof, at: line === undefined ? null : lineId(line) };
     });
     const checked = Number.isInteger(verdict.line_count) ? this.cursorAt(verdict.line_count - 1) + 1 : null;
     return { ...verdict, violations, line_count: checked };

@@ -14,6 +14,7 @@ export const multiWords = {
   of: (last) => `of ${last}`,
   /** @param {string} name */
   violationIn: (name) => `Violation in slot ${name}`,
+  showEvidence: "Show the evidence",
   /** @param {string} name */
   noSuchSlot: (name) => `This run has no slot ${name}.`,
   /** @param {number} slots @param {number} operations */

@@ -148,7 +148,7 @@ export function makeSandbox(acts, catalogue, give) {
       set({ ...replaced(get().sandbox, branch, left), challenge: offersChallenge(recipe) });
       const place = typeof at === "string" ? Math.max(positionOfEvent(branch.timeline, at), 0) : at;
       const cursor = place ?? firstMoment(branch);
-      const ofViolation = place === undefined ? branch.timeline.multi?.run.findings[0]?.slot : undefined;
+      const ofViolation = place === undefined ? branch.timeline.multi?.run.opening()?.slot : undefined;
       const slot = multi?.parseSlot(slotName ?? "") || ofViolation;
       if (mode !== "sandbox") return void arrive(branch, cursor, branch.id, slot);
       show(branch, cursor, false, slot);

@@ -106,7 +106,7 @@ function facts({ name, timeline, cursor, meta }) {
 function verdictPart(timeline) {
   const { verdict } = timeline;
   if (verdict === null) return markup`<section><h2>${words.verdict}</h2><p>${words.notJudged}</p></section>`;
-  return markup`<section><h2>${words.verdict}</h2>
+  return markup`<section><h2>${words.verdict}</h2>${verdict.headline !== "" && markup`<p><strong>${verdict.headline}</strong></p>`}
 <p><span class="verdict ${verdict.verdict}">${base.ruleMarks[verdict.verdict]} ${base.verdicts[standingOf(verdict)]}</span>
 ${base.verdictSentence(verdict.verdict, verdict.rules.length, verdict.events, verdict.unjudged)}</p>
 ${verdict.violations.length > 0 && markup`<h3>${words.violations}</h3>

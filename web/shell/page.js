@@ -43,7 +43,7 @@ export function page(app, act) {
   const welcome = welcomeCard(app, act);
   const greeting = welcome === nothing ? nothing : [welcome, latestRunOffer(app, act)];
   return html`
-    ${header(app, act.header)}
+    ${header(app, act.header, timeline?.multi?.headline.link(app, acts, (aside || nothing) === nothing))}
     <main class="stack mode-${app.mode} ${deep ? "deep" : "staged"}">
       ${app.trouble === null ? nothing : html`<p class="card trouble" role="alert">${prose(app.trouble)}</p>`}
       ${app.sheet === null ? nothing : sheetCard(app.sheet, SHEETS[app.sheet](app, act), () => acts.sheet(null))}
@@ -56,7 +56,7 @@ export function page(app, act) {
       ${act.stage(app)}
       ${timeline === null
         ? waits(app, aside)
-        : [stage(app, act.show, { picker: timeline.multi?.picker(timeline.multi, acts) ?? nothing, grid: timeline.multi?.grid(app, acts) ?? nothing, gridPlace: gridPlace(app), clients: timeline.multi?.clients.summary(app, acts) ?? nothing, aside: aside || nothing, menu: act.menu(app), controls: act.controls(app), hint: act.hint(app), beside: [greeting, deep || change.tabOf(app.mode) === "replay" ? nothing : act.beside(app)] }), deep ? depth(app, act) : nothing]}
+        : [stage(app, act.show, { picker: timeline.multi?.picker(timeline.multi, acts) ?? nothing, grid: timeline.multi?.grid(app, acts) ?? nothing, gridPlace: gridPlace(app), clients: timeline.multi?.clients.summary(app, acts) ?? nothing, headline: timeline.multi?.headline.caption(app, acts) ?? null, aside: aside || nothing, menu: act.menu(app), controls: act.controls(app), hint: act.hint(app), beside: [greeting, deep || change.tabOf(app.mode) === "replay" ? nothing : act.beside(app)] }), deep ? depth(app, act) : nothing]}
     </main>
     <div class="toast-place" role="status">${app.toast === null ? nothing : html`<p class="toast">${app.toast}</p>`}</div>
   `;

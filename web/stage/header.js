@@ -28,8 +28,8 @@ const texts = words.header;
  * @property {() => void} theme
  */
 
-/** @param {App} app @param {HeaderActs} act */
-export function header(app, act) {
+/** @param {App} app @param {HeaderActs} act @param {unknown} [headline] a link to the main violation, which is shown from the first violation on */
+export function header(app, act, headline) {
   // A run's title states its outcome, which would answer a guide's question.
   const title = guideTitle(app) ?? titleOf(app);
   const theme = app.theme === "dark" ? words.light : words.dark;
@@ -49,6 +49,7 @@ export function header(app, act) {
       </div>
       <div class="run-row">
         <p class="title" data-run=${app.source?.name ?? ""} title=${title}><span class="run-title">${title}</span></p>
+        ${headline !== undefined && guideTitle(app) === null && marksAt(app).mark === "violated" ? headline : nothing}
         ${tabOf(app.mode) === "replay" ? nothing : html`<button class="wide" @click=${act.replay}>${texts.replay}</button>`}
         ${verdict(app, act)}
         <button aria-pressed=${app.details} @click=${act.details}>${texts.details} <kbd>d</kbd></button>

@@ -33,11 +33,11 @@ import { stage as texts } from "./words.js";
 
 /**
  * @param {App} app @param {StageActs} act
- * @param {{picker: unknown, grid: unknown, gridPlace: string, clients: unknown, aside: unknown, menu: unknown, controls: unknown, hint: string, beside: unknown}} more
+ * @param {{picker: unknown, grid: unknown, gridPlace: string, clients: unknown, headline: unknown, aside: unknown, menu: unknown, controls: unknown, hint: string, beside: unknown}} more
  *   `picker` and `grid` select a Multi-Paxos slot, `gridPlace` is "beside" or "below" the ring unless a guide draws the grid,
- *   `clients` is beside the buttons, `aside` replaces the caption, `menu` opens at the selection, `controls` are below the ring, `hint` is below the buttons, and `beside` is at the bottom
+ *   `clients` is beside the buttons, `headline` replaces the caption's text unless it is null, `aside` replaces the caption, `menu` opens at the selection, `controls` are below the ring, `hint` is below the buttons, and `beside` is at the bottom
  */
-export function stage(app, act, { picker, grid, gridPlace, clients, aside, menu, controls, hint, beside }) {
+export function stage(app, act, { picker, grid, gridPlace, clients, headline, aside, menu, controls, hint, beside }) {
   return html`
     <section class="show" aria-label=${texts.label}>
       <div class="ring">
@@ -47,7 +47,7 @@ export function stage(app, act, { picker, grid, gridPlace, clients, aside, menu,
         ${controls}
       </div>
       ${gridPlace === "below" && grid !== nothing ? html`<div class="below-ring">${grid}</div>` : nothing}
-      <div class="says">${aside === nothing ? sentence(app, act, hint || (act.heals(app) ? texts.healHow : ""), clients) : aside} ${gridPlace === "beside" ? grid : nothing} ${act.algorithm(app)} <div class="beside">${guessed(app.timeline)}${beside}</div></div>
+      <div class="says">${aside === nothing ? sentence(app, act, hint || (act.heals(app) ? texts.healHow : ""), clients, headline) : aside} ${gridPlace === "beside" ? grid : nothing} ${act.algorithm(app)} <div class="beside">${guessed(app.timeline)}${beside}</div></div>
       <div class="stage-foot">${strip(app, act)} ${app.details ? nothing : speedControl(app, act.speed)}</div>
     </section>
   `;
@@ -65,8 +65,8 @@ function entered({ key, target }) {
   if (key === "Enter") target?.dispatchEvent(new MouseEvent("click"));
 }
 
-/** @param {App} app @param {StageActs} act @param {string} hint @param {unknown} clients */
-function sentence(app, act, hint, clients) {
+/** @param {App} app @param {StageActs} act @param {string} hint @param {unknown} clients @param {unknown} headline */
+function sentence(app, act, hint, clients, headline) {
   const timeline = /** @type {Timeline} */ (app.timeline);
   const turns = turnsOf(app);
   const place = turnAt(turns, app.cursor);
@@ -79,7 +79,7 @@ function sentence(app, act, hint, clients) {
   const own = app.mode === "live" || app.mode === "sandbox";
   const asks = place === 0 && predict && !own && (timeline.multi === null || timeline.multi.run.log.rankOf(timeline.multi.slot) === 0);
   return html`
-    <p class="say" id="say" aria-live="polite" data-kind=${turns[place].kind}><span>${partitionPreview(app, timeline.members) ?? styledParts(timeline, caption.parts)}</span></p>
+    <p class="say" id="say" aria-live="polite" data-kind=${turns[place].kind}><span>${partitionPreview(app, timeline.members) ?? headline ?? styledParts(timeline, caption.parts)}</span></p>
     <div class="go" ?hidden=${own && turns.length === 1}>
       <button ?disabled=${first} @click=${act.back}>${texts.back}</button>
       <button class="primary" @click=${act.play}>${app.playing ? texts.pause : last ? texts.again : violation === null ? texts.play : texts.goOn}</button>

@@ -116,14 +116,18 @@ function judged(app, timeline, verdict, acts) {
   const { violations, broken, over, disagree } = marksAt(app);
   const later = verdict.violations.length - violations.length;
   return html`
+    ${violations.length === 0 || verdict.headline === "" || verdict.headline.endsWith(`${violations[0].text.slice(1)}.`) ? nothing : html`<p class="bad verdict-headline">${verdict.headline}</p>`}
     ${violations.length === 0 ? nothing : broke(app, timeline, violations, acts)}
     ${later > 0 ? next(timeline, app.cursor, later, acts) : nothing}
     <ul class="plain rules">
       ${verdict.rules.map(({ rule, title, reason, verdict: final }) => {
-        const one = broken.has(rule) || (rule === "agreement" && disagree) ? "violated" : final === "violated" ? "ok" : final;
+        // Linearizability is a property of the whole history, so it gets no tick before its violation.
+        const before = rule === "linearizable" ? "later" : "ok";
+        const one = broken.has(rule) || (rule === "agreement" && disagree) ? "violated" : final === "violated" ? before : final;
         return html`<li class="rule-${one.replace(" ", "-")}" data-rule=${rule}>
           <span class="mark" role="img" aria-label=${words.ruleVerdicts[one] ?? one}>${words.ruleMarks[one] ?? "?"}</span>
           <strong>${words.ruleNames[rule] ?? rule}</strong> <span class="muted">${title}</span>
+          ${one === "later" ? html`<div class="muted small" aria-hidden="true">${words.ruleVerdicts.later}</div>` : nothing}
           ${reason === "" ? nothing : html`<div class="muted small">${words.notJudgedFor(reason)}</div>`}
         </li>`;
       })}

@@ -47,7 +47,7 @@ def test_a_violation_leads_from_the_stage_to_the_conflicting_operations(visit, s
     expect(page.locator(".conflicting .operation-letter")).to_have_text(["A", "B", "C"])
     expect(bar(page, "get fruit")).to_be_in_viewport(ratio=0.99)
     expect(page.locator(".conflict-sentence")).to_be_in_viewport(ratio=0.99)
-    expect(page.locator(".conflict-sentence[data-stale-read]")).to_contain_text("apple")
+    expect(page.locator(".conflict-sentence")).to_contain_text("apple")
     overflows = "(all) => all.filter((one) => one.scrollWidth > one.clientWidth).length"
     assert page.locator(".operation-label > *, html").evaluate_all(overflows) == 0
 

@@ -90,7 +90,10 @@ export function bars(app, acts, { operations, showsFuture = false } = {}) {
 }
 
 /** Render the sentence that explains a conflict. @param {Conflict | null} conflict */
-export const explanation = (conflict) => (conflict === null ? nothing : html`<p class="conflict-sentence" ?data-stale-read=${conflict.isStaleRead}>${conflict.sentence}</p>`);
+export function explanation(conflict) {
+  if (conflict === null) return nothing;
+  return html`<p class="conflict-sentence">${conflict.sentence}${conflict.missingCount ? ` ${words.notInLog(conflict.missingCount)}` : ""}</p>`;
+}
 
 /** Estimate the width of a text in em. @param {string} text */
 const textWidth = (text) => [...text].reduce((sum, one) => sum + (/[ fijlrt.,]/.test(one) ? 0.35 : /[^mwA-Z@%]/.test(one) && one <= "~" ? 0.64 : 0.95), 0);

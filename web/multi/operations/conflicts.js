@@ -1,28 +1,28 @@
 // Finds the operations behind a violation of linearizability or of rule L3 (honest result).
 // The verdict cites events. One event can hold many operations, so the verdict also names the command.
-// The verdicts of release 0.3.0 name no command. Only for those, the verdict's text selects among the operations.
 
 /** @import {Finding, MultiRun} from "../run.js" */
 /** @import {Operation} from "./history.js" */
 
-import { callLabel, shown } from "./labels.js";
+import { guessConflict, guessWrongAnswer } from "./old_verdicts.js";
 import { compactText } from "./text.js";
-import { operationWords as words } from "./words.js";
 
-/** @typedef {{at: number, operations: Operation[], sentence: string, isStaleRead?: boolean}} Conflict `at` is the violation's position; the last operation has the wrong result */
+/**
+ * @typedef {object} Conflict
+ * @property {number} at the violation's position
+ * @property {Operation[]} operations the last one has the wrong result
+ * @property {string} sentence
+ * @property {number} [missingCount] the number of cited operations that are not in this log
+ */
 
 const MAX_MARKED_COUNT = 8;
-/** The most characters of a key or value in an explanation. */
-const MAX_CHARS = 40;
 
 /** @param {any} value @returns {any[]} */
 const list = (value) => (Array.isArray(value) ? value : []);
-/** Quote a key or value as the verdict does. @param {string | null} text */
-const quoted = (text) => `'${text}'`;
-/** Complete a sentence of the verdict, which may begin with a node's name. @param {string} text */
-const asSentence = (text) => `${text.replace(/^[a-z](?!\d)/, (letter) => letter.toUpperCase())}.`;
-/** @param {Operation} one @param {{session: string, number: number}} other */
-const isSameCommand = (one, other) => one.session === compactText(String(other.session)) && one.number === other.number;
+/** Complete a sentence of the verdict, which may begin with a node's name. @param {Finding} finding */
+const sentenceOf = ({ entry }) => `${String(entry.sentence).replace(/^[a-z](?!\d)/, (letter) => letter.toUpperCase())}.`;
+/** @param {Operation} one @param {any} other */
+const isSameCommand = (one, other) => one.number === other?.number && one.session === compactText(String(other.session));
 /** @param {Finding} finding */
 const concernsClients = ({ entry, at }) => at >= 0 && (entry?.rule === "linearizable" || entry?.rule === "L3");
 
@@ -36,8 +36,9 @@ const cache = new WeakMap();
 export function conflictAt(run, position) {
   const last = run.findings.findLast((one) => one.at <= position && concernsClients(one));
   if (last === undefined) return null;
-  // If an answer violates both rules, linearizability says more about it.
-  const finding = run.findings.find(({ at, entry }) => at === last.at && entry?.rule === "linearizable") ?? last;
+  const here = run.findings.filter((one) => one.at === last.at && concernsClients(one));
+  // If an answer violates both rules, linearizability says more about it, unless the headline is about L3.
+  const finding = here.find((one) => one === run.main) ?? here.find(({ entry }) => entry.rule === "linearizable") ?? last;
   if (!cache.has(finding)) {
     const found = finding.entry.rule === "L3" ? wrongAnswer(run, finding) : notLinearizable(run, finding);
     cache.set(finding, found.operations.length === 0 ? null : { at: finding.at, ...found });
@@ -45,61 +46,41 @@ export function conflictAt(run, position) {
   return cache.get(finding) ?? null;
 }
 
-/** Return the candidate with the highest score. @param {Operation[]} candidates @param {(operation: Operation) => boolean[]} tests @returns {Operation[]} it, or nothing */
-function best(candidates, tests) {
-  const scored = candidates.map((operation) => ({ operation, score: tests(operation).filter(Boolean).length }));
-  return scored.sort((one, other) => other.score - one.score).slice(0, 1).map(({ operation }) => operation);
+/** Return the verdict's entry in `conflicts` for a violation, if it has one. @param {MultiRun} run @param {Finding} finding @returns {{key: any, cited: any[]}} */
+export function citedBy({ verdict }, finding) {
+  const isOwn = (/** @type {any} */ one) => one?.sentence === sentenceOf(finding) && list(one.operations).some((cited) => list(cited?.lines).includes(finding.entry.at));
+  const conflict = finding.entry?.rule === "linearizable" ? list(verdict.conflicts).find(isOwn) : undefined;
+  return { key: conflict?.key, cited: list(conflict?.operations).slice(-MAX_MARKED_COUNT) };
 }
 
 /** @param {MultiRun} run @param {Finding} finding */
-function notLinearizable({ log, verdict }, { entry }) {
-  const sentence = asSentence(String(entry.sentence));
-  const conflict = list(verdict.conflicts).find((one) => one?.sentence === sentence && list(one.operations).some((cited) => list(cited?.lines).includes(entry.at)));
-  const operations = list(conflict?.operations).slice(-MAX_MARKED_COUNT).flatMap((cited) => {
-    const [positions, text] = [list(cited?.lines).map((id) => log.positionOf(id)).filter((at) => at >= 0), String(cited?.text)];
-    const candidates = log.history.operations.filter(({ arrived, answered }) => positions.includes(arrived) || positions.includes(answered));
-    /** @param {Operation} one */
-    const byPosition = ({ arrived, answered }) => [positions.includes(arrived), positions.includes(answered), answered === positions.at(-1)];
+function notLinearizable(run, finding) {
+  const { log } = run;
+  const { key, cited } = citedBy(run, finding);
+  const sentence = sentenceOf(finding);
+  if (run.headline === "") return guessConflict(log, key, cited, sentence);
+  const found = cited.flatMap((one) => {
+    const positions = list(one?.lines).map((id) => log.positionOf(id)).filter((at) => at >= 0);
+    const named = log.history.operations.filter((operation) => isSameCommand(operation, one));
     // A command that was retried has several operations.
-    if (cited?.session !== undefined) return best(candidates.filter((one) => isSameCommand(one, cited)), byPosition);
-    return best(candidates, (one) => [
-      ...byPosition(one),
-      one.key === conflict.key,
-      text.startsWith(`the ${one.op}`),
-      text.includes(` of ${quoted(one.value)}`),
-      text.endsWith(one.seen === null ? " value" : `found ${quoted(one.seen)}`),
-    ]);
+    return named.findLast(({ answered }) => positions.includes(answered)) ?? named.find(({ arrived }) => positions.includes(arrived)) ?? [];
   });
-  const stale = staleRead(operations);
-  return { operations: [...new Set(operations)], sentence: stale ?? sentence, isStaleRead: stale !== null };
-}
-
-/** Explain the most common conflict in simple terms, or return null for any other. @param {Operation[]} operations */
-function staleRead(operations) {
-  if (operations.length !== 3) return null;
-  const [old, newer, read] = operations;
-  const isWrite = (/** @type {Operation} */ one) => one.outcome === "ok" && one.status !== "mismatch";
-  const isInOrder = old.end < newer.start && newer.end < read.start;
-  const isStale = read.op === "get" && read.seen !== null && read.seen === old.value && newer.value !== old.value;
-  return isInOrder && isStale && isWrite(old) && isWrite(newer) ? words.staleRead(shown(read.seen ?? "", MAX_CHARS), callLabel(newer, MAX_CHARS)) : null;
+  return { operations: [...new Set(found)], sentence, missingCount: cited.length - found.length };
 }
 
 /** @param {MultiRun} run @param {Finding} finding */
-function wrongAnswer({ log, verdict }, { entry, at }) {
-  const text = String(entry.sentence);
+function wrongAnswer({ log, verdict, headline }, finding) {
+  const { entry, at, evidence } = finding;
   const all = log.history.operations;
-  const named = list(verdict.wrong_answers).find((one) => one?.at === entry.at && one?.sentence === text);
   const candidates = all.filter(({ answered, end }) => answered === at || end === at);
-  const [wrong] = named !== undefined ? candidates.filter((one) => isSameCommand(one, named)) : best(candidates, ({ op, key, value, session, number }) => [
-    text.includes(`command ${number} `) && text.includes(`session ${quoted(session)}`),
-    text.includes(`answered ${op} ${quoted(key)}`),
-    text.includes(`answered ${op} ${quoted(key)} = ${quoted(value)}`),
-  ]);
-  if (wrong === undefined) return { operations: [], sentence: "" };
-  const earlier = all.filter((one) => one.start < wrong.start && one.arrived >= 0 && one.number === wrong.number && one.session === wrong.session).slice(1 - MAX_MARKED_COUNT);
-  const isLocalRead = !wrong.isProposed && (wrong.op === "get" || wrong.op === "range") && wrong.answered === at;
-  // The text gives the node's result first, and the correct result last.
-  const ranTwice = earlier.length > 0 && (named?.ran_twice ?? (text.endsWith(" repeat]") && !text.includes(" repeat] (")));
-  const call = callLabel(wrong, MAX_CHARS);
-  return { operations: [...earlier, wrong], sentence: isLocalRead ? words.localRead(wrong.node, call) : ranTwice ? words.ranTwice(wrong.node, call) : asSentence(text) };
+  const withEarlierCalls = (/** @type {Operation} */ wrong) => [
+    ...all.filter((one) => one.start < wrong.start && one.arrived >= 0 && one.number === wrong.number && one.session === wrong.session).slice(1 - MAX_MARKED_COUNT),
+    wrong,
+  ];
+  const sentence = sentenceOf(finding);
+  if (headline === "") return guessWrongAnswer(finding, candidates, withEarlierCalls, sentence);
+  const named = list(verdict.wrong_answers).find((one) => one?.at === entry.at && one?.sentence === entry.sentence);
+  const matches = candidates.filter((one) => (named === undefined ? evidence.includes(one.arrived) : isSameCommand(one, named)));
+  const isCertain = named === undefined ? matches.length === 1 : matches.length > 0;
+  return { operations: isCertain ? withEarlierCalls(matches[0]) : [], sentence };
 }

@@ -12,6 +12,7 @@ import { compactText } from "./text.js";
  * @typedef {object} Operation one call of a client. Positions refer to the run's log, and are -1 if there is no such event.
  * @property {Row} row
  * @property {string} node the node that was called
+ * @property {number} incarnation the node's when the command arrived, or 0
  * @property {string} op @property {string} key
  * @property {string | null} value the value to write
  * @property {string | null} condition of a compare-and-swap
@@ -34,6 +35,8 @@ export const NEVER = 2 ** 30 - 1;
 
 /** @param {Record<string, any>} command */
 const nameOf = ({ session, number }) => `${number} ${session}`;
+/** A session with a slash was lent by the node, and does not identify a client. @param {string} session */
+const isLent = (session) => session.includes("/");
 /** @param {Value | undefined} value */
 const optionalText = (value) => (value === undefined ? null : compactText(value));
 
@@ -64,15 +67,13 @@ export class History {
         this.#complete(line, at);
         break;
       case "commands_received":
-        for (const command of line.commands) this.#arrive(command, line.node, at);
+        for (const command of line.commands) this.#arrive(command, line, at);
         break;
       case "commands_answered":
         for (const result of line.results) this.#answer(result, line, at);
         break;
       case "slot_opened":
-        for (const command of line.commands) {
-          for (const operation of this.unanswered.get(nameOf(command)) ?? []) Object.assign(operation, { slot: line.slot, isProposed: true });
-        }
+        for (const command of line.commands) this.#propose(command, line.slot);
         break;
       case "command_abandoned":
         this.#lose(this.unanswered.get(nameOf(line)) ?? [], line.node, at);
@@ -111,7 +112,7 @@ export class History {
     const condition = compare === undefined || wanted === null ? null : `${compactText(compare)} = ${wanted}`;
     /** @type {Operation} */
     const operation = {
-      row, node, op: compactText(op), key: compactText(key), value: optionalText(value), condition, session: "", number: 0,
+      row, node, incarnation: 0, op: compactText(op), key: compactText(key), value: optionalText(value), condition, session: "", number: 0,
       start: at, end: NEVER, arrived: -1, answered: -1, slot: 0, isProposed: false,
       outcome: "pending", status: "", found: false, seen: null, keyCount: 0,
     };
@@ -132,27 +133,34 @@ export class History {
     operation.seen = optionalText(value);
   }
 
-  /** @param {Record<string, any>} command @param {string} node @param {number} at */
-  #arrive(command, node, at) {
+  /** @param {Record<string, any>} command @param {Line} line @param {number} at */
+  #arrive(command, { node, incarnation }, at) {
     const called = command.cause === undefined ? -1 : this.positionOf(command.cause);
     let operation = this.operations[this.calledBy(called) - 1];
     if (operation?.start !== called) {
-      // A session with a slash was lent by the node, and does not identify a client.
-      const isAnonymous = command.session.includes("/");
+      const isAnonymous = isLent(command.session);
       operation = this.#begin(command, isAnonymous ? node : compactText(command.session), isAnonymous, node, at);
       this.external.add(operation);
     }
-    Object.assign(operation, { arrived: at, session: compactText(command.session), number: command.number });
+    Object.assign(operation, { arrived: at, incarnation, session: compactText(command.session), number: command.number });
     addTo(this.unanswered, nameOf(command), operation);
   }
 
+  /** @param {Record<string, any>} command @param {number} slot */
+  #propose(command, slot) {
+    // A broken node may give one name to different calls. Only a client's own session has retries.
+    const calls = (this.unanswered.get(nameOf(command)) ?? []).filter(({ op, key }) => op === compactText(command.op) && key === compactText(command.key));
+    for (const operation of isLent(command.session) ? calls.slice(-1) : calls) Object.assign(operation, { slot, isProposed: true });
+  }
+
   /** @param {Record<string, any>} result @param {Line} line @param {number} at */
-  #answer(result, { node, slot }, at) {
+  #answer(result, { node, incarnation, slot }, at) {
     const waiting = this.unanswered.get(nameOf(result)) ?? [];
     const elsewhere = waiting.filter((operation) => operation.node !== node);
     if (elsewhere.length > 0) this.unanswered.set(nameOf(result), elsewhere);
     else this.unanswered.delete(nameOf(result));
-    for (const operation of waiting.filter((one) => one.node === node)) {
+    // A call that arrived before a restart cannot be answered after it.
+    for (const operation of waiting.filter((one) => one.node === node && one.incarnation === incarnation)) {
       // A call that was lost does not get the answer to its retry.
       if (operation.outcome === "unknown" && operation !== waiting.findLast((one) => one.node === node)) continue;
       Object.assign(operation, { answered: at, slot });

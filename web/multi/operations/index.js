@@ -46,7 +46,7 @@ function card(app, acts) {
         ${canNarrow && isAtConflict ? html`<label><input type="checkbox" .checked=${isNarrowed} @change=${toggle} /> ${words.onlyConflict}</label>` : nothing}
         <span class="operations-steps">${stepper(-1, words.previous, "‹")} ${stepper(1, words.next, "›")}</span>
       </div>
-      ${bars(app, acts, { operations, showsFuture: app.future })} ${explanation(conflict)}
+      ${bars(app, acts, { operations, showsFuture: app.future })} ${explanation(conflict)} ${limits(run.verdict)}
       <p class="small operation-text ${selected === null ? "muted" : ""}">${selected === null ? words.legend : described(selected, selected.end <= moment)}</p>
       ${storeTable(app, acts)}
     </section>
@@ -67,15 +67,28 @@ function conflictLink(app, acts, violation) {
   if (violation?.rule !== "linearizable" && violation?.rule !== "L3") return nothing;
   const position = view.positionAt(violation.at);
   if (conflictAt(view.run, position)?.at !== position) return nothing;
-  const show = async () => {
-    await selectSlot(acts, view.slot, position);
-    acts.update((now) => ({ ...now, details: true, operations: { ...now.operations, showsAll: false } }));
-    await drawn();
-    const section = document.getElementById("operations");
-    section?.scrollIntoView({ block: "center" });
-    section?.focus({ preventScroll: true });
+  return html`<button class="link conflict-link" @click=${() => void showEvidence(acts, view.slot, position)}>${words.showConflict}</button>`;
+}
+
+/** Open Details at a violation, and go to its operations, or to the verdict if it concerns none. @param {Acts} acts @param {number} slot @param {number} position */
+export async function showEvidence(acts, slot, position) {
+  const hasOperations = conflictAt(viewOf(acts.get()).run, position)?.at === position;
+  await selectSlot(acts, slot, position);
+  acts.update((now) => ({ ...now, details: true, panel: "verdict", operations: { ...now.operations, showsAll: false } }));
+  await drawn();
+  const section = document.getElementById(hasOperations ? "operations" : "panel");
+  section?.scrollIntoView({ block: "center" });
+  section?.focus({ preventScroll: true });
+}
+
+/** Render the reasons why linearizability is not established, such as an unknown order in real time. @param {any} verdict */
+function limits(verdict) {
+  /** @param {any} entries @param {(reason: string) => string} sentence */
+  const first = (entries, sentence) => {
+    const found = Array.isArray(entries) ? entries.find((one) => Array.isArray(one?.rules) && one.rules.includes("linearizable")) : undefined;
+    return found === undefined ? nothing : html`<p class="small operations-limit">${sentence(String(found.reason))}</p>`;
   };
-  return html`<button class="link conflict-link" @click=${show}>${words.showConflict}</button>`;
+  return [first(verdict?.unknown, words.orderUnknown), first(verdict?.not_checked, words.notChecked)];
 }
 
 /** The line beside the stage's buttons: the link of the current violation, or else the store. @param {App} app @param {Acts} acts */

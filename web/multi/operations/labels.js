@@ -32,6 +32,9 @@ export function described(operation, hasEnded) {
   return hasEnded ? `${call} ${ending(operation)} ${place(operation)}` : `${call} ${words.waits}`;
 }
 
+/** Describe a node's answer by its operation, which the event itself does not name. @param {Operation} operation */
+export const answerText = (operation) => words.answers(operation.node, callLabel(operation), reply(operation));
+
 /** @param {Operation} operation @param {number} [most] characters of a value */
 function reply({ op, status, found, seen, keyCount }, most) {
   if (status === "mismatch") return words.replies.mismatch;

@@ -38,6 +38,8 @@ export const operationWords = {
   failed: (reason) => `It failed and had no effect${reason}.`,
   /** @param {string} reply */
   replied: (reply) => `Reply: ${reply}.`,
+  /** @param {string} node @param {string} call @param {string} reply */
+  answers: (node, call, reply) => `${node} replies to ${call} with ${reply}.`,
   inNoSlot: "It is in no slot.",
   /** @param {string} slot */
   proposedIn: (slot) => `It was proposed in slot ${slot}.`,
@@ -48,6 +50,14 @@ export const operationWords = {
 
   /** @param {string} letter */
   conflicting: (letter) => `Conflicting operation ${letter}.`,
+  /** @param {number} missing */
+  notInLog: (missing) => `${count(missing)} earlier ${missing === 1 ? "operation is" : "operations are"} not in this log.`,
+  /** @param {string} reason */
+  orderUnknown: (reason) => `It is not known whether these operations are linearizable: ${reason}.`,
+  /** @param {string} reason */
+  notChecked: (reason) => `Linearizability is not established. Not checked: ${reason}.`,
+
+  // Only for the verdicts of release 0.3.0.
   /** @param {string} value @param {string} write */
   staleRead: (value, write) => `Stale read: the get (C) returned ${value}, which A wrote. But ${write} (B) replaced that value, and was acknowledged before the get began.`,
   /** @param {string} node @param {string} read */

@@ -6,11 +6,18 @@ from functools import cache
 import pytest
 
 from orchestrator.results.index.file import encode_columns
+from paxos.checker import check_lines
 from paxos.checker._multi.log_facts import LogFacts
 from paxos.checker._multi.projection import project
 from paxos.events import line_id, logged_value, narrate, problems
 from tests.support.multi.cluster import random_run
-from tests.support.web.multi_runs import steady, violating, with_gap, with_second_epoch
+from tests.support.web.multi_runs import (
+    broken_scenario,
+    steady,
+    violating,
+    with_gap,
+    with_second_epoch,
+)
 from tests.support.web.nodejs import ask_node
 from tests.support.web.reducer import page
 from tests.support.web.server import text_of
@@ -158,15 +165,26 @@ def test_missing_and_repeated_events_get_a_notice():
 
 
 @pytest.mark.parametrize("variant", ["promise-one-slot", "no-sessions", "leader-reads-alone"])
-def test_a_run_opens_at_its_violation_and_every_slot_shows_it(variant):
+def test_a_run_without_a_headline_opens_at_its_first_violation_and_every_slot_shows_it(variant):
     lines, verdict = violating(variant)
     order = [line_id(line) for line in lines]
     first = min(verdict["violations"], key=lambda one: order.index(one["at"]))
+    # As in release 0.3.0.
+    del verdict["headline"]
     located = ask("located", lines, verdict=verdict, moment={})
     assert located["at"] == first["at"]
     assert not first["instance"] or located["slot"] == str(first["instance"])
     for slot in ask("slots", lines, verdict=verdict).values():
         assert [first["rule"], first["at"]] in slot["violations"]
+
+
+def test_a_run_opens_at_the_violation_that_its_headline_names():
+    """R2 is violated first, but the headline is about the two chosen values that follow."""
+    lines = broken_scenario("votes-after-compaction")
+    verdict = check_lines(lines).as_json()
+    cause, main, *_ = verdict["violations"]
+    assert (cause["rule"], main["rule"]) == ("R2", "agreement")
+    assert ask("located", lines, verdict=verdict, moment={})["at"] == main["at"]
 
 
 def test_a_malformed_verdict_does_not_prevent_opening():

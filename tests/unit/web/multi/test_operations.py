@@ -5,6 +5,8 @@ from itertools import combinations
 
 import pytest
 
+from paxos._multi import effects
+from paxos._multi.commands import Command
 from paxos.checker import check_lines
 from paxos.events import line_id
 from paxos.variants._multi import VARIANTS
@@ -66,19 +68,45 @@ def test_a_stale_read_marks_both_writes_and_the_read_from_the_violation_on():
         "put fruit=pear → OK",
         "get fruit → apple",
     ]
-    assert conflict["sentence"].startswith("Stale read: the get (C) returned apple")
+    assert conflict["sentence"] == verdict["headline"]
     before = conflict["operations"][-1]["answered"] - 1
     assert ask("conflicts", lines, verdict=verdict, positions=[before]) == [None]
+
+
+def test_the_web_ui_words_the_conflicts_of_release_0_3_itself():
+    lines = broken_scenario("leader-reads-alone")
+    verdict = as_in_release_0_3(check_lines(lines).as_json())
+    [conflict] = conflicts_of(lines, verdict, "linearizable")
+    assert conflict["sentence"].startswith("Stale read: the get (C) returned apple")
     only_l3 = verdict | {"violations": verdict["violations"][:1]}
     [conflict] = conflicts_of(lines, only_l3, "L3")
     assert conflict["sentence"].startswith("n1 answered get fruit from its own store.")
+    lines = broken_scenario("no-sessions")
+    conflict = conflicts_of(lines, as_in_release_0_3(check_lines(lines).as_json()), "L3")[0]
+    assert "n1 ran put fruit=apple again" in conflict["sentence"]
+
+
+@pytest.mark.parametrize("key", ["nut", "fruit"])
+def test_a_name_that_is_reused_after_a_restart_belongs_to_the_new_call(key):
+    """The lost call gets neither the slot nor the answer of the new one."""
+    cluster = steady(["apple"])
+    name = "n2/original/read", 1
+    cluster.step(2, effects.Requested((Command(*name, "get", key),)))
+    cluster.take()
+    cluster.start(2)
+    cluster.step(2, effects.Requested((Command(*name, "get", "fruit"),)))
+    cluster.settle()
+    _, lost, new = ask("operations", cluster.lines)
+    assert (lost["outcome"], lost["answered"], lost["slot"]) == ("unknown", -1, 0)
+    assert (new["label"], new["slot"]) == ("get fruit → apple", 2)
 
 
 def test_a_repeated_write_marks_both_of_its_calls():
     """The variant without sessions runs the retry again, which violates L3."""
     lines = broken_scenario("no-sessions")
-    conflict = conflicts_of(lines, check_lines(lines).as_json(), "L3")[0]
-    assert "n1 ran put fruit=apple again" in conflict["sentence"]
+    verdict = check_lines(lines).as_json()
+    conflict = conflicts_of(lines, verdict, "L3")[0]
+    assert conflict["sentence"] == verdict["headline"]
     first, retry = conflict["operations"]
     assert (first["session"], first["number"]) == (retry["session"], retry["number"])
     assert first["end"] < retry["start"]
@@ -96,8 +124,8 @@ def reworded(verdict):
 
 
 def as_in_release_0_3(verdict):
-    """Return a verdict that names the commands only in its texts."""
-    del verdict["wrong_answers"]
+    """Return a verdict without a headline, which names the commands only in its texts."""
+    del verdict["wrong_answers"], verdict["headline"], verdict["anomaly"]
     for conflict in verdict["conflicts"]:
         for one in conflict["operations"]:
             del one["session"], one["number"]

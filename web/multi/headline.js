@@ -1,0 +1,45 @@
+// The verdict's headline, which names the main violation of a run. It is a button that leads to the evidence.
+
+/** @import {App} from "../state.js" */
+/** @import {Acts} from "../shell/actions.js" */
+/** @import {Finding} from "./run.js" */
+
+import { turnAt, turnsOf } from "../stage/key_moments.js";
+import { html, nothing } from "../vendor/lit-html/lit-html.js";
+import { showEvidence } from "./operations/index.js";
+import { viewOf } from "./operations/moment.js";
+import { multiWords as words } from "./words.js";
+
+/** A longer explanation is set in smaller type. */
+const SHORT_CHARS = 100;
+
+/** Return whether the current key moment is the violation that the headline names. @param {App} app */
+function isAtMain(app) {
+  const [view, turns] = [viewOf(app), turnsOf(app)];
+  const { kind, at } = turns[turnAt(turns, app.cursor)];
+  return kind === "violation" && view.positionAt(at) === view.run.main?.at;
+}
+
+/** @param {Acts} acts @param {Finding} main */
+const show = (acts, { slot, at }) => void showEvidence(acts, slot, at);
+
+/** Render the headline as the stage's caption, or return null at any other key moment. @param {App} app @param {Acts} acts */
+function caption(app, acts) {
+  const { headline, main } = viewOf(app).run;
+  if (main === null || !isAtMain(app)) return null;
+  // The kind of violation comes before the first colon.
+  const end = headline.indexOf(": ") + 1;
+  const rest = headline.slice(end).trim();
+  return html`<button class="headline" title=${words.showEvidence} @click=${() => show(acts, main)}>
+    <strong>${headline.slice(0, end)}</strong> <span ?data-long=${rest.length > SHORT_CHARS}>${rest}</span>
+  </button>`;
+}
+
+/** Render the headline for the page's header, unless the caption has it. @param {App} app @param {Acts} acts @param {boolean} hasCaption */
+function link(app, acts, hasCaption) {
+  const { headline, main } = viewOf(app).run;
+  if (main === null || (hasCaption && isAtMain(app))) return nothing;
+  return html`<button class="headline-link" title=${headline} @click=${() => show(acts, main)}>${headline}</button>`;
+}
+
+export const headlineViews = { caption, link };
