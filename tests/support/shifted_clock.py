@@ -17,6 +17,7 @@ import pytest
 from orchestrator.backends.local.fork_server import ForkServer
 
 _SHIFT: Final = "SHIFTED_CLOCK"
+_SERVER: Final = "orchestrator.backends.local.fork_server"
 
 
 @contextlib.contextmanager
@@ -31,9 +32,9 @@ def nodes_shifted(ahead_s: float, step_s: float = 0, after: int = 0) -> Iterator
     begun = subprocess.Popen
 
     def begin(command: list[str], **how: Any) -> "subprocess.Popen[bytes]":
-        if command[-1] == "orchestrator.backends.local.fork_server":
-            command = [*command[:-1], "tests.support.shifted_clock"]
-            how["env"] = {**os.environ, _SHIFT: f"{ahead_s} {step_s} {after}"}
+        if _SERVER in command:
+            command = ["tests.support.shifted_clock" if one == _SERVER else one for one in command]
+            how["env"] = {**how["env"], _SHIFT: f"{ahead_s} {step_s} {after}"}
         return begun(command, **how)
 
     with pytest.MonkeyPatch.context() as patch, contextlib.closing(ForkServer()) as tether:
@@ -51,7 +52,7 @@ def _main() -> None:
 
     # Patch before node.log is imported, because it keeps a reference to the function.
     time.time_ns = shifted
-    runpy.run_module("orchestrator.backends.local.fork_server", run_name="__main__")
+    runpy.run_module(_SERVER, run_name="__main__")
 
 
 if __name__ == "__main__":
