@@ -41,7 +41,10 @@ def as_scenario(play: Play, stories: Stories) -> tuple[dict[str, Any] | None, st
     if recipe.story is not None:
         begun = stories[recipe.story]
         if not recipe.commands:
-            return dict(begun), ""
+            if (name := recipe.parts.name) in {None, begun.get("variant")}:
+                return dict(begun), ""
+            breaks = _breaks(str(name), recipe.protocol == MULTI.name, stories)
+            return {**begun, "variant": name, "breaks": breaks}, ""
         steps = list(_flat(begun["steps"]))[: transcript.step_count]
         cut = _cut_step(play, begun)
         if cut is None:

@@ -43,8 +43,6 @@ def _check_expectation(given: Fields) -> None:
 
 
 def _check_file(top: Fields) -> None:
-    if "variant" in top and "breaks" not in top:
-        raise top.error("'breaks' is missing; name the rule that the `variant` violates first")
     if "breaks" in top and "variant" not in top:
         raise top["breaks"].error("only a scenario with a `variant` may have `breaks`")
 
@@ -155,7 +153,7 @@ FILE: Final = record(
     Field(
         "breaks",
         choice(RULES),
-        "The rule that the variant violates first. Required with variant.",
+        "The rule that the variant is expected to violate first. Needs variant.",
         None,
     ),
     MANUAL,
@@ -167,7 +165,7 @@ FILE: Final = record(
         (),
     ),
     check=_check_file,
-    dependencies={"variant": ["breaks"], "breaks": ["variant"]},
+    dependencies={"breaks": ["variant"]},
 )
 """The fields of a scenario file. Only ``title`` and ``steps`` are required."""
 

@@ -10,11 +10,11 @@ import { shareWords as words } from "./words.js";
 
 /**
  * Return the scenario of the displayed run as YAML.
- * @param {Pick<App, "source" | "timeline" | "sandbox">} app
+ * @param {Pick<App, "source" | "timeline" | "sandbox" | "meta">} app
  * @param {(path: string) => Promise<any>} load JSON from the page's own origin; null where there is none
  * @returns {Promise<string>}
  */
-export async function scenarioFile({ source, timeline, sandbox }, load = jsonOrNull) {
+export async function scenarioFile({ source, timeline, sandbox, meta }, load = jsonOrNull) {
   if (source?.kind === "sandbox") {
     const branch = currentBranch(sandbox);
     if (branch?.scenario) return toYaml(branch.scenario);
@@ -29,7 +29,9 @@ export async function scenarioFile({ source, timeline, sandbox }, load = jsonOrN
   // The name comes from an untrusted log, so look only at the table's own keys.
   const found = [name, `broken/${name}`, String(name).replace(/^multi-/, "multi/"), `broken-multi/${name}`].find((one) => all !== null && Object.hasOwn(all, one));
   if (found === undefined) throw new ShareError(words.noScenario);
-  return toYaml(all[found]);
+  // `paxos-lab scenario NAME --variant` runs a variant that the scenario's file does not name.
+  const variant = typeof meta?.variant === "string" ? meta.variant : null;
+  return toYaml(variant ? { ...all[found], variant } : all[found]);
 }
 
 /**

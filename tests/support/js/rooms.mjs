@@ -146,7 +146,7 @@ const answers = {
   /** The scenario's file, or why there is none. */
   scenario: () =>
     scenarioFile(
-      { source: request.source, sandbox: request.sandbox ?? { branches: [], current: -1 }, timeline: request.lines ? timelineOf(request) : null },
+      { source: request.source, meta: request.meta, sandbox: request.sandbox ?? { branches: [], current: -1 }, timeline: request.lines ? timelineOf(request) : null },
       async (path) => request.served?.[path] ?? null,
     ).then(
       (file) => ({ file }),

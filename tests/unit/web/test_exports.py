@@ -300,6 +300,20 @@ class TestScenario:
         told = ask("scenario", source=source, sandbox=sandbox)
         assert told["error"].endswith("it drops one message")
 
+    def test_scenario_names_the_variant_that_replaced_its_protocol(self) -> None:
+        variant = "ignore-accepted"
+        recipe = {"v": 1, "seed": 7, "nodes": 5, "variant": variant, "scenario": "basic"}
+        made = play({**recipe, "manual": False, "settings": {}, "commands": []}, scenario_data())
+        assert parse("exported", made["scenario"]).variant == variant
+        told = ask(
+            "scenario",
+            source={"kind": "run", "name": "r"},
+            meta={"variant": variant},
+            lines=recorded("local-partition"),
+            served={"scenarios.json": {"scenarios": {"partition": {"version": 1}}}},
+        )
+        assert variant in told["file"].partition("variant: ")[2]
+
     def test_scenario_of_a_run_is_found_by_its_name(self) -> None:
         lines = recorded("local-partition")
         source = {"kind": "run", "name": "r"}

@@ -90,7 +90,6 @@ def test_small_scenario_parses_into_the_model() -> None:
         ),
         (changed(settings={"number_scheme": "odd"}), ("settings", "number_scheme"), "not one of"),
         (changed(breaks="R1"), ("breaks",), "only a scenario with a `variant`"),
-        (changed(variant="small-quorum"), (), "'breaks' is missing"),
         (with_step({"kill": "n6"}), ("steps", 2, "kill"), "'n6' is not one of n1"),
         (with_step({"kill": []}), ("steps", 2, "kill"), "empty"),
         (with_step({"kill": "n1", "start": "n1"}), ("steps", 2), "not kill and start"),
