@@ -8,8 +8,8 @@ from typing import Any
 
 import click
 
+from orchestrator.admin._ending import end_with_progress
 from orchestrator.admin.live_client import DaemonPlan, LiveClient, daemon_of, ensure_daemon
-from orchestrator.console.spinner import waiting
 from orchestrator.utils._renamed import old_keywords
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
@@ -28,29 +28,39 @@ def tell(*sentences: str, aside: bool = False) -> None:
 def end(places: Places, run_owner: LiveClient, *, aside: bool = False) -> int:
     """End a live run, print its verdict, and return the exit code for ``down``.
 
-    A run in which nothing happened has the verdict ``unknown``, which is not an error here.
+    The verdict ``unknown`` is not an error here, unless the log could not be written.
 
     Raises:
         LabError: the run is still going.
     """
-    with waiting("Ending the live run and checking its log ..."):
-        ended = run_owner.ask("/live/end")
+    ended = end_with_progress(run_owner)
     if not ended["ok"] and "run" in ended:
         # A refusal has the key "run" only if the run is still going.
         raise LabError(
             "another command is ending the live run, or too many commands are queued; "
             "try again soon"
         )
-    tell(as_seen_here(places, run_owner, ended), aside=aside)
+    headline = ended.get("headline", "")
+    if headline:
+        # Not through tell(), which would rewrite a value that looks like a command.
+        click.echo("\n".join(wrapped(headline, text_width())), err=aside)
+    rest = {"sentence": ended["sentence"].removeprefix(headline).lstrip()}
+    tell(as_seen_here(places, run_owner, rest), aside=aside)
     code = int(ended.get("exit_code", 2))
     parts = ended.get("parts", [])
     for part in parts if len(parts) > 1 else ():
         click.echo(f"  {_result_of(part):<8}  {Places.shown(places.logs / part['run'])}", err=aside)
-    if code in {1, 3}:
-        worst = next((part["run"] for part in parts if part["exit_code"] == code), run_owner.run)
-        folder = shlex.quote(Places.shown(places.logs / worst))
+    worst = [
+        part["run"]
+        for part in parts or [{"run": run_owner.run, "exit_code": code}]
+        if part["exit_code"] == code
+        and part.get("headline", "") == headline
+        and not (code == 3 and part.get("is_empty"))
+    ]
+    if code in {1, 3} and worst:
+        folder = shlex.quote(Places.shown(places.logs / worst[0]))
         tell(f"For details, run `paxos-lab check {folder}`.", aside=aside)
-    return 0 if code == 3 else code
+    return 0 if code == 3 and "log_failure" not in ended else code
 
 
 def _result_of(part: Mapping[str, Any]) -> str:

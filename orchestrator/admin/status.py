@@ -58,6 +58,8 @@ def read_status(places: Places, found: FoundCluster) -> dict[str, Any]:
         return _of_docker(places, found) if found.world == "docker" else _of_local(places, found)
     seen = _look(found.daemon)
     live = {"run": seen.get("run", found.daemon.run), "standing": seen["standing"]}
+    if "log_failure" in seen:
+        live["log_failure"] = seen["log_failure"]
     if found.world == "docker":
         return {**_of_docker(places, found), **live}
     cluster = found.local(places)
@@ -289,7 +291,14 @@ def show_status(console: Console, status: dict[str, Any]) -> None:
     orders = status.get("standing")
     for text in orders or map(_describe_fault, status["faults"]):
         paragraph(console, f"{'Active fault' if orders else 'Fault'}: {text}.", "yellow")
-    if "run" in status:
+    if "log_failure" in status:
+        text = (
+            f"The live run {status['run']} cannot be fully checked, because "
+            f"{status['log_failure']}. End it with `make down`, and make room on that disk, for "
+            "example with `paxos-lab runs --keep 5`."
+        )
+        paragraph(console, text, "red")
+    elif "run" in status:
         paragraph(console, f"The live run {status['run']} continues until `make down`.")
     for node in status["nodes"]:
         if "remark" in node:

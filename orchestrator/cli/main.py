@@ -222,6 +222,7 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool) -> None:
     """
     with Loading():
         from orchestrator.console.spinner import waiting
+        from orchestrator.results._truncated import as_truncated, is_truncated
         from orchestrator.utils.json_io import indented
         from orchestrator.utils.paths import Places
         from orchestrator.utils.pipes import kept
@@ -238,6 +239,8 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool) -> None:
                 verdict = judge_path(*paths)
         except LogFormatError as error:
             raise LabError(str(error)) from error
+        if any(is_truncated(one if one.is_dir() else one.parent) for one in paths):
+            verdict = as_truncated(verdict)
         if as_json:
             print(indented(verdict.as_json()))
         else:

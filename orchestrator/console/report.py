@@ -100,12 +100,9 @@ def show_opening(
     console.rule(Text(f"{scenario.name}, {node_count} nodes, {world}", "bold"), align="left")
     paragraph(console, scenario.title + ".", "bold")
     if scenario.variant is not None:
-        paragraph(
-            console,
-            f"UNSAFE: every node runs the broken variant {scenario.variant}, "
-            f"which should violate {rule_label(scenario.breaks or 'a rule')}.",
-            "bold red",
-        )
+        goal = f", which should violate {rule_label(scenario.breaks)}" if scenario.breaks else ""
+        text = f"UNSAFE: every node runs the broken variant {scenario.variant}{goal}."
+        paragraph(console, text, "bold red")
     if scenario.manual:
         paragraph(
             console, "Manual delivery: the scenario delivers each message and fires each timer."
@@ -164,6 +161,10 @@ def show_verdict(
     if in_full:
         whole(console, verdict.as_text(width=console.width), style)
     else:
+        if verdict.headline:
+            whole(console, "\n".join(wrapped(verdict.headline, console.width)), style)
+            if with_proof:
+                console.print()
         proof = [
             verdict.breaches_text(1, width=console.width),
             verdict.conformance_text(console.width) if verdict.departed else "",

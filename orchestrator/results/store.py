@@ -15,6 +15,7 @@ from typing import Any, Final
 from orchestrator.results.staging import part_of, rename_held
 from orchestrator.utils.json_io import object_in
 from orchestrator.utils.locks import lock
+from paxos._protocols import MULTI
 from paxos.events.witnessed import NOT_JUDGED
 
 _NAME: Final = re.compile(r"(\d{8}-\d{6})-.+")
@@ -83,7 +84,13 @@ def _read(folder: Path) -> KeptRun:
 
 
 def is_partly_judged(verdict: Mapping[str, Any]) -> bool:
-    """Return whether a ``verdict.json`` lists unchecked rules. Malformed content is tolerated."""
+    """Return whether a ``verdict.json`` lists rules that recorded traffic cannot confirm.
+
+    Malformed content is tolerated.
+    """
+    # A Multi-Paxos log is always the nodes' own, so its unchecked rules have other reasons.
+    if verdict.get("protocol") == MULTI.name:
+        return False
     rules = verdict.get("rules")
     return isinstance(rules, dict) and any(
         isinstance(rule, dict) and rule.get("verdict") == NOT_JUDGED for rule in rules.values()

@@ -1,7 +1,9 @@
 """The daemon's server, which is the same in a process of the host and in a container."""
 
 import contextlib
+import io
 import os
+import sys
 from collections.abc import Callable
 from concurrent.futures import Future
 from typing import Any
@@ -17,6 +19,16 @@ from orchestrator.web.security import Refusal
 from orchestrator.web.serve import serve
 
 
+class _LossyFile(io.FileIO):
+    """A file that drops what it cannot write, so that a full disk breaks no error handler."""
+
+    def write(self, data: Any, /) -> int:
+        try:
+            return super().write(data)
+        except OSError:
+            return len(data)
+
+
 def run_daemon(plan: DaemonPlan, prepare: Callable[[SharedWorld], None]) -> None:
     """Serve one live run until it ends. ``prepare`` is called before the run starts."""
     # PYTHONPATH was set for this process only. Child processes must not inherit it, because Compose
@@ -26,6 +38,8 @@ def run_daemon(plan: DaemonPlan, prepare: Callable[[SharedWorld], None]) -> None
     # The parent reads until the pipe is closed, so no child process may inherit the pipe.
     starter = os.dup(1)
     os.dup2(2, 1)
+    stderr = _LossyFile(2, "w", closefd=False)
+    sys.stderr = io.TextIOWrapper(stderr, "utf-8", "backslashreplace", line_buffering=True)
     clear_leftovers(places.logs)
     world = LabWorld(
         places,

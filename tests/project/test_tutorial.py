@@ -1,12 +1,13 @@
 """The tutorials' commands run as written, and print what the tutorials show."""
 
 import re
+import subprocess
 
 import pytest
 
 from tests.support.multi.etcdctl import etcdctl, needs_etcdctl
 from tests.support.paths import ROOT
-from tests.support.terminal import terminal_in
+from tests.support.terminal import ended, terminal_in
 
 FAILING = ("propose n5 kiwi", "scenario promise-forgotten")
 """The commands that the first tutorial presents as failures. They exit with 1."""
@@ -46,5 +47,5 @@ def test_multi_paxos_tutorial_prints_the_output_that_is_shown(tmp_path):
                 port = terminal.port_base + int(endpoint.removeprefix("127.0.0.1:700"))
                 printed = " ".join(etcdctl(port, *rest, code=code))
             else:
-                printed = terminal.done(words, code)
+                printed = ended(terminal.begin(words, stderr=subprocess.STDOUT), code)
             assert is_shown(printed, shown), f"{words}\n{printed}"

@@ -303,7 +303,7 @@ def _run_step(
         step = step_of(verb, values)
         with waiting(f"{verb.name} ..."):
             places = Places.from_environment()
-            client = _connect(places, world, int(nodes) if nodes else None, verb)
+            client = _connect(places, world, int(nodes) if nodes else None, verb, values)
             _need_protocol(verb, values, client.protocol)
             if verb.name == "replace" and client.world == "docker" and not client.unsafe:
                 from orchestrator.admin._multi.lost_container import with_container  # noqa: PLC0415
@@ -334,7 +334,9 @@ def _finish(answer: dict[str, Any], *, as_json: bool) -> None:
     sys.exit(code)
 
 
-def _connect(places: Places, world: str | None, node_count: int | None, verb: Verb) -> LiveClient:
+def _connect(
+    places: Places, world: str | None, node_count: int | None, verb: Verb, values: dict[str, Any]
+) -> LiveClient:
     """Connect to the selected live run. If containers are up without a live run, start the run."""
     found = run_owners(places, world, node_count)
     if len(found) > 1:
@@ -344,6 +346,7 @@ def _connect(places: Places, world: str | None, node_count: int | None, verb: Ve
         )
     if found:
         return found[0]
+    from orchestrator.backends.docker._containers import containers_protocol  # noqa: PLC0415
     from orchestrator.backends.selection import clusters_up  # noqa: PLC0415 - slow to load
 
     counts = [] if world == "local" else [n for n in clusters_up() if node_count in {None, n}]
@@ -355,4 +358,7 @@ def _connect(places: Places, world: str | None, node_count: int | None, verb: Ve
             f"start local processes with `{up} WORLD=local`, or containers with `{up}`"
         )
     count = DEFAULT_NODE_COUNT if DEFAULT_NODE_COUNT in counts else counts[0]
+    if protocol := containers_protocol(count):
+        # Refuse now, so that a command for the other protocol does not start a run.
+        _need_protocol(verb, values, protocol)
     return ensure_daemon(places, DaemonPlan("docker", count))

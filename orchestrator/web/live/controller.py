@@ -183,7 +183,7 @@ class LiveController:
         """Return the content of ``live.json`` for an active run, without blocking."""
         return {
             **self._state,
-            **({"why": live.progress} if live.progress else {}),
+            **({"why": live.progress, "progress": live.progress} if live.progress else {}),
             "run": live.run if live.ended is None else None,
             "state": self._phase if live is self.live else "none",
             "line_count": live.feed.count,

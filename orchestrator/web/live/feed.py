@@ -6,6 +6,7 @@ reader starts from the beginning.
 """
 
 import asyncio
+import contextlib
 import os
 import secrets
 import threading
@@ -115,8 +116,11 @@ class Feed:
             try:
                 _write_all(self._file, b"".join(lines))
             except OSError as error:
-                # The file may end in a partial line, so nothing more is ever published.
+                # Later events would follow a gap, so nothing more is ever published.
                 self.failure = f"the log cannot be written: {error.strerror}"
+                # Remove a partial line, so that the events so far can still be read.
+                with contextlib.suppress(OSError):
+                    os.ftruncate(self._file, at)
             else:
                 for line in lines:
                     at += len(line)

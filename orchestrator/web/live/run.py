@@ -24,16 +24,18 @@ from orchestrator.harness.world import RealWorld, write_disk_read
 from orchestrator.results.consistent_cut import At
 from orchestrator.results.metrics import Figures, figures
 from orchestrator.results.writer import collect, new_run_name
-from orchestrator.scenarios.files import schema_comment
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
+from orchestrator.utils.locks import refusal
 from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import undisturbed
 from orchestrator.web.live._kv_commands import answer_of, answer_of_replacement, await_applied
-from orchestrator.web.live._recording.closer import Outcome, outcome_of, summary
+from orchestrator.web.live._recording.closer import NO_SPACE
 from orchestrator.web.live._recording.fault_record import KEEPS_DOWN
+from orchestrator.web.live._recording.outcomes import Outcome, outcome_of, summary, unwritten
 from orchestrator.web.live._recording.part import FEED as FEED  # noqa: PLC0414 - it was released here
 from orchestrator.web.live._recording.recorder import Recorder
+from orchestrator.web.live._recording.scenario_file import write_scenario
 from orchestrator.web.live._undo import faults_left, undo_faults
 from orchestrator.web.live.commands import (
     InForce,
@@ -44,7 +46,6 @@ from orchestrator.web.live.commands import (
     said_of,
 )
 from orchestrator.web.live.feed import Bells
-from orchestrator.web.live.scenario_export import as_yaml
 from orchestrator.web.live.wait_conditions import Seen, cut_off
 from orchestrator.web.security import Refusal, sentence
 from paxos._protocols import protocol_info
@@ -110,6 +111,10 @@ class LiveRun(Runner):
                     made.pop_all()
             except NodeSilent as silent:
                 raise LabError(str(silent)) from silent
+            except OSError as error:
+                if error.errno not in NO_SPACE:
+                    raise
+                raise LabError(refusal(places.home, places.logs, error)) from error
             self._open = opened.pop_all()
 
     def _set_up(self, run: str, opened: contextlib.ExitStack, made: contextlib.ExitStack) -> None:
@@ -141,6 +146,8 @@ class LiveRun(Runner):
         self._begin(self._record)
         infos = at_once(self._clients.info, self._present)
         recorder.begin(max(info.highest_instance for info in infos))
+        if failure := recorder.log_failure:
+            raise LabError(f"{failure}; make room in {Places.shown(self._places.logs)}")
 
     @property
     def _replacing(self) -> RealReplacing | None:
@@ -167,7 +174,7 @@ class LiveRun(Runner):
         return {
             "v": 1,
             "available": True,
-            "why": self.live.feed.failure or typed(" ".join([summary, *roster.sentences()])),
+            "why": self._recorder.log_failure or typed(" ".join([summary, *roster.sentences()])),
             "world": world,
             "members": list(self._cluster.members),
             "instances": dict(self._situation.instances),
@@ -254,8 +261,7 @@ class LiveRun(Runner):
             self._player.finish(record.failure)
             if self._recorder.is_short:
                 return self._result([self._collect()])
-            self._report_progress("Writing the logs, and checking the parts that are still open.")
-            return self._result(self._recorder.end())
+            return self._result(self._recorder.end(self._report_progress))
 
     # --- called for the CLI ---------------------------------------------------
 
@@ -271,6 +277,7 @@ class LiveRun(Runner):
             if any(usual.get(name) != value for usual in self._record.settings.values())
         ]
         return {
+            **({"log_failure": failure} if (failure := self._recorder.log_failure) else {}),
             "conditions": conditions,
             "exit_codes": {node: exit_.code for node, exit_ in exits.items() if exit_},
             "no_container": [
@@ -494,13 +501,23 @@ class LiveRun(Runner):
         self._follower.close()
         # The final check covers the whole run, and should have all the CPU.
         part.checker.close()
-        with part.replaced():
-            result = collect(self._places, self._cluster, record, self._report_progress)
-            if notes.steps:
-                data = notes.data(record.run, self._situation.instances)
-                path = part.folder / "scenario.yaml"
-                path.write_text(schema_comment(path) + as_yaml(data), encoding="utf-8")
-        return outcome_of(record.run, result.verdict, result.exit_code)
+        result = None
+        try:
+            with part.replaced():
+                result = collect(self._places, self._cluster, record, self._report_progress)
+                if notes.steps:
+                    data = notes.data(record.run, self._situation.instances)
+                    write_scenario(part.folder, data, self._variant, result.verdict)
+        except OSError as error:
+            if error.errno not in NO_SPACE:
+                raise
+            part.fail(error)
+        if result is None:
+            return unwritten(record.run, part.live.feed.failure)
+        outcome = outcome_of(record.run, result.verdict, result.exit_code)
+        if part.live.feed.failure:
+            outcome["note"] = "the disk is full, so its scenario.yaml may be incomplete"
+        return outcome
 
     def _result(self, outcomes: Sequence[Outcome]) -> dict[str, Any]:
         result = summary(self._recorder.part.folder, outcomes)

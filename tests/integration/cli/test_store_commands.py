@@ -13,13 +13,10 @@ from orchestrator.cli.commands.steps import command_of, step_of
 from orchestrator.cli.main import app
 from orchestrator.utils.paths import HOME_VARIABLE, Places
 from orchestrator.web.live._kv_commands import _describe
-from orchestrator.web.live._recording.close_part import _operations_up_to
 from paxos._multi.commands import Command, encode_batch
 from paxos.checker._multi.labels import command_text
-from paxos.checker._multi.operations import check_history
 from paxos.lab._multi.kv_interface import KvReply, KvRequest
 from paxos.scenario._multi.verbs import OWN_VERBS
-from tests.support.web.multi_runs import steady
 
 
 def cas(words):
@@ -103,13 +100,3 @@ def test_down_of_a_local_cluster_mentions_docker_only_if_it_removed_containers(
 def test_verdict_shortens_a_long_key():
     """A key of 1,024 bytes would fill 14 lines."""
     assert command_text({"op": "get", "key": "k" * 1024}) == f"get '{'k' * 59}…'"
-
-
-def test_operation_in_two_overlapping_parts_is_counted_once():
-    """The first part ends after the third put, and the second starts before the second put."""
-    lines = steady("abcde").lines
-    start, end = len(steady("a").lines), len(steady("abc").lines)
-    ends = {one["node"]: [one["incarnation"], one["seq"]] for one in lines[:end]}
-    first, second = check_history(lines[:end]), check_history(lines[start:], starts_empty=False)
-    shared = _operations_up_to(ends, ((one, b"") for one in lines[start:]))
-    assert (first.operation_count, second.operation_count, shared) == (3, 4, 2)

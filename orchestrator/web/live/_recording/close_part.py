@@ -29,10 +29,10 @@ from orchestrator.results._streaming.part_logs import (
 )
 from orchestrator.results.consistent_cut import At
 from orchestrator.results.journal import NODE as LAB
-from orchestrator.scenarios.files import schema_comment
 from orchestrator.utils import json_io
-from orchestrator.web.live._recording.closer import outcome_of
-from orchestrator.web.live.scenario_export import as_yaml
+from orchestrator.web.live._recording.closer import NO_SPACE
+from orchestrator.web.live._recording.outcomes import outcome_of
+from orchestrator.web.live._recording.scenario_file import write_scenario
 from paxos._judging import check_part
 from paxos._protocols import MULTI
 from paxos.checker import OK, UNKNOWN, VIOLATED, Verdict
@@ -65,12 +65,13 @@ def close_part(job_file: Path, staging: Path) -> list[dict[str, Any]]:
     _write_run(staging, table, events, survey, lambda number: number > highest_before, job)
     history = (json_io.compact(entry) + b"\n" for entry in job["history"])
     (staging / "history.jsonl").write_bytes(b"".join(history))
+    is_multi = table.get("protocol") == MULTI.name
+    verdict, whys = _check_multi(folder, staging, job) if is_multi else check_long_run(staging)
+    outcome = _save(staging, table["run"], verdict, whys, job["expectations"])
     if job["scenario"]:
-        text = schema_comment(folder / "scenario.yaml") + as_yaml(job["scenario"])
-        (staging / "scenario.yaml").write_text(text, encoding="utf-8")
-    if table.get("protocol") == MULTI.name:
-        return [_check_multi(folder, staging, job)]
-    outcome = _check(staging, table["run"], job["expectations"])
+        write_scenario(staging, job["scenario"], table["variant"], verdict)
+    if is_multi:
+        return [outcome]
 
     older = {number for number in survey.active | survey.recovered if number <= highest_before}
     older -= set(table["instances"].values())
@@ -90,14 +91,16 @@ def close_part(job_file: Path, staging: Path) -> list[dict[str, Any]]:
     return [outcome, *_check_continued([*sources, (table, staging)], continued)]
 
 
-def _check_multi(folder: Path, staging: Path, job: Mapping[str, Any]) -> dict[str, Any]:
+def _check_multi(
+    folder: Path, staging: Path, job: Mapping[str, Any]
+) -> tuple[Verdict, dict[str, Any]]:
     """Check a Multi-Paxos part from its start, and give the next part its own start."""
     with contextlib.suppress(FileNotFoundError):
         shutil.copyfile(folder / START_FILE, staging / START_FILE)
     verdict, whys, next_start = check_part(staging)
     if run := job.get("next_run"):
         next_start.write(folder.with_name(run), run)
-    return _save(staging, job["table"]["run"], verdict, whys, job["expectations"])
+    return verdict, whys
 
 
 def _earlier_parts(logs: Path, table: Table) -> list[Table]:
@@ -144,7 +147,7 @@ def _check_continued(parts: list[tuple[Table, Path]], instances: set[int]) -> li
     folder = staging / "joined"
     folder.mkdir()
     _write_run(folder, table, events, _survey_of(first, last), instances.__contains__)
-    outcome = _check(folder, run, []) if table["instances"] else None
+    outcome = _save(folder, run, *check_long_run(folder), []) if table["instances"] else None
     if outcome is None or not outcome["exit_code"]:
         shutil.rmtree(folder)
         return []
@@ -221,10 +224,6 @@ def _framed(
         yield line, encode(line)
 
 
-def _check(folder: Path, run: str, expectations: list[Line]) -> dict[str, Any]:
-    return _save(folder, run, *check_long_run(folder), expectations)
-
-
 def _save(
     folder: Path, run: str, found: Verdict, whys: dict[str, Any], expectations: list[Line]
 ) -> dict[str, Any]:
@@ -244,4 +243,9 @@ if __name__ == "__main__":
     with contextlib.suppress(OSError):
         # The nodes get the CPU first.
         os.nice(_NICE)
-    print(json.dumps(close_part(Path(sys.argv[1]), Path(sys.argv[2]))))
+    try:
+        print(json.dumps(close_part(Path(sys.argv[1]), Path(sys.argv[2]))))
+    except OSError as failure:
+        if failure.errno not in NO_SPACE:
+            raise
+        sys.exit(failure.errno)

@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import Any, Final
 
+from orchestrator.results._truncated import mark_truncated
 from orchestrator.results.checking import Judge
 from orchestrator.results.staging import aside_of, held, rename_held
 from orchestrator.utils import json_io
@@ -72,7 +73,14 @@ class Part:
     def take(self, lines: list[Line]) -> None:
         """Append events."""
         self.live.feed.append([encode(line) for line in lines])
+        if self.live.feed.failure:
+            mark_truncated(self.folder)
         self.checker.notice()
+
+    def fail(self, error: OSError) -> None:
+        """Note that a file of this part could not be written, so that it cannot be checked."""
+        feed = self.live.feed
+        feed.failure = feed.failure or f"the log cannot be written: {error.strerror}"
 
     def events(self) -> Iterator[Line]:
         """Read back the events so far."""

@@ -11,8 +11,9 @@ from orchestrator.harness.runner import RealRun
 from orchestrator.results._run_folder import ALL_UNDONE, LONG_COUNT
 from orchestrator.results.consistent_cut import At
 from orchestrator.results.journal import NODE as LAB
-from orchestrator.web.live._recording.closer import Closer, Outcome, worst_verdict
+from orchestrator.web.live._recording.closer import Closer
 from orchestrator.web.live._recording.fault_record import FaultRecord
+from orchestrator.web.live._recording.outcomes import Outcome, worst_verdict
 from orchestrator.web.live._recording.part import MULTI_PART_BYTES, Part, part_size
 from orchestrator.web.live._recording.progress import ProgressReader, Seen
 from orchestrator.web.live._recording.watch import LiveWatch
@@ -138,10 +139,16 @@ class Recorder:
         return {"part": {"number": self._number, "previous": previous, "verdict": verdict}}
 
     @property
+    def log_failure(self) -> str:
+        """Why a part could not be written, or empty if all parts could."""
+        earlier = (one["log_failure"] for one in self._closer.outcomes if "log_failure" in one)
+        return str(next(earlier, self.part.live.feed.failure))
+
+    @property
     def is_short(self) -> bool:
-        """Whether the run has one part, which is small enough to be checked in memory."""
+        """Whether the run has one complete part, which is small enough to be checked in memory."""
         is_small = self.watch.part_count < LONG_COUNT and self.part.live.feed.size < _LONG_BYTES
-        return self._number == 1 and is_small
+        return self._number == 1 and is_small and not self.log_failure
 
     @property
     def is_full(self) -> bool:
@@ -193,15 +200,15 @@ class Recorder:
             self._forget_old_names()
             self.watch.forget_old_events()
 
-    def end(self) -> list[Outcome]:
-        """Close the last part, and wait for the results of all parts."""
+    def end(self, report: Callable[[str], None]) -> list[Outcome]:
+        """Close the last part, and wait for the results of all parts, with progress messages."""
         record, count = self.record, self.notes.command_count
         wrong = [text for text in (record.failure, *record.left) if text]
         evidence = "; ".join(wrong) or f"{count} command{'' if count == 1 else 's'}"
         job = self._job([{"expectation": ALL_UNDONE, "met": not wrong, "evidence": evidence}])
         self.watch.switch(lambda _lines: None)
         self._close(self.part, job, is_last=True)
-        return self._closer.wait()
+        return self._closer.wait(report)
 
     def stop_checking(self) -> None:
         """Stop the live checker of the current part."""

@@ -149,7 +149,12 @@ class LiveWatch(Watch):
             self.learned = {key: known for key, known in self.learned.items() if key in named}
 
     def _await(self, node: str, end: At, limit_s: float) -> bool:
-        return bool(self.wait_for(lambda _: self.positions()[node] >= end or None, limit_s))
+        """Wait for a node's events up to ``end``. Give up if none arrives for ``limit_s``."""
+        while (before := self.positions()[node]) < end:
+            self.wait_for(lambda _: self.positions()[node] >= end or None, limit_s)
+            if self.positions()[node] == before:
+                return False
+        return True
 
     # --- called with the lock held ------------------------------------------------------
 
