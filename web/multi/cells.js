@@ -62,11 +62,13 @@ export function rowsAt({ replicas }, members, at, columns) {
     const shown = (/** @type {number} */ index) => ({ name: batches[index].name, colour: styleOf(styles, batches[index].name).index });
     return { ...column, shown, marks: replicas.marksOf(column.slot, at) };
   });
-  const chosen = slots.map(/** @returns {Cell} */ ({ slot, isFolded, isSkipped, shown }) => {
+  const chosen = slots.map(/** @returns {Cell} */ ({ slot, isFolded, isSkipped, shown, marks }) => {
     const batches = isFolded ? [] : replicas.chosenAt(slot, at).map(shown);
     if (batches.length > 0) return { state: batches.length > 1 ? "conflict" : "chosen", batches };
     if (nodes.some(({ compacted }) => slot <= compacted) && !isSkipped) return { state: "snapshot", batches };
-    return { state: slot < highest && epochOf(slot) === epochOf(highest) && !isSkipped ? "gap" : "empty", batches };
+    // A slot that a node has applied holds up no later slot. Its votes may be in an earlier part of the run.
+    const isOpen = !isSkipped && !marks.some(({ state }) => state === "applied");
+    return { state: slot < highest && epochOf(slot) === epochOf(highest) && isOpen ? "gap" : "empty", batches };
   });
   const rows = nodes.map((state) => {
     const cells = slots.map(/** @returns {Cell} */ ({ slot, marks, shown }) => {

@@ -65,6 +65,14 @@ def test_a_slot_behind_a_gap_is_learned_but_not_applied():
     assert (before["n1"]["leads"], after["n1"]["leads"]) == ("1.n1", None)
 
 
+def test_a_slot_that_was_chosen_before_the_log_starts_is_no_gap():
+    lines = steady(["plum", "pear"]).lines
+    started = [line for line in lines if line["event"] == "node_started"]
+    later = started + lines[position(lines, event="slot_applied", slot=1) :]
+    [grid] = ask("grids", later, positions=[len(later) - 1])
+    assert texts(grid["chosen"])[:2] == ["empty", "chosen fruit=pear"]
+
+
 def test_two_nodes_that_believe_that_they_lead_are_both_marked():
     """The old leader has not heard of the new ballot."""
     cluster = steady(["plum"])
