@@ -18,6 +18,7 @@ from google.protobuf.message import DecodeError, Message
 from node._multi import kv_codec, kv_names
 from node._multi.inputs import OutcomeUnknown
 from node._multi.kv_codec import PreviousValueLost, Unsupported
+from node._multi.reply_budget import ReplyBudget
 from node.wire import _kv_pb2 as wire
 from paxos._multi.calls import CallRefused, TooManyCalls
 from paxos._multi.commands import MAX_NUMBER, Command, InvalidCommand, Result, Status
@@ -82,6 +83,7 @@ class _KvService(grpc.GenericRpcHandler):
     def __init__(self, driver: Driver, default_timeout_s: float) -> None:
         self._driver = driver
         self._default_timeout_s = default_timeout_s
+        self._budget = ReplyBudget(lambda: driver.replica.learner.store, default_timeout_s)
         self._handlers = {
             kv_names.RANGE: self._through_log(
                 wire.RangeRequest, kv_codec.range_command, kv_codec.range_response
@@ -119,7 +121,7 @@ class _KvService(grpc.GenericRpcHandler):
             except PreviousValueLost:
                 raise _previous_value_lost(result) from None
 
-        return _handler(request_class, respond)
+        return _handler(request_class, self._budget.limit(respond))
 
     async def _submit(self, command: Command, context: _Context) -> Result:
         command, cause = _with_metadata(command, context)

@@ -9,6 +9,7 @@ from orchestrator.scenarios._multi_catalog import multi_paths
 from orchestrator.scenarios.files import read_scenario
 from tests.support.docker_lab import lab_of
 from tests.support.multi.etcdctl import etcdctl, needs_etcdctl
+from tests.support.multi.full_store import FULL_KEY_COUNT, fill_and_list
 from tests.support.terminal import latest_verdict
 from tests.support.thorough import THOROUGH
 
@@ -75,6 +76,17 @@ def test_running_node_and_removed_volume_are_replaced(lab):
     assert etcdctl(port(2), "get", "fruit") == ["fruit", "apple"]
     lab.done("down", "--nodes", "3")
     assert latest_verdict(lab.home)["verdict"] == "ok"
+
+
+def test_node_survives_200_clients_that_list_a_full_store_at_once(lab):
+    lab.done(*UP)
+    before = lab.inspect(1)
+    assert before["HostConfig"]["Memory"] == 512 * 1024 * 1024
+    key_counts, write_count = fill_and_list(f"127.0.0.1:{lab.layout.paxos_port(1)}", 200)
+    assert key_counts == [FULL_KEY_COUNT] * 200
+    assert write_count > 10
+    after = lab.inspect(1)["State"]
+    assert (after["Running"], after["StartedAt"]) == (True, before["State"]["StartedAt"])
 
 
 @pytest.mark.parametrize("name", multi_paths() if THOROUGH else ["multi-replace"])

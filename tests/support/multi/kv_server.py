@@ -44,7 +44,7 @@ class MemoryDriver:
 
 
 @contextlib.contextmanager
-def serving(driver, **options):
+def serving(driver, channel_options=CHANNEL_OPTIONS, **options):
     """Serve the driver from another thread, and yield a channel to it."""
 
     async def start():
@@ -60,7 +60,7 @@ def serving(driver, **options):
     try:
         server, port = asyncio.run_coroutine_threadsafe(start(), loop).result()
         try:
-            with grpc.insecure_channel(f"127.0.0.1:{port}", CHANNEL_OPTIONS) as channel:
+            with grpc.insecure_channel(f"127.0.0.1:{port}", channel_options) as channel:
                 yield channel
         finally:
             asyncio.run_coroutine_threadsafe(server.stop(None), loop).result()
