@@ -31,6 +31,11 @@ def why_not_replaceable(found: Survey, node_id: NodeId) -> str | None:
 def swap_disk(folder: Path, files: RealFiles, record: FormatRecord) -> str:
     """Carry out the three steps. Return the subdirectory with the old disk, or "" if none."""
     make_segment(files, RECOVERING, first_line(record))
+    return finish_swap(folder, files)
+
+
+def finish_swap(folder: Path, files: RealFiles) -> str:
+    """Carry out the steps after the first, or what an interruption left of them."""
     aside = move_aside(folder, files)
     files.rename(RECOVERING, segment_name(1))
     files.sync_directory()

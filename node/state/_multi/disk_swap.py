@@ -9,8 +9,8 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
-from node.state._aside import last_aside, move_aside, swap_disk, why_not_replaceable
-from node.state.files import RealFiles, sync_folder
+from node.state._aside import finish_swap, last_aside, move_aside, swap_disk, why_not_replaceable
+from node.state.files import LOCK, RealFiles
 from node.state.formatting import names_of, owned
 from node.state.inspection import Health, Survey, survey
 from node.state.recovery import ASIDE, NotReplaced
@@ -24,6 +24,10 @@ from paxos.storage.segments import RECOVERING, make_segment
 _DISK_NAME: Final = re.compile(r"[A-Za-z0-9._-]{1,32}")
 _RECOVER_ADVICE: Final = "the `recover` command brings it back as a non-voting node"
 _MAX_SKIPPED_START_COUNT: Final = 10_000
+_RESTORE_NOTE: Final = re.compile(rb"restore ([0-9]{1,9})\n")
+"""How ``RECOVERING`` begins during a restore. The number is that of the disk that comes back."""
+_RETURNING: Final = f"{ASIDE}.returning"
+"""The name of that disk's directory once the disk that it replaces is completely set aside."""
 
 
 def with_replace_advice(message: str, node: str) -> str:
@@ -70,6 +74,9 @@ def new_disk(
     _need_known_identity(found, node_id)
     folder = root / node_name(node_id)
     with owned(folder) as files:
+        # During a restore, the files in the state directory are only a part of a disk.
+        if note := _RESTORE_NOTE.match(_unfinished(files)):
+            _finish_restore(folder, files, int(note[1]))
         record = FormatRecord(
             cluster,
             node_id,
@@ -98,6 +105,8 @@ def _need_known_identity(found: Survey, node_id: NodeId) -> None:
 def restore_disk(folder: Path, *, above: int) -> str:
     """Exchange a node's disk with the one that was set aside last. This is a fault, for tests.
 
+    If an earlier call was interrupted, this call only finishes that exchange.
+
     Args:
         above: the node's highest incarnation known to any log or peer.
 
@@ -105,25 +114,57 @@ def restore_disk(folder: Path, *, above: int) -> str:
         The subdirectory that holds the disk that was taken out, or "" if there was none.
 
     Raises:
-        NotReplaced: no disk was set aside.
+        NotReplaced: no disk was set aside, or an unfinished exchange cannot be continued.
         StorageError: the node is running, or its directory is not writable.
     """
     with owned(folder) as files:
-        previous = folder / f"{ASIDE}-{last_aside(folder)}"
+        unfinished = _unfinished(files)
+        if note := _RESTORE_NOTE.match(unfinished):
+            return _finish_restore(folder, files, int(note[1]))
+        if unfinished.startswith(b"{"):
+            # An interrupted replacement may have set aside only a part of the disk to restore.
+            finish_swap(folder, files)
+        elif unfinished:
+            raise NotReplaced(
+                f"{folder / RECOVERING} does not say which disks were being exchanged; "
+                f"`paxos-lab replace {folder.name}` gives the node a new disk"
+            )
+        number = last_aside(folder)
+        previous = folder / f"{ASIDE}-{number}"
         if not previous.is_dir():
             raise NotReplaced(f"{folder.name} has no old disk to restore: none was set aside")
-        starts = max(above, starts_of(files))
+        # This comes first, so that no node can start from the restored disk with its old count.
+        _skip_starts(previous, max(above, starts_of(files)))
         # A node refuses to start while this file exists, so it never sees a half-moved disk.
-        make_segment(files, RECOVERING, b"")
-        aside = move_aside(folder, files)
-        for path in sorted(previous.iterdir()):
+        make_segment(files, RECOVERING, b"restore %d\n" % number)
+        return _finish_restore(folder, files, number)
+
+
+def _unfinished(files: RealFiles) -> bytes:
+    """Return the content of the file that marks an unfinished exchange, if there is one."""
+    return files.read(RECOVERING) if RECOVERING in files.names() else b""
+
+
+def _finish_restore(folder: Path, files: RealFiles, number: int) -> str:
+    """Exchange the disk with old disk ``number``. The directories show which steps are done."""
+    previous, returning = folder / f"{ASIDE}-{number}", folder / _RETURNING
+    taken_out = folder / f"{ASIDE}-{number + 1}"
+    if previous.is_dir():
+        if not taken_out.is_dir():
+            move_aside(folder, files)
+        previous.rename(returning)
+    files.sync_directory()
+    if returning.is_dir():
+        # The state directory keeps its own lock file, which this process holds.
+        (returning / LOCK).unlink(missing_ok=True)
+        for path in sorted(returning.iterdir()):
             path.rename(folder / path.name)
-        previous.rmdir()
-        sync_folder(folder)
-        files.remove(RECOVERING)
         files.sync_directory()
-    _skip_starts(folder, starts)
-    return aside
+        returning.rmdir()
+        files.sync_directory()
+    files.remove(RECOVERING)
+    files.sync_directory()
+    return taken_out.name if taken_out.is_dir() else ""
 
 
 def _skip_starts(folder: Path, starts: int) -> None:

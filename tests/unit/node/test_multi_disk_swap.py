@@ -4,7 +4,7 @@ import json
 import os
 import shutil
 from contextlib import closing, suppress
-from itertools import count
+from itertools import count, groupby
 from pathlib import Path
 
 import pytest
@@ -19,7 +19,8 @@ from paxos._multi.commands import Command
 from paxos._multi.messages import EPOCH_SLOT_COUNT
 from paxos._multi.records import ORIGINAL_DISK, Checkpoint
 from paxos._multi.store import Store
-from paxos.storage import Damaged, open_storage
+from paxos.protocol import AcceptorRecord, Ballot, Proposal
+from paxos.storage import Damaged, open_storage, read_storage
 from paxos.storage.damage import corrupt
 from paxos.storage.virtual import Killed
 
@@ -114,7 +115,7 @@ def trace(patch, kill_at=None):
 
         return step
 
-    for name in ("rename", "mkdir", "pwrite"):
+    for name in ("rename", "mkdir", "pwrite", "rmdir", "unlink"):
         patch.setattr(os, name, traced(name, getattr(os, name)))
     patch.setattr("node.state.files.sync_content", traced("sync file", lambda _: None))
     patch.setattr("node.state.files.sync_names", traced("sync directory", lambda _: None))
@@ -141,6 +142,91 @@ def test_swap_that_is_killed_at_any_step_can_be_run_again(root, tmp_path, monkey
         assert (found.disk, found.incarnation) == ("second", 3), kill_at
         assert segments(copy / "n1/aside-1") == old, kill_at
     assert seen == {ORIGINAL_DISK, "refused", "first"}
+
+
+def grow(root):
+    """Give n1's disk two more segments."""
+    ballot = Ballot(1, 1)
+    with closing(RealFiles(root / "n1")) as files:
+        storage, _ = open_storage(files, "lab", 1, MEMBERS, protocol="multi")
+        for slot in (2, 3, 4):
+            storage.append([AcceptorRecord(slot, ballot, Proposal(ballot, "v" * 12_000))])
+        storage.sync()
+
+
+def disks_in(folder):
+    """Return the name and slots of the node's disk, and of each old disk from the oldest on."""
+    found = (read_storage(RealFiles(place)) for place in (folder, *sorted(folder.glob("aside*"))))
+    return [(one.disk, list(one.instances)) for one in found]
+
+
+def interruptions(root, monkeypatch, operation):
+    """Yield a copy of the cluster for each step before which the operation can be killed."""
+    for kill_at in count():
+        copy = shutil.copytree(root, root.with_name(str(kill_at)))
+        with monkeypatch.context() as patch, suppress(Killed):
+            trace(patch, kill_at)
+            operation(copy)
+            return
+        yield copy
+
+
+def restore(root):
+    return restore_disk(root / "n1", above=6)
+
+
+def replace(root, disk="c"):
+    return new_disk(root, *LAB, 1, disk=disk, epoch=0, above=0)
+
+
+OLD, NEW = (ORIGINAL_DISK, [2, 3, 4]), ("b", [2, 3, 4])
+
+
+@pytest.fixture
+def two_disks(root):
+    """The cluster after n1's disk was replaced. Both disks have several segments."""
+    grow(root)
+    replace(root, "b")
+    grow(root)
+    assert len(segments(root / "n1")) == len(segments(root / "n1/aside-1")) == 3
+    return root
+
+
+def test_restore_that_is_killed_at_any_step_is_finished_by_a_second(two_disks, monkeypatch):
+    """Meanwhile the node finds one of the two disks complete, or refuses to start."""
+    seen = []
+    for copy in interruptions(two_disks, monkeypatch, restore):
+        try:
+            found = disks_in(copy / "n1")[0]
+        except Damaged:
+            found = "refused"
+        seen.append(found)
+        if found != OLD:
+            assert restore(copy) == "aside-2"
+        assert disks_in(copy / "n1") == [OLD, NEW], copy.name
+        assert start(copy, 1).incarnation == 7
+    assert [found for found, _ in groupby(seen)] == [NEW, "refused", OLD]
+
+
+def test_replacement_after_a_killed_restore_keeps_both_disks(two_disks, monkeypatch):
+    for copy in interruptions(two_disks, monkeypatch, restore):
+        replace(copy)
+        current, *aside = disks_in(copy / "n1")
+        assert (current, sorted(aside)) == (("c", []), [NEW, OLD]), copy.name
+
+
+def test_restore_after_a_killed_replacement_keeps_both_disks(two_disks, monkeypatch):
+    for copy in interruptions(two_disks, monkeypatch, replace):
+        restore(copy)
+        assert disks_in(copy / "n1") in ([OLD, NEW], [NEW, OLD, ("c", [])]), copy.name
+
+
+def test_restore_refuses_to_guess_what_an_earlier_release_left_unfinished(two_disks):
+    (two_disks / "n1/segment.recovering").write_text("\t\t\n")
+    before = segments(two_disks / "n1")
+    with pytest.raises(NotReplaced, match="does not say which disks"):
+        restore(two_disks)
+    assert segments(two_disks / "n1") == before
 
 
 def test_swap_syncs_between_its_steps(root, monkeypatch):
