@@ -26,6 +26,9 @@ BLOCK: Final = 10
 CLUSTER_BLOCK: Final = 40
 """The larger task size for a cluster, where scheduling a task takes as long as running a seed."""
 
+_MULTI_SEED_COST: Final = 10
+"""A Multi-Paxos seed takes at least as long as this many others, so its tasks have fewer seeds."""
+
 _parts_of: Final = cache(parts_of)
 
 
@@ -51,7 +54,8 @@ class FuzzOrder:
     Attributes:
         node_counts: the possible cluster sizes; empty for the plans' default.
         variant: the broken variant to run, if any.
-        seconds: the time after which no further block starts; ``None`` for no limit.
+        seconds: the run ends with the first block that finishes after this time; ``None`` for
+            no limit.
         jobs: the number of processes; with 1, seeds run in this process.
         recovers: whether nodes lose their disks and are recovered.
         scheduler: the address of a Dask cluster to use instead of local processes.
@@ -90,7 +94,8 @@ def fuzz(wish: FuzzOrder, progress: Callable[[FuzzResult], None]) -> FuzzResult:
                 found.seconds = time.monotonic() - began
                 found.seed = seed
                 progress(found)
-                if seed is not None:
+                # Leaving the loop also cancels the blocks that are queued in the workers.
+                if seed is not None or (wish.seconds is not None and found.seconds >= wish.seconds):
                     break
         except KeyboardInterrupt:
             found.interrupted = True
@@ -105,6 +110,8 @@ def fuzz(wish: FuzzOrder, progress: Callable[[FuzzResult], None]) -> FuzzResult:
 
 def _blocks(order: FuzzOrder) -> Iterator[Callable[[], tuple[Tally, int | None]]]:
     size = BLOCK if order.scheduler is None else CLUSTER_BLOCK
+    if order.protocol == "multi":
+        size = max(1, size // _MULTI_SEED_COST)
     end = order.first + order.count
     for start in range(order.first, end, size):
         yield partial(_run_block, order, range(start, min(start + size, end)))

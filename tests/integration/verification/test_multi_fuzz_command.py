@@ -32,6 +32,12 @@ class TestFuzzMulti:
         totals = json.loads(_fuzz(tmp_path, "--seeds", "2..2", "--json").stdout)["totals"]
         assert "replacements" not in totals
 
+    @pytest.mark.parametrize("jobs", ["1", "2"])
+    def test_time_limit_ends_the_run_after_the_current_seed(self, tmp_path, jobs):
+        """With two jobs, further seeds are already queued when the time is up."""
+        result = _fuzz(tmp_path, "--seeds", "1..99", "--time", "0.02", "--jobs", jobs)
+        assert re.search(r"^[01] seeds, ", result.output, re.MULTILINE), result.output
+
     @pytest.mark.slow
     def test_a_failure_is_shrunk_and_saved_as_a_run_that_can_be_checked(self, tmp_path):
         result = _fuzz(tmp_path, "--seeds", "1..5", "--variant", "leader-reads-alone", "--json")
