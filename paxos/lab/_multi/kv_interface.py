@@ -37,7 +37,8 @@ class KvReply:
         found: whether the key existed before the command, if the reply says so.
         value: what the key held before the command, if the reply says so.
         reason: an explanation, if the outcome is not ``ok``.
-        error_code: the gRPC status of a call to a real node that failed. It is not logged.
+        error_code: the gRPC status of a call that failed; a simulated node gives it only for the
+            store's limits. It is not logged.
     """
 
     outcome: str

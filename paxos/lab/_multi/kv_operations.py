@@ -18,6 +18,9 @@ from paxos.scenario.verb import RUNNING
 
 CALL_TIMEOUT_S: Final = 3.0
 """How long a client waits for one node before it tries the next, if it has several to try."""
+FIRST_PAUSE_S: Final = 0.1
+MAX_PAUSE_S: Final = 2.0
+"""A workload's client pauses after all its nodes have refused. The pause doubles up to this."""
 RESERVED_SESSION_COUNT: Final = 64
 """How many of the latest named writes keep their session, so that a retry gets their result."""
 
@@ -52,7 +55,11 @@ class KvOperation(Operation):
 
 @dataclass(slots=True)
 class _Attempts:
-    """A request in progress, which moves on to the next node until one replies."""
+    """A request in progress, which moves on to the next node until one replies.
+
+    Attributes:
+        pause_s: how long to wait once all nodes have refused; ``None`` to give up then.
+    """
 
     operation: KvOperation
     client: str
@@ -60,8 +67,13 @@ class _Attempts:
     nodes: deque[str]
     until_ns: int
     on_end: Callable[[KvReply], None]
+    pause_s: float | None = None
     may_have_run: bool = False
     refusal_count: int = 0
+
+    def give_up(self, last_reply: KvReply) -> None:
+        """End the request without a result."""
+        self.on_end(replace(last_reply, outcome="unknown") if self.may_have_run else last_reply)
 
 
 class KvOperations(Operations):
@@ -74,6 +86,7 @@ class KvOperations(Operations):
     def __init__(self, world: World, backend: MultiBackend) -> None:
         super().__init__(world)
         self._kv = backend.kv
+        self._replacing = backend.replacing
         self._first_number = self._next_number = backend.first_command_number
         self._session_count = self._call_count = self._workload_count = 0
         self._free_sessions: list[str] = []
@@ -207,7 +220,9 @@ class KvOperations(Operations):
             request = self._numbered(as_call(action), session)
             until_ns = self._world.now_ns() + workload.timeout_ms * MS
             name = f"{label}.{client.number}"
-            self._call(_Attempts(operation, name, request, own_nodes, until_ns, on_end))
+            self._call(
+                _Attempts(operation, name, request, own_nodes, until_ns, on_end, FIRST_PAUSE_S)
+            )
 
         for client in clients_of(workload, suffix):
             own_nodes = deque(nodes)
@@ -277,7 +292,7 @@ class KvOperations(Operations):
         )
 
     def _go_on(self, attempts: _Attempts, call: Call, reply: KvReply) -> None:
-        """End a request, or try the next node. Give up once all nodes refuse consecutively."""
+        """End a request, or try the next node. Pause or give up once all nodes have refused."""
         if self._is_over:
             return
         if reply.outcome == "ok":
@@ -289,10 +304,28 @@ class KvOperations(Operations):
         attempts.refusal_count = 0 if has_waited else attempts.refusal_count + 1
         attempts.nodes.rotate(-1)
         has_choice = len(attempts.nodes) > max(attempts.refusal_count, 1)
-        if has_choice and now_ns < attempts.until_ns:
+        left_s = (attempts.until_ns - now_ns) / SECOND
+        if has_choice and left_s > 0:
+            self._call(attempts)
+        # A full store is no outage, so waiting would not help.
+        elif attempts.pause_s and left_s > 0 and reply.error_code != "RESOURCE_EXHAUSTED":
+            resume = partial(self._resume, attempts, reply)
+            self._replacing.call_later(
+                min(attempts.pause_s, left_s), partial(self._in_turn, resume)
+            )
+            attempts.pause_s = min(2 * attempts.pause_s, MAX_PAUSE_S)
+        else:
+            attempts.give_up(reply)
+
+    def _resume(self, attempts: _Attempts, last_reply: KvReply) -> None:
+        """Try all nodes again after a pause, unless the request's time is up."""
+        if self._is_over:
+            return
+        attempts.refusal_count = 0
+        if self._world.now_ns() < attempts.until_ns:
             self._call(attempts)
         else:
-            attempts.on_end(replace(reply, outcome="unknown") if attempts.may_have_run else reply)
+            attempts.give_up(last_reply)
 
     def _in_turn(self, work: Callable[[], None]) -> None:
         """Do the work now, or queue it if other work is in progress.

@@ -109,6 +109,7 @@ def reply_of(result: Result | NoResult) -> KvReply:
         case Status.SUPERSEDED:
             return KvReply("unknown", reason="its session has already sent a later write")
         case Status.STORE_FULL:
-            return KvReply("failed", reason="the store is full")
+            return KvReply("failed", reason="the store is full", error_code="RESOURCE_EXHAUSTED")
         case Status.TOO_MANY_SESSIONS:
-            return KvReply("failed", reason="the store has reached its limit of sessions")
+            reason = "the store has reached its limit of sessions"
+            return KvReply("failed", reason=reason, error_code="RESOURCE_EXHAUSTED")

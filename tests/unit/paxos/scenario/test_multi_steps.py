@@ -57,8 +57,33 @@ def test_write_that_may_have_run_is_unknown_even_if_the_last_call_was_refused():
 
 def test_workload_ends_when_all_nodes_are_down():
     """Each request is refused at once, which must not lead to a deep recursion."""
-    run = run_of(scenario_of({"kill": "all"}, {"workload": {"name": "w", "operations": 500}}))
+    load = {"name": "w", "operations": 500, "timeout_ms": 1}
+    run = run_of(scenario_of({"kill": "all"}, {"workload": load}))
     assert (run.failure, run.operations.named("w").outcomes) == (None, {"failed": 500})
+
+
+@pytest.mark.parametrize("at", ["all", "n2"])
+def test_workload_outlasts_an_outage_of_all_nodes(at):
+    load = {"name": "load", "clients": 3, "operations": 30, "at": at, "background": True}
+    applied = {"wait": {"event": "slot_applied", "count": 6}}
+    steps = {"workload": load}, applied, {"power_loss": "all"}, {"start": "all"}, {"await": "load"}
+    run = run_of(scenario_of(*steps))
+    assert run.operations.named("load").outcomes == {"ok": 30}
+    assert check_lines(run.world.lines().all).violations == ()
+
+
+def test_workload_tries_a_request_until_its_timeout_with_growing_pauses():
+    run = run_of(scenario_of({"kill": "all"}, {"workload": {"name": "load", "operations": 1}}))
+    load = run.operations.named("load")
+    assert (load.outcomes, load.latency_ms) == ({"failed": 1}, pytest.approx(30_000))
+    assert 30 < len(load.calls) < 60
+
+
+def test_workload_does_not_wait_for_a_full_store(monkeypatch):
+    monkeypatch.setattr("paxos._multi.store.MAX_STORE_BYTES", 0)
+    load = run_of(scenario_of({"workload": {"name": "load"}})).operations.named("load")
+    assert load.outcomes["failed"]
+    assert load.latency_ms < 30_000
 
 
 def test_workload_has_unique_values_and_depends_on_its_own_seed():
