@@ -252,6 +252,9 @@ class Config:
     stop_grace_ms: int = _number(
         "How long shutdown waits for replies that are still being sent.", 500, 0, 60_000
     )
+    stop_drain_ms: int = _number(
+        "Multi-Paxos: how long shutdown first waits for open client calls.", 2_000, 0, 60_000
+    )
     reconnect_least_ms: int = _number(
         "Initial delay before reconnecting to a peer.", 100, 10, 60_000
     )

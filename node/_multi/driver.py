@@ -16,6 +16,7 @@ step would keep its new state but lose its record.
 """
 
 import asyncio
+import contextlib
 from typing import Final
 
 from node._multi import clock
@@ -99,6 +100,7 @@ class Driver:
         self._wake = asyncio.Event()
         self._resting = asyncio.Event()
         self._is_stopping = False
+        self._drained: asyncio.Event | None = None
 
     # --- inputs -----------------------------------------------------------------------
 
@@ -122,7 +124,7 @@ class Driver:
             CallRefused: the node did not take the command.
             OutcomeUnknown: the node stops before the command has a result.
         """
-        if self._is_stopping:
+        if self._is_stopping or self._drained is not None:
             raise CallRefused(f"{self._log.node} is stopping; try another node")
         call: asyncio.Future[Result] = self._loop.create_future()
         command = self._calls.open(request, call, votes=self.replica.learner.votes)
@@ -142,6 +144,9 @@ class Driver:
         except asyncio.CancelledError:
             self._cancel(name, call)
             raise
+        finally:
+            if self._drained is not None and not self._calls:
+                self._drained.set()
 
     def _gather(self, seen_count: int, left_count: int) -> None:
         """Hold the new commands back while more keep arriving."""
@@ -224,6 +229,17 @@ class Driver:
                     self._resting.set()
                 await self._wake.wait()
         self._end()
+
+    async def drain(self, limit_s: float) -> None:
+        """Refuse new commands, and wait until the open calls have ended or the time is up.
+
+        A client can send a refused write to another node. It cannot safely do so with a write that
+        was still open when the node stopped.
+        """
+        self._drained = asyncio.Event()
+        if self._calls:
+            with contextlib.suppress(TimeoutError):
+                await asyncio.wait_for(self._drained.wait(), limit_s)
 
     def stop(self) -> None:
         """Stop after the current batch."""

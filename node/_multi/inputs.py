@@ -24,7 +24,7 @@ OTHER_INPUTS: Final = {
 
 
 class OutcomeUnknown(Exception):
-    """The node stops while a command waits. The command may still take effect."""
+    """The node stops waiting for a command's result. The command may still take effect."""
 
 
 @dataclass(slots=True, eq=False)

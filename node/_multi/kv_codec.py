@@ -13,7 +13,16 @@ from google.protobuf.message import Message
 from google.protobuf.unknown_fields import UnknownFieldSet
 
 from node.wire import _kv_pb2 as wire
-from paxos._multi.commands import Command, Entry, InvalidCommand, Result, Status
+from paxos._multi.commands import (
+    MAX_KEY_BYTES,
+    MAX_NUMBER,
+    Command,
+    Entry,
+    InvalidCommand,
+    Result,
+    Status,
+    byte_count,
+)
 
 _NO_END: Final = b"\0"
 _SURROGATES: Final = range(0xD800, 0xE000)
@@ -36,6 +45,7 @@ _REFUSED_FIELDS: Final[dict[type[Message], dict[str, str]]] = {
         "ignore_value": "send the value",
     },
     wire.DeleteRangeRequest: {"range_end": "delete one key at a time"},
+    wire.AlarmRequest: {"action": "the store has no alarms"},
     wire.Compare: {"range_end": "compare one key", "lease": "the store has no leases"},
 }
 _COMPARED: Final = {
@@ -83,10 +93,14 @@ def range_command(request: wire.RangeRequest) -> Command:
         raise Unsupported(f"sort order {request.sort_order} is not supported")
     if request.sort_target not in wire.RangeRequest.SortTarget.values():
         raise Unsupported(f"sort target {request.sort_target} is not supported")
-    key, end = _key(request.key), request.range_end
-    if not end:
-        return Command("", 0, "get", key)
-    return Command("", 0, "range", key, end=None if end == _NO_END else _first_text_from(end))
+    if not request.key or not request.range_end:
+        return Command("", 0, "get", _key(request.key))
+    first = _first_key_from(request.key)
+    if first is None:
+        # The range starts above all possible keys. Any empty range gives the same result.
+        return Command("", 0, "range", "\0", end="\0")
+    end = None if request.range_end == _NO_END else _first_key_from(request.range_end)
+    return Command("", 0, "range", first, end=end)
 
 
 def put_command(request: wire.PutRequest) -> Command:
@@ -136,7 +150,10 @@ def _comparison(compare: wire.Compare) -> tuple[str, str | int]:
         raise InvalidCommand(f"the comparison's target is {operand}, but it gives {given}")
     if field == "value":
         return field, _text("expected value", compare.value)
-    return field, getattr(compare, operand)
+    # A command cannot hold every 64-bit number. No key reaches MAX_NUMBER, so a comparison with it
+    # fails, as it would with the client's number.
+    number = getattr(compare, operand)
+    return field, number if 0 <= number <= MAX_NUMBER else MAX_NUMBER
 
 
 def _key(data: bytes) -> str:
@@ -153,6 +170,19 @@ def _text(what: str, data: bytes) -> str:
         raise InvalidCommand(
             f"the {what} is not valid UTF-8 at byte {error.start}; this store holds only text"
         ) from None
+
+
+def _first_key_from(bound: bytes) -> str | None:
+    """Return the first possible key that is not below ``bound``, or ``None`` if there is none.
+
+    A bound may be longer than any key. For example, a client asks for the next page of a range by
+    appending a zero byte to the last key that it got.
+    """
+    text = _first_text_from(bound[: MAX_KEY_BYTES + 1])
+    while text is not None and byte_count(text) > MAX_KEY_BYTES:
+        # No later character would fit in place of the last one, so skip all texts with this prefix.
+        text = _first_text_from(text[:-1].encode() + b"\xff")
+    return text
 
 
 def _first_text_from(bound: bytes) -> str | None:

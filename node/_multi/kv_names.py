@@ -7,6 +7,8 @@ PUT: Final = "/etcdserverpb.KV/Put"
 DELETE_RANGE: Final = "/etcdserverpb.KV/DeleteRange"
 TXN: Final = "/etcdserverpb.KV/Txn"
 STATUS: Final = "/etcdserverpb.Maintenance/Status"
+ALARM: Final = "/etcdserverpb.Maintenance/Alarm"
+MEMBER_LIST: Final = "/etcdserverpb.Cluster/MemberList"
 
 # Sent with a request.
 SESSION_KEY: Final = "paxos-session"
@@ -17,5 +19,7 @@ CAUSE_KEY: Final = "paxos-cause"
 # Sent with an error, as trailing metadata.
 OUTCOME_KEY: Final = "paxos-outcome"
 """``failed`` (the call had no effect), ``unknown``, or the status of a write that was applied."""
+REASON_KEY: Final = "paxos-reason"
+"""The cause of an error whose own text must be the one that etcd's clients recognise."""
 REVISION_KEY: Final = "paxos-revision"
 """The store's revision after a write that was applied."""

@@ -1,15 +1,20 @@
 """The client API of a Multi-Paxos node: a subset of etcd's v3 API.
 
-The status code of an error matters for safety. etcd's Go client, and so ``etcdctl``, sends a call
-again after ``DEADLINE_EXCEEDED`` or ``CANCELLED`` from the server, and some calls after
-``UNAVAILABLE``. That client sends no session ID, so the store cannot recognise the repetition,
-and a write could take effect twice. A command that may still take effect is therefore always
-reported as ``UNKNOWN``, which the client does not retry.
+The status of an error matters for safety. etcd's clients send no session, so the store cannot
+recognise a write that they send again, and the write could take effect twice.
+
+- The Go client, and so ``etcdctl``, repeats a write after ``DEADLINE_EXCEEDED`` or ``CANCELLED``,
+  and after ``UNAVAILABLE`` with the text ``_TRY_ANOTHER_NODE``.
+- npm's ``etcd3`` repeats it after these three codes with any text, and after ``UNKNOWN``,
+  ``INTERNAL``, ``ABORTED`` and ``RESOURCE_EXHAUSTED``.
+
+A write without a session that may still take effect therefore gets ``DATA_LOSS``. Of the other
+codes, it is the only one that does not suggest that the write was refused.
 """
 
 import asyncio
 import re
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Mapping
 from typing import Any, Final, Protocol, TypeVar
 
 import grpc
@@ -21,9 +26,18 @@ from node._multi.kv_codec import PreviousValueLost, Unsupported
 from node._multi.reply_budget import ReplyBudget
 from node.wire import _kv_pb2 as wire
 from paxos._multi.calls import CallRefused, TooManyCalls
-from paxos._multi.commands import MAX_NUMBER, Command, InvalidCommand, Result, Status
+from paxos._multi.commands import (
+    MAX_NUMBER,
+    WRITES,
+    Command,
+    InvalidCommand,
+    Result,
+    Status,
+    TooLarge,
+)
 from paxos._multi.replica import Replica
 from paxos._multi.store import MAX_CLIENT_SESSION_COUNT, MAX_STORE_BYTES
+from paxos.protocol import NodeId, majority, node_name
 
 DEFAULT_TIMEOUT_S: Final = 30.0
 """The timeout of calls without a deadline, which would otherwise pile up if there is no quorum."""
@@ -33,15 +47,18 @@ VERSION: Final = "3.4.0-paxos-lab"
 _ETCD_PACKAGES: Final = ("/etcdserverpb.", "/v3lockpb.", "/v3electionpb.")
 _NUMBER: Final = re.compile(r"[0-9]{1,19}")
 _CAUSE: Final = re.compile(r"[A-Za-z0-9_-]{1,32}/[0-9]{1,19}/[0-9]{1,19}")
-_REFUSALS: Final = {
-    Status.STORE_FULL: (
-        f"the store is full (the limit is {MAX_STORE_BYTES:,} bytes); delete some keys"
-    ),
-    Status.TOO_MANY_SESSIONS: (
-        f"the store has reached its limit of {MAX_CLIENT_SESSION_COUNT:,} sessions; reuse a "
-        f"session, or send no {kv_names.SESSION_KEY}"
-    ),
-}
+_STORE_FULL: Final = f"the store is full (the limit is {MAX_STORE_BYTES:,} bytes); delete some keys"
+_TOO_MANY_SESSIONS: Final = (
+    f"the store has reached its limit of {MAX_CLIENT_SESSION_COUNT:,} sessions; reuse a "
+    f"session, or send no {kv_names.SESSION_KEY}"
+)
+
+# etcd's Go client recognises these errors by their exact texts.
+_NO_SPACE: Final = "etcdserver: mvcc: database space exceeded"
+_TOO_LARGE: Final = "etcdserver: request is too large"
+_TOO_MANY_REQUESTS: Final = "etcdserver: too many requests"
+_TRY_ANOTHER_NODE: Final = "there is no connection available"
+"""The client takes this to mean that its write was not sent, and tries its next endpoint."""
 
 _Code = grpc.StatusCode
 _Context = grpc.aio.ServicerContext[Any, Any]
@@ -71,16 +88,27 @@ class _CallError(Exception):
 
 
 def add_kv_services(
-    server: grpc.aio.Server, driver: Driver, *, default_timeout_s: float = DEFAULT_TIMEOUT_S
+    server: grpc.aio.Server,
+    driver: Driver,
+    addresses: Mapping[NodeId, str],
+    *,
+    default_timeout_s: float = DEFAULT_TIMEOUT_S,
 ) -> None:
-    """Serve etcd's API on a server that has not started yet."""
-    server.add_generic_rpc_handlers([_KvService(driver, default_timeout_s)])
+    """Serve etcd's API on a server that has not started yet.
+
+    Args:
+        addresses: the host and port of each member, as far as this node knows them.
+    """
+    server.add_generic_rpc_handlers([_KvService(driver, addresses, default_timeout_s)])
 
 
 class _KvService(grpc.GenericRpcHandler):
     """The handlers of all of etcd's methods, including those that are refused."""
 
-    def __init__(self, driver: Driver, default_timeout_s: float) -> None:
+    def __init__(
+        self, driver: Driver, addresses: Mapping[NodeId, str], default_timeout_s: float
+    ) -> None:
+        self._addresses = addresses
         self._driver = driver
         self._default_timeout_s = default_timeout_s
         self._budget = ReplyBudget(lambda: driver.replica.learner.store, default_timeout_s)
@@ -98,6 +126,8 @@ class _KvService(grpc.GenericRpcHandler):
                 wire.TxnRequest, kv_codec.txn_command, kv_codec.txn_response
             ),
             kv_names.STATUS: _handler(wire.StatusRequest, self._status),
+            kv_names.ALARM: _handler(wire.AlarmRequest, self._alarm),
+            kv_names.MEMBER_LIST: _handler(wire.MemberListRequest, self._member_list),
         }
 
     def service(self, handler_call_details: grpc.HandlerCallDetails) -> Any:
@@ -125,17 +155,24 @@ class _KvService(grpc.GenericRpcHandler):
 
     async def _submit(self, command: Command, context: _Context) -> Result:
         command, cause = _with_metadata(command, context)
-        if context.time_remaining() is not None:
-            # gRPC cancels this task at the deadline.
-            result = await self._driver.submit(command, cause)
-        else:
-            result = await self._submit_without_deadline(command, cause)
-        if result.status in _REFUSALS:
-            raise _CallError(_Code.RESOURCE_EXHAUSTED, _REFUSALS[result.status], "failed")
+        try:
+            if context.time_remaining() is not None:
+                # gRPC cancels this task at the deadline.
+                result = await self._driver.submit(command, cause)
+            else:
+                result = await self._submit_without_deadline(command, cause)
+        except OutcomeUnknown as error:
+            may_repeat = bool(command.session) or command.op not in WRITES
+            raise _unknown(str(error), _Code.UNKNOWN if may_repeat else _Code.DATA_LOSS) from None
+        if result.status is Status.STORE_FULL:
+            raise _refusal(_Code.RESOURCE_EXHAUSTED, _NO_SPACE, _STORE_FULL)
+        if result.status is Status.TOO_MANY_SESSIONS:
+            raise _CallError(_Code.RESOURCE_EXHAUSTED, _TOO_MANY_SESSIONS, "failed")
         if result.status is Status.SUPERSEDED:
             raise _unknown(
                 "the write's session has a later write or was deleted, "
-                "so the result is no longer stored"
+                "so the result is no longer stored",
+                _Code.UNKNOWN if command.session else _Code.DATA_LOSS,
             )
         return result
 
@@ -144,7 +181,7 @@ class _KvService(grpc.GenericRpcHandler):
             async with asyncio.timeout(self._default_timeout_s):
                 return await self._driver.submit(command, cause)
         except TimeoutError:
-            raise _unknown(
+            raise OutcomeUnknown(
                 f"no result within {self._default_timeout_s:g} s, the limit for a call without a "
                 "deadline; a majority of the nodes may be unreachable"
             ) from None
@@ -153,16 +190,33 @@ class _KvService(grpc.GenericRpcHandler):
         kv_codec.check_fields(request)
         replica = self._driver.replica
         store, highest = replica.learner.store, replica.elector.highest
+        # etcdctl divides by the size.
+        size_bytes = max(store.byte_count, 1)
         return wire.StatusResponse(
             header=self._header(store.revision),
             version=VERSION,
-            db_size=store.byte_count,
-            db_size_in_use=store.byte_count,
-            leader=highest.node_id,
+            db_size=size_bytes,
+            db_size_in_use=size_bytes,
+            leader=_known_leader(replica),
             raft_term=highest.round,
             raft_index=replica.learner.applied,
             raft_applied_index=replica.learner.applied,
         )
+
+    async def _alarm(self, request: wire.AlarmRequest, _context: _Context) -> Message:
+        kv_codec.check_fields(request)
+        return wire.AlarmResponse(header=self._header(self._driver.replica.learner.store.revision))
+
+    async def _member_list(self, request: wire.MemberListRequest, _context: _Context) -> Message:
+        kv_codec.check_fields(request)
+        response = wire.MemberListResponse(header=self._header(0))
+        for member in self._driver.replica.context.members:
+            # A node serves peers and clients on the same port.
+            urls = [f"http://{self._addresses[member]}"] if member in self._addresses else []
+            response.members.add(
+                id=member, name=node_name(member), peer_urls=urls, client_urls=urls
+            )
+        return response
 
     def _header(self, revision: int) -> wire.ResponseHeader:
         replica = self._driver.replica
@@ -171,6 +225,16 @@ class _KvService(grpc.GenericRpcHandler):
             revision=revision,
             raft_term=replica.elector.highest.round,
         )
+
+
+def _known_leader(replica: Replica) -> int:
+    """Return the node that this node believes to lead, or 0. As in etcd, a candidate knows none."""
+    context, links_down = replica.context, replica.elector.links_down
+    if replica.leader.leads:
+        member_count = len(context.members)
+        return context.node_id if member_count - len(links_down) >= majority(member_count) else 0
+    peer = replica.elector.leading_peer
+    return 0 if peer is None or peer in links_down else peer
 
 
 def _handler(
@@ -185,16 +249,16 @@ def _handler(
         except DecodeError:
             text = f"the request is not a valid {request_class.DESCRIPTOR.name}"
             failure = _CallError(_Code.INVALID_ARGUMENT, text, "failed")
+        except TooLarge as error:
+            failure = _refusal(_Code.INVALID_ARGUMENT, _TOO_LARGE, str(error))
         except InvalidCommand as error:
             failure = _CallError(_Code.INVALID_ARGUMENT, str(error), "failed")
         except Unsupported as error:
             failure = _CallError(_Code.UNIMPLEMENTED, str(error), "failed")
-        except OutcomeUnknown as error:
-            failure = _unknown(str(error))
         except TooManyCalls as error:
-            failure = _CallError(_Code.RESOURCE_EXHAUSTED, str(error), "failed")
+            failure = _refusal(_Code.RESOURCE_EXHAUSTED, _TOO_MANY_REQUESTS, str(error))
         except CallRefused as error:
-            failure = _CallError(_Code.UNAVAILABLE, str(error), "failed")
+            failure = _refusal(_Code.UNAVAILABLE, _TRY_ANOTHER_NODE, str(error))
         return await _abort(context, failure)
 
     return grpc.unary_unary_rpc_method_handler(handle)
@@ -203,7 +267,8 @@ def _handler(
 def _unimplemented(method: str) -> Any:
     text = (
         f"{method.partition('.')[2]:.80} is not supported; this teaching store has only "
-        "KV/Range, KV/Put, KV/DeleteRange, KV/Txn and Maintenance/Status"
+        "KV/Range, KV/Put, KV/DeleteRange, KV/Txn, Maintenance/Status, Maintenance/Alarm and "
+        "Cluster/MemberList"
     )
 
     async def handle(_requests: object, context: _Context) -> None:
@@ -237,8 +302,14 @@ def _with_metadata(command: Command, context: _Context) -> tuple[Command, str | 
     return command._replace(session=session, number=int(number)), cause
 
 
-def _unknown(reason: str) -> _CallError:
-    return _CallError(_Code.UNKNOWN, f"the outcome is unknown: {reason}", "unknown")
+def _refusal(code: _Code, etcd_text: str, reason: str) -> _CallError:
+    error = _CallError(code, etcd_text, "failed")
+    error.metadata.append((kv_names.REASON_KEY, reason))
+    return error
+
+
+def _unknown(reason: str, code: _Code) -> _CallError:
+    return _CallError(code, f"the outcome is unknown: {reason}", "unknown")
 
 
 def _previous_value_lost(result: Result) -> _CallError:

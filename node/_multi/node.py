@@ -5,6 +5,7 @@ A client's command passes through ``kv_service`` to the ``driver``, which steps 
 and ``streams``. A peer's message arrives through ``streams``, ``network`` and ``codec``.
 """
 
+from collections.abc import Iterable
 from dataclasses import asdict, fields
 
 import grpc
@@ -77,6 +78,13 @@ class MultiNode(BaseNode):
         if self._manual is not None:
             self._manual.serve(self._driver)
 
+    async def stop(self, reason: str, servers: Iterable[grpc.aio.Server]) -> None:
+        """Let the open calls finish, and then stop."""
+        # With manual delivery no message arrives by itself, so waiting would not help.
+        if self._manual is None:
+            await self._driver.drain(self._config.stop_drain_ms / 1000)
+        await super().stop(reason, servers)
+
     def _recover(self) -> None:
         config, log, replica = self._config, self._log, self._driver.replica
         log.write(
@@ -124,7 +132,8 @@ class MultiNode(BaseNode):
             names.append(CONTROL.full_name)
         else:
             served.append(self._network.incoming.handler())
-        add_kv_services(server, self._driver)
+        known = (*self._config.peers, (self._config.node, self._config.listen[0]))
+        add_kv_services(server, self._driver, {node: str(address) for node, address in known})
         server.add_generic_rpc_handlers(served)
         add_HealthServicer_to_server(self._health, server)
         reflection.enable_server_reflection(names, server)

@@ -13,6 +13,8 @@ node/_multi/kv_service.py serves these methods under etcd's names:
   /etcdserverpb.KV/DeleteRange      DeleteRangeRequest  -> DeleteRangeResponse
   /etcdserverpb.KV/Txn              TxnRequest          -> TxnResponse
   /etcdserverpb.Maintenance/Status  StatusRequest       -> StatusResponse
+  /etcdserverpb.Maintenance/Alarm   AlarmRequest        -> AlarmResponse
+  /etcdserverpb.Cluster/MemberList  MemberListRequest   -> MemberListResponse
 
 A request field that is marked "refused" is declared only so that the error can name it.
 docs/reference/etcd-api.md describes the behaviour.

@@ -122,6 +122,10 @@ class InvalidCommand(ValueError):
     """A command or batch that the store cannot run. The message says why."""
 
 
+class TooLarge(InvalidCommand):
+    """A key or value is above its size limit."""
+
+
 def byte_count(text: str) -> int:
     """Return the size of a text in UTF-8."""
     return len(text) if text.isascii() else len(text.encode())
@@ -176,7 +180,7 @@ def _validate_text(what: str, text: object, max_bytes: int) -> None:
     except UnicodeEncodeError:
         raise InvalidCommand(f"the {what} is not valid Unicode") from None
     if size > max_bytes:
-        raise InvalidCommand(f"the {what} has {size:,} bytes; the limit is {max_bytes:,}")
+        raise TooLarge(f"the {what} has {size:,} bytes; the limit is {max_bytes:,}")
 
 
 def encode_batch(commands: Iterable[Command]) -> str:

@@ -125,7 +125,8 @@ def _from_error(error: Any) -> KvReply:
         # but the node no longer knows the key's previous value.
         return KvReply("ok", outcome, int(revision), found=True)
     has_failed = outcome == "failed" or error.code() in _REJECTED
-    reason = f"{error.code().name}: {error.details()}".replace("\n", " ")
+    text = metadata.get(kv_names.REASON_KEY) or error.details()
+    reason = f"{error.code().name}: {text}".replace("\n", " ")
     return KvReply(
         "failed" if has_failed else "unknown",
         reason=reason[:_MAX_REASON_LENGTH],

@@ -7,13 +7,25 @@ import re
 import shlex
 import shutil
 import subprocess
+import threading
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import pytest
 
 from orchestrator.benchmarks._etcd_cluster import etcd_cluster
 from orchestrator.benchmarks._multi import servers
+from paxos._multi.commands import MAX_KEY_BYTES
+from tests.support.multi.kv_server import MemoryDriver, serving
+from tests.support.terminal import UP, terminal
+
+__all__ = ["terminal"]
 
 pytestmark = pytest.mark.slow
+
+# `bash .ci/etcd-3.5` unpacks etcd and etcdctl here.
+NEWER = Path(__file__).parents[3] / ".etcd-3.5"
+LONGEST_KEY = "k" * MAX_KEY_BYTES
 
 
 def _txn(compare, then, otherwise=""):
@@ -62,6 +74,11 @@ COMMANDS = [
     ("txn -w json", _txn('version("lock") = "1"', "put lock ours --prev-kv")),
     ("txn -w json", _txn('mod("lock") = "15"', "del lock --prev-kv")),
     ("txn -w json", _txn('version("lock") = "0"', "del lock")),
+    ("txn -w json", _txn('mod("fruit") = "-1"', "put fruit kiwi", "get fruit")),
+    f"put {LONGEST_KEY} last",
+    f"get k {LONGEST_KEY}x --print-value-only",
+    f"get {LONGEST_KEY}x --from-key",
+    "alarm list",
     "put '' value",
     "get ''",
     "del ''",
@@ -69,13 +86,23 @@ COMMANDS = [
 ]
 
 
-@pytest.fixture(scope="module")
-def folder(tmp_path_factory):
-    """Return a directory for the clusters. Without the tools, skip, or fail if CI=true."""
+@pytest.fixture(scope="module", params=["installed", *["3.5"] * NEWER.is_dir()])
+def folder(request, tmp_path_factory):
+    """Put one version of etcd on the PATH, and yield a directory for the clusters.
+
+    Without the tools, skip, or fail if CI=true.
+    """
+    with pytest.MonkeyPatch.context() as patch:
+        if request.param == "3.5":
+            patch.setenv("PATH", str(NEWER), prepend=os.pathsep)
+        _need_etcd()
+        yield tmp_path_factory.mktemp("etcdctl")
+
+
+def _need_etcd():
     if not (shutil.which("etcd") and shutil.which("etcdctl")):
         stop = pytest.fail if os.environ.get("CI") == "true" else pytest.skip
         stop("needs Debian's etcd-server and etcd-client")
-    return tmp_path_factory.mktemp("etcdctl")
 
 
 @pytest.fixture(scope="module")
@@ -123,7 +150,7 @@ def test_output_and_exit_codes_equal_those_of_etcd(folder, endpoints):
         ("get fruit --rev 2", "RangeRequest.revision is not supported"),
         ("del dir/ --prefix", "delete one key at a time"),
         ("lease grant 60", "Lease/LeaseGrant is not supported"),
-        ("member list", "Cluster/MemberList is not supported"),
+        ("member remove 1", "Cluster/MemberRemove is not supported"),
         ("watch fruit", ""),
     ],
 )
@@ -139,3 +166,53 @@ def test_endpoint_status_and_health(endpoints):
     status = json.loads(output)[0]["Status"]
     assert status["leader"] in {1, 2, 3}
     assert status["raftIndex"] >= 1
+
+
+def test_member_list_leads_to_every_node(endpoints):
+    _, output, _ = _etcdctl(endpoints[0], "member list -w json")
+    assert [member["name"] for member in json.loads(output)["members"]] == ["n1", "n2", "n3"]
+    code, output, _ = _etcdctl(endpoints[0], "endpoint status --cluster -w fields")
+    assert (code, re.findall(r'"MemberID" : (\d+)', output)) == (0, ["1", "2", "3"])
+
+
+def test_restart_and_replacement_cause_no_error_and_no_second_write(terminal):
+    _need_etcd()
+    terminal.done(f"{UP} --protocol multi")
+    everywhere = ",".join(f"127.0.0.1:{terminal.port_base + node}" for node in (1, 2, 3))
+    assert _etcdctl(everywhere.partition(",")[0], "put leader n1")[0] == 0
+    ended = threading.Event()
+
+    def write():
+        results = []
+        while not ended.is_set():
+            results.append(_etcdctl(everywhere, "put fruit apple"))
+        return results
+
+    with ThreadPoolExecutor() as pool:
+        writer = pool.submit(write)
+        try:
+            terminal.done("restart n1")
+            terminal.done("replace n3")
+        finally:
+            ended.set()
+    results = writer.result()
+    assert [error for code, _, error in results if code] == []
+    _, output, _ = _etcdctl(everywhere, "get fruit -w json")
+    assert json.loads(output)["kvs"][0]["version"] == len(results)
+    assert terminal.down()["verdict"] == "ok"
+
+
+@pytest.mark.usefixtures("folder")
+def test_write_that_a_node_without_a_vote_refuses_is_sent_again():
+    class AdmittedAfterOneCall(MemoryDriver):
+        async def submit(self, request, cause):
+            try:
+                return await super().submit(request, cause)
+            finally:
+                self.votes = True
+
+    driver = AdmittedAfterOneCall()
+    driver.votes = False
+    with serving(driver):
+        assert _etcdctl(driver.address, "put fruit apple")[:2] == (0, "OK\n")
+    assert driver.store.revision == 2

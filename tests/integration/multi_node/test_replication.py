@@ -1,6 +1,7 @@
 """Multi-Paxos node processes that serve clients, restart and catch up."""
 
 import json
+from concurrent.futures import ThreadPoolExecutor
 
 import grpc
 import pytest
@@ -121,8 +122,23 @@ def test_waiting_commands_are_abandoned_or_reported_as_unknown(tmp_path):
         node.wait_for("commands_received", where=lambda line: line["commands"][0]["key"] == "b")
         assert state(node).role == "candidate"
         assert node.terminate() == 0
-        assert waiting.exception().code() is grpc.StatusCode.UNKNOWN
+        assert waiting.exception().code() is grpc.StatusCode.DATA_LOSS
         assert node.lines[-1]["event"] == "node_stopped"
+
+
+def test_stopping_node_finishes_its_open_calls_and_refuses_new_ones(tmp_path):
+    with multi_cluster(tmp_path, PAXOS_STOP_DRAIN_MS="60000") as made, ThreadPoolExecutor() as pool:
+        node = made["n1"].start()
+        waiting = start_put(node, "a", "1")
+        node.wait_for("commands_received")
+        exit_code = pool.submit(node.terminate)
+        code, method = grpc.StatusCode.DEADLINE_EXCEEDED, putter(node)
+        while code is grpc.StatusCode.DEADLINE_EXCEEDED:
+            code = start_put(node, "b", "2", method=method, timeout=0.1).code()
+        assert code is grpc.StatusCode.UNAVAILABLE
+        made["n2"].start()
+        assert waiting.result().header.revision == 2
+        assert exit_code.result() == 0
 
 
 def test_call_beyond_the_limit_of_open_calls_is_refused(tmp_path):

@@ -13,6 +13,8 @@ from node.wire import _kv_pb2 as wire
 from orchestrator.backends._multi import kv_client
 from paxos._multi.calls import MAX_OPEN_CALL_COUNT
 from paxos._multi.commands import MAX_KEY_BYTES, MAX_NUMBER, MAX_VALUE_BYTES, Command, Status
+from paxos._multi.effects import LinkChanged, Received, Requested
+from paxos._multi.messages import Prepare
 from paxos._multi.store import MAX_CLIENT_SESSION_COUNT, MAX_STORE_BYTES, entry_bytes
 from paxos.lab._multi.kv_interface import KvReply, KvRequest
 from paxos.protocol import Ballot
@@ -26,6 +28,8 @@ METHODS = {
     Delete: (kv_names.DELETE_RANGE, wire.DeleteRangeResponse),
     wire.TxnRequest: (kv_names.TXN, wire.TxnResponse),
     wire.StatusRequest: (kv_names.STATUS, wire.StatusResponse),
+    wire.AlarmRequest: (kv_names.ALARM, wire.AlarmResponse),
+    wire.MemberListRequest: (kv_names.MEMBER_LIST, wire.MemberListResponse),
 }
 OPS = {Range: "request_range", Put: "request_put", Delete: "request_delete_range"}
 PUT_K, GET_K = Put(key=b"k", value=b"new"), Range(key=b"k")
@@ -82,6 +86,11 @@ def txn(then=(PUT_K,), otherwise=(), **compare):
 def with_field_99(message):
     """Return the message with a field that no version of the API has."""
     return type(message).FromString(message.SerializeToString() + b"\x98\x06\x01")
+
+
+def reason(error):
+    """Return the cause of an error that has etcd's text."""
+    return dict(error.trailing_metadata())[kv_names.REASON_KEY]
 
 
 def keys(response):
@@ -147,6 +156,32 @@ class TestOperations:
         for key in (rest, head + rest, end or ""):
             assert (end is None or key < end) == (key.encode() < bound)
 
+    @given(st.integers(0, 5), st.text(max_size=3), st.binary(max_size=3), st.text(max_size=3))
+    @example(0, "", b"\0", "")
+    @example(1, "\x7f", b"\0", "\x7f")
+    @example(1, "é", b"", "z")
+    @example(4, "\U0010ffff", b"\0", "\U0010ffff")
+    def test_long_bound_divides_the_keys_as_its_bytes_do(self, room, text, tail, rest):
+        head = "k" * (MAX_KEY_BYTES - room)
+        bound = (head + text).encode() + tail
+        first = kv_codec._first_key_from(bound)
+        assert len(first.encode()) <= MAX_KEY_BYTES
+        for key in (head, head + text, head + rest, first):
+            if len(key.encode()) <= MAX_KEY_BYTES:
+                assert (key < first) == (key.encode() < bound)
+
+    def test_paging_continues_past_a_key_of_maximum_length(self, kv):
+        longest = b"k" * MAX_KEY_BYTES
+        for key in (longest, b"l"):
+            kv(Put(key=key))
+        assert keys(kv(Range(key=longest + b"\0", range_end=b"\0"))) == "l"
+        assert keys(kv(Range(key=b"a", range_end=longest + b"\0"))) == longest.decode()
+        assert kv(Range(key=b"\xff", range_end=b"\0")).count == 0
+
+    @pytest.mark.parametrize("number", [-1, MAX_NUMBER + 1])
+    def test_comparison_with_an_impossible_revision_fails(self, kv, number):
+        assert not kv(txn(target="MOD", mod_revision=number)).succeeded
+
     @pytest.mark.parametrize(
         ("target", "field", "equal", "other"),
         [
@@ -175,6 +210,35 @@ class TestOperations:
         assert (status.header.member_id, status.leader, status.raft_term) == (2, 3, 7)
         assert (status.header.revision, status.db_size) == (2, entry_bytes("k", "new"))
 
+    def test_size_of_an_empty_store_is_not_zero(self, kv):
+        """Newer versions of etcdctl divide by it."""
+        status = kv(wire.StatusRequest())
+        assert status.db_size == status.db_size_in_use == 1
+
+    def test_status_names_no_leader_at_a_candidate_or_behind_a_dead_link(self, kv, driver):
+        for given_input, leader in [
+            (Requested((Command("s", 1, "get", "k"),)), 0),
+            (Received(3, Prepare(1, Ballot(7, 3))), 3),
+            (LinkChanged(1, False), 3),
+        ]:
+            driver.replica.step(given_input)
+            assert kv(wire.StatusRequest()).leader == leader
+        driver.replica.clients.waiting.clear()
+        driver.replica.step(LinkChanged(3, False))
+        assert kv(wire.StatusRequest()).leader == 0
+
+    def test_leader_names_itself_only_while_it_reaches_a_majority(self, kv, driver):
+        driver.replica.leader.ballot = driver.replica.elector.highest = Ballot(1, 2)
+        for peer, leader in [(1, 2), (3, 0)]:
+            driver.replica.elector.on_link_changed(peer, is_up=False)
+            assert kv(wire.StatusRequest()).leader == leader
+
+    def test_members_and_alarms_are_listed_without_a_quorum(self, kv, driver):
+        driver.has_quorum = False
+        assert kv(wire.AlarmRequest()).header.member_id == 2
+        members = kv(wire.MemberListRequest(linearizable=True)).members
+        assert [(one.id, one.name) for one in members] == [(1, "n1"), (2, "n2"), (3, "n3")]
+
     def test_messages_leave_etcds_names_free_for_other_stubs(self):
         """A second definition of a name would make an etcd client's import fail."""
         for name in ("etcdserverpb.PutRequest", "mvccpb.KeyValue"):
@@ -199,6 +263,7 @@ class TestRefusals:
             (Put(key=b"k", ignore_lease=True), "ignore_lease"),
             (Put(key=b"k", ignore_value=True), "ignore_value"),
             (Delete(key=b"k", range_end=b"l"), "one key at a time"),
+            (wire.AlarmRequest(action=1), "no alarms"),
             (wire.TxnRequest(), "compare-and-swap"),
             (nested, "compare-and-swap"),
             (txn(key=b"other"), "compare-and-swap"),
@@ -235,7 +300,7 @@ class TestRefusals:
             (Range(key=b"\xff"), "UTF-8"),
             (txn(target="VALUE", value=b"\xff"), "the expected value is not valid UTF-8"),
             (txn(target="VALUE", version=1), "target is value, but it gives version"),
-            (txn(version=-1), "whole number"),
+            (Range(range_end=b"\0"), "key is not provided"),
         ]
         for request, words in cases:
             error = kv.error(request)
@@ -248,7 +313,8 @@ class TestRefusals:
     def test_node_without_a_vote_refuses_writes_without_a_session(self, kv, driver):
         driver.votes = False
         assert kv.error(PUT_K).code() == Code.UNAVAILABLE
-        assert kv.lab("put", value="v").outcome == "failed"
+        reply = kv.lab("put", value="v")
+        assert (reply.outcome, "n2's disk does not vote" in reply.reason) == ("failed", True)
 
 
 class TestLimits:
@@ -257,19 +323,19 @@ class TestLimits:
         [
             (lambda text: Put(key=text), MAX_KEY_BYTES),
             (lambda text: Range(key=text), MAX_KEY_BYTES),
-            (lambda text: Range(key=b"k", range_end=text), MAX_KEY_BYTES),
             (lambda text: Delete(key=text), MAX_KEY_BYTES),
             (lambda text: Put(key=b"k", value=text), MAX_VALUE_BYTES),
             (lambda text: txn(target="VALUE", value=text), MAX_VALUE_BYTES),
         ],
-        ids=["put-key", "get-key", "range-end", "delete-key", "value", "expected-value"],
+        ids=["put-key", "get-key", "delete-key", "value", "expected-value"],
     )
     def test_sizes_are_limited_in_bytes(self, kv, build, limit):
         text = "é".encode() * (limit // 2)
         kv(build(text))
         error = kv.error(build(text + b"x"))
         assert error.code() == Code.INVALID_ARGUMENT
-        assert f"{limit + 1:,} bytes; the limit is {limit:,}" in error.details()
+        assert error.details() == "etcdserver: request is too large"
+        assert f"{limit + 1:,} bytes; the limit is {limit:,}" in reason(error)
 
     def test_full_store_still_serves_reads_and_deletes(self, kv, driver):
         store, number = driver.store, 0
@@ -279,7 +345,9 @@ class TestLimits:
         assert kv.error(Put(key=b"k", value=b"x" * (room + 1))).code() == Code.RESOURCE_EXHAUSTED
         kv(Put(key=b"k", value=b"x" * room))
         assert store.byte_count == MAX_STORE_BYTES
-        assert "the store is full" in kv.error(txn(key=b"l", then=[Put(key=b"l")])).details()
+        error = kv.error(txn(key=b"l", then=[Put(key=b"l")]))
+        assert error.details() == "etcdserver: mvcc: database space exceeded"
+        assert "the store is full" in reason(error)
         assert kv.lab("put", "l", value="").outcome == "failed"
         assert len(kv(GET_K).kvs[0].value) == room
         assert kv(Delete(key=b"k"), session="new", number=1).deleted == 1
@@ -298,15 +366,23 @@ class TestLimits:
             driver.calls.open(Command("", 0, "get", "k"), object(), votes=True)
         kv(GET_K)
         driver.calls.open(Command("", 0, "get", "k"), object(), votes=True)
-        assert kv.error(GET_K).code() == Code.RESOURCE_EXHAUSTED
+        error = kv.error(GET_K)
+        assert error.code() == Code.RESOURCE_EXHAUSTED
+        assert error.details() == "etcdserver: too many requests"
 
-    def test_call_without_a_deadline_ends_with_a_code_that_etcdctl_does_not_retry(self, kv, driver):
+    def test_call_without_a_deadline_ends_with_a_code_that_no_client_retries(self, kv, driver):
         """A retry without a session could apply the write twice."""
         driver.has_quorum = False
         error = kv.error(PUT_K, timeout=None)
-        assert error.code() == Code.UNKNOWN
+        assert error.code() == Code.DATA_LOSS
         assert "the outcome is unknown: no result within 0.05 s" in error.details()
         assert driver.abandoned.is_set()
+        assert kv.lab("put", value="v", timeout_s=None).outcome == "unknown"
+
+    def test_call_that_is_safe_to_repeat_ends_with_unknown(self, kv, driver):
+        driver.has_quorum = False
+        assert kv.error(GET_K, timeout=None).code() == Code.UNKNOWN
+        assert kv.error(PUT_K, timeout=None, session="s", number=1).code() == Code.UNKNOWN
 
     def test_cancelled_call_abandons_its_command(self, kv, driver):
         driver.has_quorum = False

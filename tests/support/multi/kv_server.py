@@ -50,7 +50,8 @@ def serving(driver, channel_options=CHANNEL_OPTIONS, **options):
     async def start():
         server = grpc.aio.server()
         port = server.add_insecure_port("127.0.0.1:0")
-        add_kv_services(server, driver, **options)
+        driver.address = f"127.0.0.1:{port}"
+        add_kv_services(server, driver, {2: driver.address}, **options)
         await server.start()
         return server, port
 
