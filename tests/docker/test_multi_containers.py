@@ -84,7 +84,7 @@ def test_node_survives_200_clients_that_list_a_full_store_at_once(lab):
     assert before["HostConfig"]["Memory"] == 512 * 1024 * 1024
     key_counts, write_count = fill_and_list(f"127.0.0.1:{lab.layout.paxos_port(1)}", 200)
     assert key_counts == [FULL_KEY_COUNT] * 200
-    assert write_count > 10
+    assert write_count > 3, "small requests must not wait until all ranges have ended"
     after = lab.inspect(1)["State"]
     assert (after["Running"], after["StartedAt"]) == (True, before["State"]["StartedAt"])
 

@@ -47,9 +47,8 @@ def await_replacement(replacement: Replacement) -> None:
 
 def logged_epoch(world: World) -> int:
     """Return the highest epoch that the run's events show. The cluster may be in a later one."""
-    progress = _Progress()
-    progress.read(world.lines())
-    return progress.last_slot // EPOCH_SLOT_COUNT
+    slots = (line["slot"] for line in world.lines().of(*_ADVANCING))
+    return max(slots, default=0) // EPOCH_SLOT_COUNT
 
 
 class _Progress:
