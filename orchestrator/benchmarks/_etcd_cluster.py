@@ -28,10 +28,10 @@ class NoEtcd(Exception):
 
 
 class EtcdCluster(NamedTuple):
-    """A running cluster: a channel to each member, the leader's channel, and the process IDs."""
+    """A running cluster: a channel to each member's address, the leader's address, and the process IDs."""
 
     channels: dict[str, grpc.Channel]
-    leader: grpc.Channel
+    leader: str
     pids: list[int]
 
 
@@ -53,7 +53,7 @@ def etcd_cluster(folder: Path) -> Iterator[EtcdCluster]:
                 stack.callback(process.kill)
             processes[log] = process
             channels[address] = stack.enter_context(grpc.insecure_channel(address, CHANNEL_OPTIONS))
-        leader = _leader(list(channels.values()), processes)
+        leader = _leader(channels, processes)
         yield EtcdCluster(channels, leader, [process.pid for process in processes.values()])
 
 
@@ -80,8 +80,8 @@ def _start(argv: list[str], log: Path) -> subprocess.Popen[bytes]:
 
 
 def _leader(
-    channels: list[grpc.Channel], processes: Mapping[Path, subprocess.Popen[bytes]]
-) -> grpc.Channel:
+    channels: Mapping[str, grpc.Channel], processes: Mapping[Path, subprocess.Popen[bytes]]
+) -> str:
     deadline = time.monotonic() + LIMIT_S
     while time.monotonic() < deadline:
         for log, process in processes.items():
@@ -92,7 +92,7 @@ def _leader(
                 raise NoEtcd(f"it exited with code {process.returncode} ({output[-200:]})")
         # All members must answer, because one that is still starting would distort the figures.
         with contextlib.suppress(grpc.RpcError):
-            if leaders := [channel for channel in channels if _leads(channel)]:
+            if leaders := [address for address, channel in channels.items() if _leads(channel)]:
                 return leaders[0]
         time.sleep(0.05)
     raise NoEtcd(f"it elected no leader within {LIMIT_S:g} s")

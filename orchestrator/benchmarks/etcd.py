@@ -11,18 +11,12 @@ import contextlib
 import itertools
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
 
-import grpc
-
-from orchestrator.benchmarks._etcd_cluster import (
-    LIMIT_S,
-    etcd_cluster,
-)
 from orchestrator.benchmarks._etcd_cluster import MEMBERS as MEMBERS
 from orchestrator.benchmarks._etcd_cluster import NoEtcd as NoEtcd
+from orchestrator.benchmarks._etcd_cluster import etcd_cluster
+from orchestrator.benchmarks._load import Load
 from orchestrator.benchmarks.throughput import Contender
-from orchestrator.utils.errors import LabError
 
 _KEY, _VALUE = 1, 2  # PutRequest
 
@@ -35,18 +29,13 @@ def etcd(folder: Path, value: str) -> Iterator[Contender]:
         NoEtcd: etcd is not installed or does not start.
     """
     with etcd_cluster(folder) as members:
-        call: Any = members.leader.unary_unary("/etcdserverpb.KV/Put")
         keys = itertools.count()
 
-        def put() -> None:
-            try:
-                call(_field(_KEY, str(next(keys))) + _field(_VALUE, value), timeout=LIMIT_S)
-            except grpc.RpcError as error:
-                raise LabError(
-                    f"an etcd put failed ({error.details()}); run the benchmark again"
-                ) from error
+        def request() -> bytes:
+            return _field(_KEY, str(next(keys))) + _field(_VALUE, value)
 
-        yield Contender(put, members.pids)
+        puts = Load("etcd", members.leader, "/etcdserverpb.KV/Put", request)
+        yield Contender(puts, members.pids)
 
 
 def _field(number: int, text: str) -> bytes:

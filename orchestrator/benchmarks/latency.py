@@ -21,6 +21,7 @@ from node.state.fsync import sync_content
 from orchestrator.backends.base import Cluster
 from orchestrator.backends.readiness import await_links, await_serving
 from orchestrator.backends.rpc import Clients
+from orchestrator.benchmarks._proposals import proposals
 from orchestrator.harness.instances import first_free
 from orchestrator.harness.log_watcher import Watch
 from orchestrator.harness.world import RealWorld
@@ -86,7 +87,7 @@ def decision_times(
     """
     await_whole(cluster, clients)
     asked = cluster.members[0]
-    instance = first_free(clients, cluster.members, decision_count)
+    load = proposals(cluster, first_free(clients, cluster.members, decision_count), VALUE)
     parts = min(10, decision_count)
     syncs: list[int] = []
     round_trips: list[int] = []
@@ -95,11 +96,7 @@ def decision_times(
         syncs += _syncs(folder, 20)
         round_trips += _round_trips(clients, asked, cluster.members[1:], 20)
         count = decision_count * (part + 1) // parts - len(decisions)
-        for _ in range(count):
-            began = time.perf_counter_ns()
-            decide(clients, asked, instance)
-            decisions.append(time.perf_counter_ns() - began)
-            instance += 1
+        decisions += (round(taken_s * 1e9) for taken_s in load.sequential(count))
         progress(count)
     limit_ns = 3 * median(syncs) + 2 * median(round_trips)
     p50_ns, p99_ns = median(decisions), p99(decisions)

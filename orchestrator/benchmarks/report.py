@@ -49,6 +49,9 @@ def _bursts(sizes: Sequence[SizeFigures]) -> Iterator[str]:
         )
         if cpu_ms := _ms(one.cpu_us for one in own):
             yield from _beside("CPU per decision, ms", cpu_ms, _ms(one.cpu_us for one in peer))
+        for label, rates in (("client's CPU per call, ms", own), ("  when it calls etcd", peer)):
+            if client_ms := _ms(one.client_cpu_us for one in rates):
+                yield _row(f"  {label}", client_ms, ".3f")
 
 
 def _beside(label: str, own: list[float], peer: list[float], form: str = ".2f") -> Iterator[str]:

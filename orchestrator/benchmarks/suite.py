@@ -1,11 +1,9 @@
 """One run of the benchmark, which compares clusters of several sizes with etcd."""
 
 import contextlib
-import itertools
 import os
 import shutil
 import tempfile
-import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -16,6 +14,8 @@ from orchestrator.backends.docker._containers import containers_protocol
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.rpc import Clients
 from orchestrator.benchmarks import latency, throughput
+from orchestrator.benchmarks._load import Load
+from orchestrator.benchmarks._proposals import proposals
 from orchestrator.benchmarks.etcd import NoEtcd, etcd
 from orchestrator.benchmarks.throughput import Contender, Rate
 from orchestrator.harness.instances import first_free
@@ -143,16 +143,15 @@ def _size_figures(
 
         def peers_turn(count: int) -> None:
             if peer:
-                puts_us.extend(_time_us(peer.decide) for _ in range(count))
+                assert isinstance(peer.decide, Load), "etcd must be measured with the load client"
+                puts_us.extend(taken_s * 1e6 for taken_s in peer.decide.sequential(count))
             done(count)
 
         alone = latency.decision_times(cluster, clients, folder, plan.decision_count, peers_turn)
     rates: list[list[Rate]] = [[]]
     if plan.burst_s and isinstance(cluster, LocalCluster):
-        instances = itertools.count(first_free(clients, cluster.members, 1))
-        own = Contender(
-            lambda: latency.decide(clients, cluster.members[0], next(instances)), cluster.pids
-        )
+        load = proposals(cluster, first_free(clients, cluster.members, 1), latency.VALUE)
+        own = Contender(load, cluster.pids)
         step_count = len(throughput.CLIENT_COUNTS) * throughput.TURN_COUNT
         with progress(f"{name}, throughput", step_count) as done:
             rates = throughput.rates([own, peer] if peer else [own], plan.burst_s, done)
@@ -160,9 +159,3 @@ def _size_figures(
         return SizeFigures(alone, rates[0], None)
     puts = PeerFigures(round(median(puts_us)), round(latency.p99(puts_us)), rates[-1])
     return SizeFigures(alone, rates[0], puts)
-
-
-def _time_us(do: Callable[[], None]) -> float:
-    began = time.perf_counter()
-    do()
-    return (time.perf_counter() - began) * 1e6

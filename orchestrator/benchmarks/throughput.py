@@ -1,22 +1,19 @@
 """Throughput with closed-loop clients, using the same client code for the nodes and for etcd."""
 
-import sys
 import threading
 import time
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
+from functools import partial
 from statistics import median
 from typing import Final
 
-from orchestrator.utils.errors import LabError
+from orchestrator.benchmarks import _burst, _cpu
+from orchestrator.benchmarks._load import Load
 
 CLIENT_COUNTS: Final = (1, 8, 64)
 TURN_COUNT: Final = 3
-_REST_LOOK_S: Final = 0.03
-_REST_LOOK_LIMIT_COUNT: Final = 60
-_REST_SHARE: Final = 0.1
-"""Servers that use less than this fraction of one core count as idle."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,11 +35,13 @@ class Rate:
 
     Attributes:
         cpu_us: the CPU time of all members per decision; ``None`` except on Linux.
+        client_cpu_us: the CPU time of the benchmark's own client per decision.
     """
 
     client_count: int
     per_s: float
     cpu_us: int | None
+    client_cpu_us: int | None = None
 
 
 def rates(
@@ -56,14 +55,27 @@ def rates(
             turns.append([burst(one, client_count, burst_s) for one in contenders])
             progress(1)
         for own, bursts in zip(found, zip(*turns, strict=True), strict=True):
-            cpu_us = [one.cpu_us for one in bursts if one.cpu_us is not None]
+            cpu_us = _median_us([one.cpu_us for one in bursts])
+            client_cpu_us = _median_us([one.client_cpu_us for one in bursts])
             per_s = median(one.per_s for one in bursts)
-            own.append(Rate(client_count, per_s, round(median(cpu_us)) if cpu_us else None))
+            own.append(Rate(client_count, per_s, cpu_us, client_cpu_us))
     return found
+
+
+def _median_us(times_us: Sequence[int | None]) -> int | None:
+    known = [one for one in times_us if one is not None]
+    return round(median(known)) if known else None
 
 
 def burst(contender: Contender, client_count: int, burst_s: float) -> Rate:
     """Let each client send requests (at least one) for ``burst_s``, then wait for all replies."""
+    used_s = partial(_cpu.of_processes, contender.pids)
+    if isinstance(contender.decide, Load):
+        found = _burst.measure(
+            contender.decide, client_count, burst_s, partial(_cpu.at_rest, used_s)
+        )
+        return Rate(client_count, found.per_s, found.cpu_us, found.client_cpu_us)
+    # Any other function blocks, so each client needs a thread.
     over = threading.Event()
 
     def client() -> int:
@@ -73,7 +85,7 @@ def burst(contender: Contender, client_count: int, burst_s: float) -> Rate:
             count += 1
         return count
 
-    cpu_before_s = _cpu_s(contender.pids)
+    cpu_before_s = used_s()
     began = time.perf_counter()
     with ThreadPoolExecutor(client_count) as pool:
         try:
@@ -83,29 +95,5 @@ def burst(contender: Contender, client_count: int, burst_s: float) -> Rate:
             over.set()
         count = sum(one.result() for one in clients)
         taken_s = time.perf_counter() - began
-    cpu_s = _cpu_at_rest_s(contender.pids) - cpu_before_s
+    cpu_s = _cpu.at_rest(used_s) - cpu_before_s
     return Rate(client_count, round(count / taken_s, 2), round(cpu_s / count * 1e6) or None)
-
-
-def _cpu_at_rest_s(pids: Sequence[int]) -> float:
-    """Wait until the servers are idle, and return their CPU time.
-
-    The nodes outside the quorum are still working after the last reply, and that work belongs
-    to the burst just measured.
-    """
-    used_s = _cpu_s(pids)
-    for _ in range(_REST_LOOK_LIMIT_COUNT):
-        time.sleep(_REST_LOOK_S)
-        before_s, used_s = used_s, _cpu_s(pids)
-        if used_s - before_s < _REST_SHARE * _REST_LOOK_S:
-            break
-    return used_s
-
-
-def _cpu_s(pids: Sequence[int]) -> float:
-    # Use the clock of clock_getcpuclockid(3), because /proc counts only in steps of 10 ms.
-    clocks = [~pid << 3 | 2 for pid in pids] if sys.platform == "linux" else []
-    try:
-        return sum(map(time.clock_gettime, clocks))
-    except OSError as error:
-        raise LabError("a server exited during the measurement; run the benchmark again") from error

@@ -8,10 +8,8 @@ the start time. The other two keep running, because a restart would hide a memor
 import contextlib
 import os
 import re
-import threading
 import time
 from collections.abc import Callable, Sequence
-from concurrent.futures import ThreadPoolExecutor, wait
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
@@ -89,36 +87,30 @@ class _DiskPeak:
 def _write(nodes: Nodes, count: int, disks: _DiskPeak, progress: Callable[[int], None]) -> None:
     """Make ``count`` puts from concurrent clients, and sample the disks meanwhile."""
     leader, _ = nodes.system.leader_and_follower()
-    done = [0] * CLIENT_COUNT
-    stopped = threading.Event()
+    revision = leader.revision()
+    reported, due_s = 0, 0.0
 
-    def client(index: int) -> None:
-        for _ in range(index, count, CLIENT_COUNT):
-            if stopped.is_set():
-                return
-            leader.put()
-            done[index] += 1
+    def sample(sent_count: int) -> None:
+        nonlocal reported, due_s
+        disks.sample()
+        nodes.drop_events()
+        progress(sent_count - reported)
+        reported, due_s = sent_count, time.monotonic() + _SAMPLE_INTERVAL_S
 
-    with ThreadPoolExecutor(CLIENT_COUNT) as pool:
-        try:
-            running = {pool.submit(client, index) for index in range(CLIENT_COUNT)}
-            reported = 0
-            while running:
-                finished, running = wait(running, _SAMPLE_INTERVAL_S)
-                for one in finished:
-                    one.result()
-                disks.sample()
-                nodes.drop_events()
-                before, reported = reported, sum(done)
-                progress(reported - before)
-        finally:
-            stopped.set()
+    def has_more(sent_count: int) -> bool:
+        if time.monotonic() >= due_s:
+            sample(sent_count)
+        return sent_count < count
+
+    leader.puts.run(CLIENT_COUNT, has_more)
+    sample(count)
+    leader.verify_revision(revision, count)
 
 
 def _restart(nodes: Nodes, node: str) -> float:
     """Kill and start a node, and return how many seconds it took to become ready."""
     cluster = nodes.cluster
-    nodes.clients[node].get()  # After this read, the node has applied all writes.
+    nodes.clients[node].revision()  # After this read, the node has applied all writes.
     cluster.kill(node)
     nodes.drop_events()
     began = time.perf_counter()
@@ -131,7 +123,7 @@ def _restart(nodes: Nodes, node: str) -> float:
             raise LabError(f"{node} did not start within {_START_LIMIT_S:g} s")
         time.sleep(_READY_POLL_S)
     taken_s = time.perf_counter() - began
-    nodes.clients[node].get()  # After this read, the node has caught up.
+    nodes.clients[node].revision()  # After this read, the node has caught up.
     return taken_s
 
 

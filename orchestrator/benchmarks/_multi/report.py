@@ -1,40 +1,24 @@
-"""The report of the Multi-Paxos benchmark: the figures beside the project's targets."""
+"""The report of the Multi-Paxos benchmark: a table with one column for each system."""
 
 import textwrap
-from collections.abc import Iterator, Sequence
-from typing import Final, NamedTuple
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Final
 
+from orchestrator.benchmarks._multi import speed
 from orchestrator.benchmarks._multi.growth import Growth
 from orchestrator.benchmarks._multi.servers import KEY_COUNT, NODE_COUNT, VALUE_BYTES
-from orchestrator.benchmarks._multi.speed import CLIENT_COUNT
-from orchestrator.benchmarks._multi.suite import ETCD, NO_PAXOS, NODES, Figures
+from orchestrator.benchmarks._multi.speed import CLIENT_COUNT, Speed
+from orchestrator.benchmarks._multi.suite import CLUSTER, ETCD, NO_PAXOS, NODES, Figures
 
 _WIDTH: Final = 80
 _MIB: Final = 1024 * 1024
+_TITLES: Final = {CLUSTER: "cluster", NODES: "nodes alone", NO_PAXOS: "no Paxos", ETCD: "etcd"}
+_LEGEND: Final = (
+    '"cluster" is what `up` starts: the nodes, the daemon and the live checker. "no Paxos" is one '
+    "Python gRPC server that answers at once: the limit for a node."
+)
 
-
-class Target(NamedTuple):
-    """The required bound and the goal for a ratio. Both are maximums unless ``is_minimum``."""
-
-    required: float
-    goal: float | None = None
-    is_minimum: bool = False
-
-    def cells(self, ratio: float | None) -> list[str]:
-        """Return each bound and whether the ratio meets it."""
-        cells = []
-        for bound in filter(None, (self.required, self.goal)):
-            text = f"{'>=' if self.is_minimum else '<='}{bound:.2g}"
-            if ratio is not None:
-                is_met = ratio >= bound if self.is_minimum else ratio <= bound
-                text += " yes" if is_met else "  no"
-            cells.append(text)
-        return cells
-
-
-LATENCY: Final = Target(4, 2.5)
-THROUGHPUT: Final = Target(1 / 3, 0.6, is_minimum=True)
-GROWTH: Final = Target(1.5)
+_Turns = Mapping[str, Sequence[Speed]]
 
 
 def rows(figures: Figures) -> Iterator[str]:
@@ -46,17 +30,19 @@ def rows(figures: Figures) -> Iterator[str]:
     )
     yield f"{KEY_COUNT:,} keys, values of {VALUE_BYTES} bytes, syncs and the event log on"
     yield ""
-    turn_count = len(figures.turns[NODES])
-    yield _row(f"median of {turn_count} turns", ["nodes", "etcd", "no Paxos"], ["required", "goal"])
+    turns = figures.turns
+    yield _row(f"median of {len(turns[NODES])} turns", list(_TITLES.values()))
     yield "1 client, p50 in ms"
-    yield from _speed(figures, "put at the leader", "put_us", LATENCY)
-    yield from _speed(figures, "put at a follower", "follower_put_us")
-    yield from _speed(figures, "get at the leader", "get_us")
+    yield from _figure(turns, "put at the leader", "put_us", [ETCD])
+    yield from _figure(turns, "put at a follower", "follower_put_us", [ETCD])
+    yield from _figure(turns, "get at the leader", "get_us", [ETCD])
     if figures.medians[NODES].puts_per_s is not None:
         yield f"{CLIENT_COUNT} clients"
-        yield from _speed(figures, "puts per second", "puts_per_s", THROUGHPUT)
-        yield from _speed(figures, "CPU per put, ms", "cpu_us")
-    yield '"no Paxos" is one Python gRPC server that answers at once: the limit for a node.'
+        yield from _bursts(turns)
+    if figures.sustained:
+        yield f"{CLIENT_COUNT} clients for {figures.sustained_s:g} s, with the CPU time of `down`"
+        yield from _bursts({system: [one] for system, one in figures.sustained.items()})
+    yield from textwrap.wrap(_LEGEND, _WIDTH)
     if figures.growth:
         yield ""
         yield from _growth(*figures.growth)
@@ -64,20 +50,30 @@ def rows(figures: Figures) -> Iterator[str]:
         yield from textwrap.wrap(f"Not measured: {what}, because {why}.", _WIDTH)
 
 
-def _speed(figures: Figures, label: str, name: str, target: Target | None = None) -> Iterator[str]:
-    systems = (NODES, ETCD, NO_PAXOS)
-    values = [getattr(figures.medians.get(system), name, None) for system in systems]
-    unit, form = (1000, ".2f") if name.endswith("_us") else (1, ",.0f")
-    yield _row(f"  {label}", [_cell(value, form, unit) for value in values])
-    ratios = [getattr(figures.times_etcd.get(system), name, None) for system in systems]
-    if figures.times_etcd or target:
-        bounds = target.cells(ratios[0]) if target else []
-        yield _row("    times etcd", [_cell(ratio, ".2f") for ratio in ratios], bounds)
+def _bursts(turns: _Turns) -> Iterator[str]:
+    yield from _figure(turns, "puts per second", "puts_per_s", [ETCD, NO_PAXOS, NODES])
+    yield from _figure(turns, "CPU per put, ms", "cpu_us", [ETCD])
+    yield from _figure(turns, "client's CPU per put, ms", "client_cpu_us", [])
+
+
+def _figure(turns: _Turns, label: str, name: str, baselines: Sequence[str]) -> Iterator[str]:
+    """Yield a row of one figure's medians, and a row of its ratios to each baseline."""
+
+    def cells(speeds: Mapping[str, Speed], form: str, unit: int = 1) -> list[str]:
+        return [_cell(getattr(speeds.get(system), name, None), form, unit) for system in _TITLES]
+
+    unit, form = (1000, ".3f") if name.endswith("_us") else (1, ",.0f")
+    medians = {system: speed.medians(own) for system, own in turns.items()}
+    yield _row(f"  {label}", cells(medians, form, unit))
+    for baseline in baselines:
+        if baseline in turns:
+            ratios = {system: speed.ratios(own, turns[baseline]) for system, own in turns.items()}
+            yield _row(f"    times {_TITLES[baseline]}", cells(ratios, ".2f"))
 
 
 def _growth(first: Growth, last: Growth) -> Iterator[str]:
     counts = [f"{stage.write_count:,}" for stage in (first, last)]
-    yield _row("one node, after writes", [*counts, "ratio"], ["required"])
+    yield _row("one node, after writes", [*counts, "ratio"])
     for label, name, unit in (
         ("peak memory, MiB", "memory_bytes", _MIB),
         ("peak disk use, MiB", "disk_bytes", _MIB),
@@ -86,13 +82,12 @@ def _growth(first: Growth, last: Growth) -> Iterator[str]:
         before, after = getattr(first, name), getattr(last, name)
         ratio = after / before if before and after else None
         cells = [_cell(before, ",.1f", unit), _cell(after, ",.1f", unit), _cell(ratio, ".2f")]
-        yield _row(f"  {label}", cells, GROWTH.cells(ratio))
+        yield _row(f"  {label}", cells)
 
 
 def _cell(value: float | None, form: str, unit: int = 1) -> str:
     return "-" if value is None else format(value / unit, form)
 
 
-def _row(label: str, cells: Sequence[str], bounds: Sequence[str] = ()) -> str:
-    figures = "".join(f"{cell:>10}" for cell in cells)
-    return f"{label:<23}{figures}" + "".join(f"{bound:>13}" for bound in bounds)
+def _row(label: str, cells: Sequence[str]) -> str:
+    return f"{label:<28}" + "".join(f"{cell:>13}" for cell in cells)

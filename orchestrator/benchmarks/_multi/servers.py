@@ -1,11 +1,12 @@
-"""The three systems that the benchmark compares, and the one client that it uses for all."""
+"""The systems that the benchmark compares, and the one client that it uses for all."""
 
 import contextlib
-import itertools
 import os
+import random
 import subprocess
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
@@ -15,8 +16,10 @@ from node._multi import kv_names
 from node.wire import _kv_pb2 as wire
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.rpc import CHANNEL_OPTIONS, Clients
-from orchestrator.benchmarks import latency
+from orchestrator.benchmarks import _cpu, latency
 from orchestrator.benchmarks._etcd_cluster import etcd_cluster
+from orchestrator.benchmarks._load import Load
+from orchestrator.benchmarks._multi.live_cluster import live_cluster
 from orchestrator.utils import interpreter
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
@@ -30,30 +33,37 @@ _CALL_LIMIT_S: Final = 60.0
 
 
 class Client:
-    """Blocking calls to one server, on one channel. Puts and gets cycle through the keys.
+    """The loads for one server, and ordinary gRPC calls that ask about its state.
 
-    The requests are encoded in advance, because the client competes with the servers for the CPU.
+    Attributes:
+        puts, gets: requests for random keys. They are encoded in advance, because the client
+            competes with the servers for the CPU.
     """
 
-    def __init__(self, name: str, channel: grpc.Channel) -> None:
+    def __init__(self, name: str, address: str, channel: grpc.Channel) -> None:
         self._name = name
-        methods = (kv_names.PUT, kv_names.RANGE, kv_names.STATUS)
+        methods = (kv_names.RANGE, kv_names.STATUS)
         self._calls: dict[str, Any] = {method: channel.unary_unary(method) for method in methods}
+        chance = random.Random(0)  # noqa: S311 - no secret
         keys = [b"key-%04d" % number for number in range(KEY_COUNT)]
-        value = b"v" * VALUE_BYTES
-        self._puts = [wire.PutRequest(key=key, value=value).SerializeToString() for key in keys]
-        self._gets = [wire.RangeRequest(key=key).SerializeToString() for key in keys]
-        self._put_numbers = itertools.count()
-        self._last_key = 0
+        values = (chance.randbytes(VALUE_BYTES // 2).hex().encode() for _ in keys)
+        puts = [wire.PutRequest(key=key, value=next(values)).SerializeToString() for key in keys]
+        gets = [wire.RangeRequest(key=key).SerializeToString() for key in keys]
+        self.puts = Load(name, address, kv_names.PUT, partial(chance.choice, puts))
+        self.gets = Load(name, address, kv_names.RANGE, partial(chance.choice, gets))
 
-    def put(self) -> None:
-        """Write the next key."""
-        self._last_key = key = next(self._put_numbers) % KEY_COUNT
-        self._call(kv_names.PUT, self._puts[key])
+    def revision(self) -> int:
+        """Read the store's revision. Wait for the connection if the server restarted."""
+        reply = self._call(kv_names.RANGE, self.gets.request(), wait=True)
+        return wire.RangeResponse.FromString(reply).header.revision
 
-    def get(self) -> None:
-        """Read the key that was written last. Wait for the connection if the server restarted."""
-        self._call(kv_names.RANGE, self._gets[self._last_key], wait=True)
+    def verify_revision(self, before: int, put_count: int) -> None:
+        """Raise ``LabError`` unless each put since revision ``before`` took effect exactly once."""
+        if (grown := self.revision() - before) != put_count:
+            raise LabError(
+                f"{self._name} acknowledged {put_count:,} puts, but its revision grew by "
+                f"{grown:,}; make sure that no other client uses it, and run the benchmark again"
+            )
 
     def leads(self) -> bool:
         """Return whether the server believes that it is the leader."""
@@ -73,10 +83,21 @@ class Client:
 
 @dataclass(frozen=True, slots=True)
 class System:
-    """A cluster or a single server: a client for each member, and the members' process IDs."""
+    """A cluster or a single server, with a client for each member.
+
+    Attributes:
+        idle_cpu_s: waits until the system is idle, and returns the CPU time of all its processes.
+        end: makes the system finish the work that it has put off, and returns the final CPU time.
+    """
 
     clients: Sequence[Client]
-    pids: Sequence[int]
+    idle_cpu_s: Callable[[], float]
+    end: Callable[[], float] | None = None
+
+    @property
+    def has_store(self) -> bool:
+        """Whether puts have an effect. The only single server is the one without Paxos."""
+        return len(self.clients) > 1
 
     def leader_and_follower(self) -> tuple[Client, Client]:
         """Return clients of the current leader and of another member, if there is one."""
@@ -97,7 +118,7 @@ class Nodes:
     @property
     def system(self) -> System:
         """The nodes as a ``System``, with their current process IDs."""
-        return System(list(self.clients.values()), self.cluster.pids)
+        return System(list(self.clients.values()), _idle_cpu_s(self.cluster.pids))
 
     def state_directory(self, node: str) -> Path:
         """Return a node's state directory."""
@@ -123,20 +144,28 @@ def nodes(folder: Path) -> Iterator[Nodes]:
         with contextlib.closing(Clients(cluster)) as control:
             latency.await_whole(cluster, control)
         clients = {
-            node: Client(node, _channel(stack, cluster.endpoints(node).paxos))
-            for node in cluster.members
+            node: _client(stack, node, cluster.endpoints(node).paxos) for node in cluster.members
         }
-        # The node that gets the first command starts an election.
-        for client in clients.values():
-            client.get()
+        _elect_first(list(clients.values()))
         yield Nodes(cluster, clients)
+
+
+@contextlib.contextmanager
+def recorded_nodes(home: Path) -> Iterator[System]:
+    """Start nodes as ``up`` does, with the daemon and the live checker, in a new lab directory."""
+    with contextlib.ExitStack() as stack:
+        cluster = stack.enter_context(live_cluster(home, NODE_COUNT))
+        clients = [_client(stack, "the live cluster", address) for address in cluster.addresses]
+        _elect_first(clients)
+        yield System(clients, cluster.idle_cpu_s, cluster.end)
 
 
 @contextlib.contextmanager
 def etcd_members(folder: Path) -> Iterator[System]:
     """Start three etcd members with their data in ``folder``, or raise ``NoEtcd``."""
     with etcd_cluster(folder) as members:
-        yield System([Client("etcd", one) for one in members.channels.values()], members.pids)
+        clients = [Client("etcd", *member) for member in members.channels.items()]
+        yield System(clients, _idle_cpu_s(members.pids))
 
 
 @contextlib.contextmanager
@@ -157,12 +186,23 @@ def without_paxos() -> Iterator[System]:
         port = process.stdout.readline().strip()
         if not port.isdigit():
             raise LabError("the server without Paxos did not start; see its error above")
-        channel = _channel(stack, f"127.0.0.1:{int(port)}")
-        yield System([Client("the server without Paxos", channel)], [process.pid])
+        client = _client(stack, "the server without Paxos", f"127.0.0.1:{int(port)}")
+        yield System([client], _idle_cpu_s([process.pid]))
 
 
-def _channel(stack: contextlib.ExitStack, address: str) -> grpc.Channel:
-    return stack.enter_context(grpc.insecure_channel(address, CHANNEL_OPTIONS))
+def _client(stack: contextlib.ExitStack, name: str, address: str) -> Client:
+    channel = stack.enter_context(grpc.insecure_channel(address, CHANNEL_OPTIONS))
+    return Client(name, address, channel)
+
+
+def _elect_first(clients: Sequence[Client]) -> None:
+    # The node that gets the first command starts an election.
+    for client in clients:
+        client.revision()
+
+
+def _idle_cpu_s(pids: Sequence[int]) -> Callable[[], float]:
+    return partial(_cpu.at_rest, partial(_cpu.of_processes, pids))
 
 
 def _close(cluster: LocalCluster) -> None:

@@ -18,9 +18,12 @@ from orchestrator.benchmarks.suite import Progress
 from orchestrator.utils.paths import Places
 from orchestrator.utils.signals import interruptible_once, undisturbed
 
+CLUSTER: Final = "cluster"
 NODES: Final = "nodes"
 ETCD: Final = "etcd"
 NO_PAXOS: Final = "no_paxos"
+SUSTAINED_BURSTS: Final = 30
+"""The length of the sustained load, in bursts. By default a live cluster fills several parts."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,6 +48,7 @@ class Figures:
     Attributes:
         load_before, load_after: the machine's one-minute load average.
         times_etcd: each figure divided by etcd's figure in the same turn, as a median over turns.
+        sustained: the figures of one long burst of ``sustained_s`` seconds.
         left_out: maps each measurement that was skipped to the reason.
     """
 
@@ -54,6 +58,8 @@ class Figures:
     medians: dict[str, Speed] = field(default_factory=dict)
     times_etcd: dict[str, Speed] = field(default_factory=dict)
     turns: dict[str, list[Speed]] = field(default_factory=dict)
+    sustained_s: float = 0.0
+    sustained: dict[str, Speed] = field(default_factory=dict)
     growth: list[Growth] = field(default_factory=list)
     left_out: dict[str, str] = field(default_factory=dict)
 
@@ -79,19 +85,30 @@ def _measure_speed(folder: Path, plan: Plan, progress: Progress, figures: Figure
     call_count = math.ceil(plan.call_count / turn_count)
     with contextlib.ExitStack() as stack:
         nodes = stack.enter_context(servers.nodes(folder))
-        systems = {NODES: nodes.system}
+        recorded = stack.enter_context(contextlib.ExitStack())
+        cluster = recorded.enter_context(servers.recorded_nodes(folder / "turns"))
+        systems = {CLUSTER: cluster, NODES: nodes.system}
         try:
             systems[ETCD] = stack.enter_context(servers.etcd_members(folder))
         except NoEtcd as why:
             figures.left_out[ETCD] = str(why)
         systems[NO_PAXOS] = stack.enter_context(servers.without_paxos())
-        done = stack.enter_context(progress("speed", turn_count))
-        for _ in range(turn_count):
-            for name, system in systems.items():
-                measured = speed.turn(system, call_count, plan.burst_s)
-                figures.turns.setdefault(name, []).append(measured)
-            nodes.drop_events()
-            done(1)
+        with progress("speed", turn_count) as done:
+            for _ in range(turn_count):
+                for name, system in systems.items():
+                    measured = speed.turn(system, call_count, plan.burst_s)
+                    figures.turns.setdefault(name, []).append(measured)
+                nodes.drop_events()
+                done(1)
+        recorded.close()
+        if plan.burst_s:
+            # Use a new live cluster, so that the parts that it closes hold only this load's events.
+            systems[CLUSTER] = stack.enter_context(servers.recorded_nodes(folder / "sustained"))
+            figures.sustained_s = plan.burst_s * SUSTAINED_BURSTS
+            with progress("sustained load", len(systems)) as done:
+                for name, system in systems.items():
+                    figures.sustained[name] = speed.sustained(system, figures.sustained_s)
+                    done(1)
     for name, turns in figures.turns.items():
         figures.medians[name] = speed.medians(turns)
         if ETCD in systems and name != ETCD:

@@ -79,7 +79,8 @@ def bench(
     measures the speed of the simulator, and --decisions is the number of seeds.
 
     With --protocol multi it measures puts and gets, --decisions of each kind and bursts of 64
-    clients, and then whether a node grows with the number of writes. That takes several minutes.
+    clients, with and without the daemon that `up` starts. It then measures whether a node grows
+    with the number of writes. That takes several minutes.
     """
     if decisions < 1 or rounds < 0:
         raise click.UsageError("--decisions must be at least 1, and --rounds at least 0.")

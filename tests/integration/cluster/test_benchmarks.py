@@ -61,6 +61,7 @@ def test_nodes_and_etcd_get_the_same_client_counts(run, monkeypatch):
     [size] = found["sizes"]
     for rates in (size["rates"], size["etcd"]["rates"]):
         assert [rate["client_count"] for rate in rates] == [1, 8, 64]
+        assert all(rate["client_cpu_us"] for rate in rates)
         assert all(bool(rate["cpu_us"]) == (sys.platform == "linux") for rate in rates)
 
 

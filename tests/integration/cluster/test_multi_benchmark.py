@@ -2,6 +2,7 @@
 
 import json
 import shutil
+import sys
 
 import pytest
 from click.testing import CliRunner
@@ -11,6 +12,7 @@ from orchestrator.benchmarks._multi import growth, report, servers, speed
 from orchestrator.benchmarks._multi.growth import Growth
 from orchestrator.benchmarks._multi.speed import Speed
 from orchestrator.benchmarks._multi.suite import Figures
+from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import HOME_VARIABLE
 
 MIB = 1024 * 1024
@@ -31,7 +33,12 @@ def test_all_systems_and_both_stages_are_measured(bench):
     result = bench("--growth-writes", "10", "100", "--json")
     assert result.exit_code == 0, result.output
     found = json.loads(result.stdout)
-    assert {*found["medians"], *found["left_out"]} == {"nodes", "etcd", "no_paxos"}
+    assert {*found["medians"], *found["left_out"]} == {"cluster", "nodes", "etcd", "no_paxos"}
+    assert found["sustained"].keys() == found["medians"].keys()
+    if sys.platform == "linux":
+        # The live cluster's figure includes the check at the end of its run.
+        assert found["sustained"]["cluster"]["cpu_us"] > found["sustained"]["nodes"]["cpu_us"]
+    assert all(one["client_cpu_us"] for one in found["medians"].values())
     assert bool(found["times_etcd"]) == bool(shutil.which("etcd"))
     assert all(one["puts_per_s"] and one["get_us"] for one in found["medians"].values())
     assert [stage["write_count"] for stage in found["growth"]] == [10, 100]
@@ -45,10 +52,11 @@ def test_growth_makes_exactly_the_writes_and_keeps_no_events(tmp_path, monkeypat
     done = []
     with servers.nodes(tmp_path) as nodes:
         growth.measure(nodes, [1, 131], done.append)
-        status = nodes.clients["n3"]._call(servers.kv_names.STATUS, b"")
+        assert nodes.clients["n3"].revision() == 1 + 131
+        with pytest.raises(LabError, match="132 puts, but its revision grew by 131"):
+            nodes.clients["n3"].verify_revision(1, 132)
         assert b"node_started" not in nodes.event_log("n1").read_bytes()
     assert sum(done) == 131
-    assert servers.wire.StatusResponse.FromString(status).header.revision == 1 + 131
 
 
 @pytest.mark.parametrize(
@@ -100,25 +108,30 @@ def test_ratios_compare_within_each_turn():
 def _report(turns, **more):
     figures = Figures(128, 100.0, 100.0, turns=turns, **more)
     figures.medians = {name: speed.medians(own) for name, own in turns.items()}
-    if "etcd" in turns:
-        figures.times_etcd = {"nodes": speed.ratios(turns["nodes"], turns["etcd"])}
     rows = list(report.rows(figures))
     assert max(map(len, rows)) <= 80
     return [" ".join(row.split()) for row in rows]
 
 
-def test_report_says_which_targets_are_met():
+def test_report_compares_each_system_with_etcd_the_limit_and_the_nodes_alone():
+    rates = {"cluster": 400, "nodes": 500, "no_paxos": 800, "etcd": 1000}
     rows = _report(
-        {"nodes": [Speed(6000, 7000, 5000, 700, 900)], "etcd": [Speed(2000, 2, 1, 1000, 300)]},
+        {name: [Speed(6000, 7000, 5000, rate, 900, 20)] for name, rate in rates.items()},
+        sustained={name: Speed(None, None, None, 100, 2000, 20) for name in rates},
         growth=[Growth(20_000, 40 * MIB, MIB, 50), Growth(200_000, 60 * MIB, 2 * MIB, 50)],
     )
-    assert "times etcd 3.00 - - <=4 yes <=2.5 no" in rows
-    assert "times etcd 0.70 - - >=0.33 yes >=0.6 yes" in rows
-    assert "peak memory, MiB 40.0 60.0 1.50 <=1.5 yes" in rows
-    assert "peak disk use, MiB 1.0 2.0 2.00 <=1.5 no" in rows
+    first = rows.index("puts per second 400 500 800 1,000")
+    assert rows[first + 1 : first + 4] == [
+        "times etcd 0.40 0.50 0.80 1.00",
+        "times no Paxos 0.50 0.62 1.00 1.25",
+        "times nodes alone 0.80 1.00 1.60 2.00",
+    ]
+    assert "puts per second 100 100 100 100" in rows
+    assert "client's CPU per put, ms 0.020 0.020 0.020 0.020" in rows
+    assert "peak memory, MiB 40.0 60.0 1.50" in rows
 
 
-def test_report_without_etcd_gives_no_result_for_its_targets():
+def test_report_without_etcd_gives_no_ratios_to_it():
     rows = _report({"nodes": [Speed(6000, 1, 1, None, None)]}, left_out={"etcd": "it is gone"})
-    assert "times etcd - - - <=4 <=2.5" in rows
+    assert not [row for row in rows if "times etcd" in row]
     assert rows[-1] == "Not measured: etcd, because it is gone."
