@@ -14,6 +14,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, BinaryIO, Final
 
+from orchestrator.results._gc import collect_rarely
 from orchestrator.results._streaming.feed_index import FeedIndex, outline
 from orchestrator.results._streaming.moving_cut import MovingCut
 from orchestrator.results._streaming.multi_judgement import MultiJudgement
@@ -209,6 +210,7 @@ def main() -> None:
     """Run one job, and print its result as JSON."""
     what, path = sys.argv[1], Path(sys.argv[2])
     if what == FOLLOW:
+        collect_rarely()
         follow(path)
         return
     # The process is short-lived, and each garbage collection would scan every event.

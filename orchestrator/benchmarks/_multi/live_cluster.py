@@ -18,7 +18,7 @@ from orchestrator.utils.signals import undisturbed
 from paxos._protocols import MULTI
 
 _QUIET_S: Final = 0.6
-"""Longer than the live checker's pause between two checks."""
+"""Longer than the live checker's usual pause between two checks."""
 _EXIT_LIMIT_S: Final = 60.0
 _EXIT_POLL_S: Final = 0.01
 

@@ -17,6 +17,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any, Final
 
+from orchestrator.results._gc import collect_rarely
 from orchestrator.results._run_folder import write_verdict
 from orchestrator.results._streaming.long_log import check_long_run
 from orchestrator.results._streaming.part_logs import (
@@ -243,6 +244,7 @@ if __name__ == "__main__":
     with contextlib.suppress(OSError):
         # The nodes get the CPU first.
         os.nice(_NICE)
+    collect_rarely()
     try:
         print(json.dumps(close_part(Path(sys.argv[1]), Path(sys.argv[2]))))
     except OSError as failure:

@@ -30,7 +30,7 @@ class _Column:
         self.places.append(place)
         self._open.append(marshal.dumps(line))
         if len(self._open) == _BLOCK_COUNT:
-            self._blocks.append(zlib.compress(marshal.dumps(self._open)))
+            self._blocks.append(zlib.compress(marshal.dumps(self._open), zlib.Z_BEST_SPEED))
             self._open = []
 
     def at(self, place: int) -> Line:
