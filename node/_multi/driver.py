@@ -229,6 +229,9 @@ class Driver:
                     self._resting.set()
                 await self._wake.wait()
         self._end()
+        if not self._executor.is_dying:
+            self._executor.add(self.replica.prepare_to_stop(), None)
+            await self._executor.finish()
 
     async def drain(self, limit_s: float) -> None:
         """Refuse new commands, and wait until the open calls have ended or the time is up.

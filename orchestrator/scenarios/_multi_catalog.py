@@ -13,6 +13,7 @@ _ORDER: Final = (
     "steady-leader",
     "leader-crash",
     "old-leader",
+    "partial-links",
     "retried-write",
     "snapshot",
     "restart-all",

@@ -5,6 +5,10 @@ command to the leader, and again to each new leader. So a client need not find t
 change of leader loses no command. Reads go through the log too, which makes them linearizable
 without a clock.
 
+If that brings no result, the node takes a *detour*: it sends its commands to all peers. A peer
+relays them, sends back the chosen values, and acts on a timeout as it would for its own clients.
+So the commands reach a working leader, or else a node that can become one.
+
 Which client gets which result affects safety. The route of a command affects only progress:
 ``election`` says which node is believed to lead, and whether this node should take over.
 """
@@ -41,13 +45,16 @@ class Clients:
         self.elector = elector
         self.waiting: dict[Name, Command] = {}
         self._must_resubmit = False
-        # The commands that were waiting when the election timer was last started.
-        self._waiting_before: frozenset[Name] = frozenset()
+        # The commands that have had no result since the election timer was last started. Their
+        # clients may have given up meanwhile.
+        self._unanswered: set[Name] = set()
         self._detour_count = 0
         # For commands that this node relayed to the leader: the peer that each command came from,
         # and the last slot that each of those peers has applied.
         self._relayed: dict[Name, NodeId] = {}
         self._relayed_applied: dict[NodeId, int] = {}
+        # The peers' commands that are not applied yet. Each is kept for only one timeout.
+        self._held: dict[Name, Command] = {}
 
     # --- commands and results ---------------------------------------------------------
 
@@ -57,7 +64,7 @@ class Clients:
         self.answer_from_sessions(commands)
         unanswered = [command for command in commands if command.name in self.waiting]
         if unanswered:
-            self._submit(unanswered)
+            self._submit(unanswered, self.context.node_id)
             if Timer.ELECTION not in self.context.timers:
                 self._restart_timer()
 
@@ -71,6 +78,7 @@ class Clients:
         """Reply to the clients that wait for these results, once each."""
         due = tuple(pair for pair in results if self.waiting.pop(pair[0], None) is not None)
         if due:
+            self._unanswered.difference_update(name for name, _ in due)
             self.context.emit(Answer(self.learner.applied, due))
 
     def on_applied(self, value: str) -> None:
@@ -79,26 +87,38 @@ class Clients:
         For example, n3 is cut off from the leader n1, so this node relayed n3's command to n1.
         n1's Commit cannot reach n3, so n3 would otherwise not learn the result.
         """
+        if self.leader.leads:
+            self._detour_count = 0
         if not self._relayed:
             return
         names = [command.name for command in decode_batch(value)]
+        for name in names:
+            self._held.pop(name, None)
+            self._unanswered.discard(name)
         for peer in sorted({self._relayed.pop(name) for name in names if name in self._relayed}):
             self._relayed_applied[peer] = self.learner.catch_up(peer, self._relayed_applied[peer])
 
     # --- the way to the leader --------------------------------------------------------
 
-    def _submit(self, commands: Sequence[Command]) -> None:
-        context, believed = self.context, self.elector.leading_peer
-        if self.leader.ballot is not None:
-            self.leader.enqueue(commands, context.node_id)
-        elif self._detour_count == 0 and self.elector.should_lead():
+    def _submit(
+        self, commands: Sequence[Command], source: NodeId, *, may_detour: bool = True
+    ) -> None:
+        """Queue commands here or send them on. ``source`` is this node, or the peer that sent them."""
+        context, elector, is_own = self.context, self.elector, source == self.context.node_id
+        # A peer's command shows that the detour leads nowhere else.
+        may_lead = self._detour_count == 0 or not is_own
+        if self.leader.ballot is None and may_lead and elector.should_lead():
             self.take_over()
-        elif self._detour_count > 0 or believed is None or believed in self.elector.links_down:
-            # The leader may be cut off from this node only, so let the peers relay the commands.
+        if self.leader.ballot is not None:
+            self.leader.enqueue(commands, source)
+        is_lost = self.leader.ballot is None and not elector.reaches_leader
+        if may_detour and (self._detour_count > 0 or is_lost):
             self._detour_count = max(0, self._detour_count - len(commands))
-            self.forward(commands, context.peers)
-        else:
-            self.forward(commands, [believed])
+            self.forward(
+                commands, [one for one in context.peers if one != source], relayed=not is_own
+            )
+        elif self.leader.ballot is None and elector.leading_peer is not None:
+            self.forward(commands, [elector.leading_peer], relayed=not is_own)
 
     def forward(
         self, commands: Iterable[Command], peers: Iterable[NodeId], *, relayed: bool = False
@@ -110,37 +130,50 @@ class Clients:
                 self.context.send(peer, Forward(self.learner.applied, batch, relayed))
 
     def on_forward(self, source: NodeId, message: Forward) -> None:
-        """Queue a peer's commands if this node leads or should lead; otherwise relay them once."""
-        if self.leader.ballot is None and self.elector.should_lead():
-            self.take_over()
-        if self.leader.ballot is not None:
+        """Treat a peer's commands like this node's own, but pass each on only once."""
+        if self.leader.leads:
             self.leader.enqueue(message.commands, source)
-        elif message.relayed or (believed := self.elector.leading_peer) is None:
+            return
+        # Only the client's node repeats a command, so no command can go round in a circle.
+        new = [
+            one for one in message.commands if not (message.relayed and one.name in self._relayed)
+        ]
+        if not new:
             self.context.ignore("this node does not lead")
-        else:
-            if len(self._relayed) > MAX_QUEUED_COMMAND_COUNT:
-                self._relayed.clear()
-            self._relayed.update({command.name: source for command in message.commands})
-            self._relayed_applied[source] = message.slot
-            self.forward(message.commands, [believed], relayed=True)
-            if Timer.ELECTION not in self.context.timers:
-                self._restart_timer()
+            return
+        if len(self._relayed) > MAX_QUEUED_COMMAND_COUNT:
+            self._relayed, self._held = {}, {}
+        self._relayed.update({command.name: source for command in new})
+        self._held.update({command.name: command for command in new})
+        self._relayed_applied[source] = message.slot
+        self._submit(new, source, may_detour=not message.relayed)
+        if Timer.ELECTION not in self.context.timers:
+            self._restart_timer()
+
+    def take_detour(self, commands: Iterable[Command], peers: Iterable[NodeId]) -> None:
+        """Send commands to these peers, and the next ``DETOUR_COMMAND_COUNT`` to all peers."""
+        self._detour_count = DETOUR_COMMAND_COUNT
+        self.forward(commands, peers)
 
     # --- a change of leader -----------------------------------------------------------
 
-    def hear_of(self, ballot: Ballot) -> None:
+    def hear_of(self, ballot: Ballot, source: NodeId) -> None:
         """If this ballot is the highest so far, send the waiting commands to its owner."""
-        if self.elector.hear_of(ballot):
+        if self.elector.hear_of(ballot, source):
             self._detour_count = 0
-            self._relayed.clear()
             self.resign(f"it heard of the higher ballot {ballot}")
 
     def take_over(self) -> None:
         """Start an election, so that this node can propose its waiting commands itself."""
         self.elector.start(self.waiting.values())
         self._must_resubmit = False
-        self._relayed.clear()
         self._restart_timer()
+
+    def withdraw(self, reason: str, promised: Ballot) -> None:
+        """End this node's election, and follow the owner of the ballot that it has promised."""
+        self.resign(reason)
+        self.elector.withdraw(promised)
+        self._detour_count = DETOUR_COMMAND_COUNT
 
     def resign(self, reason: str) -> None:
         """Give up this node's ballot, if any, and resubmit all commands at the end of this step."""
@@ -149,9 +182,10 @@ class Clients:
 
     def resubmit(self) -> None:
         """Submit the waiting commands again, if the leader may have dropped them."""
-        if self._must_resubmit and self.waiting:
+        if self._must_resubmit and (self.waiting or self._held):
             self._restart_timer()
-            self._submit(list(self.waiting.values()))
+            if self.waiting:
+                self._submit(list(self.waiting.values()), self.context.node_id)
         self._must_resubmit = False
 
     def on_link_changed(self, peer: NodeId, *, is_up: bool) -> None:
@@ -163,42 +197,36 @@ class Clients:
     # --- timeouts ---------------------------------------------------------------------
 
     def on_election_timer(self) -> None:
-        """Act on the commands that have waited for a full timeout.
+        """Act on the commands that have had no result for a full timeout.
 
-        If this node should not take over, a leader is active but these commands do not reach it.
-        They are then sent through the peers.
+        If this node should not take over, or already has a ballot, it takes a detour. A candidate
+        keeps its ballot: no acceptor has refused it, and a higher one would reach no more of them.
         """
-        context, should_take_over = self.context, self.elector.should_take_over()
-        if not self.waiting:
-            if self.leader.election is not None:
-                self.leader.resign("its election timed out, and none of its clients is waiting")
-            elif self._relayed and should_take_over:
-                # This node relayed a peer's commands, and the log has not grown. That peer may be
-                # a non-voting node, which cannot start an election, so this node starts one.
+        context, leader = self.context, self.leader
+        is_overdue = bool(self._unanswered)
+        is_stalled = self.elector.on_timeout(is_overdue=is_overdue)
+        overdue = [one for name, one in self.waiting.items() if name in self._unanswered]
+        has_demand = bool(self.waiting or self._held)
+        held = [self._held.pop(name) for name in list(self._held) if name in self._unanswered]
+        self._unanswered = set()
+        if not has_demand and leader.election is not None:
+            leader.resign("its election timed out, and none of its clients is waiting")
+            self._detour_count = DETOUR_COMMAND_COUNT
+        elif is_stalled and leader.ballot is None and self.learner.votes:
+            if has_demand:
                 self.take_over()
             return
-        overdue = [one for name, one in self.waiting.items() if name in self._waiting_before]
-        if overdue and not self.leader.leads:
-            if should_take_over:
-                self.take_over()
-                return
-            self.take_detour(overdue, context.peers)
+        elif leader.leads and not is_stalled:
+            # The leader may have dropped the commands because its queue was full.
+            leader.enqueue(overdue, context.node_id)
+        elif is_overdue:
+            self.take_detour(self.waiting.values() if is_stalled else overdue, context.peers)
+            self.forward(held, context.peers, relayed=True)
             for peer in context.peers:
                 context.send(peer, Have(self.learner.applied, lacks=True))
-        elif overdue:
-            # This node is the leader, and may have dropped the commands because its queue was full.
-            self._submit(overdue)
-        self._restart_timer()
-
-    def take_detour(self, commands: Iterable[Command], peers: Iterable[NodeId]) -> None:
-        """Send commands to these peers, which relay them to the leader.
-
-        ``_submit`` then sends up to ``DETOUR_COMMAND_COUNT`` further commands to all peers,
-        instead of only to the leader.
-        """
-        self._detour_count = DETOUR_COMMAND_COUNT
-        self.forward(commands, peers)
+        if has_demand:
+            self._restart_timer()
 
     def _restart_timer(self) -> None:
-        self._waiting_before = frozenset(self.waiting)
+        self._unanswered = {*self.waiting, *self._held}
         self.elector.restart_timer()

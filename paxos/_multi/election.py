@@ -16,7 +16,8 @@ from paxos._multi.leader import Leader
 from paxos._multi.learner import Learner
 from paxos.protocol import Ballot, NodeId
 
-_MAX_TIMEOUT_DOUBLING_COUNT: Final = 3
+_MAX_ATTEMPT_COUNT: Final = 4
+_MAX_RESTART_COUNT: Final = 2
 
 
 class Elector:
@@ -26,7 +27,9 @@ class Elector:
         highest: the highest ballot that this node has heard of. The node assumes that this ballot's
             owner is the leader.
         links_down: the peers to which the driver has reported that the link is down.
-        attempt_count: how many elections this node has started since it last applied a slot.
+        attempt_count: grows with each election that this node starts or hears of, and shrinks with
+            each timeout in which all commands were answered. It sets the length of the timeout.
+        restart_count: how often the current election has started over with a new ballot.
         applied_before: the last applied slot when the election timer was last started.
     """
 
@@ -37,8 +40,10 @@ class Elector:
         self.highest = highest
         self.links_down: set[NodeId] = set()
         self.attempt_count = 0
+        self.restart_count = 0
         self.applied_before = 0
         self._has_lost_leader = False
+        self._has_heard_leader = True
 
     @property
     def leading_peer(self) -> NodeId | None:
@@ -49,31 +54,55 @@ class Elector:
         """Return whether this node votes and knows of no other leader that it can reach."""
         return self.learner.votes and (self.leading_peer is None or self._has_lost_leader)
 
-    def should_take_over(self) -> bool:
-        """Return whether this node votes and the log has not grown since the timer started.
+    @property
+    def reaches_leader(self) -> bool:
+        """Whether another node leads, and nothing suggests that the link to it is broken."""
+        peer = self.leading_peer
+        return peer is not None and peer not in self.links_down and self._has_heard_leader
+
+    def on_timeout(self, *, is_overdue: bool) -> bool:
+        """Return whether the log is stalled: it has not grown, although a command is overdue.
 
         The leader is then probably gone. If the log has grown, a leader is active, and an election
         would only disturb it.
         """
-        return self.learner.votes and self.learner.applied == self.applied_before
+        has_grown = self.learner.applied > self.applied_before
+        if has_grown and not is_overdue:
+            self.attempt_count = max(0, self.attempt_count - 1)
+        # If the command's client has given up, the next command starts the election.
+        is_stalled = is_overdue and not has_grown
+        self._has_lost_leader |= is_stalled
+        return is_stalled
 
     def start(self, commands: Iterable[Command]) -> None:
         """Become a candidate, with these commands in the queue."""
+        self.restart_count = self.restart_count + 1 if self.leader.election else 0
         self.highest = self.leader.start_election(self.highest)
         self.leader.enqueue(commands, self.context.node_id)
         self._has_lost_leader = False
-        self.attempt_count += 1
+        self.attempt_count = min(self.attempt_count + 1, _MAX_ATTEMPT_COUNT)
 
-    def hear_of(self, ballot: Ballot) -> bool:
+    def may_restart(self) -> bool:
+        """Return whether a candidate that has fallen behind should try a new ballot."""
+        return self.restart_count < _MAX_RESTART_COUNT
+
+    def withdraw(self, promised: Ballot) -> None:
+        """Forget this node's own ballot, unless its acceptor has promised it."""
+        self.highest, self._has_heard_leader = promised, False
+
+    def hear_of(self, ballot: Ballot, source: NodeId) -> bool:
         """Treat a ballot's owner as the leader if it is the highest so far. Return whether it is."""
         is_higher = ballot > self.highest
         if is_higher:
-            self.highest, self._has_lost_leader = ballot, False
+            self.highest, self._has_lost_leader, self._has_heard_leader = ballot, False, False
+            self.attempt_count += self.attempt_count < _MAX_ATTEMPT_COUNT - 1
+        # A Nack reports another node's ballot, and that node may be out of reach.
+        self._has_heard_leader |= source == self.highest.node_id
         return is_higher
 
     def on_applied(self) -> None:
-        """Go back to the shortest timeout, because the log has grown."""
-        self.attempt_count = 0
+        """Note that the log has grown, so some leader is active."""
+        self._has_lost_leader &= self.highest.node_id in self.links_down
 
     def on_link_changed(self, peer: NodeId, *, is_up: bool) -> None:
         """Record that the link to a peer came up or went down.
@@ -92,8 +121,8 @@ class Elector:
     def restart_timer(self) -> None:
         """Start the election timeout again."""
         self.applied_before = self.learner.applied
-        # The timeout is random and doubles after each failed election, so that two candidates do
-        # not keep pre-empting each other.
-        doubling_count = min(max(self.attempt_count - 1, 0), _MAX_TIMEOUT_DOUBLING_COUNT)
+        # The timeout is random and doubles with each election, so that candidates do not keep
+        # pre-empting each other, even if their disks are slow.
+        doubling_count = max(self.attempt_count - 1, 0)
         least_ms = self.context.settings.election_timeout_ms << doubling_count
         self.context.set_timer(Timer.ELECTION, least_ms, 2 * least_ms)

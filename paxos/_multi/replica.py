@@ -7,7 +7,7 @@ from paxos._multi.acceptor import Acceptor
 from paxos._multi.clients import Clients
 from paxos._multi.context import Context
 from paxos._multi.election import Elector
-from paxos._multi.leader import Leader
+from paxos._multi.leader import RECOVERY_WINDOW_SLOT_COUNT, Leader
 from paxos._multi.learner import Learner
 from paxos._multi.messages import (
     Accept,
@@ -32,6 +32,8 @@ MAX_UNAPPLIED_VOTE_COUNT: Final = 1024
 The limit is needed because a node can discard an accepted proposal only once it has applied the
 proposal's slot.
 """
+STOP_CHECKPOINT_SLOT_COUNT: Final = 2 * RECOVERY_WINDOW_SLOT_COUNT
+"""Up to this many slots are recovered in two round trips, so they need no checkpoint at a stop."""
 
 
 class Replica:
@@ -81,6 +83,17 @@ class Replica:
         done, context.effects = context.effects, []
         return done
 
+    def prepare_to_stop(self) -> list[effects.Effect]:
+        """Return the effects of a clean shutdown: a checkpoint, if many slots follow the last one.
+
+        Learned values are not on disk. If all nodes stop, the next leader must otherwise have each
+        of those slots chosen again before it can answer a client.
+        """
+        if self.learner.applied - self.learner.snapshot.slot > STOP_CHECKPOINT_SLOT_COUNT:
+            self.write_checkpoint()
+        done, self.context.effects = self.context.effects, []
+        return done
+
     def on_message(self, source: NodeId, message: Message) -> None:
         """Pass a message to its handler."""
         match message:
@@ -91,7 +104,7 @@ class Replica:
             case Accepted():
                 self.leader.on_accepted(source, message)
             case Nack():
-                self.clients.hear_of(message.promised)
+                self.clients.hear_of(message.promised, source)
             case Commit():
                 self.on_commit(source, message)
             case Have():
@@ -127,7 +140,7 @@ class Replica:
             self.context.ignore("this node must catch up before it accepts more slots")
         else:
             self.acceptor.on_accept(source, message)
-        self.clients.hear_of(message.ballot)
+        self.clients.hear_of(message.ballot, source)
         if isinstance(message, Accept):
             self._learn_up_to(message.chosen, message.ballot)
 
@@ -143,21 +156,24 @@ class Replica:
         """Start a new ballot if this candidate has since applied the first slot of its Prepare.
 
         Otherwise the candidate could propose a new value in that slot, which is already decided,
-        and its Commit would then wrongly declare the new value chosen.
+        and its Commit would then wrongly declare the new value chosen. If that keeps happening,
+        another leader is at work, and the candidate withdraws.
         """
         election = self.leader.election
         if election is None or election.first > self.learner.applied:
             return
-        if self.clients.waiting or self.leader.queue:
+        if not (self.clients.waiting or self.leader.queue):
+            self.clients.withdraw("its commands were chosen without it", self.acceptor.promised)
+        elif self.elector.may_restart():
             self.clients.take_over()
         else:
-            self.leader.resign("its commands were chosen without it")
+            self.clients.withdraw("another leader is at work", self.acceptor.promised)
 
     # --- learning ---------------------------------------------------------------------
 
     def on_commit(self, source: NodeId, message: Commit) -> None:
         """Apply the slots that the leader declares chosen, and reply with the last applied slot."""
-        self.clients.hear_of(message.ballot)
+        self.clients.hear_of(message.ballot, source)
         # Learn only from a Commit of this node's epoch. A node whose disk was replaced has
         # forgotten its rounds, so it may use the same ballot in two epochs for unrelated proposals.
         if epoch_of(message.slot) == epoch_of(self.learner.applied):
@@ -187,6 +203,8 @@ class Replica:
                 self._learn(value)
         self._apply_chosen_slots()
         has_advanced = self.learner.applied > before
+        if message.more:
+            self.elector.restart_count = 0
         if (has_advanced and message.more) or message.slot > self.learner.applied + 1:
             self._ask_for_entries(source)
         elif not has_advanced:

@@ -381,6 +381,15 @@ class MultiNode(Node):
         self.write({"event": "node_ready", "instance_count": len(stored.accepted)})
         return True
 
+    def _stop(self) -> None:
+        done = self.replica.prepare_to_stop() if self.replica else []
+        if done:
+            # The end of this step calls this method again.
+            self.busy = True
+            self._continue(_Step("stop", 0, None, deque(done)))
+        else:
+            super()._stop()
+
     def end(self, code: int, reason: str) -> None:
         """End the process. Its clients cannot know whether their commands will take effect."""
         calls, self._open_calls = self._open_calls, {}

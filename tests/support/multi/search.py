@@ -109,8 +109,8 @@ def _forget_time(replica):
     replica.context.timers.discard(effects.Timer.RESEND)
     if leader.ballot is None:
         leader.next_slot = 0
-    if not clients.waiting and not clients._relayed:
-        replica.elector.applied_before, clients._waiting_before = 0, frozenset()
+    if not clients.waiting and not clients._held:
+        replica.elector.applied_before, clients._unanswered = 0, set()
         if leader.election is None:
             replica.context.timers.clear()
 

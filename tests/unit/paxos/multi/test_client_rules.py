@@ -1,11 +1,13 @@
 """One schedule for each rule that gets a client's command into the log and its result back."""
 
+from dataclasses import replace
+
 import pytest
 
 from paxos._multi import store
 from paxos._multi.commands import Status
 from paxos._multi.effects import Abandoned, LinkChanged, Timer
-from paxos._multi.messages import Accept, Forward, Prepare
+from paxos._multi.messages import Forward, Prepare
 from paxos._multi.replica import Replica
 from tests.support.multi.cluster import Cluster
 from tests.support.multi.logs import searched
@@ -42,23 +44,27 @@ def test_an_idle_cluster_sends_nothing_even_without_a_leader():
     assert (cluster.network, cluster.timers()) == ([], [])
 
 
-def test_a_follower_starts_an_election_after_a_timeout_that_doubles():
-    """n2 is cut off, so every election fails."""
+def test_a_follower_starts_one_election_after_a_timeout_and_then_asks_its_peers():
     cluster = led_by_n1()
     cluster.request(2, "get", "a")
     assert cluster.take(Prepare) == []
-    for _ in range(5):
+    cluster.take(Forward)
+    for _ in range(3):
         cluster.fire(2, Timer.ELECTION)
-    assert [packet.message.ballot.round for packet in cluster.take(Prepare, to=3)] == [
-        2,
-        3,
-        4,
-        5,
-        6,
-    ]
-    timers = events(cluster, "multi_timer_set", 2)
-    delays = [line["after_ms"] for line in timers if line["timer"] == "election"]
-    assert delays == [500, 500, 1000, 2000, 4000, 4000]
+    assert [packet.message.ballot.round for packet in cluster.take(Prepare, to=3)] == [2]
+    assert len(cluster.take(Forward, to=3)) == 2
+
+
+def test_the_timeout_doubles_while_candidates_preempt_each_other():
+    cluster = led_by_n1()
+    for node in (2, 3):
+        cluster.request(node, "get", "a")
+    for node in (2, 3) * 4:
+        cluster.fire(node, Timer.ELECTION)
+        cluster.deliver(cluster.take(Prepare, to=5 - node))
+        cluster.take()
+    timers = [one for one in events(cluster, "multi_timer_set", 2) if one["timer"] == "election"]
+    assert list(dict.fromkeys(one["after_ms"] for one in timers)) == [500, 1000, 2000, 4000]
 
 
 @pytest.mark.parametrize("reason", ["no ballot", "its own ballot", "the leader's link is down"])
@@ -200,19 +206,14 @@ def test_a_node_that_is_cut_off_from_a_busy_leader_serves_its_clients(cut):
 
 
 def test_a_forward_is_passed_on_only_once():
-    """n2 believes in n1 and n1 in n3, so a second hop would return the command to its sender."""
+    """Otherwise nodes that believe in each other could pass it round forever."""
     cluster = led_by_n1()
-    campaign(cluster, 3, "get", "a")
-    cluster.deliver(cluster.take(Prepare, to=1))
-    cluster.take()
-    cluster.replace_disk(3, "new")
     cluster.request(3, "get", "a")
-
-    cluster.deliver(cluster.take(Forward, to=2))
-    cluster.take(Forward, source=3)
-    cluster.deliver(cluster.take(Forward, source=2, to=1))
-    assert cluster.take(Forward) + cluster.take(Accept) == []
-    assert events(cluster, "multi_forward_received", 1)[-1]["ignored"] == "this node does not lead"
+    (sent,) = cluster.take(Forward)
+    relayed = sent._replace(to=2, message=replace(sent.message, relayed=True))
+    cluster.deliver([relayed] * 2)
+    assert [(packet.source, packet.to) for packet in cluster.take(Forward)] == [(2, 1)]
+    assert events(cluster, "multi_forward_received", 2)[-1]["ignored"] == "this node does not lead"
 
 
 def test_a_full_store_remembers_a_refusal_and_still_admits_a_disk(monkeypatch):

@@ -31,7 +31,7 @@ from tests.support.multi.parts import check_in_parts, pieces_at_lags
 from tests.support.thorough import THOROUGH
 
 MEMBERS = ["n1", "n2", "n3"]
-CAUGHT_BY_SEED = {"commit-any-ballot": 5, "applied-slot-reused": 30}
+CAUGHT_BY_SEED = {"commit-any-ballot": 5, "applied-slot-reused": 74}
 """The seed that exposes a variant, where that is not seed 1."""
 
 

@@ -29,7 +29,7 @@ CATCHES = [
     ("promise-one-slot", 1, {"R1"}),
     ("commit-any-ballot", 5, {"R5", "agreement", "L1"}),
     ("votes-after-compaction", 1, {"R2"}),
-    ("applied-slot-reused", 30, {"R5", "agreement", "L1"}),
+    ("applied-slot-reused", 74, {"R5", "agreement", "L1"}),
     ("snapshot-without-sessions", 1, {"L2"}),
     ("checkpoint-drops-tail", 1, {"R6"}),
     ("new-disk-votes", 1, {"R1", "R2"}),
