@@ -172,8 +172,10 @@ class Clients:
     def withdraw(self, reason: str, promised: Ballot) -> None:
         """End this node's election, and follow the owner of the ballot that it has promised."""
         self.resign(reason)
+        if self.elector.restart_count:
+            # The log grew twice during the election, so its leader is active, but out of reach.
+            self._detour_count = DETOUR_COMMAND_COUNT
         self.elector.withdraw(promised)
-        self._detour_count = DETOUR_COMMAND_COUNT
 
     def resign(self, reason: str) -> None:
         """Give up this node's ballot, if any, and resubmit all commands at the end of this step."""
@@ -182,10 +184,9 @@ class Clients:
 
     def resubmit(self) -> None:
         """Submit the waiting commands again, if the leader may have dropped them."""
-        if self._must_resubmit and (self.waiting or self._held):
+        if self._must_resubmit and self.waiting:
             self._restart_timer()
-            if self.waiting:
-                self._submit(list(self.waiting.values()), self.context.node_id)
+            self._submit(list(self.waiting.values()), self.context.node_id)
         self._must_resubmit = False
 
     def on_link_changed(self, peer: NodeId, *, is_up: bool) -> None:
@@ -199,32 +200,31 @@ class Clients:
     def on_election_timer(self) -> None:
         """Act on the commands that have had no result for a full timeout.
 
-        If this node should not take over, or already has a ballot, it takes a detour. A candidate
-        keeps its ballot: no acceptor has refused it, and a higher one would reach no more of them.
+        If the log is stalled, a follower or a candidate starts an election. Otherwise this node
+        takes a detour. So does a candidate that got a Promise from a peer but no quorum, because
+        that peer may reach more nodes than it does.
         """
         context, leader = self.context, self.leader
-        is_overdue = bool(self._unanswered)
+        is_overdue, has_demand = bool(self._unanswered), bool(self.waiting or self._held)
         is_stalled = self.elector.on_timeout(is_overdue=is_overdue)
         overdue = [one for name, one in self.waiting.items() if name in self._unanswered]
-        has_demand = bool(self.waiting or self._held)
         held = [self._held.pop(name) for name in list(self._held) if name in self._unanswered]
         self._unanswered = set()
-        if not has_demand and leader.election is not None:
+        should_elect = is_stalled and self.learner.votes and not leader.leads
+        if leader.election is not None and not has_demand:
             leader.resign("its election timed out, and none of its clients is waiting")
             self._detour_count = DETOUR_COMMAND_COUNT
-        elif is_stalled and leader.ballot is None and self.learner.votes:
-            if has_demand:
-                self.take_over()
-            return
         elif leader.leads and not is_stalled:
             # The leader may have dropped the commands because its queue was full.
             leader.enqueue(overdue, context.node_id)
-        elif is_overdue:
+        elif is_overdue and (not should_elect or leader.has_peer_promise):
             self.take_detour(self.waiting.values() if is_stalled else overdue, context.peers)
             self.forward(held, context.peers, relayed=True)
-            for peer in context.peers:
+            for peer in () if should_elect else context.peers:
                 context.send(peer, Have(self.learner.applied, lacks=True))
-        if has_demand:
+        if should_elect and has_demand:
+            self.take_over()
+        elif has_demand:
             self._restart_timer()
 
     def _restart_timer(self) -> None:

@@ -17,7 +17,8 @@ from paxos._multi.learner import Learner
 from paxos.protocol import Ballot, NodeId
 
 _MAX_ATTEMPT_COUNT: Final = 4
-_MAX_RESTART_COUNT: Final = 2
+_MAX_RESTART_COUNT: Final = 3
+_LONG_TIMEOUT_COUNT: Final = 10
 
 
 class Elector:
@@ -29,7 +30,7 @@ class Elector:
         links_down: the peers to which the driver has reported that the link is down.
         attempt_count: grows with each election that this node starts or hears of, and shrinks with
             each timeout in which all commands were answered. It sets the length of the timeout.
-        restart_count: how often the current election has started over with a new ballot.
+        restart_count: how often this candidate has fallen behind since its last timeout.
         applied_before: the last applied slot when the election timer was last started.
     """
 
@@ -66,7 +67,7 @@ class Elector:
         The leader is then probably gone. If the log has grown, a leader is active, and an election
         would only disturb it.
         """
-        has_grown = self.learner.applied > self.applied_before
+        has_grown, self.restart_count = self.learner.applied > self.applied_before, 0
         if has_grown and not is_overdue:
             self.attempt_count = max(0, self.attempt_count - 1)
         # If the command's client has given up, the next command starts the election.
@@ -76,7 +77,8 @@ class Elector:
 
     def start(self, commands: Iterable[Command]) -> None:
         """Become a candidate, with these commands in the queue."""
-        self.restart_count = self.restart_count + 1 if self.leader.election else 0
+        if self.leader.election is None:
+            self.restart_count = 0
         self.highest = self.leader.start_election(self.highest)
         self.leader.enqueue(commands, self.context.node_id)
         self._has_lost_leader = False
@@ -89,6 +91,8 @@ class Elector:
     def withdraw(self, promised: Ballot) -> None:
         """Forget this node's own ballot, unless its acceptor has promised it."""
         self.highest, self._has_heard_leader = promised, False
+        # The leader was only slow, so keep the longest timeout for a while.
+        self.attempt_count = _MAX_ATTEMPT_COUNT + _LONG_TIMEOUT_COUNT
 
     def hear_of(self, ballot: Ballot, source: NodeId) -> bool:
         """Treat a ballot's owner as the leader if it is the highest so far. Return whether it is."""
@@ -123,6 +127,6 @@ class Elector:
         self.applied_before = self.learner.applied
         # The timeout is random and doubles with each election, so that candidates do not keep
         # pre-empting each other, even if their disks are slow.
-        doubling_count = max(self.attempt_count - 1, 0)
+        doubling_count = min(max(self.attempt_count, 1), _MAX_ATTEMPT_COUNT) - 1
         least_ms = self.context.settings.election_timeout_ms << doubling_count
         self.context.set_timer(Timer.ELECTION, least_ms, 2 * least_ms)

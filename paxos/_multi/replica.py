@@ -162,12 +162,17 @@ class Replica:
         election = self.leader.election
         if election is None or election.first > self.learner.applied:
             return
-        if not (self.clients.waiting or self.leader.queue):
-            self.clients.withdraw("its commands were chosen without it", self.acceptor.promised)
-        elif self.elector.may_restart():
+        has_commands = bool(self.clients.waiting or self.leader.queue)
+        if has_commands and self.elector.may_restart():
+            self.elector.restart_count += 1
             self.clients.take_over()
         else:
-            self.clients.withdraw("another leader is at work", self.acceptor.promised)
+            reason = (
+                "another leader is at work"
+                if has_commands
+                else "its commands were chosen without it"
+            )
+            self.clients.withdraw(reason, self.acceptor.promised)
 
     # --- learning ---------------------------------------------------------------------
 

@@ -19,6 +19,7 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from paxos._multi import effects
+from paxos._multi.clients import DETOUR_COMMAND_COUNT
 from paxos._multi.commands import Command
 from paxos._multi.context import Context, Settings
 from paxos._multi.invariants import broken_invariants
@@ -37,7 +38,8 @@ class Bound(NamedTuple):
         clients: the node that receives each command. Every command puts its own key.
         ballots: the ballots that may be used, as (round, node).
         restarts: the nodes of which one may restart once, also in the middle of a step.
-        forwards: whether Forward messages can arrive. Otherwise all of them are lost.
+        forwards: whether Forward messages can arrive, directly at a node that has a ballot.
+            All others are lost.
     """
 
     clients: tuple[int, ...]
@@ -105,11 +107,16 @@ def _forget_time(replica):
     """Reset the fields that only decide when a timer fires, or whether a message is repeated."""
     leader, clients = replica.leader, replica.clients
     leader.peers_applied, leader._resend_below, leader._resend_count = {}, 0, 0
-    replica.elector.attempt_count = 0
+    replica.elector.attempt_count = replica.elector.restart_count = 0
+    # Forget the routes too, and the commands that a node has passed on for its peers.
+    replica.elector._has_heard_leader = True
+    clients._held, clients._relayed, clients._relayed_applied = {}, {}, {}
+    clients._unanswered &= clients.waiting.keys()
+    clients._detour_count = DETOUR_COMMAND_COUNT * bool(clients._detour_count)
     replica.context.timers.discard(effects.Timer.RESEND)
     if leader.ballot is None:
         leader.next_slot = 0
-    if not clients.waiting and not clients._held:
+    if not clients.waiting:
         replica.elector.applied_before, clients._unanswered = 0, set()
         if leader.election is None:
             replica.context.timers.clear()
@@ -274,8 +281,10 @@ class Search:
 
     def _message_bit(self, source, send):
         message = send.message
-        if isinstance(message, Forward) and not self.bound.forwards:
-            return 0
+        if isinstance(message, Forward):
+            may_lead = any(ballot.node_id == send.to for ballot in self.ballots)
+            if message.relayed or not (self.bound.forwards and may_lead):
+                return 0
         bit = self.fact_bits.setdefault((source, send), 1 << len(self.fact_bits))
         self.inputs[bit] = effects.Received(source, message)
         self.addressed_to[send.to] |= bit

@@ -44,15 +44,19 @@ def test_an_idle_cluster_sends_nothing_even_without_a_leader():
     assert (cluster.network, cluster.timers()) == ([], [])
 
 
-def test_a_follower_starts_one_election_after_a_timeout_and_then_asks_its_peers():
+def test_a_follower_starts_an_election_after_a_timeout_and_asks_a_peer_that_has_promised():
     cluster = led_by_n1()
     cluster.request(2, "get", "a")
     assert cluster.take(Prepare) == []
     cluster.take(Forward)
     for _ in range(3):
         cluster.fire(2, Timer.ELECTION)
-    assert [packet.message.ballot.round for packet in cluster.take(Prepare, to=3)] == [2]
-    assert len(cluster.take(Forward, to=3)) == 2
+    assert [packet.message.ballot.round for packet in cluster.take(Prepare, to=1)] == [2, 3, 4]
+    assert cluster.take(Forward) == []
+    # Only n3 promises, which is no quorum without n2's own vote.
+    cluster.flush(lambda packet: {packet.source, packet.to} != {2, 3})
+    cluster.fire(2, Timer.ELECTION)
+    assert len(cluster.take(Forward, to=3)) == 1
 
 
 def test_the_timeout_doubles_while_candidates_preempt_each_other():

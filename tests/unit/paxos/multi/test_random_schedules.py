@@ -7,8 +7,8 @@ import pytest
 
 from paxos._multi import effects
 from paxos._multi.commands import Command
+from paxos.checker import check_lines
 from tests.support.multi.cluster import Cluster
-from tests.support.multi.logs import searched
 from tests.support.thorough import THOROUGH
 
 
@@ -118,7 +118,7 @@ def check_seed(seed):
     for line in cluster.lines:
         if line["event"] == "slot_applied":
             assert values.setdefault(line["slot"], line["value"]) == line["value"]
-    assert searched(cluster.lines) == []
+    assert check_lines(cluster.lines, trusted=True).violations == ()
 
 
 # In the last three, a node that does not vote needs an election or gets repeated snapshots.

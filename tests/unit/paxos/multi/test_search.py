@@ -22,17 +22,17 @@ BASIC_MOVES = {"prepare", "promise", "accept", "accepted", "nack", "commit", "en
 @pytest.mark.parametrize(
     ("bound", "state_count", "node_state_count", "further_moves"),
     [
-        pytest.param(ONE_SLOT, 7_077, 228, set(), id="one slot"),
+        pytest.param(ONE_SLOT, 8_423, 261, set(), id="one slot"),
         pytest.param(
             SNAPSHOTS,
-            63_958,
-            755,
+            134_578,
+            1_403,
             {"forward", "have", "snapshot"},
             id="snapshots",
             marks=pytest.mark.slow,
         ),
-        pytest.param(THREE_BALLOTS, 30_380, 486, set(), id="three ballots", marks=pytest.mark.slow),
-        pytest.param(TWO_SLOTS, 100_616, 346, set(), id="two slots", marks=pytest.mark.slow),
+        pytest.param(THREE_BALLOTS, 41_333, 606, set(), id="three ballots", marks=pytest.mark.slow),
+        pytest.param(TWO_SLOTS, 167_286, 538, set(), id="two slots", marks=pytest.mark.slow),
     ],
 )
 def test_agreement_and_the_invariants_hold_in_every_state(
@@ -49,7 +49,9 @@ def test_agreement_and_the_invariants_hold_in_every_state(
     ("name", "bound", "violation"),
     [
         ("commit-any-ballot", ONE_SLOT, "two values in slot 1"),
-        ("votes-after-compaction", SNAPSHOTS, "two values in slot 1"),
+        pytest.param(
+            "votes-after-compaction", SNAPSHOTS, "two values in slot 1", marks=pytest.mark.slow
+        ),
         pytest.param(
             "no-sessions",
             TWO_SLOTS._replace(restarts=(), forwards=True),

@@ -24,12 +24,12 @@ from tests.support.thorough import THOROUGH
 
 CATCHES = [
     ("leader-reads-alone", 1, {"L3"}),
-    ("leader-reads-alone", 147, {"L3", "linearizable"}),
+    ("leader-reads-alone", 5, {"L3", "linearizable"}),
     ("no-sessions", 1, {"L2"}),
     ("promise-one-slot", 1, {"R1"}),
     ("commit-any-ballot", 5, {"R5", "agreement", "L1"}),
     ("votes-after-compaction", 1, {"R2"}),
-    ("applied-slot-reused", 74, {"R5", "agreement", "L1"}),
+    ("applied-slot-reused", 101, {"R5", "agreement", "L1"}),
     ("snapshot-without-sessions", 1, {"L2"}),
     ("checkpoint-drops-tail", 1, {"R6"}),
     ("new-disk-votes", 1, {"R1", "R2"}),

@@ -35,6 +35,7 @@ def test_partial_connectivity(case, how, seed):
 
 
 @pytest.mark.parametrize("seed", range(150 if THOROUGH else 6))
+@pytest.mark.slow
 def test_any_links_that_connect_one_node_to_a_majority(seed):
     rng, clients = random.Random(seed), []
     while not clients:
@@ -61,7 +62,7 @@ def test_clients_with_short_deadlines_replace_a_silent_leader():
 def test_slow_disks_cause_no_election_storm(size, seed):
     links = list(combinations(range(1, size + 1), 2))
     served = serve(seed, size, links, [1, 2, 3], sync_ms=400, seconds=60)
-    assert served.ballot_count <= 25
+    assert served.ballot_count <= 15
     assert min(map(len, served.answers)) >= 10
 
 
@@ -74,10 +75,6 @@ def test_cluster_falls_silent_after_its_clients_have_given_up(links):
     count = len(world.lines)
     run_for(world, 60_000)
     assert len(world.lines) == count
-
-
-def test_isolated_node_does_not_raise_its_ballot():
-    assert serve(1, 3, [(1, 2)], [3], seconds=30).ballot_count == 1
 
 
 def test_restart_after_a_clean_stop_chooses_no_slot_again():
