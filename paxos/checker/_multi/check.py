@@ -12,7 +12,7 @@ from paxos.checker._multi.calls import CallLog
 from paxos.checker._multi.client_rules import ClientRules
 from paxos.checker._multi.handover import Handover
 from paxos.checker._multi.history_rule import REAL_TIME, HistoryRule
-from paxos.checker._multi.kinds import PHASE_1, SINGLE_DECREE, USED, WHOLE_DISK
+from paxos.checker._multi.kinds import PHASE_1, SINGLE_DECREE, USED, WHOLE_DISK, epoch_of
 from paxos.checker._multi.log_facts import LogFacts
 from paxos.checker._multi.node_rules import NodeRules
 from paxos.checker._multi.projection import Placed, Slot, project, slots_named
@@ -272,7 +272,9 @@ class _Check:
                 # The rule reports the second choice before any wrong learning.
                 is_second_choice = found.rule == "agreement" and len(values) > 1 and not index
                 anomaly = "two values chosen" if is_second_choice else ""
-                tally.add(self._for_real_log(violation, history), anomaly)
+                real = self._for_real_log(violation, history)
+                if not self._may_lack_request(real):
+                    tally.add(real, anomaly)
         if slot.began_earlier:
             tally.skipped.update((rule, _SLOTS) for rule in SLOT_RULES)
         elif has_earlier_ballot(slot, self._log_facts):
@@ -292,6 +294,16 @@ class _Check:
                 self._labels[slot.number] = history.reworded(quoted(chosen.value))
                 if len(values) > 1:
                     self._labels[slot.number] += f", the first of {len(values)} values,"
+
+    def _may_lack_request(self, violation: Violation) -> bool:
+        """Return whether R6 blames a record whose request may be among the missing events.
+
+        A promise from an earlier epoch is shown in a slot when the node repeats it there. The
+        request then comes after the record, so a gap after the record matters too.
+        """
+        own, slot = self._gaps.nodes.get(violation.at["node"]), violation.at.get("slot", 0)
+        is_repeated = violation.rule == "R6" and epoch_of(slot) < epoch_of(violation.instance)
+        return is_repeated and own is not None and not own.is_whole
 
     def _explained(self, slot: Slot) -> Judged:
         facts: list[Fact] = []
