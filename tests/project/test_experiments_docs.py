@@ -69,6 +69,7 @@ def test_the_table_names_each_scenario_with_what_breaks_it(name: str) -> None:
         for variant in read_scenario(FOLDER / f"{name}.yaml").broken_by
     ],
 )
+@pytest.mark.slow
 def test_each_broken_by_variant_violates_its_rule(name: str, variant: str) -> None:
     """The first violation is of the variant's own rule."""
     scenario = replace(read_scenario(FOLDER / f"{name}.yaml"), variant=variant)

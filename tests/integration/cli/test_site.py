@@ -26,6 +26,7 @@ __all__ = ["made"]
 
 
 class TestFolder:
+    @pytest.mark.slow
     def test_site_has_every_file_the_web_ui_requests(self, made: Path) -> None:
         for name in (
             "index.html",

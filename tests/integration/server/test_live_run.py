@@ -427,7 +427,7 @@ class TestInternalErrors:
 
     @pytest.mark.parametrize(
         ("broken", "is_collected"),
-        [("results.writer.judge_and_explain", False), ("web.live.run.as_yaml", True)],
+        [("results.writer.judge_and_explain", False), ("web.live.run.write_scenario", True)],
     )
     def test_run_directory_is_complete_or_has_the_events_so_far(
         self,
@@ -438,12 +438,12 @@ class TestInternalErrors:
         *,
         is_collected: bool,
     ) -> None:
-        def full(*_: object, **__: object) -> str:
-            raise OSError(28, "No space left on device")
+        def fail(*_: object, **__: object) -> str:
+            raise OSError(5, "Input/output error")
 
         at_work.command({"pause": "n1"})
-        monkeypatch.setattr(f"orchestrator.{broken}", full)
-        with pytest.raises(OSError, match="No space left"):
+        monkeypatch.setattr(f"orchestrator.{broken}", fail)
+        with pytest.raises(OSError, match="Input/output error"):
             at_work.end()
         logs = tmp_path / "logs"
         assert [path.name for path in logs.iterdir() if path.name.startswith(".")] == []

@@ -31,7 +31,8 @@ _PAGE_SETTINGS: Final = {
 """Defaults of the settings that apply to one tab, so that tabs of any size share one context."""
 _UNLOAD: Final = """async () => {
     if (document.fullscreenElement !== null) await document.exitFullscreen();
-    location.replace(URL.createObjectURL(new Blob([], { type: "text/html" })));
+    // Navigate in a later task, so that this call returns before its document is gone.
+    setTimeout(() => location.replace(URL.createObjectURL(new Blob([], { type: "text/html" }))), 20);
 }"""
 """Goes to an empty document of the same origin. about:blank would end the renderer process."""
 _open: list["_Profile"] = []

@@ -149,6 +149,8 @@ def test_log_starts_at_the_marker_and_keeps_no_events_in_memory(tmp_path):
     log = StreamedLog(tmp_path, ["n1"], "run")
     log.put([event("n1", 1, 1, peer="n2")])
     log.put([event("n1", 2, 2, "gate_changed", rules=[], identity="run")])
+    # pathlib interns new names, which could resize the table of all interned strings meanwhile.
+    paths = {name: tmp_path / f"{name}.jsonl" for name in ("n1", "orchestrator", "events")}
     tracemalloc.start()
     try:
         for seq in range(3, 5_000):
@@ -158,7 +160,7 @@ def test_log_starts_at_the_marker_and_keeps_no_events_in_memory(tmp_path):
         _, peak = tracemalloc.get_traced_memory()
     finally:
         tracemalloc.stop()
-    rows = (tmp_path / "events.jsonl").read_bytes().splitlines()
+    rows = paths["events"].read_bytes().splitlines()
     assert [json.loads(row)["seq"] for row in rows] == list(range(2, 5_000))
     assert peak < 600_000
 

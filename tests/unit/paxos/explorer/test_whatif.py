@@ -102,6 +102,7 @@ class TestChoices:
             assert after["properties"] == {"agreement": "holds", "chosen": "seen"}
 
     @pytest.mark.parametrize("name", ["competing", "tour"])
+    @pytest.mark.slow
     def test_competing_values_are_both_possible_until_one_is_chosen(self, name: str) -> None:
         """This holds although n5 uses a higher ballot."""
         log, options = story(name), {"instance": 1 if name == "competing" else "fruit"}
@@ -192,6 +193,7 @@ class TestChoices:
         assert not found["complete"]
 
 
+@pytest.mark.slow
 class TestAgainstWholeNodes:
     """The small search leaves much out; that of whole nodes leaves nothing out."""
 
@@ -255,6 +257,7 @@ class TestAgainstWholeNodes:
 BROKEN = [*(f"broken--{name}" for name in broken_names()), "tour--ignore-accepted"]
 
 
+@pytest.mark.slow
 class TestVariants:
     """A broken protocol, shortly before it breaks a rule."""
 

@@ -81,6 +81,7 @@ def known_histories():
 
 
 @pytest.mark.parametrize(("file", "model", "linearizable"), known_histories())
+@pytest.mark.slow
 def test_public_history_gets_its_known_answer(file, model, linearizable):
     """The answers are those that Porcupine expects."""
     text = (HISTORIES / file).read_text()
