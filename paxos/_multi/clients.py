@@ -54,7 +54,9 @@ class Clients:
         self._relayed: dict[Name, NodeId] = {}
         self._relayed_applied: dict[NodeId, int] = {}
         # The peers' commands that are not applied yet. Each is kept for only one timeout.
-        self._held: dict[Name, Command] = {}
+        # Only those that came straight from their client's node may be sent again; the others
+        # map to ``None``.
+        self._held: dict[Name, Command | None] = {}
 
     # --- commands and results ---------------------------------------------------------
 
@@ -89,7 +91,8 @@ class Clients:
         """
         if self.leader.leads:
             self._detour_count = 0
-        if not self._relayed:
+        # An abandoned command gets no answer, so only its slot shows that it is no longer overdue.
+        if not self._relayed and self._unanswered <= self.waiting.keys():
             return
         names = [command.name for command in decode_batch(value)]
         for name in names:
@@ -105,7 +108,7 @@ class Clients:
     ) -> None:
         """Queue commands here or send them on. ``source`` is this node, or the peer that sent them."""
         context, elector, is_own = self.context, self.elector, source == self.context.node_id
-        # A peer's command shows that the detour leads nowhere else.
+        # If a peer forwarded these commands, it found no leader either, so this node may lead.
         may_lead = self._detour_count == 0 or not is_own
         if self.leader.ballot is None and may_lead and elector.should_lead():
             self.take_over()
@@ -134,7 +137,7 @@ class Clients:
         if self.leader.leads:
             self.leader.enqueue(message.commands, source)
             return
-        # Only the client's node repeats a command, so no command can go round in a circle.
+        # A node passes a relayed command on only once, so none can go round in a circle.
         new = [
             one for one in message.commands if not (message.relayed and one.name in self._relayed)
         ]
@@ -144,7 +147,7 @@ class Clients:
         if len(self._relayed) > MAX_QUEUED_COMMAND_COUNT:
             self._relayed, self._held = {}, {}
         self._relayed.update({command.name: source for command in new})
-        self._held.update({command.name: command for command in new})
+        self._held.update({one.name: None if message.relayed else one for one in new})
         self._relayed_applied[source] = message.slot
         self._submit(new, source, may_detour=not message.relayed)
         if Timer.ELECTION not in self.context.timers:
@@ -219,7 +222,7 @@ class Clients:
             leader.enqueue(overdue, context.node_id)
         elif is_overdue and (not should_elect or leader.has_peer_promise):
             self.take_detour(self.waiting.values() if is_stalled else overdue, context.peers)
-            self.forward(held, context.peers, relayed=True)
+            self.forward(filter(None, held), context.peers, relayed=True)
             for peer in () if should_elect else context.peers:
                 context.send(peer, Have(self.learner.applied, lacks=True))
         if should_elect and has_demand:

@@ -70,8 +70,8 @@ class Elector:
         has_grown, self.restart_count = self.learner.applied > self.applied_before, 0
         if has_grown and not is_overdue:
             self.attempt_count = max(0, self.attempt_count - 1)
-        # If the command's client has given up, the next command starts the election.
         is_stalled = is_overdue and not has_grown
+        # If the command's client has given up, the next command starts the election.
         self._has_lost_leader |= is_stalled
         return is_stalled
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from paxos._multi.effects import LinkChanged, Received, Timer
+from paxos._multi.effects import Abandoned, LinkChanged, Received, Timer
 from paxos._multi.messages import Accept, Accepted, Commit, Forward, Have, Snapshot
 from tests.support.multi.cluster import Cluster
 from tests.support.multi.schedules import among, campaign, elect, events, led_by_n1, read
@@ -112,3 +112,27 @@ def test_large_snapshot_is_not_repeated_for_every_request_unless_the_link_was_lo
         cluster.step(1, given)
         counts.append(len(cluster.take(Snapshot)))
     assert counts == [1, 0, 0, 1]
+
+
+def test_an_abandoned_command_that_is_applied_causes_no_detour():
+    cluster = led_by_n1()
+    name = cluster.request(2, "get", "a")
+    cluster.step(2, Abandoned(name))
+    cluster.settle()
+    cluster.request(2, "get", "a")
+    assert [packet.to for packet in cluster.take(Forward)] == [1]
+
+
+def test_nodes_without_a_vote_do_not_relay_a_command_to_each_other_forever():
+    """Both are cut off from the leader, so each has a copy overdue whenever the other sends one."""
+    cluster = led_by_n1(5)
+    for node in (4, 5):
+        cluster.replace_disk(node, "new")
+    name = cluster.request(4, "get", "a")
+    for _ in range(20):
+        cluster.flush(lambda packet: {packet.source, packet.to} in ({1, 4}, {1, 5}))
+        for node, timer in cluster.timers():
+            if timer is Timer.ELECTION:
+                cluster.fire(node, timer)
+    assert name in cluster.results
+    assert [node for node, timer in cluster.timers() if timer is Timer.ELECTION] == []
