@@ -116,7 +116,7 @@ class CallLog:
 
     Attributes:
         moments: the arrivals and answers, in merged order.
-        proposed: each write that a leader proposed, and the last slot in which it did.
+        proposed: each write that a leader proposed, and the slots in which it did.
         ambiguous: the names that a client used for different writes.
         unknown: for each operation that the checker does not know, the first event that has it.
     """
@@ -124,7 +124,7 @@ class CallLog:
     def __init__(self) -> None:
         self.calls: list[Call] = []
         self.moments: list[Moment] = []
-        self.proposed: dict[Content, int] = {}
+        self.proposed: dict[Content, tuple[int, ...]] = {}
         self.ambiguous: set[Name] = set()
         self.unknown: dict[str, str] = {}
         self._waiting: dict[tuple[Process, Name], list[Call]] = defaultdict(list)
@@ -149,7 +149,7 @@ class CallLog:
                 for command in line["commands"]:
                     if command["op"] in WRITES:
                         content = content_of(command)
-                        self.proposed[content] = max(line["slot"], self.proposed.get(content, 0))
+                        self.proposed[content] = (*self.proposed.get(content, ()), line["slot"])
             case "slot_applied":
                 self._applied.setdefault(line["slot"], value_key(line["value"]))
             case _:

@@ -11,7 +11,7 @@ from paxos.checker._multi import client_rules, store_rules
 from paxos.checker._multi.calls import CallLog
 from paxos.checker._multi.client_rules import ClientRules
 from paxos.checker._multi.handover import Handover
-from paxos.checker._multi.history_rule import REAL_TIME, HistoryRule
+from paxos.checker._multi.history_rule import REAL_TIME, RETRIES, HistoryRule
 from paxos.checker._multi.kinds import PHASE_1, SINGLE_DECREE, USED, WHOLE_DISK, epoch_of
 from paxos.checker._multi.log_facts import LogFacts
 from paxos.checker._multi.node_rules import NodeRules
@@ -57,6 +57,11 @@ _OMISSIONS: Final = {
         "operation",
         "",
         "the order in real time of {}, because the nodes logged no common clock",
+    ),
+    RETRIES: (
+        "write",
+        "",
+        "the order in real time of {} that may have first arrived before this log",
     ),
     client_rules.REPLIES: ("reply", "replies", "{} for which the log has no node's answer"),
     client_rules.COMMANDS: ("command", "", "the origin of {} whose arrival is not in this log"),

@@ -11,7 +11,7 @@ from collections.abc import Hashable, Iterable, Iterator
 from typing import Final
 
 from paxos.checker._multi.calls import Call, CallLog, name_of
-from paxos.checker._multi.kinds import OF_ONE_SLOT, PHASE_1, WHOLE_DISK, epoch_of
+from paxos.checker._multi.kinds import OF_ONE_SLOT, PHASE_1, PHASE_2, WHOLE_DISK, epoch_of
 from paxos.checker._multi.log_facts import LogFacts, Process, process_of
 from paxos.checker._multi.model import WRITES
 from paxos.checker._multi.projection import Placed, slots_named
@@ -26,6 +26,19 @@ MAX_BATCH_BYTES: Final = 2 << 20
 MAX_UNANSWERED_COUNT: Final = 4096
 
 _ADVANCES: Final = frozenset({"slot_applied", "snapshot_installed", "epoch_started"})
+_OF_ELECTION: Final = PHASE_1 | {"multi_round_persisted"}
+_OF_MESSAGE: Final = (
+    "event",
+    "node",
+    "incarnation",
+    "to",
+    "source",
+    "slot",
+    "ballot",
+    "value",
+    "promised",
+    "ignored",
+)
 
 _Ballot = tuple[int, str]
 """An epoch and a ballot."""
@@ -145,9 +158,16 @@ class Handover:
         ballots.update(self._ballots.values())
         promised, invoked = {ballot for _, ballot in ballots}, set(self._invoked.values())
 
+        messages: set[tuple[str, ...]] = set()
         for place, line in merged:
             event = line["event"]
-            if place in commands:
+            if event in PHASE_2 and line["slot"] >= first:
+                # A leader without a quorum repeats its Accepts for as long as it is cut off.
+                message = tuple(str(line.get(name)) for name in _OF_MESSAGE)
+                if message not in messages:
+                    messages.add(message)
+                    yield place, line
+            elif place in commands:
                 yield place, line | {"commands": commands[place]}
             elif (
                 place in places
@@ -159,9 +179,6 @@ class Handover:
                 or (event == "command_invoked" and line_id(line) in invoked)
             ):
                 yield place, line
-
-
-_OF_ELECTION: Final = PHASE_1 | {"multi_round_persisted"}
 
 
 def _ballot_of(line: Line) -> _Ballot:

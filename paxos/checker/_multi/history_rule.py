@@ -16,7 +16,8 @@ from paxos.events._multi.slots import slot_name
 
 RULE: Final = "linearizable"
 REAL_TIME: Final = "real time"
-"""The label under which the rule counts the calls whose order in real time is not known."""
+RETRIES: Final = "retry"
+"""The labels under which the rule counts the calls whose order in real time it cannot check."""
 
 _MAX_CONFLICT_COUNT: Final = 20
 _MAX_LATE_COUNT: Final = 500
@@ -47,6 +48,11 @@ class HistoryRule:
         """Report the violations, and return the number of answered calls that were checked."""
         tally, log = self._tally, self._log
         witness, late, has_clock = self._late_calls()
+        if self._has_past or not tally.is_whole:
+            # The first arrival of such a write may be missing from the log.
+            if retry_count := sum(one.call.may_be_retry for one in late):
+                tally.skipped[RULE, RETRIES] = retry_count
+            late = [one for one in late if not one.call.may_be_retry]
         conflicts = self._conflicts(witness, late)
         for conflict in conflicts:
             tally.conflict(conflict)
@@ -81,13 +87,14 @@ class HistoryRule:
 
     def _late_in_this_order(self) -> tuple[Witness, list[Late]]:
         witness = Witness(self._log, self._store)
-        found = witness.late_calls(self._has_all_arrivals)
-        new = (one for one in found if max(one.answer.place, one.earlier.place) >= 0)
-        return witness, list(islice(new, _MAX_LATE_COUNT))
-
-    def _has_all_arrivals(self, call: Call) -> bool:
-        is_complete = self._tally.is_whole and not self._has_past
-        return is_complete and self._store.has_run(call.content)
+        late = (
+            one
+            for one in witness.late_calls()
+            if max(one.answer.place, one.earlier.place) >= 0
+            # A retry of a write that ran before the model's first slot is rightly late.
+            if not one.call.may_be_retry or self._store.has_run(one.call.content)
+        )
+        return witness, list(islice(late, _MAX_LATE_COUNT))
 
     def _contradicts_messages(self, late: Late) -> bool:
         return any(
@@ -95,7 +102,7 @@ class HistoryRule:
         )
 
     def _conflicts(self, witness: Witness, late: list[Late]) -> list[Conflict]:
-        """Explain the late calls: each node's first for each key, and the clearest if any are."""
+        """Explain one late call per node and key. If some are named anomalies, only those."""
         found: dict[Hashable, Conflict] = {}
         # A wrong answer may name any slot, and so make a correct one seem old.
         trusts_slots = all(call.fits is not False for call in self._log.calls)

@@ -21,7 +21,8 @@ from paxos.events import Line
 
 _MAX_WHY_COUNT: Final = 2000
 _MAX_LISTED_COUNT: Final = 100
-"""The most violations, doubts and omissions to keep. The final check reports all."""
+"""The most violations and doubts to keep. The final check reports all."""
+_MAX_OMISSION_COUNT: Final = 10
 
 
 class IncrementalCheck:
@@ -76,7 +77,6 @@ def _joined(old: Checked, new: Checked) -> Checked:
     chosen = {**old.chosen, **new.chosen}
     ranks = [*ANOMALIES, ""]
     main = min(first, second, key=lambda one: (not one.headline, ranks.index(one.anomaly)))
-    omissions = {one.rules: one for one in (*first.omissions, *second.omissions)}
     return replace(
         new,
         counts=Counter(old.counts) + Counter(new.counts),
@@ -89,7 +89,7 @@ def _joined(old: Checked, new: Checked) -> Checked:
             main,
             slot_count=len(chosen),
             operation_count=first.operation_count + second.operation_count,
-            omissions=tuple(omissions.values()),
+            omissions=(*first.omissions, *second.omissions)[-_MAX_OMISSION_COUNT:],
             conflicts={**first.conflicts, **second.conflicts},
             labels=first.labels or second.labels,
             wrong_answers=(*first.wrong_answers, *second.wrong_answers)[:_MAX_LISTED_COUNT],

@@ -137,7 +137,7 @@ def _by_key(
         if call.command["key"] in keys and call.command["op"] in {"get", *WRITES}:
             groups[call.content if call.may_be_retry else call].append(call)
     placed: list[tuple[int, Operation[Step]]] = []
-    unanswered = {one: slot for one, slot in log.proposed.items() if one.key in keys}
+    unanswered = {one: max(slots) for one, slots in log.proposed.items() if one.key in keys}
     starts: dict[Content, Clock] = {}
     for calls in groups.values():
         content = calls[0].content

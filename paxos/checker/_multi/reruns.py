@@ -25,7 +25,7 @@ class Repeat:
 
 
 class Reruns:
-    """The slots since the last but one store on which a node agreed with the model.
+    """The slots since the second-latest checkpoint that matched the model.
 
     Attributes:
         repeats: the repeated writes in those slots.

@@ -260,7 +260,7 @@ class StoreRules:
             allowed.append((self._writes.get(name, (None,))[0], saved))
         matching = [content for content, result in allowed if result == given]
         for call in calls:
-            call.fits = None in matching or call.content in matching
+            call.fits = call.content in matching or (None in matching and not self._is_new(call))
         wrong = [call for call in calls if not call.fits and name not in self._calls.ambiguous]
         if matching and not wrong:
             tally.checked["L3"] += 1
@@ -272,7 +272,8 @@ class StoreRules:
         commands = [] if opened is None else opened["commands"]
         listed = next((one for one in commands if name_of(one) == name), None)
         # Even without the model, a first answer must be for a command of the slot.
-        if not has_model and (opened is None or listed is not None or _is_saved(answer)):
+        may_be_right = opened is None or listed is not None or _is_saved(answer)
+        if not has_model and not matching and may_be_right:
             tally.skipped["L3", ANSWERS] += 1
             for call in wrong:
                 call.fits = None
@@ -280,6 +281,13 @@ class StoreRules:
         tally.checked["L3"] += 1
         expected = None if matching or not allowed else allowed[0][1]
         self._explain_answer(placed, answer, opened, wrong, listed, expected)
+
+    def _is_new(self, call: Call) -> bool:
+        """Return whether a write that was answered as a repeat cannot have run before the model."""
+        if call.may_be_retry or call.arrival.place < 0 or not (call.result or {}).get("repeated"):
+            return False
+        slots = self._calls.proposed.get(call.content, ())
+        return self._tally.is_whole and all(slot > self._first[0] for slot in slots)
 
     def _explain_answer(
         self,

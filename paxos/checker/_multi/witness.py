@@ -9,7 +9,7 @@ earlier answer fits no order at all, so it proves a violation even without the m
 """
 
 from collections import defaultdict
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property
 
@@ -48,12 +48,10 @@ class Witness:
             own = self._newest[answer.end[0]]
             own.append(max([*own[-1:], answer], key=_age))
 
-    def late_calls(self, has_all_arrivals: Callable[[Call], bool]) -> Iterator[Late]:
+    def late_calls(self) -> Iterator[Late]:
         """Yield the calls that the log places before a call that had been answered earlier.
 
-        Args:
-            has_all_arrivals: returns whether the log shows every arrival of a retried write. The
-                write may take effect after any of them.
+        A retried write may take effect after any of its arrivals, so it must be late for all.
         """
         for call in self._log.calls:
             if call.answer is None or call.result is None or call.result["status"] == "superseded":
@@ -61,11 +59,9 @@ class Witness:
             earlier = self._newest_before(call.arrival)
             if earlier is None or not _is_late(call, earlier):
                 continue
-            arrivals = [call.arrival]
-            if call.may_be_retry:
-                arrivals = self._arrivals[call.content] if has_all_arrivals(call) else []
+            arrivals = self._arrivals[call.content] if call.may_be_retry else [call.arrival]
             bounds = list(map(self._newest_before, arrivals))
-            if bounds and all(one is not None and _is_late(call, one) for one in bounds):
+            if all(one is not None and _is_late(call, one) for one in bounds):
                 is_visible = all(one is not None and _is_older(call, one) for one in bounds)
                 yield Late(call, call.answer, earlier, arrivals, is_visible)
 

@@ -7,6 +7,8 @@ import random
 import pytest
 
 from orchestrator.results._streaming import multi_judgement
+from paxos._multi.calls import Calls
+from paxos._multi.effects import Timer
 from paxos.checker import LogFormatError, check_lines, check_path
 from paxos.checker._multi import handover
 from paxos.checker._multi.check import check
@@ -121,6 +123,18 @@ def test_stale_read_is_found_if_the_write_is_in_the_next_part():
     assert list(map(violated, parts)) == [{"L3"}, {"linearizable"}]
 
 
+def test_accepts_that_a_cut_off_leader_repeats_are_passed_on_once():
+    def passed_on(repeat_count):
+        cluster = steady_run()
+        cluster.request(1, "put", "fruit", "plum")
+        for _ in range(repeat_count):
+            cluster.fire(1, Timer.RESEND)
+        log = collect(cluster.lines, Run.parse(table_of(cluster.lines, MEMBERS)), trusted=True)
+        return len(check(log, hands_over=True).next_start.events)
+
+    assert passed_on(3) == passed_on(30)
+
+
 def test_invented_write_is_found_in_a_later_part():
     lines = long_steady_run(6)
     arrival = last(lines, "commands_received")
@@ -172,6 +186,21 @@ class TestKeptDisks:
         assert check_path(tmp_path).ok
         assert partial.isdisjoint({"L2", "L3", "L4", "linearizable"})
         assert check_part(lines, 0).rules["L3"].verdict == "not judged"
+
+    def test_write_that_reuses_a_name_from_the_earlier_run_is_lost(self, tmp_path):
+        cluster = Cluster(checkpoint_slot_count=1)
+        cluster.request(1, "put", "fruit", "apple")
+        cluster.settle()
+        begin = len(cluster.lines)
+        for node in cluster.members:
+            cluster.start(node)
+        Start({1: cluster[1].learner.store.dump()}).write(tmp_path, "second")
+        cluster.calls[1] = Calls("n1", "original", 1)
+        cluster.request(1, "put", "fruit", "pear")
+        lines = cluster.lines[begin:]
+        (tmp_path / "events.jsonl").write_bytes(b"".join(map(encode, lines)))
+        (tmp_path / "run.json").write_text(json.dumps(table_of(lines, MEMBERS, run="second")))
+        assert check_path(tmp_path).as_json()["anomaly"] == "lost write"
 
     def test_wrong_store_is_found(self, tmp_path):
         def with_wrong_digests(lines):
