@@ -100,7 +100,8 @@ class Driver:
         self._wake = asyncio.Event()
         self._resting = asyncio.Event()
         self._is_stopping = False
-        self._drained: asyncio.Event | None = None
+        self._is_draining = False
+        self._drained = asyncio.Event()
 
     # --- inputs -----------------------------------------------------------------------
 
@@ -124,7 +125,7 @@ class Driver:
             CallRefused: the node did not take the command.
             OutcomeUnknown: the node stops before the command has a result.
         """
-        if self._is_stopping or self._drained is not None:
+        if self._is_stopping or self._is_draining:
             raise CallRefused(f"{self._log.node} is stopping; try another node")
         call: asyncio.Future[Result] = self._loop.create_future()
         command = self._calls.open(request, call, votes=self.replica.learner.votes)
@@ -145,7 +146,7 @@ class Driver:
             self._cancel(name, call)
             raise
         finally:
-            if self._drained is not None and not self._calls:
+            if not self._calls:
                 self._drained.set()
 
     def _gather(self, seen_count: int, left_count: int) -> None:
@@ -239,7 +240,8 @@ class Driver:
         A client can send a refused write to another node. It cannot safely do so with a write that
         was still open when the node stopped.
         """
-        self._drained = asyncio.Event()
+        self._is_draining = True
+        self._drained.clear()
         if self._calls:
             with contextlib.suppress(TimeoutError):
                 await asyncio.wait_for(self._drained.wait(), limit_s)
