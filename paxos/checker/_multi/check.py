@@ -12,7 +12,7 @@ from paxos.checker._multi.calls import CallLog
 from paxos.checker._multi.client_rules import ClientRules
 from paxos.checker._multi.handover import Handover
 from paxos.checker._multi.history_rule import REAL_TIME, RETRIES, HistoryRule
-from paxos.checker._multi.kinds import PHASE_1, SINGLE_DECREE, USED, WHOLE_DISK, epoch_of
+from paxos.checker._multi.kinds import PHASE_1, SINGLE_DECREE, USED, WHOLE_DISK
 from paxos.checker._multi.log_facts import LogFacts
 from paxos.checker._multi.node_rules import NodeRules
 from paxos.checker._multi.projection import Placed, Slot, project, slots_named
@@ -303,11 +303,11 @@ class _Check:
     def _may_lack_request(self, violation: Violation) -> bool:
         """Return whether R6 blames a record whose request may be among the missing events.
 
-        A promise from an earlier epoch is shown in a slot when the node repeats it there. The
-        request then comes after the record, so a gap after the record matters too.
+        A promise that was stored for another slot is shown in a slot when the node repeats it
+        there. The request then comes after the record, so a gap after the record matters too.
         """
         own, slot = self._gaps.nodes.get(violation.at["node"]), violation.at.get("slot", 0)
-        is_repeated = violation.rule == "R6" and epoch_of(slot) < epoch_of(violation.instance)
+        is_repeated = violation.rule == "R6" and slot != violation.instance
         return is_repeated and own is not None and not own.is_whole
 
     def _explained(self, slot: Slot) -> Judged:
