@@ -4,14 +4,12 @@
 # ruff: noqa: ARG002
 
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Any, Final, Protocol
+from typing import Any, Final, Protocol
 
 from node.wire import control_pb2
+from orchestrator.backends._calls import NodeCalls
 from orchestrator.backends._multi.node_api import MultiNodeApi
 from paxos._protocols import MULTI, SINGLE
-
-if TYPE_CHECKING:
-    from orchestrator.backends.rpc import Clients
 
 
 class NodeApi(Protocol):
@@ -21,20 +19,20 @@ class NodeApi(Protocol):
     """
 
     def configure(
-        self, clients: "Clients", node: str, first: int, last: int, settings: dict[str, Any]
+        self, clients: NodeCalls, node: str, first: int, last: int, settings: dict[str, Any]
     ) -> None:
         """Change a node's settings. They apply to a range of instances, or to all slots."""
 
-    def restore(self, clients: "Clients", node: str, first: int, last: int) -> None:
+    def restore(self, clients: NodeCalls, node: str, first: int, last: int) -> None:
         """Undo :meth:`configure`."""
 
     def settings(
-        self, clients: "Clients", node: str, info: control_pb2.InfoReply
+        self, clients: NodeCalls, node: str, info: control_pb2.InfoReply
     ) -> dict[str, Any]:
         """Return the settings of a node that has just given this reply to ``Info``."""
 
     def in_memory(
-        self, clients: "Clients", node: str, info: control_pb2.InfoReply, timeout_s: float
+        self, clients: NodeCalls, node: str, info: control_pb2.InfoReply, timeout_s: float
     ) -> dict[str, Any]:
         """Return the fields of ``status`` for a running node: its incarnation and progress."""
 
@@ -49,26 +47,26 @@ class SingleNodeApi:
     """The :class:`NodeApi` of single-decree Paxos."""
 
     def configure(
-        self, clients: "Clients", node: str, first: int, last: int, settings: dict[str, Any]
+        self, clients: NodeCalls, node: str, first: int, last: int, settings: dict[str, Any]
     ) -> None:
         request = control_pb2.ConfigureRequest(
             first_instance=first, last_instance=last, settings=control_pb2.Settings(**settings)
         )
         clients.call_control(node, "Configure", request)
 
-    def restore(self, clients: "Clients", node: str, first: int, last: int) -> None:
+    def restore(self, clients: NodeCalls, node: str, first: int, last: int) -> None:
         request = control_pb2.ConfigureRequest(
             first_instance=first, last_instance=last, restore=True
         )
         clients.call_control(node, "Configure", request)
 
     def settings(
-        self, clients: "Clients", node: str, info: control_pb2.InfoReply
+        self, clients: NodeCalls, node: str, info: control_pb2.InfoReply
     ) -> dict[str, Any]:
         return {field.name: value for field, value in info.settings.ListFields()}
 
     def in_memory(
-        self, clients: "Clients", node: str, info: control_pb2.InfoReply, timeout_s: float
+        self, clients: NodeCalls, node: str, info: control_pb2.InfoReply, timeout_s: float
     ) -> dict[str, Any]:
         return {"incarnation": info.incarnation, "highest_instance": info.highest_instance}
 

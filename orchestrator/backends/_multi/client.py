@@ -1,26 +1,23 @@
 """The calls that only Multi-Paxos nodes serve."""
 
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING
 
 from node.wire import control_pb2
+from orchestrator.backends._calls import NodeCalls
 from orchestrator.backends._multi import kv_client
 from paxos.events import node_key
 from paxos.lab._multi.kv_interface import KvReply, KvRequest
 
-if TYPE_CHECKING:
-    from orchestrator.backends.rpc import Clients
-
 
 def call_store(
-    clients: "Clients", request: KvRequest, cause: str | None, answer: Callable[[KvReply], None]
+    clients: NodeCalls, request: KvRequest, cause: str | None, answer: Callable[[KvReply], None]
 ) -> None:
     """Call a node's etcd API without waiting for the reply; see :func:`kv_client.call`."""
     kv_client.call(clients.channel(request.node), request, cause, answer)
 
 
 def replica_state(
-    clients: "Clients", node: str, timeout_s: float | None = None, *, key_limit: int = 0
+    clients: NodeCalls, node: str, timeout_s: float | None = None, *, key_limit: int = 0
 ) -> control_pb2.ReplicaStateReply:
     """Return a node's role, slots, settings and first ``key_limit`` keys.
 
@@ -34,7 +31,7 @@ def replica_state(
     return reply
 
 
-def current_stores(clients: "Clients", nodes: Iterable[str]) -> dict[int, str]:
+def current_stores(clients: NodeCalls, nodes: Iterable[str]) -> dict[int, str]:
     """Return the nodes' stores by their last applied slot, without those that are still empty.
 
     Raises:
@@ -47,7 +44,7 @@ def current_stores(clients: "Clients", nodes: Iterable[str]) -> dict[int, str]:
 
 
 def admit_disk(
-    clients: "Clients", via: str, node: str, disk: str, epoch: int, timeout_s: float
+    clients: NodeCalls, via: str, node: str, disk: str, epoch: int, timeout_s: float
 ) -> bool:
     """Ask the node ``via`` to admit a node's new disk, and return whether that disk now votes.
 

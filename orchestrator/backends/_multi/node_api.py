@@ -4,37 +4,35 @@
 # ruff: noqa: ARG002
 
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from node.wire import control_pb2
+from orchestrator.backends._calls import NodeCalls
 from orchestrator.backends._multi import reports
 from orchestrator.backends._multi.client import replica_state
 from paxos._protocols import MULTI
-
-if TYPE_CHECKING:
-    from orchestrator.backends.rpc import Clients
 
 
 class MultiNodeApi:
     """Configures and describes replicas. A replica's settings apply to all slots."""
 
     def configure(
-        self, clients: "Clients", node: str, first: int, last: int, settings: dict[str, Any]
+        self, clients: NodeCalls, node: str, first: int, last: int, settings: dict[str, Any]
     ) -> None:
         request = control_pb2.ConfigureReplicaRequest(settings=settings)
         clients.call_control(node, "ConfigureReplica", request)
 
-    def restore(self, clients: "Clients", node: str, first: int, last: int) -> None:
+    def restore(self, clients: NodeCalls, node: str, first: int, last: int) -> None:
         request = control_pb2.ConfigureReplicaRequest(restore=True)
         clients.call_control(node, "ConfigureReplica", request)
 
     def settings(
-        self, clients: "Clients", node: str, info: control_pb2.InfoReply
+        self, clients: NodeCalls, node: str, info: control_pb2.InfoReply
     ) -> dict[str, Any]:
         return dict(replica_state(clients, node).settings)
 
     def in_memory(
-        self, clients: "Clients", node: str, info: control_pb2.InfoReply, timeout_s: float
+        self, clients: NodeCalls, node: str, info: control_pb2.InfoReply, timeout_s: float
     ) -> dict[str, Any]:
         reply = replica_state(clients, node, timeout_s)
         return {"in_memory": reports.in_memory(reply), "incarnation": info.incarnation}

@@ -1,13 +1,10 @@
 """The parts that a world has only if its nodes run Multi-Paxos."""
 
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
+from typing import Any
 
 from paxos.lab._multi.kv_interface import KvClient
 from paxos.lab._multi.replace_interface import Replacing
-
-if TYPE_CHECKING:
-    from paxos.lab.world import World
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,7 +23,9 @@ class MultiBackend:
     incarnations: dict[str, int] = field(default_factory=dict)
 
 
-def multi_backend_of(world: "World") -> MultiBackend | None:
+def multi_backend_of(world: Any) -> MultiBackend | None:
     """Return a world's Multi-Paxos parts, or ``None`` if its nodes run single-decree Paxos."""
     # The attribute is private, so that these interfaces are no part of World's public API.
-    return world._multi_backend
+    # World's module imports this one, so the argument cannot be annotated with that class.
+    backend: MultiBackend | None = world._multi_backend
+    return backend
