@@ -101,7 +101,8 @@ class StoreRules:
 
     def may_be_old(self, command: Line) -> bool:
         """Return whether a command may have run before the model's first slot."""
-        if command["op"] not in WRITES:
+        # The model is behind if it could not follow an earlier part.
+        if command["op"] not in WRITES or self._first[0] < self._start.first_slot - 1:
             return True
         return self._first_model.repeated_result(*name_of(command)) is not None
 

@@ -62,7 +62,9 @@ def test_correct_run_is_checked_as_fully_in_parts(seed, monkeypatch):
 def test_broken_variant_violates_the_same_rules_in_parts(variant, monkeypatch):
     monkeypatch.setattr(handover, "MIN_SLOT_COUNT", 2)
     caught = CAUGHT_BY_SEED.get(variant, 1)
-    for seed in {caught, *range(1, 12)} if THOROUGH else [caught]:
+    # With this seed, a write is proposed again after the model has lost track of the slots.
+    short = {caught, 2} if variant == "past-the-stop" else {caught}
+    for seed in {caught, *range(1, 12)} if THOROUGH else short:
         outcome = run_seed(seed, parts_of(variant, protocol="multi"))
         assert outcome.verdict.violations or seed != caught
         parts = in_parts(outcome, seed)
