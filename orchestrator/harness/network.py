@@ -10,9 +10,10 @@ from typing import Any, Final
 from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
 from orchestrator.backends.base import Cluster, Pair
 from orchestrator.backends.readiness import await_links, pair_of, running
-from orchestrator.backends.rpc import Clients, at_once
+from orchestrator.backends.rpc import Clients, NodeSilent, at_once
 from orchestrator.harness.message_filters import GateTable, rules_of, rules_of_cut
 from orchestrator.utils.errors import LabError
+from paxos.lab._timeouts import TimedOut
 from paxos.lab.world import Way, both_ways
 from paxos.scenario.model import GateRule, Release
 
@@ -74,7 +75,7 @@ class Network:
         ended = self._gate_names(rule.name)
         with _without(self._rules, rule.name), _without(self._gates.rules, rule.name):
             nodes = running(self._cluster)
-            self._gates.set_at(nodes)
+            at_once(self._update_rules, nodes)
             if rule.action == "cut":
                 self.await_links()
             holding = nodes if rule.action == "hold" else []
@@ -128,9 +129,31 @@ class Network:
         return {rule.name for rule in self._gates.rules.get(name, ())}
 
     def _release(self, node: str, rules: set[str], release: Release) -> int:
-        held = [one for one in self._clients.held(node) if one.rule in rules]
-        numbers = [m.number for m in held if release.fits(m.kind, m.source, m.to)][: release.first]
-        return self._clients.release(node, numbers) if numbers else 0
+        numbers: list[int] = []
+        with self._tolerating_exit(node):
+            held = [one for one in self._clients.held(node) if one.rule in rules]
+            numbers = [one.number for one in held if release.fits(one.kind, one.source, one.to)]
+            numbers = numbers[: release.first]
+            return self._clients.release(node, numbers) if numbers else 0
+        return len(numbers)
+
+    def _update_rules(self, node: str) -> None:
+        with self._tolerating_exit(node):
+            self._gates.set_at([node])
+
+    @contextlib.contextmanager
+    def _tolerating_exit(self, node: str) -> Iterator[None]:
+        """Ignore a call that fails because a message that now gets through fires a failpoint."""
+        try:
+            yield
+        except NodeSilent as error:
+            if isinstance(error, TimedOut):
+                raise
+            # This call ends only when the node answers or its exit has been noticed.
+            with contextlib.suppress(NodeSilent):
+                self._clients.info(node)
+            if node in running(self._cluster):
+                raise
 
     def _cut_now(self) -> set[Pair]:
         return {pair for pairs in self._cuts.values() for pair in pairs}
