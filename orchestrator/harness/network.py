@@ -134,7 +134,8 @@ class Network:
             held = [one for one in self._clients.held(node) if one.rule in rules]
             numbers = [one.number for one in held if release.fits(one.kind, one.source, one.to)]
             numbers = numbers[: release.first]
-            return self._clients.release(node, numbers) if numbers else 0
+            if numbers:
+                return self._clients.release(node, numbers)
         return len(numbers)
 
     def _update_rules(self, node: str) -> None:
