@@ -127,7 +127,7 @@ class Engine:
             return things[name]["said" if verb == "logs" else "ended"]
         told = {"Status": state, "Running": state == "running", "Paused": False}
         told |= {"ExitCode": 0 if state == "running" else 3, "Health": {"Status": self.health}}
-        ports = {f"{port}/tcp": [{"HostIp": "127.0.0.1", "HostPort": "18901"}] for port in _PORTS}
+        ports = {f"{port}/tcp": [{"HostIp": "127.0.0.1", "HostPort": "17501"}] for port in _PORTS}
         host = {"PortBindings": ports}
         return things[name] | {"State": told, "Config": {"Tty": True}, "HostConfig": host}
 

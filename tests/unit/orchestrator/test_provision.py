@@ -42,7 +42,8 @@ NAMES: Final = ("format", "n1", "n2", "n3")
 def engine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Engine]:
     """An engine for a cluster of three nodes, whose images are there."""
     monkeypatch.setenv("PAXOS_LAB_PROJECT", "pretended")
-    monkeypatch.setenv("PAXOS_LAB_PORT_BASE", "18900")
+    # The tests with real containers run at the same time, and use the ports from 18600 on.
+    monkeypatch.setenv("PAXOS_LAB_PORT_BASE", "17500")
     for module in (provision, compose_cli, teardown):
         monkeypatch.setattr(module, "PROJECT", tmp_path)
     for module in (provision, _start_lock):
@@ -262,7 +263,7 @@ def test_unreachable_healthy_nodes_are_reported(
     add_compose(programs, "exit 0")
     for name in NAMES:
         engine.add("containers", f"{NAME}_{name}", labels())
-    assert "n1 is healthy, but nothing answers at 127.0.0.1:18901" in refusal(tmp_path)
+    assert "n1 is healthy, but nothing answers at 127.0.0.1:17501" in refusal(tmp_path)
     with pytest.raises(LabError, match=r"nothing answers at .*WORLD=local"):
         DockerCluster(Places(tmp_path), 3)
     # To look is allowed.
