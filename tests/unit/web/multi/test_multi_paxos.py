@@ -78,7 +78,7 @@ def test_the_port_agrees_with_the_checkers_projection(name):
         assert found == expected, slot
 
 
-@pytest.mark.parametrize("name", ["gap", "epochs", "seed 0"])
+@pytest.mark.parametrize("name", ["gap", "epochs", "seed 1"])
 def test_every_slot_has_complete_sentences_and_real_event_ids(name):
     lines = log(name)
     for slot in ask("slots", lines).values():
