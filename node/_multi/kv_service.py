@@ -35,8 +35,8 @@ from paxos._multi.commands import (
     Status,
     TooLarge,
 )
+from paxos._multi.limits import MAX_CLIENT_SESSION_COUNT, MAX_STORE_BYTES
 from paxos._multi.replica import Replica
-from paxos._multi.store import MAX_CLIENT_SESSION_COUNT, MAX_STORE_BYTES
 from paxos.protocol import NodeId, majority, node_name
 
 DEFAULT_TIMEOUT_S: Final = 30.0

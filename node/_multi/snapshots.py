@@ -4,10 +4,9 @@ import json
 from typing import Any, Final
 
 from node.codec import WireError
-from paxos._multi.calls import MAX_OPEN_CALL_COUNT
 from paxos._multi.commands import MAX_KEY_BYTES, MAX_VALUE_BYTES, Entry, Status
+from paxos._multi.limits import MAX_CLIENT_SESSION_COUNT, MAX_OPEN_CALL_COUNT, MAX_STORE_BYTES
 from paxos._multi.messages import EPOCH_SLOT_COUNT
-from paxos._multi.store import MAX_CLIENT_SESSION_COUNT, MAX_STORE_BYTES
 
 _SESSION_BYTES: Final = 200
 """Upper bound on a session's size in a snapshot, with the longest name and the highest numbers."""

@@ -15,7 +15,8 @@ Read the modules in this order. ``docs/explanation/multi-paxos.md`` gives the re
   *candidate* for leader.
 - ``clients``: keeps a command until it is applied, and gets it to the leader.
 - ``replica``: one node with all of these roles; the driver's entry point.
-- ``messages``, ``effects``, ``records``, ``commands``, ``context``: data types and settings.
+- ``messages``, ``effects``, ``records``, ``commands``: data types.
+- ``context``, ``limits``: settings and limits.
 - ``invariants``: what must hold after every step.
 - ``calls``, ``recorder``: the table of open client calls, and the conversion of inputs and effects
   to log events. Every driver uses these two modules.

@@ -6,9 +6,9 @@ Every driver uses this table to give each call's command a *name*: a session and
 from typing import Final, Generic, TypeVar
 
 from paxos._multi.commands import WRITES, Command, InvalidCommand, Name, validate
+from paxos._multi.limits import LIMITS, Limits
 from paxos._multi.store import session_owner
 
-MAX_OPEN_CALL_COUNT: Final = 1024
 NUMBERS_PER_INCARNATION: Final = 10**10
 
 _Call = TypeVar("_Call")
@@ -36,7 +36,8 @@ class Calls(Generic[_Call]):
     that is chosen late could be mistaken for a new command with the same number.
     """
 
-    def __init__(self, node: str, disk: str, incarnation: int) -> None:
+    def __init__(self, node: str, disk: str, incarnation: int, limits: Limits = LIMITS) -> None:
+        self._max_count = limits.open_call_count
         self._node = node
         self._prefix = f"{node}/{disk}/"
         self._first_number = incarnation * NUMBERS_PER_INCARNATION
@@ -64,9 +65,9 @@ class Calls(Generic[_Call]):
         if session_owner(request.session) is not None:
             raise InvalidCommand("a session name must not contain a slash")
         validate(request if request.session else request._replace(session="none"))
-        if self._count >= MAX_OPEN_CALL_COUNT:
+        if self._count >= self._max_count:
             raise TooManyCalls(
-                f"{self._node} already has {MAX_OPEN_CALL_COUNT:,} open calls; try again later"
+                f"{self._node} already has {self._max_count:,} open calls; try again later"
             )
         if request.op not in WRITES:
             # A read always gets a new name, so a retry cannot get the result of an earlier slot.

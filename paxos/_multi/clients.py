@@ -14,19 +14,15 @@ Which client gets which result affects safety. The route of a command affects on
 """
 
 from collections.abc import Iterable, Sequence
-from typing import Final
 
-from paxos._multi.commands import WRITES, Command, Name, Result, decode_batch, split_into_batches
+from paxos._multi.commands import WRITES, Command, Name, Result, decode_batch
 from paxos._multi.context import Context
 from paxos._multi.effects import Answer, Timer
 from paxos._multi.election import Elector
-from paxos._multi.leader import MAX_QUEUED_COMMAND_COUNT, Leader
+from paxos._multi.leader import Leader
 from paxos._multi.learner import Learner
 from paxos._multi.messages import Forward, Have
 from paxos.protocol import Ballot, NodeId
-
-DETOUR_COMMAND_COUNT: Final = 1000
-"""How many commands a node sends to all peers after a timeout, instead of only to the leader."""
 
 
 class Clients:
@@ -127,7 +123,7 @@ class Clients:
         self, commands: Iterable[Command], peers: Iterable[NodeId], *, relayed: bool = False
     ) -> None:
         """Send commands to peers, in messages of at most one batch."""
-        batches = list(split_into_batches(commands, self.context.settings.batch_command_count))
+        batches = list(self.context.batches(commands))
         for peer in peers:
             for batch in batches:
                 self.context.send(peer, Forward(self.learner.applied, batch, relayed))
@@ -144,7 +140,7 @@ class Clients:
         if not new:
             self.context.ignore("this node does not lead")
             return
-        if len(self._relayed) > MAX_QUEUED_COMMAND_COUNT:
+        if len(self._relayed) > self.context.limits.queued_command_count:
             self._relayed, self._held = {}, {}
         self._relayed.update({command.name: source for command in new})
         self._held.update({one.name: None if message.relayed else one for one in new})
@@ -154,8 +150,8 @@ class Clients:
             self._restart_timer()
 
     def take_detour(self, commands: Iterable[Command], peers: Iterable[NodeId]) -> None:
-        """Send commands to these peers, and the next ``DETOUR_COMMAND_COUNT`` to all peers."""
-        self._detour_count = DETOUR_COMMAND_COUNT
+        """Send commands to these peers, and the next ``detour_command_count`` to all peers."""
+        self._detour_count = self.context.limits.detour_command_count
         self.forward(commands, peers)
 
     # --- a change of leader -----------------------------------------------------------
@@ -177,7 +173,7 @@ class Clients:
         self.resign(reason)
         if self.elector.restart_count:
             # The log grew twice during the election, so its leader is active, but out of reach.
-            self._detour_count = DETOUR_COMMAND_COUNT
+            self._detour_count = self.context.limits.detour_command_count
         self.elector.withdraw(promised)
 
     def resign(self, reason: str) -> None:
@@ -216,7 +212,7 @@ class Clients:
         should_elect = is_stalled and self.learner.votes and not leader.leads
         if leader.election is not None and not has_demand:
             leader.resign("its election timed out, and none of its clients is waiting")
-            self._detour_count = DETOUR_COMMAND_COUNT
+            self._detour_count = self.context.limits.detour_command_count
         elif leader.leads and not is_stalled:
             # The leader may have dropped the commands because its queue was full.
             leader.enqueue(overdue, context.node_id)

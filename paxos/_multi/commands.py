@@ -207,19 +207,19 @@ def decode_batch(value: str) -> tuple[Command, ...]:
 
 
 def split_into_batches(
-    commands: Iterable[Command], max_count: int
+    commands: Iterable[Command], max_count: int, max_bytes: int = MAX_BATCH_BYTES
 ) -> Iterator[tuple[Command, ...]]:
-    """Split commands into groups of at most ``max_count`` commands and ``MAX_BATCH_BYTES``."""
+    """Split commands into groups of at most ``max_count`` commands and ``max_bytes``."""
     commands = tuple(commands)
     # Usually all commands fit, and an upper bound shows that without encoding them.
-    if 0 < len(commands) <= max_count and sum(map(_size_bound, commands)) < MAX_BATCH_BYTES:
+    if 0 < len(commands) <= max_count and sum(map(_size_bound, commands)) < max_bytes:
         yield commands
         return
     batch: list[Command] = []
     size = 1  # The opening bracket. Each command adds a comma or the closing bracket.
     for command in commands:
         added = byte_count(to_json(command.fields())) + 1
-        if batch and (len(batch) == max_count or size + added > MAX_BATCH_BYTES):
+        if batch and (len(batch) == max_count or size + added > max_bytes):
             yield tuple(batch)
             batch, size = [], 1
         batch.append(command)

@@ -1,18 +1,15 @@
 """What the roles of one replica share: its place in the cluster, its settings and its effects."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
-from typing import Final
 
-from paxos._multi.commands import MAX_BATCH_BYTES, byte_count
+from paxos._multi.commands import Command, byte_count, split_into_batches
 from paxos._multi.effects import Effect, Send, SetTimer, Timer
+from paxos._multi.limits import LIMITS, Limits
 from paxos._multi.messages import Message
 from paxos._multi.records import ORIGINAL_DISK
 from paxos.protocol import Ignore, NodeId
 from paxos.protocol.quorum import majority
-
-MAX_MESSAGE_BYTES: Final = MAX_BATCH_BYTES
-"""The limit on the total size of the values in one message. Only a snapshot may exceed it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,6 +51,7 @@ class Context:
     members: tuple[NodeId, ...]
     settings: Settings = field(default_factory=Settings)
     disk: str = ORIGINAL_DISK
+    limits: Limits = LIMITS
     timers: set[Timer] = field(default_factory=set)
     effects: list[Effect] = field(default_factory=list)
 
@@ -84,12 +82,17 @@ class Context:
         self.timers.add(timer)
         self.effects.append(SetTimer(timer, least_ms, most_ms))
 
+    def batches(self, commands: Iterable[Command]) -> Iterator[tuple[Command, ...]]:
+        """Split commands into groups that each fit in one slot."""
+        max_count = self.settings.batch_command_count
+        return split_into_batches(commands, max_count, self.limits.message_bytes)
+
     def fitting_count(self, values: Iterable[str]) -> int:
         """Return how many of the first values fit in one message. One batch always fits."""
         count = size = 0
         for value in values:
             size += byte_count(value)
-            if count == self.settings.message_value_count or size > MAX_MESSAGE_BYTES:
+            if count == self.settings.message_value_count or size > self.limits.message_bytes:
                 break
             count += 1
         return count

@@ -5,7 +5,6 @@ from collections.abc import Iterator
 from paxos._multi.effects import Timer
 from paxos._multi.messages import epoch_of
 from paxos._multi.replica import Replica
-from paxos._multi.store import MAX_STORE_BYTES
 
 
 def broken_invariants(replica: Replica) -> list[str]:
@@ -57,7 +56,10 @@ def _invariants(replica: Replica) -> Iterator[tuple[str, bool]]:
         "the store is in the epoch of the last applied slot",
         learner.store.epoch == epoch_of(applied),
     )
-    yield "the store is within its size limit", 0 <= learner.store.byte_count <= MAX_STORE_BYTES
+    yield (
+        "the store is within its size limit",
+        0 <= learner.store.byte_count <= replica.context.limits.store_bytes,
+    )
     yield (
         "the election timer runs while a client waits or an election is open",
         Timer.ELECTION in replica.context.timers or not (clients.waiting or leader.election),

@@ -9,14 +9,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Final
 
-from paxos._multi.commands import (
-    NO_OP,
-    Command,
-    Name,
-    decode_batch,
-    encode_batch,
-    split_into_batches,
-)
+from paxos._multi.commands import NO_OP, Command, Name, decode_batch, encode_batch
 from paxos._multi.context import Context
 from paxos._multi.effects import Elected, Learned, Opened, Origin, Persist, Resigned, Timer
 from paxos._multi.learner import Learner
@@ -24,9 +17,6 @@ from paxos._multi.messages import Accept, Accepted, Commit, Prepare, Promise
 from paxos._multi.records import Checkpoint
 from paxos.protocol import Ballot, NodeId, Proposal, RoundRecord
 
-MAX_QUEUED_COMMAND_COUNT: Final = 4096
-RECOVERY_WINDOW_SLOT_COUNT: Final = 16
-"""How many of the slots that earlier leaders left unfinished may be in phase 2 at once."""
 _MAX_RESEND_DOUBLING_COUNT: Final = 4
 
 
@@ -182,7 +172,7 @@ class Leader:
                     slot.senders.add(sender)
                     break
             else:
-                if len(self.queue) < MAX_QUEUED_COMMAND_COUNT:
+                if len(self.queue) < self.context.limits.queued_command_count:
                     self.queue[name] = command, sender
 
     def propose(self) -> None:
@@ -193,12 +183,11 @@ class Leader:
         """
         if not self.leads:
             return
-        settings = self.context.settings
-        while self.backlog and len(self.open) < RECOVERY_WINDOW_SLOT_COUNT:
+        settings, limits = self.context.settings, self.context.limits
+        while self.backlog and len(self.open) < limits.recovery_window_slot_count:
             self._open_slot(*self.backlog.popleft(), senders=set())
         while self.queue and not self.backlog and len(self.open) < settings.window_slot_count:
-            queued = (command for command, _ in self.queue.values())
-            batch = next(split_into_batches(queued, settings.batch_command_count))
+            batch = next(self.context.batches(command for command, _ in self.queue.values()))
             senders = {self.queue.pop(command.name)[1] for command in batch}
             self._open_slot(encode_batch(batch), Origin.CLIENTS, senders)
 

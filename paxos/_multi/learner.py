@@ -7,7 +7,7 @@ disk. It gets the later values from a peer or from phase 1.
 
 from collections.abc import Container
 from itertools import count, takewhile
-from typing import ClassVar, Final
+from typing import ClassVar
 
 from paxos._multi.commands import READS, Name, Result, byte_count, decode_batch
 from paxos._multi.context import Context
@@ -16,8 +16,6 @@ from paxos._multi.messages import EPOCH_SLOT_COUNT, Entries, Snapshot, epoch_of
 from paxos._multi.records import Checkpoint
 from paxos._multi.store import Store
 from paxos.protocol import NodeId, node_name
-
-_SNAPSHOT_BYTES_PER_REQUEST: Final = 1024 * 1024
 
 
 class Learner:
@@ -34,7 +32,7 @@ class Learner:
     def __init__(self, context: Context, stored: Checkpoint) -> None:
         self.context = context
         self.applied = stored.slot
-        self.store = self.store_class.load(stored.store)
+        self.store = self.store_class.load(stored.store, context.limits)
         self.log: dict[int, str] = {}
         self.snapshot = Snapshot(stored.slot, stored.store)
         self._bytes_since_checkpoint = 0
@@ -98,7 +96,8 @@ class Learner:
         if self._requests_to_skip.get(peer, 0) > 0:
             self._requests_to_skip[peer] -= 1
             return
-        self._requests_to_skip[peer] = len(self.snapshot.store) // _SNAPSHOT_BYTES_PER_REQUEST
+        bytes_per_request = self.context.limits.snapshot_bytes_per_request
+        self._requests_to_skip[peer] = len(self.snapshot.store) // bytes_per_request
         self.context.send(peer, self.snapshot)
 
     def on_link_up(self, peer: NodeId) -> None:
@@ -111,8 +110,8 @@ class Learner:
 
     def install(self, snapshot: Snapshot) -> None:
         """Replace the store with a peer's snapshot."""
-        self.applied, self.store = snapshot.slot, self.store_class.load(snapshot.store)
-        self.log = {}
+        self.applied, self.log = snapshot.slot, {}
+        self.store = self.store_class.load(snapshot.store, self.context.limits)
         self.context.emit(Installed(snapshot.slot, snapshot.store))
 
     def is_checkpoint_due(self) -> bool:

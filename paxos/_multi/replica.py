@@ -1,13 +1,13 @@
 """One Multi-Paxos node. It routes each input to a role, and coordinates the roles."""
 
-from typing import ClassVar, Final
+from typing import ClassVar
 
 from paxos._multi import effects
 from paxos._multi.acceptor import Acceptor
 from paxos._multi.clients import Clients
 from paxos._multi.context import Context
 from paxos._multi.election import Elector
-from paxos._multi.leader import RECOVERY_WINDOW_SLOT_COUNT, Leader
+from paxos._multi.leader import Leader
 from paxos._multi.learner import Learner
 from paxos._multi.messages import (
     Accept,
@@ -25,15 +25,6 @@ from paxos._multi.messages import (
 )
 from paxos._multi.records import Checkpoint
 from paxos.protocol import Ballot, NodeId, Proposal
-
-MAX_UNAPPLIED_VOTE_COUNT: Final = 1024
-"""The number of accepted proposals at which a node that is behind stops accepting more.
-
-The limit is needed because a node can discard an accepted proposal only once it has applied the
-proposal's slot.
-"""
-STOP_CHECKPOINT_SLOT_COUNT: Final = 2 * RECOVERY_WINDOW_SLOT_COUNT
-"""Up to this many slots are recovered in two round trips, so they need no checkpoint at a stop."""
 
 
 class Replica:
@@ -89,7 +80,9 @@ class Replica:
         Learned values are not on disk. If all nodes stop, the next leader must otherwise have each
         of those slots chosen again before it can answer a client.
         """
-        if self.learner.applied - self.learner.snapshot.slot > STOP_CHECKPOINT_SLOT_COUNT:
+        # Up to this many slots are recovered in two round trips, so they need no checkpoint.
+        few_count = 2 * self.context.limits.recovery_window_slot_count
+        if self.learner.applied - self.learner.snapshot.slot > few_count:
             self.write_checkpoint()
         done, self.context.effects = self.context.effects, []
         return done
@@ -135,7 +128,7 @@ class Replica:
             self.acceptor.on_prepare(source, message)
         elif (
             message.chosen > self.learner.applied
-            and len(self.acceptor.accepted) >= MAX_UNAPPLIED_VOTE_COUNT
+            and len(self.acceptor.accepted) >= self.context.limits.unapplied_vote_count
         ):
             self.context.ignore("this node must catch up before it accepts more slots")
         else:

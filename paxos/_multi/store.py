@@ -8,15 +8,10 @@ import json
 from typing import Final, Self
 
 from paxos._multi.commands import WRITES, Command, Entry, Result, Status, byte_count, to_json
+from paxos._multi.limits import LIMITS, Limits
 from paxos._multi.records import ORIGINAL_DISK
 
-MAX_STORE_BYTES: Final = 8 * 1024 * 1024
-"""The limit on the total size of keys and values.
-
-Sessions have a separate limit, so they never use up the space that a write needs.
-"""
 ENTRY_OVERHEAD_BYTES: Final = 100
-MAX_CLIENT_SESSION_COUNT: Final = 4096
 
 
 def entry_bytes(key: str, value: str) -> int:
@@ -40,7 +35,8 @@ class Store:
         epoch: the number of such replacements.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, limits: Limits = LIMITS) -> None:
+        self.limits = limits
         self.revision = 1
         self.entries: dict[str, Entry] = {}
         self.sessions: dict[str, tuple[int, Result]] = {}
@@ -91,7 +87,7 @@ class Store:
         if command.session not in self.sessions and session_owner(command.session) is None:
             # The refusal below need not be remembered: client sessions never expire, so the store
             # stays at the limit and refuses every repeat of this command too.
-            if self.client_session_count >= MAX_CLIENT_SESSION_COUNT:
+            if self.client_session_count >= self.limits.client_session_count:
                 return Result(Status.TOO_MANY_SESSIONS, self.revision)
             self.client_session_count += 1
         before = self.entries.get(command.key)
@@ -111,7 +107,7 @@ class Store:
         size = self.byte_count - (entry_bytes(key, before.value) if before else 0)
         if value is not None:
             size += entry_bytes(key, value)
-            if size > MAX_STORE_BYTES:
+            if size > self.limits.store_bytes:
                 return Status.STORE_FULL
             self.revision += 1
             created, version = (before.created, before.version) if before else (self.revision, 0)
@@ -169,9 +165,9 @@ class Store:
         )
 
     @classmethod
-    def load(cls, text: str) -> Self:
+    def load(cls, text: str, limits: Limits = LIMITS) -> Self:
         """Return the store that :meth:`dump` wrote, or an empty one for an empty text."""
-        store = cls()
+        store = cls(limits)
         if not text:
             return store
         data = json.loads(text)

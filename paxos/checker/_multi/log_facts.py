@@ -25,6 +25,7 @@ class LogFacts:
 
     Attributes:
         starts: the ``node_started`` of each process.
+        limits: the limits that the fuzzer has lowered for this cluster.
         joined_late: the processes that were already running when the log began.
         has_past: whether a node may have voted or served clients before the log began.
         begun: (epoch, ballot) for each ballot whose phase 1 began in this log.
@@ -34,6 +35,7 @@ class LogFacts:
     def __init__(self, begins: dict[str, tuple[int, int]], *, has_past: bool = False) -> None:
         self._begins: dict[str, Key] = {node: key_at(*at) for node, at in begins.items()}
         self.starts: dict[Process, Line] = {}
+        self.limits: dict[str, int] = {}
         self.joined_late = {(node, at[0]) for node, at in begins.items() if at[1] > 1}
         self.has_past = has_past or bool(self.joined_late)
         self.begun: set[tuple[int, str]] = set()
@@ -64,6 +66,7 @@ class LogFacts:
                 self.begun.add((epoch_of(line["slot"]), f"{line['round']}.{line['node']}"))
             case "node_started":
                 self.starts[process_of(line)] = line
+                self.limits.update(line.get("limits", {}))
             case "multi_recovered":
                 self._add_recovery(line, is_earlier=is_earlier)
             case "epoch_started" if isinstance(line["disks"], dict):

@@ -5,6 +5,7 @@ Commands and results have the form that they have in the event log.
 
 import hashlib
 import json
+from collections.abc import Mapping
 from typing import Any, Final, Self
 
 from paxos.checker._multi.kinds import ORIGINAL_DISK
@@ -64,13 +65,17 @@ def _typed(found: Any, fields: dict[str, type]) -> Line:
 class Model:
     """The store that results from running commands on an empty one, or on a saved one.
 
+    Args:
+        limits: the limits that the fuzzer has lowered, as in ``node_started``.
+
     Attributes:
         epoch: how many replacement disks ``admit`` commands have allowed to vote.
         disks: the admitted disk of each node that has one.
         entries: each key's value, version, and revisions of creation and last change.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, limits: Mapping[str, int] | None = None) -> None:
+        self._limits = {} if limits is None else limits
         self.epoch = 0
         self.disks: dict[str, str] = {}
         self.revision = 1
@@ -80,13 +85,13 @@ class Model:
         self._client_count = 0
 
     @classmethod
-    def load(cls, text: str) -> Self:
+    def load(cls, text: str, limits: Mapping[str, int] | None = None) -> Self:
         """Return the store that :meth:`dump` or a node wrote, or an empty one for an empty text.
 
         Raises:
             ValueError: the text is not a store.
         """
-        model = cls()
+        model = cls(limits)
         if not text:
             return model
         try:
@@ -150,6 +155,10 @@ class Model:
                     return f"the {what} {show('value', name)}"
         return ""
 
+    def _limit(self, name: str, usual: int) -> int:
+        limit = self._limits.get(name)
+        return limit if type(limit) is int else usual
+
     def _disk(self, node: str) -> str:
         return self.disks.get(node, ORIGINAL_DISK)
 
@@ -182,7 +191,7 @@ class Model:
         """Run a write, even if it is a repeat."""
         session = command["session"]
         if "/" not in session and session not in self._last_writes:
-            if self._client_count == MAX_CLIENT_SESSION_COUNT:
+            if self._client_count >= self._limit("client_session_count", MAX_CLIENT_SESSION_COUNT):
                 return self._result("too_many_sessions")
             self._client_count += 1
         old = self.entries.get(command["key"])
@@ -204,7 +213,7 @@ class Model:
             return "ok"
         growth = 0 if value is None else _size(key, value)
         growth -= 0 if old is None else _size(key, old["value"])
-        if self._byte_count + growth > MAX_STORE_BYTES:
+        if self._byte_count + growth > self._limit("store_bytes", MAX_STORE_BYTES):
             return "store_full"
         self._byte_count += growth
         self.revision += 1

@@ -5,7 +5,7 @@ again on a copy of the model that lacks the check for repeats. If that copy give
 showed, the cause is found.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Final
 
@@ -31,7 +31,8 @@ class Reruns:
         repeats: the repeated writes in those slots.
     """
 
-    def __init__(self, slot: int, store: str) -> None:
+    def __init__(self, slot: int, store: str, limits: Mapping[str, int]) -> None:
+        self._limits = limits
         self._stores = [(slot, store)]
         self._batches: list[Line] = []
         self.repeats: list[Repeat] = []
@@ -58,7 +59,7 @@ class Reruns:
         alone = [[one] for one in self.repeats[-_TRIED_COUNT:]]
         for repeats in [*alone, self.repeats] if len(self.repeats) > 1 else alone:
             again = {id(one.command) for one in repeats}
-            model, results = Model.load(self._stores[0][1]), []
+            model, results = Model.load(self._stores[0][1], self._limits), []
             for opened in self._batches:
                 results = [
                     {"session": one["session"], "number": one["number"]}

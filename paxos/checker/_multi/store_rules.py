@@ -52,10 +52,10 @@ class StoreRules:
         self._begin_at(0, "")
 
     def _begin_at(self, slot: int, store: str) -> None:
-        self._model, self._at = Model.load(store), slot
+        self._model, self._at = Model.load(store, self._log_facts.limits), slot
         self._first = slot, store, self._model.revision
         self.__dict__.pop("_first_model", None)
-        self._reruns = Reruns(slot, store)
+        self._reruns = Reruns(slot, store, self._log_facts.limits)
         # Each write that the model has run: its content, and its revision if it changed the store.
         self._writes: dict[Name, tuple[Content, int]] = {}
 

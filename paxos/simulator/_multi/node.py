@@ -10,6 +10,7 @@ from paxos._multi.calls import CallRefused, Calls
 from paxos._multi.commands import Command, InvalidCommand, Name, Result
 from paxos._multi.context import Context, Settings
 from paxos._multi.invariants import broken_invariants
+from paxos._multi.limits import Limits
 from paxos._multi.messages import KINDS
 from paxos._multi.records import Checkpoint, recover
 from paxos._multi.replica import Replica
@@ -38,6 +39,7 @@ class MultiSurroundings(Surroundings, Protocol):
 
     replica_class: type[Replica]
     replica_settings: Settings
+    limits: Limits
 
 
 class Packet(Given):
@@ -361,9 +363,11 @@ class MultiNode(Node):
         self.incarnation, self.seq = recovered.incarnation, 0
         self.prefix = f"{self.name}/{self.incarnation}/"
         stored = recover(recovered.checkpoint, recovered.instances)
-        context = Context(self.node_id, world.members, world.replica_settings, recovered.disk)
+        context = Context(
+            self.node_id, world.members, world.replica_settings, recovered.disk, world.limits
+        )
         self.replica = world.replica_class(context, stored)
-        self._calls = Calls(self.name, recovered.disk, self.incarnation)
+        self._calls = Calls(self.name, recovered.disk, self.incarnation, world.limits)
         self.write(
             {
                 "event": "node_started",
@@ -373,6 +377,7 @@ class MultiNode(Node):
                 "variant": world.variant,
                 "protocol": "multi",
                 "disk": recovered.disk,
+                **world.limits.event_fields(),
             }
         )
         if recovered.torn is not None:

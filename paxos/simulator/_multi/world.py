@@ -6,6 +6,7 @@ from typing import Any, Final
 
 from paxos._multi.commands import Command, Result
 from paxos._multi.context import Settings
+from paxos._multi.limits import LIMITS, Limits
 from paxos._multi.replica import Replica
 from paxos.protocol import NodeId
 from paxos.simulator._multi.disk import MultiDisk
@@ -72,6 +73,7 @@ class MultiWorld(World):
         parts: Parts = CORRECT,
         *,
         settings: Mapping[str, Any] | None = None,
+        limits: Limits = LIMITS,
         conditions: Conditions = CALM,
         manual: bool = False,
     ) -> None:
@@ -80,6 +82,7 @@ class MultiWorld(World):
         )
         self.replica_class = parts.replica if isinstance(parts, MultiParts) else Replica
         self.replica_settings = Settings(**{**parts.settings, **(settings or {})})
+        self.limits = limits
         self.processes: dict[NodeId, MultiNode] = {}
         self.intercept: Intercept | None = None
         super().__init__(seed, node_count, conditions=conditions, variant=parts.name, manual=manual)

@@ -19,10 +19,10 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from paxos._multi import effects
-from paxos._multi.clients import DETOUR_COMMAND_COUNT
 from paxos._multi.commands import Command
 from paxos._multi.context import Context, Settings
 from paxos._multi.invariants import broken_invariants
+from paxos._multi.limits import LIMITS
 from paxos._multi.messages import KINDS, Forward
 from paxos._multi.records import Checkpoint, recover
 from paxos._multi.replica import Replica
@@ -112,7 +112,7 @@ def _forget_time(replica):
     replica.elector._has_heard_leader = True
     clients._held, clients._relayed, clients._relayed_applied = {}, {}, {}
     clients._unanswered &= clients.waiting.keys()
-    clients._detour_count = DETOUR_COMMAND_COUNT * bool(clients._detour_count)
+    clients._detour_count = LIMITS.detour_command_count * bool(clients._detour_count)
     replica.context.timers.discard(effects.Timer.RESEND)
     if leader.ballot is None:
         leader.next_slot = 0

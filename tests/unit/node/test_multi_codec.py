@@ -12,9 +12,9 @@ from node.codec import WireError
 from node.rpc.outbox import BATCH_LIMIT_BYTES, OUTBOX_LIMIT_BYTES
 from paxos._multi import commands, effects, recorder, store
 from paxos._multi import messages as m
-from paxos._multi.calls import MAX_OPEN_CALL_COUNT
 from paxos._multi.commands import MAX_BATCH_BYTES, Command, Entry, Result, Status, encode_batch
 from paxos._multi.context import Context, Settings
+from paxos._multi.limits import MAX_CLIENT_SESSION_COUNT, MAX_OPEN_CALL_COUNT, MAX_STORE_BYTES
 from paxos._multi.records import Checkpoint
 from paxos._multi.replica import Replica
 from paxos.protocol import Ballot, Proposal
@@ -138,8 +138,8 @@ def test_fullest_store_fits_a_snapshot_and_a_snapshot_fits_the_outbox():
     session_bytes = len(full.dump()) - empty_bytes - entry_bytes + len(",,")
     for count in (1, 3, 9):
         # Each member also has one entry in the table of disks.
-        session_count = store.MAX_CLIENT_SESSION_COUNT + count * (MAX_OPEN_CALL_COUNT + 1)
-        most = empty_bytes + store.MAX_STORE_BYTES + session_count * session_bytes
+        session_count = MAX_CLIENT_SESSION_COUNT + count * (MAX_OPEN_CALL_COUNT + 1)
+        most = empty_bytes + MAX_STORE_BYTES + session_count * session_bytes
         assert most < snapshot_limit_bytes(count) < OUTBOX_LIMIT_BYTES
 
 

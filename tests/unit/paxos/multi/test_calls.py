@@ -2,8 +2,9 @@
 
 import pytest
 
-from paxos._multi.calls import MAX_OPEN_CALL_COUNT, CallRefused, Calls, TooManyCalls
+from paxos._multi.calls import CallRefused, Calls, TooManyCalls
 from paxos._multi.commands import Command, InvalidCommand, validate
+from paxos._multi.limits import MAX_OPEN_CALL_COUNT
 
 PUT = Command("", 0, "put", "k", "v")
 GET = Command("", 0, "get", "k")

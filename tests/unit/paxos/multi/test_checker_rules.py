@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from paxos._multi import recorder, store
+from paxos._multi import limits, recorder, store
 from paxos._multi.commands import Command
 from paxos._multi.effects import Timer
 from paxos._multi.leader import Leader
@@ -275,14 +275,13 @@ def test_a_clients_reply_must_be_its_nodes_answer(lines, changes, rules):
     assert violated(check_lines(with_client(lines, **reply | changes))) == rules
 
 
-def test_the_model_and_the_store_agree_up_to_their_limits(monkeypatch):
+def test_the_model_and_the_store_agree_up_to_their_limits():
     """Random commands give equal results and digests, and reach every status."""
     for name in ("MAX_STORE_BYTES", "MAX_CLIENT_SESSION_COUNT"):
-        assert getattr(model, name) == getattr(store, name)
-    for module in (model, store):
-        monkeypatch.setattr(module, "MAX_STORE_BYTES", 900)
-        monkeypatch.setattr(module, "MAX_CLIENT_SESSION_COUNT", 2)
-    rng, real, own, statuses = random.Random(1), store.Store(), model.Model(), set()
+        assert getattr(model, name) == getattr(limits, name)
+    lowered = {"store_bytes": 900, "client_session_count": 2}
+    real, own = store.Store(limits.Limits(**lowered)), model.Model(lowered)
+    rng, statuses = random.Random(1), set()
     for step in range(3000):
         session = rng.choice(["a", "b", "c", "n1/original/1", "n2/d0/1", "n2/original/1"])
         value = rng.choice(["", "é\n", '"' * 150, "x" * 300])

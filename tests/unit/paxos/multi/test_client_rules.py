@@ -7,6 +7,7 @@ import pytest
 from paxos._multi import store
 from paxos._multi.commands import Status
 from paxos._multi.effects import Abandoned, LinkChanged, Timer
+from paxos._multi.limits import Limits
 from paxos._multi.messages import Forward, Prepare
 from paxos._multi.replica import Replica
 from tests.support.multi.cluster import Cluster
@@ -220,10 +221,11 @@ def test_a_forward_is_passed_on_only_once():
     assert events(cluster, "multi_forward_received", 2)[-1]["ignored"] == "this node does not lead"
 
 
-def test_a_full_store_remembers_a_refusal_and_still_admits_a_disk(monkeypatch):
+def test_a_full_store_remembers_a_refusal_and_still_admits_a_disk():
     """There is room for one key. A delete frees it, although a session has written it."""
-    monkeypatch.setattr(store, "MAX_STORE_BYTES", store.entry_bytes("a", "1"))
     cluster = led_by_n1()
+    for replica in cluster.replicas.values():
+        replica.learner.store.limits = Limits(store_bytes=store.entry_bytes("a", "1"))
 
     def run(name):
         cluster.settle()

@@ -17,9 +17,9 @@ from paxos._multi.commands import (
     split_into_batches,
     validate,
 )
-from paxos._multi.context import MAX_MESSAGE_BYTES, Context, Settings
+from paxos._multi.context import Context, Settings
 from paxos._multi.effects import LinkChanged, Requested
-from paxos._multi.leader import MAX_QUEUED_COMMAND_COUNT
+from paxos._multi.limits import LIMITS, MAX_MESSAGE_BYTES
 from paxos._multi.messages import Entries, Forward, Have
 from tests.support.multi.schedules import among, led_by_n1
 
@@ -165,7 +165,7 @@ def test_forwards_slots_and_entries_are_split_at_the_limit(excess, message_count
 def test_a_command_that_does_not_fit_in_the_leaders_queue_is_submitted_again():
     """The election timer does that, without an election."""
     cluster = led_by_n1()
-    reads = [Command("r", n, "get", "k") for n in range(MAX_QUEUED_COMMAND_COUNT + 1)]
+    reads = [Command("r", n, "get", "k") for n in range(LIMITS.queued_command_count + 1)]
     cluster.step(1, Requested(tuple(reads)))
     cluster.flush()
     assert list(cluster[1].clients.waiting) == [reads[-1].name]

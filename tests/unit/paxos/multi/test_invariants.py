@@ -5,8 +5,8 @@ import pytest
 from paxos._multi import invariants
 from paxos._multi.commands import NO_OP
 from paxos._multi.invariants import broken_invariants
+from paxos._multi.limits import MAX_STORE_BYTES
 from paxos._multi.messages import EPOCH_SLOT_COUNT
-from paxos._multi.store import MAX_STORE_BYTES
 from paxos.protocol import Ballot, Proposal
 from tests.support.multi.schedules import campaign, led_by_n1
 

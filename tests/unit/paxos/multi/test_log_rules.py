@@ -7,9 +7,9 @@ with a ``replica_class`` runs again on a variant without the rule, which must fa
 import pytest
 
 from paxos._multi.commands import MAX_VALUE_BYTES, NO_OP
-from paxos._multi.context import MAX_MESSAGE_BYTES
 from paxos._multi.effects import Timer
 from paxos._multi.leader import Leader
+from paxos._multi.limits import MAX_MESSAGE_BYTES
 from paxos._multi.messages import Accept, Accepted, Commit, Entries, Prepare, Promise, Snapshot
 from paxos._multi.replica import Replica
 from paxos.protocol import Ballot

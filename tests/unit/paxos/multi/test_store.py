@@ -3,8 +3,9 @@
 import pytest
 
 from paxos._multi.commands import MAX_VALUE_BYTES, Command, Entry, Result, Status, byte_count
+from paxos._multi.limits import MAX_CLIENT_SESSION_COUNT, MAX_STORE_BYTES
 from paxos._multi.records import ORIGINAL_DISK
-from paxos._multi.store import MAX_CLIENT_SESSION_COUNT, MAX_STORE_BYTES, Store, entry_bytes
+from paxos._multi.store import Store, entry_bytes
 
 
 def run(store, op, key, value=None, **arguments):

@@ -1,0 +1,59 @@
+"""The limits on a replica's queues, messages and store.
+
+They are not settings: all nodes of a cluster must have the same limits for as long as it exists,
+because a write that one store refuses must be refused by all. Only the fuzzer lowers them, for a
+new cluster, so that a short run reaches them.
+"""
+
+from dataclasses import asdict, dataclass
+from typing import Final
+
+from paxos._multi.commands import MAX_BATCH_BYTES
+
+MAX_STORE_BYTES: Final = 8 * 1024 * 1024
+MAX_CLIENT_SESSION_COUNT: Final = 4096
+MAX_MESSAGE_BYTES: Final = MAX_BATCH_BYTES
+MAX_OPEN_CALL_COUNT: Final = 1024
+
+
+@dataclass(frozen=True, slots=True)
+class Limits:
+    """The limits of one cluster.
+
+    Attributes:
+        store_bytes: the total size of keys and values. Sessions have a separate limit, so they
+            never use up the space that a write needs.
+        client_session_count: the number of sessions that clients name themselves.
+        message_bytes: the size of a batch, and the total size of the values in one message. Only a
+            snapshot may exceed it. Every single command must fit.
+        open_call_count: the number of client calls that wait at one node.
+        queued_command_count: the number of commands that wait for a slot at the leader.
+        recovery_window_slot_count: how many of the slots that earlier leaders left unfinished may
+            be in phase 2 at once.
+        unapplied_vote_count: the number of accepted proposals at which a node that is behind stops
+            accepting more. A node can discard a proposal only once it has applied its slot.
+        detour_command_count: how many commands a node sends to all peers after a timeout, instead
+            of only to the leader.
+        snapshot_bytes_per_request: after sending a snapshot, a node ignores one further request of
+            that peer for each this many bytes of it.
+    """
+
+    store_bytes: int = MAX_STORE_BYTES
+    client_session_count: int = MAX_CLIENT_SESSION_COUNT
+    message_bytes: int = MAX_MESSAGE_BYTES
+    open_call_count: int = MAX_OPEN_CALL_COUNT
+    queued_command_count: int = 4096
+    recovery_window_slot_count: int = 16
+    unapplied_vote_count: int = 1024
+    detour_command_count: int = 1000
+    snapshot_bytes_per_request: int = 1024 * 1024
+
+    def event_fields(self) -> dict[str, dict[str, int]]:
+        """Return the field of ``node_started`` that lists the lowered limits, if there are any."""
+        usual = asdict(LIMITS)
+        lowered = {name: one for name, one in asdict(self).items() if one != usual[name]}
+        return {"limits": lowered} if lowered else {}
+
+
+LIMITS: Final = Limits()
+"""The limits of every cluster outside the fuzzer."""
