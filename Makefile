@@ -129,6 +129,19 @@ bench: setup ## Benchmark the nodes against etcd (WORLD= NODES= PROTOCOL=)
 bench-explorer: setup-dev ## Benchmark the model checker against TLC (needs Java)
 	@$(LAB) bench-explorer
 
+# mutmut gets an environment of its own, so that no other target installs it.
+mutmut := .venv/mutmut
+$(mutmut)/ready: tests/benchmarks/mutants/requirements.txt | setup
+	@$(PY) -m venv --clear $(mutmut)
+	@$(mutmut)/bin/python -m pip install --quiet --disable-pip-version-check --no-deps -r $<
+	@touch $@
+
+.PHONY: mutants
+mutants: $(mutmut)/ready ## Judge Multi-Paxos mutants (SEED= COUNT= JOBS= ONLY=)
+	@$(mutmut)/bin/python -m tests.benchmarks.mutants $(seed) $(if $(COUNT),--count '$(COUNT)') \
+		$(if $(JOBS),--jobs '$(JOBS)') $(if $(EXCLUDE),--exclude $(EXCLUDE)) \
+		$(if $(ONLY),--only $(ONLY)) $(MUTANTS_ARGS)
+
 ##@ Develop
 
 # The tests that `make test` runs. `make test-slow` runs exactly the others.

@@ -1,0 +1,38 @@
+"""The parts of ``make mutants`` that need no mutation tool."""
+
+import signal
+
+import pytest
+
+from tests.benchmarks.mutants import judges
+from tests.benchmarks.mutants.results import sample
+
+NAMES = [f"mutant-{number}" for number in range(100)]
+
+
+def test_sample_depends_on_the_seed_and_not_on_the_order():
+    assert sample(NAMES, 1, 20) == sample(reversed(NAMES), 1, 20) != sample(NAMES, 2, 20)
+
+
+def test_fresh_sample_is_full_and_disjoint_from_the_excluded_one():
+    first = sample(NAMES, 1, 50)
+    assert sorted(first + sample(NAMES, 2, 50, excluded=first)) == sorted(NAMES)
+
+
+@pytest.mark.parametrize(
+    ("judge", "exit_code", "output", "outcome"),
+    [
+        ("fuzz", 0, "", "survived"),
+        ("fuzz", 1, "", "caught by fuzzer"),
+        ("fuzz", -signal.SIGKILL, "Seeds.\nSeed 7 fails an assertion.\n", "caught by fuzzer"),
+        ("explore", 1, "", "caught by model checker"),
+        ("explore", 1, "Traceback (most recent call last):\n", "crash"),
+        ("fuzz", 2, "Traceback (most recent call last):\n", "crash"),
+        ("fuzz", 2, "error: out of memory", "hang or limit"),
+        ("fuzz", -signal.SIGKILL, "", "hang or limit"),
+        ("fuzz", 2, "No such option", "error"),
+        ("fuzz", 3, "", "inconclusive"),
+    ],
+)
+def test_exit_code_and_output_give_the_outcome(judge, exit_code, output, outcome):
+    assert judges.classify(judge, exit_code, output)["outcome"] == outcome
