@@ -72,7 +72,9 @@ def fuzz_command(
 
     With --world local or docker, clients use a throwaway cluster for --time seconds (default: 30)
     while faults are injected. Then all faults are healed, every instance must be decided (with
-    --protocol multi, every node must answer and catch up), and the whole log is checked.
+    --protocol multi, every node must answer and catch up), and the whole log is checked. For
+    Multi-Paxos, --seed also draws the kinds of fault, the settings and the requests for every 10
+    seconds, and the nodes must answer under some lasting faults before the healing.
     """
     from orchestrator.backends.topology import DEFAULT_NODE_COUNT  # noqa: PLC0415
     from orchestrator.utils.paths import Places  # noqa: PLC0415

@@ -5,19 +5,20 @@ from dataclasses import replace
 from typing import Final
 
 from orchestrator.results._latency.chart import FaultSpan
+from orchestrator.utils.errors import LabError
 from orchestrator.verification._real_fuzz.plan import CRASHES, PROCESS_FAULTS, REPLACE, Fault, Step
 from orchestrator.verification._real_fuzz.replace_fault import ReplaceFault
 from paxos._multi.messages import KINDS as MULTI_KINDS
 from paxos.lab._multi.backend import multi_backend_of
 from paxos.lab.faults import Faults
-from paxos.lab.world import World
+from paxos.lab.world import KILLED, World
 from paxos.scenario.model import Cut, GateRule
 from paxos.scenario.verb import PAUSED, RUNNING
 
 # The message kinds that a drop, delay, duplicate or reorder fault affects. Probes are left out,
 # because they must get through to confirm a cut that is made or healed during such a fault.
 _MESSAGES: Final = ("prepare", "promise", "accept", "accepted", "nack", "learn", "learned")
-_CUTS: Final = frozenset({"isolate", "partition", "cut_one_way"})
+_CUTS: Final = frozenset({"isolate", "partition", "cut_one_way", "cut_link"})
 _PERCENT: Final = 30
 _DELAY_MOST_MS: Final = 500
 """Longer than the default phase timeout, so that some replies arrive during the next ballot."""
@@ -33,10 +34,12 @@ class Injector:
 
     Attributes:
         spans: the faults that have been healed, with their actual times.
+        lasting: the faults that :meth:`freeze` has injected.
     """
 
     def __init__(self, world: World, clock: Callable[[], float], *, replaces: bool = False) -> None:
         self.spans: list[FaultSpan] = []
+        self.lasting: list[Fault] = []
         self._world = world
         self._clock = clock
         self._messages = tuple(MULTI_KINDS.values()) if multi_backend_of(world) else _MESSAGES
@@ -67,6 +70,20 @@ class Injector:
         if self.replace_fault is not None:
             # During a cut, the check for a quorum could hold up the plan until it times out.
             self.replace_fault.advance(may_begin=all(one.kind not in _CUTS for one in self._active))
+
+    def freeze(self, lasting: Sequence[Fault]) -> None:
+        """Heal the active faults, and leave only ``lasting`` in place until :meth:`heal_all`."""
+        if self.replace_fault is not None:
+            # Progress is guaranteed only among nodes that vote.
+            self.heal_all()
+        healed = [Step(0, heals=True, fault=fault) for fault in self._active]
+        # Cut the links first, so that a node that is behind cannot catch up over them.
+        cuts = [Step(0, heals=False, fault=one) for one in lasting if one.kind in _CUTS]
+        rest = [Step(0, heals=False, fault=one) for one in lasting if one.kind not in _CUTS]
+        for step in (*cuts, *healed, *rest):
+            self.perform(step)
+            if not step.heals:
+                self.lasting.append(step.fault)
 
     def _targets(self, fault: Fault) -> tuple[str, ...]:
         """Return a fault's nodes, without those that are down because they are being replaced."""
@@ -110,6 +127,12 @@ class Injector:
                 faults.kill(nodes)
             case "power_loss" | "cluster_power_loss":
                 faults.power_loss(nodes)
+            case "stop":
+                self._stop(nodes[0])
+            case "cut_link":
+                faults.cut(Cut.link(name, nodes[0], nodes[1], self._world.members))
+            case "hold":
+                faults.rule(GateRule("hold", name, nodes, kinds=fault.held_kinds))
             case "pause":
                 faults.pause(nodes)
             case "isolate" | "partition":
@@ -118,6 +141,14 @@ class Injector:
                 faults.rule(GateRule("cut", name, nodes, others))
             case _:
                 faults.rule(_message_rule(fault, self._messages))
+
+    def _stop(self, node: str) -> None:
+        self._faults.stop([node])
+        exit_ = self._world.wait_exit(node, _EXIT_LIMIT_S)
+        # A node that is slow to stop may be killed.
+        if exit_ is not None and exit_.code not in {0, KILLED}:
+            text = f"{node} exited with code {exit_.code} when it was stopped"
+            raise LabError(": ".join(filter(None, (text, self._world.complaint(node)))))
 
     def _heal(self, fault: Fault) -> None:
         if fault.kind in CRASHES:
@@ -135,7 +166,7 @@ class Injector:
 
 
 def _name(fault: Fault) -> str:
-    return f"fault-{fault.number}"
+    return f"fault-{fault.number}" if fault.number > 0 else f"lasting-{-fault.number}"
 
 
 def _message_rule(fault: Fault, kinds: tuple[str, ...]) -> GateRule:

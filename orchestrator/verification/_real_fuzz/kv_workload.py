@@ -5,22 +5,27 @@ import threading
 from collections.abc import Sequence
 from dataclasses import replace
 from queue import SimpleQueue
-from typing import Final
+from typing import Any, Final
 
+import grpc
+
+from node._multi import kv_names
+from node.wire import _kv_pb2 as wire
 from orchestrator.backends._multi.client import call_store, replica_state
 from orchestrator.backends.rpc import Clients, at_once
 from orchestrator.results.journal import Journal
+from orchestrator.verification._real_fuzz.draw import Mix
+from orchestrator.verification._real_fuzz.kv_texts import draw_key, draw_value
+from orchestrator.verification._real_fuzz.wire_audit import WireAudit
+from paxos._multi.commands import COMPARED, to_json
+from paxos._multi.recorder import digest
 from paxos.chance import Chance
 from paxos.events import line_id
 from paxos.lab._multi.kv_interface import KvReply, KvRequest
-from paxos.lab._multi.kv_operations import as_call, reply_fields, request_fields
-from paxos.lab._multi.workload import OPERATIONS
-from paxos.scenario._multi.actions import Request
+from paxos.lab._multi.kv_operations import reply_fields, request_fields
 
-SETTINGS: Final = {"checkpoint_slot_count": 10, "election_timeout_ms": 200}
-"""Node settings under which even a short fault causes an election or a snapshot transfer."""
-
-_KEYS: Final = ("k1", "k2", "k3")
+_WEIGHTS: Final = {"put": 4, "get": 3, "cas": 2, "delete": 1, "range": 1}
+_CAS_DELETE_PERCENT: Final = 20
 _ATTEMPT_COUNT: Final = 3
 _TIMEOUTS_MS: Final = (100, 1_000)
 """The range of a call's timeout. After a short timeout, the retry races with the first attempt."""
@@ -29,12 +34,19 @@ _HEALED_TIMEOUT_S: Final = 10.0
 
 
 class KvRequests:
-    """Puts, gets, deletes and compare-and-swaps, with unique values. Implements ``Workload``."""
+    """Reads and writes of the store. Implements ``Workload``.
+
+    Attributes:
+        mix: the requests that the clients send from now on.
+        audit: receives every reply.
+    """
 
     goal = "every node answered a request, and applied the last slot"
     instance_count = 0
 
     def __init__(self, members: Sequence[str], rpc: Clients, journal: Journal) -> None:
+        self.mix = Mix()
+        self.audit = WireAudit()
         self._members = members
         self._rpc = rpc
         self._journal = journal
@@ -43,6 +55,7 @@ class KvRequests:
         self._call_count = self._session_count = 0
         self._free_sessions: list[str] = []
         self._seen: dict[str, str | None] = {}
+        self._revisions: dict[str, int] = {}
         self._unanswered = list(members)
 
     @property
@@ -55,11 +68,29 @@ class KvRequests:
         first = self._members.index(node)
         nodes = [*self._members[first:], *self._members[:first]][:_ATTEMPT_COUNT]
         attempts = [(one, chance.between(*_TIMEOUTS_MS) / 1000) for one in nodes]
-        return self._send(chance.among(OPERATIONS), chance.among(_KEYS), attempts)
+        mix = self.mix
+        op = chance.among([one for one in mix.operations for _ in range(_WEIGHTS[one])])
+        key = draw_key(chance, mix)
+        if op == "range":
+            end = chance.among((None, draw_key(chance, mix)))
+            return _outcome_of([self._read_range(key or "\0", end or None, *attempts[0])])
+        with self._lock:
+            number = next(self._numbers)
+        request = KvRequest("", op, key, 0.0)
+        if op == "put" or (op == "cas" and not chance.percent(_CAS_DELETE_PERCENT)):
+            request = replace(request, value=draw_value(chance, mix, number))
+        if op == "cas":
+            request = self._with_comparison(request, chance)
+        if op == "get":
+            return self._send(request, attempts)
+        if chance.percent(mix.session_percent):
+            return self._send(request, attempts, has_session=True)
+        # Without a session, a repeat would be another write.
+        return self._send(request, attempts[:1])
 
     def request_decision(self, node: str) -> str:
-        """Put a new value."""
-        return self._send("put", _KEYS[0], [(node, _HEALED_TIMEOUT_S)])
+        """Delete a key without a session. That needs a slot, but no room in the store."""
+        return self._send(KvRequest("", "delete", "k1", 0.0), [(node, _HEALED_TIMEOUT_S)])
 
     def finish(self) -> tuple[int, str]:
         """Write at each node until it answers. Then compare the slots that the nodes applied."""
@@ -78,19 +109,32 @@ class KvRequests:
             if slot < last
         )
 
-    def _send(self, op: str, key: str, attempts: Sequence[tuple[str, float]]) -> str:
+    def _with_comparison(self, request: KvRequest, chance: Chance) -> KvRequest:
+        """Give a ``cas`` a comparison that has a fair chance to succeed."""
+        with self._lock:
+            value, revision = self._seen.get(request.key), self._revisions.get(request.key, 0)
+        compare = chance.among(("value", "value", *COMPARED))
+        if value is None:
+            return replace(request, compare=chance.among(COMPARED[1:]), expected=0)
+        expected: dict[str, str | int] = {"value": value, "version": chance.between(1, 3)}
+        return replace(request, compare=compare, expected=expected.get(compare, revision))
+
+    def _send(
+        self,
+        request: KvRequest,
+        attempts: Sequence[tuple[str, float]],
+        *,
+        has_session: bool = False,
+    ) -> str:
         """Try each node with its timeout until one answers, and return the request's outcome."""
         with self._lock:
             # The store never forgets a session, so sessions are reused.
             if not self._free_sessions:
                 self._session_count += 1
                 self._free_sessions.append(f"fuzz-{self._session_count}")
-            session, number = self._free_sessions.pop(), next(self._numbers)
-            expected = self._seen.get(key) if op == "cas" else None
-        value = f"v{number}" if op in {"put", "cas"} else None
-        request = as_call(Request(op, key, value, expected))
-        if op != "get":
-            request = replace(request, session=session, number=number)
+            session = self._free_sessions.pop()
+            if has_session:
+                request = replace(request, session=session, number=next(self._numbers))
         replies = []
         for node, timeout_s in attempts:
             replies.append(self._call(session, replace(request, node=node, timeout_s=timeout_s)))
@@ -99,9 +143,35 @@ class KvRequests:
         reply = replies[-1]
         with self._lock:
             self._free_sessions.append(session)
-            if reply.outcome == "ok":
-                self._seen[key] = value if op != "get" and reply.status == "ok" else reply.value
+            if reply.outcome == "ok" and request.op != "get" and reply.status == "ok":
+                self._seen[request.key] = request.value
+                self._revisions[request.key] = reply.revision or 0
+            elif reply.outcome == "ok":
+                self._seen[request.key] = reply.value
         return _outcome_of(replies)
+
+    def _read_range(self, first: str, end: str | None, node: str, timeout_s: float) -> KvReply:
+        """Read as an external client, because ``command_invoked`` cannot describe a range."""
+        request = wire.RangeRequest(key=first.encode(), range_end=(end or "\0").encode())
+        send: Any = self._rpc.channel(node).unary_unary(
+            kv_names.RANGE, wire.RangeRequest.SerializeToString, wire.RangeResponse.FromString
+        )
+        try:
+            response = send(request, timeout=timeout_s)
+        except grpc.RpcError as error:
+            reply = KvReply("failed", reason=str(error.details()), error_code=error.code().name)
+            self.audit.add_reply(KvRequest(node, "range", first, timeout_s), reply)
+            return reply
+        rows = [
+            [
+                *(text.decode(errors="replace") for text in (one.key, one.value)),
+                *(one.create_revision, one.mod_revision, one.version),
+            ]
+            for one in response.kvs
+        ]
+        found = digest(to_json(rows)) if rows else None
+        self.audit.add_range(node, (first, end, response.header.revision, found))
+        return KvReply("ok")
 
     def _call(self, client: str, request: KvRequest) -> KvReply:
         with self._lock:
@@ -113,6 +183,7 @@ class KvRequests:
         replies: SimpleQueue[KvReply] = SimpleQueue()
         call_store(self._rpc, request, line_id(invoked), replies.put)
         reply = replies.get()
+        self.audit.add_reply(request, reply)
         self._journal.write(
             "command_completed", operation=operation, outcome=reply.outcome, **reply_fields(reply)
         )

@@ -2,24 +2,32 @@
 
 import heapq
 import itertools
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final, TypeVar
 
+from paxos._multi import messages
 from paxos.chance import Chance
 from paxos.events import node_key
 
-CRASHES: Final = ("kill", "power_loss", "long_absence", "cluster_power_loss")
+_KILLS: Final = ("kill", "power_loss", "long_absence", "cluster_power_loss")
+CRASHES: Final = (*_KILLS, "stop")
 """The faults that end processes. ``long_absence`` is a kill with a late restart."""
 PROCESS_FAULTS: Final = (*CRASHES, "pause")
 MESSAGE_FAULTS: Final = ("drop", "delay", "duplicate", "reorder")
-KINDS: Final = (*PROCESS_FAULTS, "isolate", "partition", "cut_one_way", *MESSAGE_FAULTS)
+KINDS: Final = (*_KILLS, "pause", "isolate", "partition", "cut_one_way", *MESSAGE_FAULTS)
+_ONLY_MULTI: Final = ("stop", "cut_link", "hold")
+MULTI_KINDS: Final = (*KINDS, *_ONLY_MULTI)
 REPLACE: Final = "replace"
 """An optional kind. It has no planned end: it lasts until the node votes again."""
 
 # Kinds are drawn like cards from a shuffled deck, so that even a short run has most of them.
 _DECK: Final = (*KINDS, *("kill", "power_loss", "pause", "isolate", "partition") * 3)
+_MULTI_DECK: Final = (*_DECK, *_ONLY_MULTI, "cut_link", "hold", "hold")
 _REPLACE_CARD_COUNT: Final = 4
+_HOLD_MS: Final = (1_000, 8_000)
+"""Long enough for several elections, and for restarts of the receivers."""
+_MAX_HELD_KIND_COUNT: Final = 3
 _ABSENCE_MS: Final = (5_000, 30_000)
 _SLOW_PERCENT: Final = 10
 _SLOW_MS: Final = (1_000, 3_000)
@@ -40,6 +48,7 @@ class Fault:
 
     Attributes:
         nodes: the affected nodes: one side of a partition, or the senders of the affected messages.
+        held_kinds: the kinds of message that a ``hold`` keeps back.
     """
 
     number: int
@@ -47,6 +56,7 @@ class Fault:
     nodes: tuple[str, ...]
     start_ms: int
     end_ms: int
+    held_kinds: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,28 +69,40 @@ class Step:
 
 
 def plan_faults(
-    seed: int, members: Sequence[str], rate: float, *, replaces: bool = False
+    seed: int,
+    members: Sequence[str],
+    rate: float,
+    *,
+    replaces: bool = False,
+    kinds_at: Callable[[int], Collection[str]] | None = None,
 ) -> Iterator[Fault]:
     """Yield faults without end, ordered by their start, at about ``rate`` per second.
 
     Faults overlap, but a node has at most one process fault at a time.
+
+    Args:
+        kinds_at: for Multi-Paxos, returns which of ``MULTI_KINDS`` may start at a time in ms.
     """
     chance = Chance(seed)
-    deck = (*_DECK, *[REPLACE] * _REPLACE_CARD_COUNT) if replaces else _DECK
-    kinds = (kind for _ in itertools.count() for kind in _shuffled(chance, deck))
+    deck = [*(_MULTI_DECK if kinds_at else _DECK), *[REPLACE] * (_REPLACE_CARD_COUNT * replaces)]
+    kinds = (kind for _ in itertools.count() for kind in shuffled(chance, deck))
     gap_ms = max(1, round(1000 / rate))
     free_at_ms = dict.fromkeys(members, 0)
-    next_crash_ms = next_absence_ms = now_ms = 0
+    next_crash_ms = next_absence_ms = next_hold_ms = now_ms = 0
     for number in itertools.count(1):
         now_ms += chance.between(1, 2 * gap_ms)
         free = [node for node in members if free_at_ms[node] <= now_ms]
-        excluded: set[str] = set()
+        excluded = set(MULTI_KINDS).difference(kinds_at(now_ms)) if kinds_at else set()
         if not free:
             excluded.update(PROCESS_FAULTS)
         if now_ms < next_crash_ms:
             excluded.update(CRASHES)
         if now_ms < next_absence_ms:
             excluded.add("long_absence")
+        if now_ms < next_hold_ms:
+            excluded.add("hold")
+        if excluded.issuperset(deck):
+            continue
         kind = next(kind for kind in kinds if kind not in excluded)
         nodes = _targets(chance, kind, members, free)
         end_ms = now_ms + _duration_ms(chance, kind, gap_ms)
@@ -91,7 +113,11 @@ def plan_faults(
         if kind == "long_absence":
             # After the node returns, start no other long absence for as long as this one lasted.
             next_absence_ms = end_ms + (end_ms - now_ms)
-        yield Fault(number, kind, nodes, now_ms, end_ms)
+        held_kinds: tuple[str, ...] = ()
+        if kind == "hold":
+            # Holds are long at any rate, and many at once would stop the cluster.
+            held_kinds, next_hold_ms = _held_kinds(chance), (now_ms + end_ms) // 2
+        yield Fault(number, kind, nodes, now_ms, end_ms, held_kinds)
 
 
 def steps_of(faults: Iterator[Fault]) -> Iterator[Step]:
@@ -112,13 +138,21 @@ def _targets(
         return tuple(free)
     if kind in PROCESS_FAULTS:
         return (chance.among(free),)
-    if kind in {"isolate", "cut_one_way", REPLACE}:
+    if kind in {"isolate", "cut_one_way", "hold", REPLACE}:
         return (chance.among(members),)
-    count = len(members) // 2 if kind == "partition" else chance.between(1, len(members))
-    return tuple(sorted(_shuffled(chance, members)[:count], key=node_key))
+    sizes = {"partition": len(members) // 2, "cut_link": 2}
+    count = sizes.get(kind) or chance.between(1, len(members))
+    return tuple(sorted(shuffled(chance, members)[:count], key=node_key))
+
+
+def _held_kinds(chance: Chance) -> tuple[str, ...]:
+    kinds = shuffled(chance, list(messages.KINDS.values()))
+    return tuple(kinds[: chance.between(1, _MAX_HELD_KIND_COUNT)])
 
 
 def _duration_ms(chance: Chance, kind: str, gap_ms: int) -> int:
+    if kind == "hold":
+        return chance.between(*_HOLD_MS)
     if kind == "long_absence":
         return chance.between(*_ABSENCE_MS)
     if kind == "cluster_power_loss":
@@ -128,5 +162,6 @@ def _duration_ms(chance: Chance, kind: str, gap_ms: int) -> int:
     return chance.between(1, 4 * gap_ms)
 
 
-def _shuffled(chance: Chance, items: Sequence[_Item]) -> list[_Item]:
+def shuffled(chance: Chance, items: Sequence[_Item]) -> list[_Item]:
+    """Return the items in a random order."""
     return sorted(items, key=lambda _item: chance.word())

@@ -4,6 +4,7 @@ import contextlib
 import itertools
 import secrets
 import tempfile
+import threading
 import time
 from collections import Counter
 from collections.abc import Callable, Iterator
@@ -22,15 +23,23 @@ from orchestrator.results.journal import Journal
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import interruptible_once, undisturbed
 from orchestrator.verification._real_fuzz.clients import ClientPool
+from orchestrator.verification._real_fuzz.draw import ROUND_MS, Round, draw_fill, draw_round
+from orchestrator.verification._real_fuzz.fill import fill
 from orchestrator.verification._real_fuzz.injector import Injector
-from orchestrator.verification._real_fuzz.kv_workload import SETTINGS, KvRequests
+from orchestrator.verification._real_fuzz.kv_workload import KvRequests
+from orchestrator.verification._real_fuzz.lasting import Lasting, draw_lasting
 from orchestrator.verification._real_fuzz.options import Options
 from orchestrator.verification._real_fuzz.plan import plan_faults, steps_of
+from orchestrator.verification._real_fuzz.rare_events import rare_events_in
 from orchestrator.verification._real_fuzz.workload import Proposals, Workload
+from paxos.events import Line
 from paxos.lab._timeouts import is_timeout
 from paxos.lab.run import Player
 
 _FAULTS_DONE: Final = "every fault was injected and healed, and no node exited by itself"
+_PROGRESS: Final = "under lasting faults, every node that reaches a majority answered"
+_PROGRESS_SETTINGS: Final = {"election_timeout_ms": 500}
+"""Progress needs an election to fit in four timeouts, so a drawn one may be too short."""
 _POLL_S: Final = 0.2
 _DRAIN_LIMIT_S: Final = 120.0
 
@@ -43,6 +52,8 @@ class Outcome:
         seconds: for how long faults were injected.
         events: how often the nodes logged each type of event.
         replacements: the counts of ``ReplaceFault``.
+        filled, rounds, lasting: what the seed drew for Multi-Paxos, as far as the run got.
+        answer_s: how long each node took to answer under the lasting faults.
         healing_s: how long it took to heal the last faults, until every link was ready.
         first_decision_s: the time from the end of healing until a new value was chosen.
         expectations: the run's requirements, as in ``verdict.json``.
@@ -55,6 +66,11 @@ class Outcome:
     instance_count: int = 0
     events: Counter[str] = field(default_factory=Counter)
     replacements: Counter[str] = field(default_factory=Counter)
+    rare_events: Counter[str] = field(default_factory=Counter)
+    filled: str | None = None
+    rounds: list[Round] = field(default_factory=list)
+    lasting: Lasting | None = None
+    answer_s: dict[str, float] = field(default_factory=dict)
     healing_s: float | None = None
     first_decision_s: float | None = None
     expectations: list[dict[str, Any]] = field(default_factory=list)
@@ -93,11 +109,12 @@ class Runner:
         self._log = StreamedLog(
             folder, cluster.members, secrets.token_hex(8), from_start=options.is_multi
         )
-        self._journal = Journal(self._log.put)
+        self._journal = Journal(self._put)
         # No events are passed to this `Watch`, because it would keep them all in memory.
         self._world = RealWorld(cluster, rpc, Watch({}), self._journal)
-        workload_class = KvRequests if options.is_multi else Proposals
-        self._workload: Workload = workload_class(cluster.members, rpc, self._journal)
+        self._kv = KvRequests(cluster.members, rpc, self._journal) if options.is_multi else None
+        self._workload: Workload = self._kv or Proposals(cluster.members, rpc, self._journal)
+        self._count_lock = threading.Lock()
         self._injector = Injector(self._world, self._clock, replaces=options.replaces)
         self._began = time.monotonic()
         self._outcome = Outcome()
@@ -108,7 +125,7 @@ class Runner:
         outcome = self._outcome
         with (
             contextlib.closing(self._log),
-            contextlib.closing(self._cluster.follow(self._log.put)) as follower,
+            contextlib.closing(self._cluster.follow(self._put)) as follower,
             tempfile.TemporaryFile("w+", encoding="utf-8", dir=self._folder) as spool,
         ):
             self._begin(name)
@@ -122,6 +139,7 @@ class Runner:
             write_latency(self._folder, clients.requests(), self._injector.spans, duration_s)
         outcome.requests = clients.outcomes
         outcome.faults = Counter(span.kind for span in self._injector.spans)
+        outcome.faults -= Counter(fault.kind for fault in self._injector.lasting)
         if self._injector.replace_fault is not None:
             outcome.replacements = self._injector.replace_fault.counts
         outcome.instance_count = self._workload.instance_count
@@ -129,6 +147,14 @@ class Runner:
         self._progress("Merging the logs")
         self._log.write_merged()
         return outcome
+
+    def _put(self, lines: list[Line]) -> None:
+        self._log.put(lines)
+        if self._kv is not None:
+            with self._count_lock:
+                for line in lines:
+                    self._kv.audit.add_event(line)
+                    self._outcome.rare_events.update(rare_events_in(line))
 
     def _clock(self) -> float:
         return time.monotonic() - self._began
@@ -163,23 +189,47 @@ class Runner:
         Player(self._world).begin(
             name, heading, starts, settings, identity=identity, variant=options.variant
         )
-        if options.is_multi:
-            self._world.configure(SETTINGS)
         self._began = time.monotonic()
+
+    def _fill(self) -> None:
+        """Fill what the seed drew. That time does not count towards the time of the faults."""
+        options = self._options
+        self._outcome.filled = what = draw_fill(options.seed)
+        if what is not None:
+            self._progress(f"Filling the {what}")
+            fill(what, self._cluster.members, self._rpc, options.stall_limit_s)
+            self._began = time.monotonic()
+
+    def _enter_round(self, at_ms: int) -> None:
+        """Switch to the settings and requests of a time of the plan, if a new round has begun."""
+        rounds = self._outcome.rounds
+        if self._kv is not None and (not rounds or at_ms >= rounds[-1].number * ROUND_MS):
+            rounds.append(draw_round(self._options.seed, at_ms))
+            self._world.configure(rounds[-1].settings)
+            self._kv.mix = rounds[-1].requests
 
     def _run_under_load(self, clients: ClientPool) -> None:
         """Inject the faults, heal them and wait for a decision, while the clients send requests."""
         outcome = self._outcome
-        clients.start(self._options.client_count, self._options.seed)
         try:
             with self._phase():
+                if self._options.is_multi:
+                    self._fill()
+                self._enter_round(0)
+                clients.start(self._options.client_count, self._options.seed)
                 self._inject_faults(clients)
             outcome.seconds = self._clock()
+            if self._options.is_multi and not (self._problems or outcome.is_interrupted):
+                with self._phase():
+                    self._check_progress(clients)
+            healing_from_s = self._clock()
             self._progress("Healing all faults")
             with self._noting_errors():
                 self._note_crashes()
                 self._injector.heal_all()
-                outcome.healing_s = self._clock() - outcome.seconds
+                if self._options.is_multi:
+                    self._world.configure(_PROGRESS_SETTINGS)
+                outcome.healing_s = self._clock() - healing_from_s
             if outcome.healing_s is not None:
                 with self._phase():
                     self._await_first_decision()
@@ -190,7 +240,14 @@ class Runner:
         """Follow the plan in order. A slow machine falls behind, and gets less far in the plan."""
         options = self._options
         members = self._cluster.members
-        plan = plan_faults(options.seed, members, options.rate, replaces=options.replaces)
+
+        def drawn_kinds(at_ms: int) -> tuple[str, ...]:
+            return draw_round(options.seed, at_ms).faults
+
+        kinds_at = drawn_kinds if options.is_multi else None
+        plan = plan_faults(
+            options.seed, members, options.rate, replaces=options.replaces, kinds_at=kinds_at
+        )
         for step in steps_of(plan):
             while True:
                 self._progress(
@@ -209,7 +266,38 @@ class Runner:
                 # Check for crashes first: a planned kill would hide that a node had already exited.
                 if not step.heals and self._note_crashes():
                     return
+                if not step.heals:
+                    self._enter_round(step.at_ms)
                 self._injector.perform(step)
+
+    def _check_progress(self, clients: ClientPool) -> None:
+        """Leave some faults in place, and require an answer from one node at a time.
+
+        The other clients are stopped, because their requests could start an election that the
+        called node should have started.
+        """
+        outcome, limit_s = self._outcome, self._options.stall_limit_s
+        self._progress("Injecting the lasting faults")
+        lasting = draw_lasting(self._options.seed, self._cluster.members)
+        with undisturbed():
+            if self._note_crashes():
+                return
+            self._world.configure(_PROGRESS_SETTINGS)
+            self._injector.freeze(lasting.faults)
+        outcome.lasting = lasting
+        clients.stop()
+        for node in lasting.must_answer:
+            self._progress(f"Waiting for a reply from {node} under the lasting faults")
+            called_s = self._clock()
+            while self._workload.request_decision(node) != "chosen":
+                if self._note_crashes():
+                    return
+                if self._clock() - called_s > limit_s:
+                    faults = ", ".join(lasting.labels)
+                    self._expect(_PROGRESS, f"no reply from {node} for {limit_s:g} s ({faults})")
+                    return
+                time.sleep(_POLL_S)
+            outcome.answer_s[node] = self._clock() - called_s
 
     def _note_crashes(self) -> bool:
         """Record the nodes that have exited by themselves, and return whether there are any."""
@@ -265,6 +353,8 @@ class Runner:
         Player(self._world).finish("; ".join(self._problems) or failure)
         with self._noting_errors():
             at_once(lambda node: self._stop(node, follower), self._cluster.members)
+        if self._kv is not None and (problem := self._kv.audit.problem()):
+            self._expect(self._kv.audit.goal, problem)
         self._expect(_FAULTS_DONE, "; ".join(self._problems))
         self._journal.write(**self._log.write_table(self._workload.instance_count))
         for expectation in self._outcome.expectations:

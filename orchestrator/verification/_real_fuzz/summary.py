@@ -1,6 +1,6 @@
 """The summary of a run, as text and as JSON."""
 
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any, Final
 
@@ -12,8 +12,10 @@ from orchestrator.utils.command_hints import command
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import Places
 from orchestrator.utils.wrapping import wrapped
+from orchestrator.verification._real_fuzz.draw import Round
 from orchestrator.verification._real_fuzz.options import Options
-from orchestrator.verification._real_fuzz.plan import KINDS, REPLACE
+from orchestrator.verification._real_fuzz.plan import KINDS, MULTI_KINDS, REPLACE
+from orchestrator.verification._real_fuzz.rare_events import RARE_EVENTS
 from orchestrator.verification._real_fuzz.runner import Outcome
 from paxos.checker import OK, VIOLATED, Verdict
 from paxos.checker._multi.summary import counted
@@ -23,6 +25,7 @@ _LABEL_WIDTH: Final = 10
 _INTERRUPTED: Final = 130
 _OLD_DISKS: Final = ("healthy", "lost", "damaged", "returned")
 _ATTEMPTS: Final = ("refused", "repeated")
+_SHOWN_ROUND_COUNT: Final = 3
 _STYLES: Final = {0: "bold green", 1: "bold red"}
 
 
@@ -44,7 +47,15 @@ class Summary:
         if outcome.is_interrupted:
             return _INTERRUPTED
         is_complete = outcome.faults and not outcome.timed_out and not self._lacks_replacement
-        return 0 if verdict.verdict == OK and is_complete else 3
+        return 0 if verdict.verdict == OK and is_complete and not self._is_unchecked else 3
+
+    @property
+    def _is_unchecked(self) -> bool:
+        """Whether the checker skipped a part of a log that it should be able to check in full."""
+        outcome, verdict = self.outcome, self.verdict
+        is_correct = self.options.is_multi and self.options.variant is None
+        has_ended_early = outcome.is_interrupted or outcome.timed_out or outcome.has_failed
+        return is_correct and not has_ended_early and bool(verdict.unknown or verdict.not_checked)
 
     @property
     def _lacks_replacement(self) -> bool:
@@ -52,7 +63,8 @@ class Summary:
 
     @property
     def _kinds(self) -> tuple[str, ...]:
-        return (*KINDS, REPLACE) if self.options.replaces else KINDS
+        kinds = MULTI_KINDS if self.options.is_multi else KINDS
+        return (*kinds, REPLACE) if self.options.replaces else kinds
 
     def as_json(self) -> dict[str, Any]:
         """Return the content of ``summary.json``."""
@@ -82,7 +94,7 @@ class Summary:
         }
 
     def _multi_json(self) -> dict[str, Any]:
-        verdict, events = self.verdict, self.outcome.events
+        verdict, events, lasting = self.verdict, self.outcome.events, self.outcome.lasting
         replacements = {one: self.outcome.replacements[one] for one in (*_OLD_DISKS, *_ATTEMPTS)}
         return {
             "protocol": self.options.protocol,
@@ -92,6 +104,16 @@ class Summary:
             "snapshots": events["snapshot_installed"],
             "operations_checked": verdict.operation_count,
             "not_checked": verdict.not_checked,
+            "filled": self.outcome.filled,
+            "rounds": [asdict(one) for one in self.outcome.rounds],
+            "lasting": lasting
+            and {
+                "faults": [{"kind": one.kind, "nodes": one.nodes} for one in lasting.faults],
+                "answer_s": {
+                    node: _rounded(self.outcome.answer_s.get(node)) for node in lasting.must_answer
+                },
+            },
+            "rare_events": {name: self.outcome.rare_events[name] for name in RARE_EVENTS},
             **({"replacements": replacements} if self.options.replaces else {}),
         }
 
@@ -119,14 +141,40 @@ class Summary:
         if not self.options.is_multi:
             total += f" in {outcome.instance_count:,} instances"
         return [
+            *self._draw(width),
             *_row("Requests", total, requests, width),
             *_row(
                 "Faults", f"{outcome.faults.total():,} in {outcome.seconds:.0f} s", faults, width
             ),
             *(self._slots(width) if self.options.is_multi else ()),
             *(self._replacements(width) if self.options.replaces else ()),
+            *(self._rare_events(width) if self.options.is_multi else ()),
+            *self._lasting(width),
             *_row("Healing", self._healing(), [], width),
         ]
+
+    def _draw(self, width: int) -> list[str]:
+        filled, rounds = self.outcome.filled, self.outcome.rounds
+        rows = _row("Filled", f"the {filled}, before the first fault", [], width) if filled else []
+        for one in rounds[:_SHOWN_ROUND_COUNT]:
+            rows += _round_rows(one, width)
+        if more := len(rounds[_SHOWN_ROUND_COUNT:]):
+            rows += _row("", f"({counted(more, 'more round')} in summary.json)", [], width)
+        return [*rows, ""] if rows else []
+
+    def _rare_events(self, width: int) -> list[str]:
+        missed = [text for name, text in RARE_EVENTS.items() if not self.outcome.rare_events[name]]
+        total = f"{len(RARE_EVENTS) - len(missed)} of {len(RARE_EVENTS)} kinds of rare event"
+        return _row("Reached", total + ("; not reached:" if missed else ""), missed, width)
+
+    def _lasting(self, width: int) -> list[str]:
+        lasting, answer_s = self.outcome.lasting, self.outcome.answer_s
+        if lasting is None:
+            return []
+        total = f"{len(answer_s)} of {len(lasting.must_answer)} called nodes answered"
+        if answer_s:
+            total += f" within {max(answer_s.values()):.1f} s"
+        return _row("Lasting", f"{total}, in spite of:", lasting.labels, width)
 
     def _slots(self, width: int) -> list[str]:
         counts = self._multi_json()
@@ -160,6 +208,11 @@ class Summary:
         ]
         sentences = [f"Not checked: {doubt.reason}" for doubt in verdict.unknown[:3]]
         sentences += [f"Not checked: {one['reason']}." for one in verdict.not_checked]
+        if self._is_unchecked:
+            sentences.append(
+                "This is a finding: the log of correct nodes must be checked in full, so the "
+                "nodes, the orchestrator or the checker have a bug."
+            )
         if self.outcome.is_interrupted:
             sentences.append("Interrupted: the run so far was saved and checked.")
         elif self.outcome.timed_out:
@@ -177,6 +230,21 @@ class Summary:
 
     def _again(self) -> str:
         return f"Again: {command('paxos-lab fuzz ' + self.options.flags)}"
+
+
+def _round_rows(drawn: Round, width: int) -> list[str]:
+    mix = drawn.requests
+    requests = f"{counted(mix.key_count, 'key')}, {mix.texts} texts, "
+    requests += f"{mix.session_percent}% of writes in a session"
+    settings = [f"{name}={value}" for name, value in drawn.settings.items()]
+    rows = _row(f"Round {drawn.number}", requests, [], width)
+    for label, parts in (
+        ("operations", mix.operations),
+        ("faults", drawn.faults),
+        ("settings", settings),
+    ):
+        rows += _row("", "", [f"{label}: {parts[0]}", *parts[1:]], width)[1:]
+    return rows
 
 
 def _row(label: str, total: str, parts: list[str], width: int) -> list[str]:

@@ -14,6 +14,7 @@ from orchestrator.results.store import kept_runs
 from orchestrator.utils.paths import HOME_VARIABLE, Places
 from orchestrator.verification._real_fuzz.command import run_real_fuzz
 from orchestrator.verification._real_fuzz.injector import Injector
+from orchestrator.verification._real_fuzz.kv_workload import KvRequests
 from orchestrator.verification._real_fuzz.options import Options
 from orchestrator.verification._real_fuzz.plan import KINDS, Fault
 from orchestrator.web.files import list_runs
@@ -48,7 +49,7 @@ def after_steps(monkeypatch, is_last, action):
 
 def logged(home, event):
     """Return the orchestrator's events of one type."""
-    rows = (home / "logs/latest/orchestrator.jsonl").read_text().splitlines()
+    rows = (home / "logs/latest/orchestrator.jsonl").read_bytes().splitlines()
     return [line for line in map(json.loads, rows) if line["event"] == event]
 
 
@@ -150,14 +151,29 @@ def test_multi_paxos_nodes_pass_with_every_rule_checked(tmp_path):
     summary = json.loads((folder / "summary.json").read_text())
     assert (summary["protocol"], summary["verdict"], summary["not_checked"]) == ("multi", "ok", [])
     assert summary["operations_checked"] > 3
+    assert set(summary["rounds"][0]["faults"]) >= {k for k, n in summary["faults"].items() if n}
+    assert None not in summary["lasting"]["answer_s"].values()
     assert min(summary["slots"], summary["leaders"], sum(summary["faults"].values())) > 0
     assert [one["met"] for one in summary["expectations"]] == [True, True]
     assert "13 rules checked" in judge_path(folder / "events.jsonl").sentence()
     assert "fuzz --protocol multi --world local" in (folder / "summary.txt").read_text()
     buckets = json.loads((folder / "latency.json").read_text())["buckets"]
     assert sum(bucket["chosen"] for bucket in buckets) == summary["requests"]["chosen"]
-    history = (folder / "history.jsonl").read_text().splitlines()
+    history = (folder / "history.jsonl").read_bytes().splitlines()
     assert len(history) == 2 * len(logged(tmp_path, "command_invoked"))
+
+
+def test_node_that_answers_only_after_healing_fails_the_run(tmp_path, monkeypatch):
+    decide, calls = KvRequests.request_decision, []
+
+    def fail_first(workload, node):
+        calls.append(node)
+        return "unknown" if len(calls) == 1 else decide(workload, node)
+
+    monkeypatch.setattr(KvRequests, "request_decision", fail_first)
+    summary = run(tmp_path, protocol="multi", seconds=0, stall_limit_s=0)
+    assert (summary["exit_code"], summary["lasting"]["answer_s"][calls[0]]) == (1, None)
+    assert f"no reply from {calls[0]}" in summary["expectations"][0]["evidence"]
 
 
 def test_disks_in_every_state_are_replaced(tmp_path, monkeypatch):
