@@ -70,7 +70,7 @@ fuzz: setup ## Fuzz (SEEDS=A..B VARIANT= TIME= WORLD= SEED= PROTOCOL=)
 	@$(LAB) fuzz $(fuzz_world)$(if $(SEEDS),--seeds '$(SEEDS)') $(nodes) $(variant) $(if $(TIME),--time '$(TIME)')$(cluster_protocol)
 
 .PHONY: explore
-explore: setup ## Run the model checker (MODEL= EXPLORE_ARGS=)
+explore: setup ## Run the model checker (MODEL= PROTOCOL= EXPLORE_ARGS=)
 	@$(LAB) explore $(MODEL) $(EXPLORE_ARGS)$(cluster_protocol)
 
 .PHONY: variants

@@ -34,7 +34,7 @@ DEMO: Final = ("basic", "two-proposers", "restart-all", "partition")
 
 _ESCAPED: Final = "paxos-lab"
 _SINGLE_ONLY: Final = (
-    *("demo", "whatif", "explore", "try", "recover"),
+    *("demo", "whatif", "try", "recover"),
     *("propose", "learned", "measure", "bench-explorer"),
 )
 

@@ -10,6 +10,7 @@ over what it sent. So the order of the waiting messages does not depend on any n
 import time
 from collections.abc import Mapping
 from dataclasses import dataclass
+from itertools import islice
 from typing import Final
 
 from node.rpc.manual_codec import message_in
@@ -81,7 +82,8 @@ class ManualNetwork:
         Raises:
             LabError: no message matches, or the recipient is down.
         """
-        found = next((one for one in self._waiting if self._fits(one, deliver)), None)
+        fitting = (one for one in self._waiting if self._fits(one, deliver))
+        found = next(islice(fitting, deliver.skip, None), None)
         if found is None:
             raise LabError(self._nothing_fits(deliver))
         self._check_up(deliver.to)

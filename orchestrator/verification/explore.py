@@ -3,16 +3,14 @@
 import contextlib
 import json
 import shlex
-import sys
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import asdict, dataclass, replace
 from functools import partial
 from typing import Any, Final
 
 import click
 from rich.console import Console
-from rich.status import Status
 from rich.table import Table
 from rich.text import Text
 
@@ -23,9 +21,15 @@ from orchestrator.harness.variants import parts_of
 from orchestrator.scenarios.files import write_scenario
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
-from orchestrator.utils.signals import at_interrupt, interruptible
-from orchestrator.utils.system import peak_mib
+from orchestrator.utils.signals import interruptible
 from orchestrator.verification import parallel
+from orchestrator.verification._explore_output import (
+    STYLES,
+    cost_since,
+    early_end_text,
+    exit_code,
+    with_progress,
+)
 from orchestrator.verification.limits import STATE_LIMIT as LIMIT
 from orchestrator.verification.parallel.base import go_on
 from paxos import explorer
@@ -40,15 +44,6 @@ _BOUND_NAMES: Final = {
     "ballots": "ballots",
     "crashes": "crashes",
     "disk_faults": "disk faults",
-}
-_BAD: Final = {"broken", "never"}
-_UNDECIDED: Final = "Rules without a violation so far are unknown."
-_STYLES: Final = {
-    "holds": "green",
-    "seen": "green",
-    "broken": "bold red",
-    "never": "bold red",
-    "unknown": "yellow",
 }
 MESSAGES: Final = "messages"
 """The name of the message-set model of ``Paxos.tla``, which has its own search."""
@@ -79,9 +74,9 @@ def run_explore(wish: Search) -> int:
         never reached; 3 if the search ended early.
     """
     _print_subject(wish)
-    with _with_progress(quiet=wish.as_json) as progress:
+    with with_progress(quiet=wish.as_json) as progress:
         found = _search(wish, progress)
-    return _report(wish, found, _cost())
+    return _report(wish, found, cost_since())
 
 
 def _search(search: Search, watch: explorer.Watch) -> explorer.Explored:
@@ -112,15 +107,12 @@ def _report(search: Search, found: explorer.Explored, cost: dict[str, float]) ->
     replay = _play_counterexample(console, found, search)
     if search.as_json:
         click.echo(json.dumps(_as_json(found, search) | cost | replay))
-    verdicts = set(found.verdicts.values())
-    if verdicts & _BAD:
-        return 1
-    return 3 if "unknown" in verdicts else 0
+    return exit_code(found.verdicts)
 
 
 def run_messages(acceptors: int, values: int, ballots: int, *, as_json: bool) -> int:
     """Check the message-set model, and return the exit code."""
-    with _with_progress(quiet=as_json) as progress:
+    with with_progress(quiet=as_json) as progress:
         found = messages.explore_messages(acceptors, values, ballots, watch=progress)
     return _report_messages(found, as_json=as_json)
 
@@ -145,48 +137,6 @@ def _report_messages(found: messages.Explored, *, as_json: bool) -> int:
     return 0 if found.complete else 3
 
 
-@dataclass
-class _Progress:
-    """A ``watch`` callback that shows progress on a terminal and can stop the search."""
-
-    status: Status | None
-    stopped: bool = False
-
-    def __call__(self, counts: explorer.Progress | messages.Progress) -> bool:
-        if self.status is not None:
-            rate = ""
-            seconds = getattr(counts, "seconds", 0.0)
-            if seconds > 0:
-                rate = f", {counts.distinct / seconds:,.0f}/s"
-            self.status.update(
-                f"level {counts.depth}: {counts.distinct:,} states{rate}, "
-                f"{counts.frontier:,} queued, {peak_mib()} MiB"
-            )
-        return not self.stopped
-
-    def stop(self) -> None:
-        """Stop the search at its next progress report."""
-        self.stopped = True
-
-
-@contextlib.contextmanager
-def _with_progress(*, quiet: bool) -> Iterator[_Progress]:
-    is_shown = sys.stderr.isatty() and not quiet
-    with (
-        make_console(stderr=True).status("starting")
-        if is_shown
-        else contextlib.nullcontext() as status
-    ):
-        progress = _Progress(status)
-        with at_interrupt(progress.stop):
-            yield progress
-
-
-def _cost(cpu_before_s: float = 0.0) -> dict[str, float]:
-    """Return the CPU time and peak memory of the process that ran the search."""
-    return {"cpu_seconds": round(time.process_time() - cpu_before_s, 3), "peak_mib": peak_mib()}
-
-
 # The result.
 
 
@@ -196,7 +146,7 @@ def _show(console: Console, found: explorer.Explored) -> None:
     for name, verdict in found.verdicts.items():
         trace = found.traces.get(name)
         steps = "" if trace is None else f"after {len(trace)} steps"
-        table.add_row(f"  {name}", explorer.TITLES[name], Text(verdict, _STYLES[verdict]), steps)
+        table.add_row(f"  {name}", explorer.TITLES[name], Text(verdict, STYLES[verdict]), steps)
     console.print(table)
     rate = progress.distinct / progress.seconds if progress.seconds else 0
     paragraph(
@@ -209,26 +159,12 @@ def _show(console: Console, found: explorer.Explored) -> None:
 
 
 def _how_it_ended(found: explorer.Explored) -> str:
-    match found.ended:
-        case explorer.Ended.COMPLETE:
-            names = [_BOUND_NAMES[name] for name in found.met_bounds]
-            met = " and ".join([", ".join(names[:-1]), names[-1]] if names[1:] else names)
-            beyond = f" The bound on {met} was reached; nothing beyond it was checked."
-            return f"Visited every state within the bounds.{beyond if met else ''}"
-        case explorer.Ended.FOUND:
-            return "The search stopped at the depth of the shortest counterexample."
-        case explorer.Ended.LIMIT:
-            return (
-                f"The search reached its state limit with {found.progress.frontier:,} states "
-                f"queued. {_UNDECIDED} Raise --limit to search further."
-            )
-        case explorer.Ended.TOO_LARGE:
-            return f"The search ended early: {found.why}. {_UNDECIDED}"
-        case explorer.Ended.STOPPED:
-            return (
-                f"The search was stopped with {found.progress.frontier:,} states queued. "
-                f"{_UNDECIDED}"
-            )
+    if found.ended is not explorer.Ended.COMPLETE:
+        return early_end_text(found.ended, found.why, found.progress)
+    names = [_BOUND_NAMES[name] for name in found.met_bounds]
+    met = " and ".join([", ".join(names[:-1]), names[-1]] if names[1:] else names)
+    beyond = f" The bound on {met} was reached; nothing beyond it was checked."
+    return f"Visited every state within the bounds.{beyond if met else ''}"
 
 
 def _as_json(found: explorer.Explored, search: Search) -> dict[str, Any]:
@@ -362,7 +298,7 @@ def _search_anywhere(
     """Run a search in any process. The variant is passed by name: roles cannot be pickled."""
     before_s = time.process_time()
     found = _search(search_for(accused=accused_by(parts_of(variant))), go_on)
-    return found, _cost(before_s)
+    return found, cost_since(before_s)
 
 
 def _report_searched(search: Search, searched: tuple[explorer.Explored, dict[str, float]]) -> int:

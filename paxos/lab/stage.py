@@ -6,7 +6,13 @@ from paxos.events import node_key
 from paxos.lab._multi.backend import multi_backend_of
 from paxos.lab._multi.kv_operations import KvOperations
 from paxos.lab._multi.replace_procedure import Replacement, restore_disk, start_on_new_disk
-from paxos.lab._multi.steps import await_replacement, logged_epoch, run_client, wait_until_applied
+from paxos.lab._multi.steps import (
+    await_replacement,
+    logged_epoch,
+    run_client,
+    send_admit,
+    wait_until_applied,
+)
 from paxos.lab._timeouts import StepTimedOut
 from paxos.lab.errors import NotPossible, StepFailed
 from paxos.lab.faults import Faults
@@ -15,6 +21,7 @@ from paxos.lab.world import MS, SECOND, World
 from paxos.scenario import Lines, learners, sentence
 from paxos.scenario import model as do
 from paxos.scenario._multi.actions import (
+    Admit,
     Applied,
     NewDisk,
     Replace,
@@ -118,6 +125,8 @@ class Stage:
                 faults.disk_fault(action)
             case NewDisk(node):
                 start_on_new_disk(self.world, faults, node, logged_epoch(self.world))
+            case Admit():
+                send_admit(self.world, action, limit_s)
             case RestoreDisk(node):
                 restore_disk(self.world, node)
             case do.Refuses(node):

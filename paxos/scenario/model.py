@@ -167,6 +167,7 @@ class Deliver:
         accepted: the accepted ballot that a Promise reports, or :data:`NO_PAIR`.
         again: select the oldest matching message that *was* delivered, as a duplicate.
         slot: in Multi-Paxos, the message's slot. ``instance`` is then empty.
+        skip: in Multi-Paxos, how many older matching messages to pass over.
     """
 
     kind: str
@@ -179,6 +180,7 @@ class Deliver:
     again: bool = False
     instance: str = ""
     slot: int | None = field(default=None, kw_only=True)
+    skip: int = field(default=0, kw_only=True)
 
     def fits(self, carried: dict[str, str]) -> bool:
         """Return whether a message with these contents matches."""
@@ -193,6 +195,7 @@ class Deliver:
         """Return the error text for when no message matches."""
         at = "" if self.ballot is None else f" at {self.ballot}"
         at += "" if self.slot is None else f" for slot {self.slot}"
+        at += f" after the {self.skip} skipped" if self.skip else ""
         how = "was delivered before" if self.again else "waits to be delivered"
         return f"no {self.kind}{at} from {self.source} to {self.to} {how}"
 
@@ -388,6 +391,7 @@ Action = (
     | _multi.ClientAction
     | _multi.Applied
     | _multi.DiskAction
+    | _multi.Admit
 )
 
 

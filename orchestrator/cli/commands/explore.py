@@ -1,24 +1,80 @@
 """The ``explore`` command, implemented in :mod:`orchestrator.verification.explore`."""
 
 import sys
-from typing import Any
+from typing import Any, Final
 
 import click
 
+from orchestrator.cli._protocol_option import protocol_option
 from orchestrator.cli.options import SCHEDULER, jobs_option
+from orchestrator.utils.errors import LabError
 from orchestrator.utils.startup import Loading
 from orchestrator.verification.limits import STATE_LIMIT
 
+# Import nothing slow at the top, so that --help responds at once.
+# ruff: noqa: PLC0415
 
-def _complete_model(_context: Any, _parameter: Any, incomplete: str) -> list[str]:
-    from orchestrator.verification.explore import MESSAGES  # noqa: PLC0415 - fast --help
-    from paxos.explorer import MODELS  # noqa: PLC0415
+_MULTI_STATE_LIMIT: Final = 5_000_000
+"""Lower than ``STATE_LIMIT``, because a state of Multi-Paxos takes much more memory."""
+_MULTI_OPTIONS: Final = frozenset(
+    {"model", "variant", "ballots", "crashes", "limit", "until", "jobs", "scheduler", "as_json"}
+)
 
-    return [name for name in (*MODELS, MESSAGES) if name.startswith(incomplete)]
+
+def _models(protocol: str) -> dict[str, str]:
+    """Return the bounds of each named model."""
+    from orchestrator.verification.explore import MESSAGES
+    from paxos.explorer import MODELS
+    from paxos.explorer._multi import models
+
+    if protocol == "multi":
+        return {
+            name: model.bounds + (" (default)" if name in models.DEFAULT_MODELS else "")
+            for name, model in models.MODELS.items()
+        }
+    bounds = {name: model.bounds for name, model in MODELS.items()}
+    return bounds | {MESSAGES: "the message-set model of Paxos.tla"}
+
+
+def _complete_model(context: Any, _parameter: Any, incomplete: str) -> list[str]:
+    protocol = context.params.get("protocol") if context else "single"
+    return [name for name in _models(protocol) if name.startswith(incomplete)]
+
+
+def _list_models(protocol: str, *, as_json: bool) -> None:
+    import json
+
+    from orchestrator.console.narrator import make_console
+    from orchestrator.console.report import paragraph
+
+    for name, bounds in _models(protocol).items():
+        if as_json:
+            click.echo(json.dumps({"model": name, "bounds": bounds}))
+        else:
+            paragraph(make_console(), bounds, indent=f"{name:<11}")
+
+
+def _explore_multi(asked: dict[str, Any]) -> int:
+    for name, value in asked.items():
+        if name not in _MULTI_OPTIONS and value is not None and value is not False:
+            flag = "reduce" if name == "reduced" else name.replace("_", "-")
+            raise LabError(
+                f"--{flag} applies only to single-decree Paxos; with --protocol multi, name a "
+                "model (see --list), and change its bounds with --ballots or --crashes"
+            )
+    with Loading():
+        from orchestrator.verification._multi.explore import Options, run_multi_explore
+
+    defaults = {"limit": _MULTI_STATE_LIMIT, "until": "broken", "jobs": 1}
+    given = {name: asked[name] for name in _MULTI_OPTIONS - {"model"}}
+    given |= {name: asked[name] or default for name, default in defaults.items()}
+    return run_multi_explore(asked["model"], Options(**given))
 
 
 @click.command("explore")
 @click.argument("model", nargs=-1, shell_complete=_complete_model)
+@protocol_option("Check single-decree Paxos (the default) or Multi-Paxos.")
+@click.option("--list", "lists", is_flag=True, help="List the named models and their bounds.")
 @click.option("--nodes", type=int, help="Number of nodes; each is an acceptor and a learner.")
 @click.option("--proposing", type=int, help="Number of nodes that also propose.")
 @click.option("--values", type=int, help="Number of values that clients may propose.")
@@ -43,7 +99,8 @@ def _complete_model(_context: Any, _parameter: Any, incomplete: str) -> list[str
 @click.option(
     "--limit",
     type=click.IntRange(min=1),
-    help=f"Stop after this many states. Default: {STATE_LIMIT:,}.",
+    help=f"Stop after this many states. Default: {STATE_LIMIT:,}, or "
+    f"{_MULTI_STATE_LIMIT:,} for Multi-Paxos.",
 )
 @click.option(
     "--until",
@@ -61,9 +118,18 @@ def explore_command(**asked: Any) -> None:
     its bounds. With --variant alone, the model is the smallest one that shows the variant's bug.
     --jobs or --scheduler searches several models in parallel, one process per model.
 
+    With --protocol multi and no MODEL, it searches several small models, up to the first that
+    fails. Only --ballots and --crashes override their bounds.
+
     See docs/how-to/find-bugs.md.
     """
+    protocol = asked.pop("protocol", "single")
+    if asked.pop("lists", False):
+        _list_models(protocol, as_json=asked["as_json"])
+        return
+    if protocol == "multi":
+        sys.exit(_explore_multi(asked))
     with Loading():
-        from orchestrator.verification.explore import explore_asked  # noqa: PLC0415 - fast --help
+        from orchestrator.verification.explore import explore_asked
 
     sys.exit(explore_asked(**asked))

@@ -6,12 +6,12 @@ from paxos.events import Line, line_id, node_key
 from paxos.lab._multi.backend import multi_backend_of
 from paxos.lab._multi.kv_operations import KvOperations
 from paxos.lab._multi.replace_interface import EPOCH_SLOT_COUNT
-from paxos.lab._multi.replace_procedure import Replacement
+from paxos.lab._multi.replace_procedure import Replacement, replacing_of
 from paxos.lab._timeouts import StepTimedOut
 from paxos.lab.errors import StepFailed
 from paxos.lab.world import SECOND, World
 from paxos.scenario import Lines
-from paxos.scenario._multi.actions import Applied, ClientAction
+from paxos.scenario._multi.actions import Admit, Applied, ClientAction
 from paxos.scenario.verb import RUNNING
 
 _GRACE_S: Final = 5.0
@@ -43,6 +43,19 @@ def await_replacement(replacement: Replacement) -> None:
     operation = replacement.operation
     if operation.outcome != "ok":
         raise (StepTimedOut if operation.outcome == "unknown" else StepFailed)(operation.reason)
+
+
+def send_admit(world: World, admit: Admit, limit_s: float) -> None:
+    """Send the ``admit`` for the disk that a node got last. The reply is ignored."""
+    changes = world.lines().of("disk_changed")
+    disks = [line["disk"] for line in changes if line["of"] == admit.node]
+    if not disks:
+        raise StepFailed(f"{admit.node} has no new disk to admit; add a new_disk step first")
+    if world.condition(admit.at) != RUNNING:
+        raise StepFailed(f"{admit.at} is not running, so it cannot take the request")
+    epoch = logged_epoch(world)
+    replacing_of(world).admit(admit.at, admit.node, disks[-1], epoch, limit_s, lambda _: None)
+    world.hand.settle(admit.at, limit_s)
 
 
 def logged_epoch(world: World) -> int:

@@ -104,6 +104,14 @@ class NewDisk:
 
 
 @dataclass(frozen=True, slots=True)
+class Admit:
+    """The second half of a replacement: the node ``at`` gets the ``admit`` for a node's new disk."""
+
+    node: str
+    at: str
+
+
+@dataclass(frozen=True, slots=True)
 class RestoreDisk:
     """The return of the disk that a node had before its current one."""
 

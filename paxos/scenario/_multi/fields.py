@@ -58,6 +58,7 @@ MESSAGE: Final = record(
     Field("slot", SLOT, "The message's slot (default: any).", None),
     Field("ballot", BALLOT, "The message's ballot (default: any).", None),
     Field("again", TRUTH, "Deliver a duplicate of a message that was already delivered.", False),
+    Field("skip", whole(0, 10_000), "How many older matching messages to pass over.", 0),
 )
 
 _SETTINGS: Final = record(

@@ -5,7 +5,7 @@ from typing import Final
 from paxos.scenario._multi import actions
 from paxos.scenario._multi.fields import KEY, SLOT, VALUE, VALUE_OR_NULL, or_only
 from paxos.scenario.shapes import MS, NODE, NODES, TEXT, TRUTH, Field, Shape, record, whole
-from paxos.scenario.verb import DOWN, UP, Button, Input, Role, Verb
+from paxos.scenario.verb import DOWN, UP, Button, Input, Place, Role, Verb
 
 _KEY: Final = Field("key", KEY, "The key.")
 _NODE: Final = Field("node", NODE, "The target node.")
@@ -152,6 +152,15 @@ _TABLE: Final = (
             "The node restarts on an empty disk, and does not vote until it is replaced.",
             confirmed=True,
         ),
+    ),
+    Verb(
+        "admit",
+        Role.BY_HAND,
+        "Request that a node's new disk may vote, without waiting (Multi-Paxos).",
+        record(_NODE, Field("at", NODE, "The node that gets the request.")),
+        actions.Admit,
+        manual=True,
+        only=(Place.FILE,),
     ),
     Verb(
         "restore_disk",

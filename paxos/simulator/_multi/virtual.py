@@ -85,6 +85,7 @@ class MultiVirtualWorld(VirtualWorld):
 
     def _oldest(self, deliver: do.Deliver) -> Sent | None:
         wanted = deliver.again, deliver.kind, node_key(deliver.source), node_key(deliver.to)
+        skip_count = deliver.skip
         for sent in self._world.network.sent:
             packet = sent.given
             assert isinstance(packet, Packet), "all nodes of a cluster run the same protocol"
@@ -94,7 +95,9 @@ class MultiVirtualWorld(VirtualWorld):
                 and deliver.slot in (None, packet.instance)
                 and deliver.ballot in (None, ballot)
             ):
-                return sent
+                if not skip_count:
+                    return sent
+                skip_count -= 1
         return None
 
 

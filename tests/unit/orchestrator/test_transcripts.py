@@ -72,7 +72,7 @@ def test_hints_without_a_cluster_match_their_transcript(shell):
         "status",
         "state --protocol multi",
         "demo --protocol multi",
-        "explore --protocol multi",
+        "whatif --protocol multi",
         "try --protocol multi",
         "kill n1 --protocol multi",
         "up --world local --protocol multi --variant nothing",

@@ -1,0 +1,93 @@
+"""What ``explore`` shows in the same way for both protocols: progress, cost and exit code."""
+
+import contextlib
+import sys
+import time
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from typing import Final
+
+from rich.status import Status
+
+from orchestrator.console.narrator import make_console
+from orchestrator.utils.signals import at_interrupt
+from orchestrator.utils.system import peak_mib
+from paxos import explorer
+from paxos.explorer import messages
+
+_BAD: Final = {"broken", "never"}
+_UNDECIDED: Final = "Rules without a violation so far are unknown."
+STYLES: Final = {
+    "holds": "green",
+    "seen": "green",
+    "broken": "bold red",
+    "never": "bold red",
+    "unknown": "yellow",
+}
+
+
+@dataclass
+class _Progress:
+    """A ``watch`` callback that shows progress on a terminal and can stop the search."""
+
+    status: Status | None
+    stopped: bool = False
+
+    def __call__(self, counts: explorer.Progress | messages.Progress) -> bool:
+        if self.status is not None:
+            rate = ""
+            seconds = getattr(counts, "seconds", 0.0)
+            if seconds > 0:
+                rate = f", {counts.distinct / seconds:,.0f}/s"
+            self.status.update(
+                f"level {counts.depth}: {counts.distinct:,} states{rate}, "
+                f"{counts.frontier:,} queued, {peak_mib()} MiB"
+            )
+        return not self.stopped
+
+    def stop(self) -> None:
+        """Stop the search at its next progress report."""
+        self.stopped = True
+
+
+@contextlib.contextmanager
+def with_progress(*, quiet: bool) -> Iterator[_Progress]:
+    """Yield a ``watch`` callback that shows progress, and stops the search at Ctrl-C."""
+    is_shown = sys.stderr.isatty() and not quiet
+    with (
+        make_console(stderr=True).status("starting")
+        if is_shown
+        else contextlib.nullcontext() as status
+    ):
+        progress = _Progress(status)
+        with at_interrupt(progress.stop):
+            yield progress
+
+
+def cost_since(cpu_before_s: float = 0.0) -> dict[str, float]:
+    """Return the CPU time and peak memory of the process that ran the search."""
+    return {"cpu_seconds": round(time.process_time() - cpu_before_s, 3), "peak_mib": peak_mib()}
+
+
+def exit_code(verdicts: Mapping[str, str]) -> int:
+    """Return 1 if a property is violated or never reached, 3 if one is undecided, and else 0."""
+    found = set(verdicts.values())
+    if found & _BAD:
+        return 1
+    return 3 if "unknown" in found else 0
+
+
+def early_end_text(ended: explorer.Ended, why: str, progress: explorer.Progress) -> str:
+    """Explain why a search did not visit every state."""
+    match ended:
+        case explorer.Ended.FOUND:
+            return "The search stopped at the depth of the shortest counterexample."
+        case explorer.Ended.LIMIT:
+            return (
+                f"The search reached its state limit with {progress.frontier:,} states "
+                f"queued. {_UNDECIDED} Raise --limit to search further."
+            )
+        case explorer.Ended.TOO_LARGE:
+            return f"The search ended early: {why}. {_UNDECIDED}"
+        case _:
+            return f"The search was stopped with {progress.frontier:,} states queued. {_UNDECIDED}"

@@ -1,0 +1,286 @@
+"""``explore --protocol multi``: searches the models, and replays the shortest counterexample."""
+
+import contextlib
+import json
+import shlex
+import time
+from collections.abc import Generator, Sequence
+from dataclasses import dataclass, replace
+from functools import partial
+from pathlib import Path
+from typing import Any, Final
+
+import click
+from rich.console import Console
+from rich.table import Table
+from rich.text import Text
+
+from orchestrator.console.narrator import make_console
+from orchestrator.console.report import paragraph, whole
+from orchestrator.harness.session import Session
+from orchestrator.harness.variants import parts_of
+from orchestrator.results.writer import new_run_name
+from orchestrator.scenarios.files import write_scenario
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.paths import Places
+from orchestrator.utils.signals import interruptible
+from orchestrator.verification import parallel
+from orchestrator.verification._explore_output import (
+    STYLES,
+    cost_since,
+    early_end_text,
+    exit_code,
+    with_progress,
+)
+from orchestrator.verification.parallel.base import go_on
+from paxos._multi.replica import Replica
+from paxos.checker import check_lines
+from paxos.explorer import Ended, ModelError, Watch
+from paxos.explorer._multi.models import DEFAULT_MODELS, EXPOSED_BY, MODELS, Model
+from paxos.explorer._multi.rules import ALWAYS, SOMETIMES
+from paxos.explorer._multi.scenario import Script
+from paxos.explorer._multi.search import Explored, Search
+from paxos.scenario import parse
+from paxos.simulator.player import play
+from paxos.variants._multi import VARIANTS
+
+_UNTIL: Final = {"nothing": (), "broken": tuple(ALWAYS), "agreement": ("agreement",)}
+_SEED: Final = 1
+
+_Searched = tuple[Explored, dict[str, float]]
+"""The result of a search, and its CPU time and memory."""
+
+
+@dataclass(frozen=True, slots=True)
+class Options:
+    """The command line's options. ``ballots`` and ``crashes`` override each model's bounds."""
+
+    variant: str | None
+    ballots: int | None
+    crashes: int | None
+    limit: int
+    until: str
+    jobs: int
+    scheduler: str | None
+    as_json: bool
+
+    @property
+    def replica_class(self) -> type[Replica]:
+        """The implementation under test."""
+        return VARIANTS[self.variant].replica if self.variant else Replica
+
+
+def run_multi_explore(names: Sequence[str], options: Options) -> int:
+    """Check the named models, or else the default ones up to the first that fails.
+
+    Returns:
+        The worst exit code, as for single-decree Paxos.
+
+    Raises:
+        LabError: there is no such model or variant, or a bound is out of range.
+    """
+    parts_of(options.variant, protocol="multi")
+    is_default = not names and options.variant is None
+    models = [_model(name, options) for name in names or _default_names(options.variant)]
+    console, codes = make_console(quiet=options.as_json), []
+    subject = f"the broken variant {options.variant}" if options.variant else "Multi-Paxos"
+    count = f"{len(models)} models" if models[1:] else f"the model {models[0].name}"
+    paragraph(console, f"Checking every interleaving of {subject} in {count}.", "bold")
+    reached: set[str] = set()
+    with contextlib.closing(_searches(models, options)) as searches:
+        for found, cost in searches:
+            codes.append(exit_code(found.verdicts))
+            reached.update(found.reached)
+            if is_default and not codes[-1]:
+                _show_row(console, found)
+            else:
+                _show(console, found)
+            replay = _report_counterexample(console, found, options)
+            if options.as_json:
+                click.echo(json.dumps(_as_json(found, options) | cost | replay))
+            if found.ended is Ended.STOPPED or (is_default and codes[-1] == 1):
+                break
+    if left := [model.name for model in models[len(codes) :]]:
+        paragraph(console, f"Not searched: {', '.join(left)}.")
+    if is_default and not any(codes):
+        paragraph(
+            console,
+            f"Reached: {'; '.join(SOMETIMES[name] for name in SOMETIMES if name in reached)}.",
+        )
+        paragraph(
+            console, f"Within these bounds, all properties hold: {', '.join(ALWAYS)}.", "bold green"
+        )
+        paragraph(console, "`paxos-lab explore --protocol multi --list` shows the bounds.")
+    return 1 if 1 in codes else max(codes)
+
+
+def _default_names(variant: str | None) -> Sequence[str]:
+    if variant is None:
+        return DEFAULT_MODELS
+    if variant not in EXPOSED_BY:
+        raise LabError(
+            f"no model is large enough to expose {variant}; run `paxos-lab variant {variant}` or "
+            f"`paxos-lab fuzz --protocol multi --variant {variant}`, or name a model"
+        )
+    return [EXPOSED_BY[variant]]
+
+
+def _model(name: str, options: Options) -> Model:
+    if name not in MODELS:
+        raise LabError(f"unknown Multi-Paxos model {name!r}; use one of: {', '.join(MODELS)}")
+    model = MODELS[name]
+    try:
+        model = replace(
+            model,
+            ballots=model.ballots if options.ballots is None else options.ballots,
+            crashes=model.crashes if options.crashes is None else options.crashes,
+        )
+    except ModelError as error:
+        raise LabError(str(error)) from error
+    # Smaller bounds may put the model's own reachability properties out of reach.
+    is_smaller = model.ballots < MODELS[name].ballots or model.crashes < MODELS[name].crashes
+    return replace(model, reaches=()) if is_smaller else model
+
+
+def _searches(models: Sequence[Model], options: Options) -> Generator[_Searched, None, None]:
+    if options.scheduler is not None or (options.jobs > 1 and len(models) > 1):
+        tasks = [partial(_search, model, options, go_on) for model in models]
+        yield from parallel.results(tasks, options.jobs, options.scheduler)
+        return
+    for model in models:
+        with with_progress(quiet=options.as_json) as progress:
+            searched = _search(model, options, progress)
+        yield searched
+
+
+def _search(model: Model, options: Options, watch: Watch) -> _Searched:
+    before_s = time.process_time()
+    found = Search(model, options.replica_class).run(_UNTIL[options.until], options.limit, watch)
+    return found, cost_since(before_s)
+
+
+# The result.
+
+
+def _show_row(console: Console, found: Explored) -> None:
+    progress = found.progress
+    counts = f"{progress.distinct:>9,} states {progress.seconds:5.1f} s"
+    console.print(Text.assemble(f"  {found.model.name:<10} {counts}  ", ("holds", STYLES["holds"])))
+
+
+def _show(console: Console, found: Explored) -> None:
+    console.print()
+    paragraph(console, f"{found.model.name}: {found.model.bounds}.")
+    table = Table(box=None, show_header=False, pad_edge=False)
+    for name, verdict in found.verdicts.items():
+        table.add_row(f"  {name}", (ALWAYS | SOMETIMES)[name], Text(verdict, STYLES[verdict]))
+    console.print(table)
+    if others := [SOMETIMES[name] for name in found.reached if name not in found.verdicts]:
+        paragraph(console, f"Also reached: {'; '.join(others)}.")
+    progress = found.progress
+    paragraph(
+        console,
+        f"{progress.distinct:,} distinct states, {progress.generated:,} generated, depth "
+        f"{progress.depth}, in {progress.seconds:.1f} s. The protocol core was called "
+        f"{found.call_count:,} times.",
+    )
+    if found.ended is Ended.COMPLETE:
+        paragraph(console, "Visited every state within the bounds; nothing beyond was checked.")
+    else:
+        paragraph(console, early_end_text(found.ended, found.why, progress))
+
+
+def _as_json(found: Explored, options: Options) -> dict[str, Any]:
+    model, progress = found.model, found.progress
+    return {
+        "protocol": "multi",
+        "model": model.name,
+        "bounds": model.bounds,
+        "ballots": model.ballots,
+        "crashes": model.crashes,
+        "variant": options.variant,
+        "ended": str(found.ended),
+        "distinct": progress.distinct,
+        "generated": progress.generated,
+        "depth": progress.depth,
+        "seconds": round(progress.seconds, 3),
+        "core_calls": found.call_count,
+        "verdicts": found.verdicts,
+        "reached": list(found.reached),
+    }
+
+
+# The counterexample.
+
+
+def _report_counterexample(console: Console, found: Explored, options: Options) -> dict[str, Any]:
+    """Print, replay and save the shortest counterexample, if there is one."""
+    if not found.counterexamples:
+        return {}
+    first = next(iter(found.counterexamples))
+    name = options.until if options.until in found.counterexamples else first
+    moves, evidence = found.counterexamples[name]
+    script = Script(moves, found.model, options.replica_class)
+    console.print()
+    paragraph(console, f"The shortest run that violates {name}:", "bold")
+    for number, sentence in enumerate(script.sentences, start=1):
+        paragraph(console, sentence, indent=f"{number:4}  ")
+    paragraph(console, f"Violation: {'; '.join(evidence)}.", "red")
+    console.print()
+    data = script.scenario(f"Shortest counterexample to {name}", options.variant)
+    report = {
+        "first_broken": first,
+        "played": name,
+        "moves": script.sentences,
+        "evidence": evidence,
+    }
+    report |= _replay(console, f"{options.variant or 'counterexample'}-shortest", data)
+    for label, key in ("Counterexample", "scenario"), ("Log", "folder"):
+        if key in report:
+            whole(console, f"{label}: {shlex.quote(Places.shown(Path(str(report[key]))))}")
+    return report
+
+
+def _replay(console: Console, name: str, data: dict[str, Any]) -> dict[str, Any]:
+    """Run a scenario in the simulator, save it, and print whether the log checker confirms it."""
+    places, variant = Places.from_environment(), data.get("variant")
+    try:
+        parts = parts_of(variant, protocol="multi")
+        violations = check_lines(
+            play(parse(name, data), data["nodes"], _SEED, parts).lines
+        ).violations
+    except Exception as error:
+        path = places.logs / f"{new_run_name(places, name)}.yaml"
+        path.parent.mkdir(parents=True, exist_ok=True)
+        write_scenario(path, data)
+        text = f"The replay in the simulator ends with {type(error).__name__}, so it has no log to check: {error}"
+        paragraph(console, text, "yellow")
+        return {"scenario": str(path), "confirmed": False, "not_played": str(error)}
+    if variant and violations:
+        data = {key: data[key] for key in data if key != "steps"} | {
+            "breaks": violations[0].rule,
+            "steps": data["steps"],
+        }
+    session = Session(places, silent=True, seed=_SEED)
+    with interruptible(), contextlib.closing(session):
+        result = session.play(parse(name, data), "sim", data["nodes"])
+    path = result.folder / f"{name}.yaml"
+    write_scenario(path, data)
+    if violations:
+        paragraph(
+            console, "The log checker confirms a violation in the simulator's replay:", "bold"
+        )
+        whole(console, result.verdict.breaches_text(1, width=console.width), "red")
+    else:
+        text = (
+            "Not confirmed: the log checker finds no violation in the simulator's replay. A log "
+            "shows a store only in checkpoints and replies, and the run may end before those."
+        )
+        paragraph(console, text, "yellow")
+    return {
+        "scenario": str(path),
+        "folder": str(result.folder),
+        "confirmed": bool(violations),
+        "verdict": result.verdict.verdict,
+        "first_broken_in_log": result.first_broken,
+    }

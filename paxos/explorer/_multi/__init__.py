@@ -1,0 +1,11 @@
+"""The model checker for Multi-Paxos. It runs the real core, :mod:`paxos._multi`, on three nodes.
+
+``models``    the bounds of a search, and the named models;
+``replicas``  how a replica is copied, compared and given an input;
+``rules``     what must hold in every state, and what some state must reach;
+``tables``    numbered node states and their transitions;
+``search``    the breadth-first search;
+``scenario``  conversion of a counterexample to a scenario and to sentences.
+
+``docs/explanation/model-checker.md`` describes the model and gives the reason for each reduction.
+"""

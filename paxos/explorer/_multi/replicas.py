@@ -1,0 +1,152 @@
+"""How the search copies a replica, compares it with others, and gives it an input."""
+
+from collections import deque
+from collections.abc import Iterator
+from typing import Any, Final
+
+from paxos._multi import effects
+from paxos._multi.context import Context, Settings
+from paxos._multi.effects import Timer
+from paxos._multi.leader import Election, OpenSlot
+from paxos._multi.records import Checkpoint, Record, recover
+from paxos._multi.replica import Replica
+from paxos.explorer._multi.models import MEMBERS, Model
+from paxos.protocol import NodeId, Stored
+
+MAX_OWN_MESSAGE_COUNT: Final = 100
+"""How many messages a node may send to itself because of one input."""
+
+_ROLES: Final = ("acceptor", "learner", "leader", "elector", "clients")
+_LINKS: Final = frozenset({"context", "store", *_ROLES})
+_CONTAINERS: Final = frozenset({dict, set, deque, list, Election, OpenSlot})
+_ORDERED: Final = frozenset({"waiting", "queue", "open", "_held"})
+"""The dictionaries whose order can affect a step."""
+
+TIMING_FIELDS: Final = frozenset(
+    {"attempt_count", "peers_applied", "_resend_below", "_resend_count", "_requests_to_skip"}
+)
+"""The fields that only decide how long a timer runs, or whether a message is sent once more.
+
+A timer can fire at any time, and a message that was sent once can arrive any number of times.
+"""
+
+
+def started(
+    replica_class: type[Replica], model: Model, node: NodeId, disk_name: str, disk: Checkpoint
+) -> Replica:
+    """Return a replica that has just started from a disk."""
+    return replica_class(Context(node, MEMBERS, Settings(**model.settings), disk_name), disk)
+
+
+def written(disk: Checkpoint, record: Record) -> Checkpoint:
+    """Return what a node recovers from a disk after one more record is durable."""
+    if isinstance(record, Checkpoint):
+        return recover(record, {})
+    return recover(disk, {record.instance: Stored().with_record(record)})
+
+
+def fired(timer: Timer, node: NodeId) -> effects.TimerFired:
+    """Return the input for a timer. All links count as up, as with manual delivery."""
+    return effects.TimerFired(timer, tuple(member for member in MEMBERS if member != node))
+
+
+def inputs_of(
+    replica: Replica, first: tuple[effects.Input, ...], model: Model
+) -> Iterator[tuple[effects.Input, list[effects.Effect]]]:
+    """Yield inputs, and then the node's messages to itself if the model delivers those at once.
+
+    Each input comes with an empty list, to which the caller adds the effects of the step.
+    """
+    node, due = replica.context.node_id, deque(first)
+    for _ in range(MAX_OWN_MESSAGE_COUNT):
+        if not due:
+            return
+        given = due.popleft()
+        if isinstance(given, effects.TimerFired) and given.timer not in replica.context.timers:
+            continue
+        done: list[effects.Effect] = []
+        yield given, done
+        if not model.delays_own:
+            sends = (one for one in done if isinstance(one, effects.Send) and one.to == node)
+            due.extend(effects.Received(node, send.message) for send in sends)
+    raise RuntimeError("the node keeps sending messages to itself")
+
+
+def copied(replica: Replica) -> Replica:
+    """Return an independent copy. This is many times faster than ``copy.deepcopy``."""
+    old = replica.context
+    links: dict[str, Any] = {
+        "context": Context(old.node_id, old.members, old.settings, old.disk, set(old.timers))
+    }
+    originals = {name: getattr(replica, name) for name in _ROLES}
+    originals |= {"store": replica.learner.store, "replica": replica}
+    links |= {name: object.__new__(type(one)) for name, one in originals.items()}
+    for name, original in originals.items():
+        fields = links[name].__dict__ = vars(original).copy()
+        for key, value in fields.items():
+            if type(value) in _CONTAINERS:
+                fields[key] = _copy(value)
+            elif key in _LINKS:
+                fields[key] = links[key]
+    copy: Replica = links["replica"]
+    return copy
+
+
+def _copy(value: Any) -> Any:
+    kind = type(value)
+    if kind is dict:
+        return {key: _copy(one) for key, one in value.items()} if value else {}
+    if kind in (Election, OpenSlot):
+        return kind(*(_copy(getattr(value, name)) for name in kind.__slots__))
+    return kind(value) if kind in _CONTAINERS else value
+
+
+def fingerprint(replica: Replica, model: Model, *, has_requests: bool) -> tuple[object, ...]:
+    """Return the state that can affect later steps.
+
+    The fields are found by reflection, so a new field counts unless it is excluded here.
+
+    Args:
+        has_requests: whether a client may still call this node.
+    """
+    leader = replica.leader
+    fields: dict[str, Any] = {}
+    for role in (*(getattr(replica, name) for name in _ROLES), replica.learner.store):
+        assert fields.keys() & vars(role).keys() <= _LINKS, (
+            "each role must have its own field names"
+        )
+        fields |= vars(role)
+    fields["_detour_count"] = bool(fields["_detour_count"])
+    # Each of these fields is set again before it is next read.
+    if not leader.leads:
+        fields["next_slot"] = None
+    if leader.election is None:
+        fields["restart_count"] = None
+    if not fields["_unanswered"]:
+        fields["applied_before"] = None
+    if not model.forwards:
+        # This field only decides which peers get a Forward.
+        fields["_has_heard_leader"] = None
+    may_time_out = model.forwards or has_requests or replica.clients.waiting or leader.election
+    return (
+        bool(may_time_out) and Timer.ELECTION in replica.context.timers,
+        *[
+            _frozen(value, is_ordered=name in _ORDERED) if type(value) in _CONTAINERS else value
+            for name, value in fields.items()
+            if name not in _LINKS and name not in TIMING_FIELDS
+        ],
+    )
+
+
+def _frozen(value: Any, *, is_ordered: bool = False) -> object:
+    kind = type(value)
+    if kind not in _CONTAINERS:
+        return value
+    if not value:
+        return ()
+    if kind is dict:
+        items = [(key, _frozen(one)) for key, one in value.items()]
+        return tuple(items) if is_ordered else frozenset(items)
+    if kind in (Election, OpenSlot):
+        return tuple(_frozen(getattr(value, name)) for name in kind.__slots__)
+    return frozenset(value) if kind is set else tuple(value)

@@ -1,0 +1,335 @@
+"""Numbered node states and their transitions. The core runs once for each state and input.
+
+A *fact* is something that has happened: a message was sent, a client may make its next call, or
+the rules can observe something. Each fact gets a bit, so a set of facts is an integer.
+"""
+
+import traceback
+from collections.abc import Hashable, Iterator
+from dataclasses import dataclass, field
+from pathlib import PurePath
+from typing import Final, NamedTuple
+
+from paxos._multi import effects, messages
+from paxos._multi.effects import Timer
+from paxos._multi.invariants import broken_invariants
+from paxos._multi.records import ORIGINAL_DISK, Checkpoint
+from paxos._multi.replica import Replica
+from paxos.explorer._multi import replicas, rules
+from paxos.explorer._multi.models import (
+    KEY,
+    MAX_BALLOT_COUNT,
+    MAX_CRASH_COUNT,
+    MEMBERS,
+    NEW_DISK,
+    Model,
+)
+from paxos.explorer.model import ModelError
+from paxos.protocol import NodeId, node_name
+
+BUDGET_BIT_COUNT: Final = MAX_BALLOT_COUNT + MAX_CRASH_COUNT
+"""The lowest bits are no facts. ``search`` keeps the unused ballots and crashes there."""
+MAX_FACT_COUNT: Final = 5_000
+MAX_NODE_STATE_COUNT: Final = 200_000
+
+
+class Move(NamedTuple):
+    """One step of an interleaving.
+
+    Attributes:
+        inputs: what the node handles first; see :func:`replicas.inputs_of`.
+        request: the position in the model of the request that the input carries.
+        fault: ``crash`` or ``new_disk``. The node restarts at once.
+        write_count: with inputs, the node crashes before the next write after this many.
+    """
+
+    node: NodeId
+    inputs: tuple[effects.Input, ...] = ()
+    request: int | None = None
+    fault: str = ""
+    write_count: int = 0
+
+
+class Step(NamedTuple):
+    """A transition of one node.
+
+    Attributes:
+        after: the number of the node's next state.
+        added: the facts that the step adds.
+        reached: the reachability properties that the step shows.
+        needs: the fact without which the step cannot happen, or 0.
+    """
+
+    after: int
+    added: int
+    ballot_count: int
+    crash_count: int
+    reached: frozenset[str]
+    needs: int
+    move: Move
+
+
+class Options(NamedTuple):
+    """What a node can do, given a set of facts.
+
+    Attributes:
+        free: the steps that leave the node unchanged and use no ballot or crash.
+        free_facts: the facts that those steps add.
+        free_reached: the reachability properties that each of them shows.
+        changes: all other steps.
+    """
+
+    free_facts: int
+    free: tuple[Step, ...]
+    free_reached: frozenset[frozenset[str]]
+    changes: tuple[Step, ...]
+
+
+@dataclass(slots=True)
+class _Node:
+    """One state of a node. Its replica is never changed.
+
+    Attributes:
+        requests: the positions in the model of the requests that have not arrived yet.
+        facts: what the rules observe in this state.
+        untried: the facts that the node has not been given yet. Bit 0 stands for the inputs that
+            need no fact.
+        useful: the facts that enable one of ``steps``.
+    """
+
+    replica: Replica
+    disk: Checkpoint
+    requests: tuple[int, ...]
+    facts: int
+    untried: int = -1
+    useful: int = 0
+    steps: list[Step] = field(default_factory=list)
+    options: dict[int, Options] = field(default_factory=dict)
+
+
+def bits_of(mask: int) -> Iterator[int]:
+    """Yield the set bits of a mask, lowest first."""
+    while mask:
+        lowest = mask & -mask
+        yield lowest
+        mask ^= lowest
+
+
+class Tables:
+    """The node states and facts of one search. They are added as the search meets them.
+
+    Attributes:
+        observed: the facts that the rules read.
+        call_count: how many times the core was called.
+    """
+
+    def __init__(self, model: Model, replica_class: type[Replica]) -> None:
+        self.model, self.replica_class = model, replica_class
+        self.observed = self.call_count = 0
+        self.nodes: list[_Node] = []
+        self._numbers: dict[Hashable, tuple[int, int]] = {}
+        self._bits: dict[Hashable, int] = {}
+        self._observations: dict[int, rules.Observation] = {}
+        self._messages: dict[int, effects.Received] = {}
+        self._awaited = dict.fromkeys(MEMBERS, 0)
+        """For each node, the facts that can enable one of its steps."""
+        self._commands = [model.command(index) for index in range(len(model.requests))]
+        self._request_needs = []
+        for request in model.requests:
+            need = NEW_DISK if request.op == "admit" else request.after
+            self._request_needs.append(self._bit(need) if need else 0)
+            self._awaited[request.at] |= self._request_needs[-1]
+
+    def first_state(self, node: NodeId) -> tuple[int, int]:
+        """Return the number of a node's initial state, and what the rules observe in it."""
+        requests = tuple(at for at, one in enumerate(self.model.requests) if one.at == node)
+        return self._start(node, ORIGINAL_DISK, Checkpoint(), requests)
+
+    def observations(self, facts: int) -> list[rules.Observation]:
+        """Return the observations among a set of facts."""
+        return [self._observations[bit] for bit in bits_of(facts & self.observed)]
+
+    def options(self, node_id: NodeId, number: int, facts: int) -> Options:
+        """Return what a node in this state can do."""
+        node = self.nodes[number]
+        if untried := (facts & self._awaited[node_id] | 1) & node.untried:
+            node.untried &= ~untried
+            for bit in bits_of(untried):
+                for step in self._new_steps(number, bit & ~1):
+                    if step.after != number or step.added & ~node.facts:
+                        node.steps.append(step)
+                        node.useful |= step.needs
+        facts &= node.useful
+        if (options := node.options.get(facts)) is None:
+            free_facts, free, changes = 0, [], {}
+            for step in node.steps:
+                if step.needs & facts != step.needs:
+                    continue
+                if step.after == number and not (step.ballot_count or step.crash_count):
+                    free_facts |= step.added
+                    free.append(step)
+                else:
+                    changes.setdefault(step[:5], step)
+            shown = frozenset(step.reached for step in free if step.reached)
+            options = Options(free_facts, tuple(free), shown, tuple(changes.values()))
+            node.options[facts] = options
+        return options
+
+    # --- steps ------------------------------------------------------------------------
+
+    def _new_steps(self, number: int, needs: int) -> Iterator[Step]:
+        """Yield the steps that need this fact, or for 0 those that need none."""
+        node, model = self.nodes[number], self.model
+        context = node.replica.context
+        node_id = context.node_id
+        if needs in self._messages:
+            yield from self._run(number, needs, Move(node_id, (self._messages[needs],)))
+        elif node.requests and self._request_needs[node.requests[0]] == needs:
+            given = effects.Requested((self._commands[node.requests[0]],))
+            yield from self._run(number, needs, Move(node_id, (given,), node.requests[0]))
+        if needs:
+            return
+        # The leader repeats an Accept only when its timer fires for the second time.
+        for timer, count in (Timer.ELECTION, 1), (Timer.RESEND, 1), (Timer.RESEND, 2):
+            if timer in context.timers:
+                yield from self._run(
+                    number, 0, Move(node_id, (replicas.fired(timer, node_id),) * count)
+                )
+        if self._may_crash(node_id):
+            after, added = self._start(node_id, context.disk, node.disk, node.requests)
+            yield Step(after, added, 0, 1, frozenset({"crash"}), 0, Move(node_id, fault="crash"))
+        if node_id == model.replaced and context.disk != NEW_DISK:
+            after, added = self._start(node_id, NEW_DISK, Checkpoint(), node.requests)
+            added |= self._bit(NEW_DISK)
+            yield Step(after, added, 0, 0, frozenset(), 0, Move(node_id, fault="new_disk"))
+
+    def _may_crash(self, node: NodeId) -> bool:
+        return self.model.crashes > 0 and node in self.model.crashing
+
+    def _run(self, number: int, needs: int, move: Move) -> list[Step]:
+        """Return a move's step, and the steps in which a crash interrupts it."""
+        try:
+            return list(self._steps_of(number, needs, move))
+        except ModelError:
+            raise
+        except Exception as error:
+            frame = traceback.extract_tb(error.__traceback__)[-1]
+            place = f"{PurePath(frame.filename).name}:{frame.lineno}"
+            failed = rules.Failed(f"{node_name(move.node)} raised {error!r} at {place}")
+            return [Step(number, self._observe(failed), 0, 0, frozenset(), needs, move)]
+
+    def _steps_of(self, number: int, needs: int, move: Move) -> Iterator[Step]:
+        node, node_id = self.nodes[number], move.node
+        replica, disk, disk_name = (
+            replicas.copied(node.replica),
+            node.disk,
+            node.replica.context.disk,
+        )
+        requests = node.requests if move.request is None else node.requests[1:]
+        added = write_count = ballot_count = 0
+        reached: set[str] = set()
+        for given, done in replicas.inputs_of(replica, move.inputs, self.model):
+            ballot = replica.leader.ballot
+            self.call_count += 1
+            done.extend(replica.step(given))
+            ballot_count += replica.leader.ballot not in (None, ballot)
+            for effect in done:
+                if isinstance(effect, effects.Persist):
+                    # A crash at any other position differs from one of these only by lost messages.
+                    if self._may_crash(node_id) and (added or write_count):
+                        after, more = self._start(node_id, disk_name, disk, requests)
+                        cut = move._replace(fault="crash", write_count=write_count)
+                        shown = frozenset({"mid-step"})
+                        yield Step(after, added | more, ballot_count, 1, shown, needs, cut)
+                    disk, write_count = replicas.written(disk, effect.record), write_count + 1
+                added |= self._facts_of(effect, given, node_id, reached)
+                reached.update(rules.reached_by(effect, disk_name))
+        after, more = self._number(replica, disk, requests)
+        yield Step(after, added | more, ballot_count, 0, frozenset(reached), needs, move)
+
+    # --- node states ------------------------------------------------------------------
+
+    def _start(
+        self, node: NodeId, disk_name: str, disk: Checkpoint, requests: tuple[int, ...]
+    ) -> tuple[int, int]:
+        replica = replicas.started(self.replica_class, self.model, node, disk_name, disk)
+        return self._number(replica, disk, requests)
+
+    def _number(
+        self, replica: Replica, disk: Checkpoint, requests: tuple[int, ...]
+    ) -> tuple[int, int]:
+        """Return the number of a node state, and what the rules observe in that state."""
+        context, learner = replica.context, replica.learner
+        state = replicas.fingerprint(replica, self.model, has_requests=bool(requests))
+        # A disk matters only if the node can restart from it.
+        kept = disk if self._may_crash(context.node_id) else None
+        key = context.node_id, context.disk, kept, requests, state
+        if (known := self._numbers.get(key)) is not None:
+            return known
+        if len(self.nodes) >= MAX_NODE_STATE_COUNT:
+            raise ModelError(f"single nodes have more than {MAX_NODE_STATE_COUNT:,} states")
+        store = learner.store
+        facts = self._observe(
+            rules.Stored(learner.applied, store.revision, store.entries.get(KEY), store.dump())
+        )
+        # As in the simulator, a variant is exempt from the invariants, so it must really do harm.
+        for invariant in broken_invariants(replica) if type(replica) is Replica else ():
+            text = f"{node_name(context.node_id)} broke the invariant that {invariant}"
+            facts |= self._observe(rules.Failed(text))
+        self._numbers[key] = len(self.nodes), facts
+        self.nodes.append(_Node(replica, disk, requests, facts))
+        return self._numbers[key]
+
+    # --- facts ------------------------------------------------------------------------
+
+    def _facts_of(
+        self, effect: effects.Effect, given: effects.Input, node: NodeId, reached: set[str]
+    ) -> int:
+        facts = 0
+        if isinstance(effect, effects.Send):
+            facts = self._send(node, effect)
+            if isinstance(effect.message, messages.Accepted):
+                match given:
+                    case effects.Received(_, messages.Accept(slot, ballot, value)):
+                        facts |= self._observe(rules.Vote(node, slot, ballot, value))
+        elif isinstance(effect, effects.Learned | effects.Applied):
+            facts = self._observe(rules.Decided(effect.slot, effect.value))
+        elif isinstance(effect, effects.Answer):
+            results = dict(effect.results)
+            for request, command in zip(self.model.requests, self._commands, strict=True):
+                if request.at == node and command.name in results and request.op != "admit":
+                    reached.add("write" if request.op == "put" else "read")
+                    facts |= self._observe(
+                        rules.Answered(request, effect.slot, results[command.name])
+                    )
+                    facts |= self._bits.get(request.value, 0)
+        return facts
+
+    def _send(self, source: NodeId, send: effects.Send) -> int:
+        """Return the fact that a message was sent, or 0 if the model never delivers it later."""
+        model, message = self.model, send.message
+        if (
+            (send.to == source and not model.delays_own)
+            or {source, send.to} == {*model.cut}
+            or (isinstance(message, messages.Forward) and not model.forwards)
+            or (
+                isinstance(message, messages.Accept)
+                and message.slot % messages.EPOCH_SLOT_COUNT > model.slots
+            )
+        ):
+            return 0
+        bit = self._bit((source, send))
+        self._messages[bit] = effects.Received(source, message)
+        self._awaited[send.to] |= bit
+        return bit
+
+    def _observe(self, observation: rules.Observation) -> int:
+        bit = self._bit(observation)
+        self._observations[bit] = observation
+        self.observed |= bit
+        return bit
+
+    def _bit(self, fact: Hashable) -> int:
+        if len(self._bits) > MAX_FACT_COUNT:
+            raise ModelError(f"the nodes sent more than {MAX_FACT_COUNT:,} different messages")
+        return self._bits.setdefault(fact, 1 << (BUDGET_BIT_COUNT + len(self._bits)))
