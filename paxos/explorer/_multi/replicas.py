@@ -2,6 +2,7 @@
 
 from collections import deque
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Any, Final
 
 from paxos._multi import effects
@@ -75,9 +76,7 @@ def inputs_of(
 def copied(replica: Replica) -> Replica:
     """Return an independent copy. This is many times faster than ``copy.deepcopy``."""
     old = replica.context
-    links: dict[str, Any] = {
-        "context": Context(old.node_id, old.members, old.settings, old.disk, set(old.timers))
-    }
+    links: dict[str, Any] = {"context": replace(old, timers=set(old.timers), effects=[])}
     originals = {name: getattr(replica, name) for name in _ROLES}
     originals |= {"store": replica.learner.store, "replica": replica}
     links |= {name: object.__new__(type(one)) for name, one in originals.items()}
