@@ -16,6 +16,7 @@ from typing import Any, Final, NoReturn
 
 from node.codec import NUMBER_LIMIT
 from paxos._multi.context import Settings as ReplicaSettings
+from paxos._multi.limits import LIMITS
 from paxos.protocol import NodeId, NumberScheme, Settings, node_name
 from paxos.protocol.config import PUBLIC_NAMES
 from paxos.storage.records import IDENTITY_DIGIT_COUNT
@@ -142,6 +143,19 @@ def _peers(text: str) -> tuple[tuple[NodeId, Address], ...]:
     return tuple(sorted(peers.items()))
 
 
+def _limits(text: str) -> tuple[tuple[str, int], ...]:
+    usual, lowered = dataclasses.asdict(LIMITS), {}
+    for part in text.split(",") if text.strip() else ():
+        name, _, number = part.strip().partition("=")
+        if name not in usual or name in lowered:
+            raise BadConfiguration(f"must list name=number at most once for {', '.join(usual)}")
+        try:
+            lowered[name] = _count(1, usual[name])(number)
+        except BadConfiguration as error:
+            raise BadConfiguration(f"sets {name}, which {error}") from error
+    return tuple(lowered.items())
+
+
 def _yes_or_no(text: str) -> bool:
     if text not in ("yes", "no"):
         raise BadConfiguration("must be yes or no")
@@ -235,6 +249,12 @@ class Config:
     )
     unsafe_faults: bool = _switch(
         "Allow the orchestrator to inject disk faults. Never use with real data."
+    )
+    unsafe_limits: tuple[tuple[str, int], ...] = _setting(
+        _limits,
+        "Multi-Paxos: lower limits for fuzzing, equal on all nodes: store_bytes=500,… "
+        "Never use with real data.",
+        default=(),
     )
 
     propose_timeout_ms: int = _number(
@@ -521,6 +541,8 @@ def _check_consistency(config: Config) -> None:
             )
     if config.protocol == "multi" and config.unsafe_classes:
         raise BadConfiguration("PAXOS_UNSAFE_CLASSES requires PAXOS_PROTOCOL=single")
+    if config.protocol != "multi" and config.unsafe_limits:
+        raise BadConfiguration("PAXOS_UNSAFE_LIMITS requires PAXOS_PROTOCOL=multi")
     if config.control_listen in config.listen:
         raise BadConfiguration(
             "PAXOS_CONTROL_LISTEN must differ from PAXOS_LISTEN, "

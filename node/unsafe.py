@@ -48,6 +48,7 @@ def played_by(config: Config) -> NodeParts:
         "PAXOS_UNSAFE_CLASSES": config.unsafe_classes,
         "PAXOS_UNSAFE_MANUAL": config.unsafe_manual,
         "PAXOS_UNSAFE_FAULTS": config.unsafe_faults,
+        "PAXOS_UNSAFE_LIMITS": config.unsafe_limits,
     }
     given = [name for name, text in asked.items() if text]
     if given and importlib.util.find_spec(_VARIANTS) is None:

@@ -35,7 +35,6 @@ from paxos._multi.commands import (
     Status,
     TooLarge,
 )
-from paxos._multi.limits import MAX_CLIENT_SESSION_COUNT, MAX_STORE_BYTES
 from paxos._multi.replica import Replica
 from paxos.protocol import NodeId, majority, node_name
 
@@ -47,9 +46,9 @@ VERSION: Final = "3.4.0-paxos-lab"
 _ETCD_PACKAGES: Final = ("/etcdserverpb.", "/v3lockpb.", "/v3electionpb.")
 _NUMBER: Final = re.compile(r"[0-9]{1,19}")
 _CAUSE: Final = re.compile(r"[A-Za-z0-9_-]{1,32}/[0-9]{1,19}/[0-9]{1,19}")
-_STORE_FULL: Final = f"the store is full (the limit is {MAX_STORE_BYTES:,} bytes); delete some keys"
+_STORE_FULL: Final = "the store is full (the limit is {:,} bytes); delete some keys"
 _TOO_MANY_SESSIONS: Final = (
-    f"the store has reached its limit of {MAX_CLIENT_SESSION_COUNT:,} sessions; reuse a "
+    "the store has reached its limit of {:,} sessions; reuse a "
     f"session, or send no {kv_names.SESSION_KEY}"
 )
 
@@ -164,10 +163,14 @@ class _KvService(grpc.GenericRpcHandler):
         except OutcomeUnknown as error:
             may_repeat = bool(command.session) or command.op not in WRITES
             raise _unknown(str(error), _Code.UNKNOWN if may_repeat else _Code.DATA_LOSS) from None
+        limits = self._driver.replica.context.limits
         if result.status is Status.STORE_FULL:
-            raise _refusal(_Code.RESOURCE_EXHAUSTED, _NO_SPACE, _STORE_FULL)
+            raise _refusal(
+                _Code.RESOURCE_EXHAUSTED, _NO_SPACE, _STORE_FULL.format(limits.store_bytes)
+            )
         if result.status is Status.TOO_MANY_SESSIONS:
-            raise _CallError(_Code.RESOURCE_EXHAUSTED, _TOO_MANY_SESSIONS, "failed")
+            text = _TOO_MANY_SESSIONS.format(limits.client_session_count)
+            raise _CallError(_Code.RESOURCE_EXHAUSTED, text, "failed")
         if result.status is Status.SUPERSEDED:
             raise _unknown(
                 "the write's session has a later write or was deleted, "

@@ -25,6 +25,7 @@ from node.rpc.paxos_service import PAXOS, handlers
 from node.state.files import RealFiles
 from node.state.io_thread import DiskThread
 from paxos._multi.context import Context, Settings
+from paxos._multi.limits import Limits
 from paxos._multi.recorder import recovered_event
 from paxos._multi.records import recover
 from paxos._multi.replica import Replica
@@ -54,7 +55,8 @@ class MultiNode(BaseNode):
         # The replica owns the values now. Drop the other references so that they can be freed.
         recovered.instances.clear()
         settings = Settings(**{one.name: getattr(config, one.name) for one in fields(Settings)})
-        context = Context(config.node, config.members, settings, recovered.disk)
+        limits = Limits(**dict(config.unsafe_limits))
+        context = Context(config.node, config.members, settings, recovered.disk, limits)
 
         self._disk = DiskThread(storage, lambda: self._driver.is_calm)
         self._network = Network(
@@ -96,6 +98,7 @@ class MultiNode(BaseNode):
                 "variant": config.unsafe_variant or None,
                 "protocol": "multi",
                 "disk": replica.context.disk,
+                **replica.context.limits.event_fields(),
             }
         )
         if self._recovered.torn is not None:

@@ -40,6 +40,7 @@ class Unsafe:
         classes: a Python file with custom roles. A scenario cannot set this.
         protocol: the protocol of the separate cluster. A Multi-Paxos scenario always gets
             a separate cluster, because its replicated log must start at slot 1.
+        limits: the lowered Multi-Paxos limits, as for ``--unsafe-limits``.
     """
 
     variant: str = ""
@@ -48,6 +49,7 @@ class Unsafe:
     apart: str = ""
     classes: str = ""
     protocol: str = field(default=SINGLE.name, kw_only=True)
+    limits: str = field(default="", kw_only=True)
 
     @classmethod
     def of(cls, scenario: Scenario) -> "Unsafe":
@@ -87,6 +89,7 @@ class Unsafe:
             "PAXOS_UNSAFE_CLASSES": self.classes,
             "PAXOS_UNSAFE_MANUAL": "yes" if self.manual else "",
             "PAXOS_UNSAFE_FAULTS": "yes" if self.faults else "",
+            "PAXOS_UNSAFE_LIMITS": self.limits,
             **protocol_info(self.protocol).environment,
         }
         return {name: text for name, text in variables.items() if text}

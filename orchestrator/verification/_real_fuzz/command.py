@@ -102,7 +102,11 @@ def _start_cluster(options: Options, places: Places, stack: contextlib.ExitStack
     # `faults=True` gives the run a cluster of its own. Without it, containers that run no variant
     # would reuse the names and volumes of the cluster that `make up` starts.
     unsafe = Unsafe(
-        variant=options.variant or "", faults=True, apart="fuzz", protocol=options.protocol
+        variant=options.variant or "",
+        faults=True,
+        apart="fuzz",
+        protocol=options.protocol,
+        limits=",".join(f"{name}={limit}" for name, limit in options.limits.items()),
     )
     if options.world == "local":
         local = LocalCluster(places, options.node_count, unsafe, keeps_disks=False)

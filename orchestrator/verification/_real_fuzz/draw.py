@@ -14,7 +14,20 @@ from paxos.chance import Chance
 ROUND_MS: Final = 10_000
 OPERATIONS: Final = ("put", "get", "delete", "cas", "range")
 
-_FILLS: Final = (None, None, None, None, "store", "sessions")
+_FILL_PERCENT: Final = 15
+_LOWERED_PERCENT: Final = 30
+_LOWERED_LIMITS: Final = {
+    "store_bytes": (300, 2_000),
+    "client_session_count": (1, 4),
+    # Any command fits in the smaller size, unless the texts are large.
+    "message_bytes": (400, 2_000),
+    "open_call_count": (2, 4),
+    "queued_command_count": (2, 4),
+    "recovery_window_slot_count": (1, 2),
+    "unapplied_vote_count": (4, 16),
+    "detour_command_count": (1, 10),
+    "snapshot_bytes_per_request": (200, 2_000),
+}
 _SETTINGS: Final = {
     "election_timeout_ms": (50, 200, 200, 500),
     "resend_interval_ms": (20, 100, 400),
@@ -24,11 +37,12 @@ _SETTINGS: Final = {
     "checkpoint_slot_count": (1, 3, 10, 10, 50, 500),
     "checkpoint_bytes": (1, 2**20, 2**30),
 }
-_MIN_CHECKPOINT_SLOT_COUNTS: Final = {"store": 50, "sessions": 10, "large": 10}
+_MIN_CHECKPOINT_SLOT_COUNTS: Final = {"full": 50, "large": 10}
 """A large store takes so long to write that more checkpoints would leave no time for requests."""
 _MIN_KIND_COUNT: Final = 3
 # These keep a seed's draws independent of its plan of faults, and of each other.
 _FILL_SALT: Final = 0x66696C6C
+_LIMITS_SALT: Final = 0x6C696D697473
 _ROUND_SALT: Final = 0x726F756E64
 
 _Item = TypeVar("_Item")
@@ -60,26 +74,38 @@ class Round:
     requests: Mix
 
 
-def draw_fill(seed: int) -> str | None:
-    """Return what is nearly full from the start of the run: ``store``, ``sessions`` or nothing."""
-    return Chance(seed ^ _FILL_SALT).among(_FILLS)
+def fills_store(seed: int) -> bool:
+    """Return whether the run begins by filling a store of the usual size."""
+    return Chance(seed ^ _FILL_SALT).percent(_FILL_PERCENT)
+
+
+def draw_limits(seed: int, *, replaces: bool = False) -> dict[str, int]:
+    """Return the limits that are lowered for the whole run."""
+    chance = Chance(seed ^ _LIMITS_SALT)
+    names = () if fills_store(seed) else _subset(chance, list(_LOWERED_LIMITS), 0, _LOWERED_PERCENT)
+    limits = {name: chance.among(_LOWERED_LIMITS[name]) for name in names}
+    if replaces:
+        # The clients could take all calls, and a replacement gives up if its own are refused.
+        limits.pop("open_call_count", None)
+    return limits
 
 
 def draw_round(seed: int, at_ms: int) -> Round:
     """Return the round that contains a time of the plan."""
-    number, fill = at_ms // ROUND_MS + 1, draw_fill(seed)
+    number, fill = at_ms // ROUND_MS + 1, "full" if fills_store(seed) else ""
     chance = Chance(Chance(seed ^ _ROUND_SALT).word() + number)
+    large = () if "message_bytes" in draw_limits(seed) else ("large", "large", "large")
     # Without puts the store would stay empty.
     requests = Mix(
         ("put", *_subset(chance, OPERATIONS[1:], 1, 70)),
-        chance.among((3, 8) if fill == "store" else (1, 3, 8)),
-        chance.among(("plain", "unusual", "unusual", "large", "large")),
-        chance.among((50, 100) if fill == "sessions" else (0, 50, 100, 100)),
+        chance.among((3, 8) if fill else (1, 3, 8)),
+        chance.among(("plain", "unusual", "unusual", *large)),
+        chance.among((0, 50, 100, 100)),
     )
     settings = {name: chance.among(values) for name, values in _SETTINGS.items()}
     settings["checkpoint_slot_count"] = max(
         settings["checkpoint_slot_count"],
-        *(_MIN_CHECKPOINT_SLOT_COUNTS.get(one, 1) for one in (fill or "", requests.texts)),
+        *(_MIN_CHECKPOINT_SLOT_COUNTS.get(one, 1) for one in (fill, requests.texts)),
     )
     faults = _subset(chance, MULTI_KINDS, _MIN_KIND_COUNT, chance.among((25, 50, 75)))
     return Round(number, faults, settings, requests)

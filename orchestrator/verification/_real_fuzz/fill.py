@@ -1,7 +1,6 @@
-"""Writes that nearly fill the store or its session table, so that later writes are refused.
+"""Writes that nearly fill a store of the usual size.
 
-The limits are the same in every cluster and in the checker, so a run reaches them instead of
-lowering them. That also makes snapshots and batches as large as the codec allows.
+Lowered limits cannot show whether the codec and the streams carry the largest batches and snapshots.
 """
 
 import itertools
@@ -16,27 +15,20 @@ from orchestrator.backends._multi.client import call_store
 from orchestrator.backends._timeouts import LabTimeout
 from orchestrator.backends.rpc import Clients
 from paxos._multi.commands import MAX_VALUE_BYTES
-from paxos._multi.limits import MAX_CLIENT_SESSION_COUNT, MAX_STORE_BYTES
+from paxos._multi.limits import MAX_STORE_BYTES
 from paxos._multi.store import entry_bytes
 from paxos.lab._multi.kv_interface import KvReply, KvRequest
 
 _FREE_BYTES: Final = 300
 """Enough for two short keys."""
-_FREE_SESSION_COUNT: Final = 3
 _ESCAPED: Final = "\x01"
 _ESCAPED_BYTES: Final = 6
-_CONCURRENT_CALL_COUNT: Final = 128
 _TIMEOUT_S: Final = 10.0
 _RETRY_PAUSE_S: Final = 0.2
 
 
-def fill_requests(what: str) -> list[KvRequest]:
-    """Return the writes that fill the ``store`` or the ``sessions``. Each is safe to repeat."""
-    if what == "sessions":
-        return [
-            KvRequest("", "delete", "fill", _TIMEOUT_S, session=f"fill-{number}", number=1)
-            for number in range(MAX_CLIENT_SESSION_COUNT - _FREE_SESSION_COUNT)
-        ]
+def fill_requests() -> list[KvRequest]:
+    """Return the puts that fill the store. Each is safe to repeat."""
     requests: list[KvRequest] = []
     left_bytes = MAX_STORE_BYTES - _FREE_BYTES
     while (room := left_bytes - entry_bytes(key := f"fill-{len(requests)}", "")) > 0:
@@ -46,27 +38,26 @@ def fill_requests(what: str) -> list[KvRequest]:
     return requests
 
 
-def fill(what: str, members: Sequence[str], rpc: Clients, stall_limit_s: float) -> None:
+def fill_store(members: Sequence[str], rpc: Clients, stall_limit_s: float) -> None:
     """Send the writes as an external client, until each has succeeded.
 
     Raises:
         LabTimeout: none succeeded for ``stall_limit_s``.
     """
-    pending, nodes, progress_s = fill_requests(what), itertools.cycle(members), time.monotonic()
+    pending, nodes, progress_s = fill_requests(), itertools.cycle(members), time.monotonic()
     replies: SimpleQueue[tuple[KvRequest, KvReply]] = SimpleQueue()
 
     def note(request: KvRequest, reply: KvReply) -> None:
         replies.put((request, reply))
 
     while pending:
-        sent, pending = pending[:_CONCURRENT_CALL_COUNT], pending[_CONCURRENT_CALL_COUNT:]
-        for request in sent:
+        for request in pending:
             call_store(rpc, replace(request, node=next(nodes)), None, partial(note, request))
-        failed = [pair for pair in (replies.get() for _ in sent) if pair[1].outcome != "ok"]
-        pending += [request for request, _ in failed]
-        if len(failed) < len(sent):
+        failed = [pair for pair in (replies.get() for _ in pending) if pair[1].outcome != "ok"]
+        if len(failed) < len(pending):
             progress_s = time.monotonic()
         elif time.monotonic() - progress_s > stall_limit_s:
-            raise LabTimeout(f"the {what} could not be filled: {failed[0][1].reason}")
+            raise LabTimeout(f"the store could not be filled: {failed[0][1].reason}")
         else:
             time.sleep(_RETRY_PAUSE_S)
+        pending = [request for request, _ in failed]

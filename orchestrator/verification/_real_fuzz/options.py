@@ -4,6 +4,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
+from orchestrator.verification._real_fuzz.draw import draw_limits
 from paxos._protocols import MULTI, SINGLE, protocol_info
 from paxos.simulator.fuzz import LIVENESS_S
 
@@ -39,6 +40,11 @@ class Options:
     def is_multi(self) -> bool:
         """Whether the nodes run Multi-Paxos."""
         return self.protocol == MULTI.name
+
+    @property
+    def limits(self) -> dict[str, int]:
+        """The nodes' limits that the seed lowers."""
+        return draw_limits(self.seed, replaces=self.replaces) if self.is_multi else {}
 
     @property
     def name(self) -> str:

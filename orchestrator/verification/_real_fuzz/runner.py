@@ -23,8 +23,8 @@ from orchestrator.results.journal import Journal
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import interruptible_once, undisturbed
 from orchestrator.verification._real_fuzz.clients import ClientPool
-from orchestrator.verification._real_fuzz.draw import ROUND_MS, Round, draw_fill, draw_round
-from orchestrator.verification._real_fuzz.fill import fill
+from orchestrator.verification._real_fuzz.draw import ROUND_MS, Round, draw_round, fills_store
+from orchestrator.verification._real_fuzz.fill import fill_store
 from orchestrator.verification._real_fuzz.injector import Injector
 from orchestrator.verification._real_fuzz.kv_workload import KvRequests
 from orchestrator.verification._real_fuzz.lasting import Lasting, draw_lasting
@@ -52,7 +52,7 @@ class Outcome:
         seconds: for how long faults were injected.
         events: how often the nodes logged each type of event.
         replacements: the counts of ``ReplaceFault``.
-        filled, rounds, lasting: what the seed drew for Multi-Paxos, as far as the run got.
+        is_filled, rounds, lasting: what the seed drew for Multi-Paxos, as far as the run got.
         answer_s: how long each node took to answer under the lasting faults.
         healing_s: how long it took to heal the last faults, until every link was ready.
         first_decision_s: the time from the end of healing until a new value was chosen.
@@ -67,7 +67,7 @@ class Outcome:
     events: Counter[str] = field(default_factory=Counter)
     replacements: Counter[str] = field(default_factory=Counter)
     rare_events: Counter[str] = field(default_factory=Counter)
-    filled: str | None = None
+    is_filled: bool = False
     rounds: list[Round] = field(default_factory=list)
     lasting: Lasting | None = None
     answer_s: dict[str, float] = field(default_factory=dict)
@@ -191,14 +191,12 @@ class Runner:
         )
         self._began = time.monotonic()
 
-    def _fill(self) -> None:
-        """Fill what the seed drew. That time does not count towards the time of the faults."""
-        options = self._options
-        self._outcome.filled = what = draw_fill(options.seed)
-        if what is not None:
-            self._progress(f"Filling the {what}")
-            fill(what, self._cluster.members, self._rpc, options.stall_limit_s)
-            self._began = time.monotonic()
+    def _fill_store(self) -> None:
+        """Fill the store. That does not count towards the time of the faults."""
+        self._progress("Filling the store")
+        fill_store(self._cluster.members, self._rpc, self._options.stall_limit_s)
+        self._outcome.is_filled = True
+        self._began = time.monotonic()
 
     def _enter_round(self, at_ms: int) -> None:
         """Switch to the settings and requests of a time of the plan, if a new round has begun."""
@@ -213,8 +211,8 @@ class Runner:
         outcome = self._outcome
         try:
             with self._phase():
-                if self._options.is_multi:
-                    self._fill()
+                if self._options.is_multi and fills_store(self._options.seed):
+                    self._fill_store()
                 self._enter_round(0)
                 clients.start(self._options.client_count, self._options.seed)
                 self._inject_faults(clients)

@@ -104,7 +104,8 @@ class Summary:
             "snapshots": events["snapshot_installed"],
             "operations_checked": verdict.operation_count,
             "not_checked": verdict.not_checked,
-            "filled": self.outcome.filled,
+            "limits": self.options.limits,
+            "filled": self.outcome.is_filled,
             "rounds": [asdict(one) for one in self.outcome.rounds],
             "lasting": lasting
             and {
@@ -154,8 +155,11 @@ class Summary:
         ]
 
     def _draw(self, width: int) -> list[str]:
-        filled, rounds = self.outcome.filled, self.outcome.rounds
-        rows = _row("Filled", f"the {filled}, before the first fault", [], width) if filled else []
+        limits = [f"{name}={limit}" for name, limit in self.options.limits.items()]
+        rows = _row("Limits", f"{len(limits)} lowered", limits, width) if limits else []
+        if self.outcome.is_filled:
+            rows += _row("Store", "filled almost to its limit before the first fault", [], width)
+        rounds = self.outcome.rounds
         for one in rounds[:_SHOWN_ROUND_COUNT]:
             rows += _round_rows(one, width)
         if more := len(rounds[_SHOWN_ROUND_COUNT:]):

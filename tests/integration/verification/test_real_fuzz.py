@@ -152,6 +152,8 @@ def test_multi_paxos_nodes_pass_with_every_rule_checked(tmp_path):
     assert (summary["protocol"], summary["verdict"], summary["not_checked"]) == ("multi", "ok", [])
     assert summary["operations_checked"] > 3
     assert set(summary["rounds"][0]["faults"]) >= {k for k, n in summary["faults"].items() if n}
+    started = json.loads((folder / "n1.jsonl").read_bytes().splitlines()[0])
+    assert started["limits"] == summary["limits"] != {}
     assert None not in summary["lasting"]["answer_s"].values()
     assert min(summary["slots"], summary["leaders"], sum(summary["faults"].values())) > 0
     assert [one["met"] for one in summary["expectations"]] == [True, True]

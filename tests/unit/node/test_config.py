@@ -21,6 +21,9 @@ GOOD = {
 }
 
 BAD = [
+    ({}, ["--unsafe-limits", "bytes=1"], "--unsafe-limits must list name=number"),
+    ({}, ["--unsafe-limits", "open_call_count=1025"], "--unsafe-limits sets open_call_count"),
+    ({}, ["--unsafe-limits", "store_bytes=1"], "PAXOS_UNSAFE_LIMITS requires"),
     ({"PAXOS_NODE": "2"}, [], "PAXOS_NODE must be a node name from n1 to n99 (got '2')"),
     ({"PAXOS_NODE": "n4"}, [], "PAXOS_MEMBERS must include this node, n4"),
     ({"PAXOS_MEMBERS": "n1,n2,n2"}, [], "PAXOS_MEMBERS lists a node twice"),

@@ -8,7 +8,7 @@ from types import SimpleNamespace
 import pytest
 
 from node.config import BOUNDS
-from orchestrator.verification._real_fuzz.draw import ROUND_MS, draw_fill, draw_round
+from orchestrator.verification._real_fuzz.draw import ROUND_MS, draw_limits, draw_round, fills_store
 from orchestrator.verification._real_fuzz.fill import fill_requests
 from orchestrator.verification._real_fuzz.lasting import draw_lasting
 from orchestrator.verification._real_fuzz.options import Options
@@ -31,7 +31,7 @@ def test_rounds_differ_and_their_settings_are_valid():
     for name in rounds[0].settings:
         values = {one.settings[name] for one in rounds}
         assert BOUNDS[name][0] <= min(values) < max(values) <= BOUNDS[name][1]
-    assert {draw_fill(seed) for seed in range(20)} == {None, "store", "sessions"}
+    assert {fills_store(seed) for seed in range(20)} == {False, True}
 
 
 def test_plan_has_only_the_faults_of_each_round():
@@ -48,17 +48,17 @@ def test_plan_waits_while_no_drawn_fault_is_possible():
     assert next(faults).end_ms < next(faults).start_ms
 
 
-@pytest.mark.parametrize(
-    ("what", "room", "refusal"),
-    [("store", 2, Status.STORE_FULL), ("sessions", 3, Status.TOO_MANY_SESSIONS)],
-)
-def test_fill_leaves_room_for_a_few_writes(what, room, refusal):
+def test_large_texts_are_never_drawn_with_small_messages():
+    """Every command must fit in one message."""
+    seeds = [seed for seed in range(100) if "message_bytes" in draw_limits(seed)]
+    assert {draw_round(seed, 0).requests.texts for seed in seeds} == {"plain", "unusual"}
+
+
+def test_fill_leaves_room_for_two_short_keys():
     store = Store()
-    for number, one in enumerate(fill_requests(what)):
-        command = Command(one.session or "s", number, one.op, one.key, one.value)
-        assert store.run(command).status is Status.OK
-    later = [store.run(Command(f"s{n}", 1, "put", f"k{n}", "v")).status for n in range(room + 1)]
-    assert later == [*[Status.OK] * room, refusal]
+    writes = [*((one.key, one.value) for one in fill_requests()), *((key, "v") for key in "abc")]
+    results = [store.run(Command("s", n, "put", *write)) for n, write in enumerate(writes)]
+    assert [one.status for one in results] == [*[Status.OK] * (len(writes) - 1), Status.STORE_FULL]
 
 
 @pytest.mark.parametrize("count", [3, 4, 5, 9])
