@@ -82,8 +82,7 @@ def fuzz(wish: FuzzOrder, progress: Callable[[FuzzResult], None]) -> FuzzResult:
     """
     found = FuzzResult(wish.first, Tally(facts=SOMETIMES_RECOVERED if wish.recovers else SOMETIMES))
     if wish.protocol == "multi":
-        counted = multi_fuzz.COUNTED_WITH_REPLACEMENTS if wish.replaces else multi_fuzz.COUNTED
-        found.tally = multi_fuzz.MultiTally(facts=tuple(counted))
+        found.tally = multi_fuzz.MultiTally()
     began = time.monotonic()
     with closing(
         parallel.results(_blocks(wish), wish.jobs, wish.scheduler, wish.seconds)

@@ -1,15 +1,37 @@
 """What must hold for one replica after every step. The simulator asserts it."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
-from paxos._multi.effects import Timer
-from paxos._multi.messages import epoch_of
+from paxos._multi.commands import encode_batch
+from paxos._multi.effects import Effect, Send, Timer
+from paxos._multi.messages import Accept, Entries, Forward, Message, Promise, epoch_of
 from paxos._multi.replica import Replica
 
 
-def broken_invariants(replica: Replica) -> list[str]:
-    """Return the invariants that do not hold. The log checker checks rules that span nodes."""
-    return [invariant for invariant, holds in _invariants(replica) if not holds]
+def broken_invariants(replica: Replica, done: Iterable[Effect] = ()) -> list[str]:
+    """Return the invariants that do not hold after a step that returned the effects ``done``.
+
+    The log checker checks the rules that span nodes.
+    """
+    broken = [invariant for invariant, holds in _invariants(replica) if not holds]
+    sizes = [_size(effect.message) for effect in done if type(effect) is Send]
+    if max(sizes, default=0) > replica.context.limits.message_bytes:
+        broken.append("no message is so large that its receiver would refuse it")
+    return broken
+
+
+def _size(message: Message) -> int:
+    match message:
+        case Accept():
+            return len(message.value.encode())
+        case Promise():
+            return sum(len(proposal.value.encode()) for _, proposal in message.accepted)
+        case Entries():
+            return sum(len(value.encode()) for value in message.values)
+        case Forward():
+            return len(encode_batch(message.commands).encode())
+        case _:
+            return 0
 
 
 def _invariants(replica: Replica) -> Iterator[tuple[str, bool]]:

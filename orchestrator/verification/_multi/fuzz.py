@@ -1,6 +1,6 @@
 """``fuzz --protocol multi``: runs the seeds, then shrinks, saves and reports the first failure."""
 
-from dataclasses import replace
+from dataclasses import asdict, replace
 from pathlib import Path
 from typing import Any
 
@@ -22,19 +22,23 @@ from orchestrator.verification._fuzz_output import (
 )
 from orchestrator.verification.fuzz import EXIT_INTERRUPTED
 from orchestrator.verification.fuzz_batches import FuzzOrder, FuzzResult, fuzz
+from paxos._multi.context import Settings
 from paxos.events import Line
 from paxos.events.rules import rule_label
+from paxos.simulator._multi.coverage import COUNTED, SUMMARY
 from paxos.simulator._multi.fuzz import (
-    COUNTED_WITH_REPLACEMENTS,
+    EXCEPTION,
     INVARIANT,
+    NOT_CHECKED,
     MultiOutcome,
     MultiTally,
     needs_replacement,
     run_seed,
     shrink,
 )
+from paxos.simulator._multi.liveness import LIVENESS_S
 from paxos.simulator._multi.plan import NODE_COUNTS
-from paxos.simulator._multi.run import LIVENESS_S
+from paxos.simulator.conditions import CALM
 from paxos.simulator.fuzz import LIVENESS
 from paxos.simulator.parts import Parts
 
@@ -82,9 +86,13 @@ def run_multi_fuzz(order: FuzzOrder, places: Places, *, as_json: bool) -> int:
 
 def _describe_failure(outcome: MultiOutcome) -> str:
     if outcome.rule == LIVENESS:
-        return f"violates liveness: after all faults were healed, {outcome.problem}"
+        return f"violates liveness: {outcome.problem}"
     if outcome.rule == INVARIANT:
         return "fails an assertion"
+    if outcome.rule == EXCEPTION:
+        return "fails with an exception"
+    if outcome.rule == NOT_CHECKED:
+        return "fails because its log cannot be checked completely"
     return f"violates {', '.join(map(rule_label, _violated_rules(outcome)))}"
 
 
@@ -110,6 +118,8 @@ def _save(console: Console, places: Places, found: MultiOutcome, parts: Parts) -
         "rules": _violated_rules(found),
         "nodes": found.plan.node_count,
         "settings": dict(found.plan.settings),
+        "limits": least.plan.limits.event_fields().get("limits", {}),
+        "conditions": asdict(least.plan.conditions),
         "commands_before": len(found.plan.commands),
         "commands": len(least.plan.commands),
         "plans_tried": run_count,
@@ -126,8 +136,8 @@ def _print_tally(console: Console, result: FuzzResult, tally: MultiTally) -> Non
         f"{tally.seed_count:,} seeds, {tally.line_count:,} events checked in {seconds:.1f} s: "
         f"{tally.seed_count / seconds:,.0f} seeds/s, {tally.line_count / seconds:,.0f} events/s.",
     )
-    for name in tally.facts:
-        label = COUNTED_WITH_REPLACEMENTS[name]
+    for name in SUMMARY:
+        label = COUNTED[name]
         row = f"  {label:<32} {tally.totals[name]:>11,} in {tally.seen[name]:>7,} seeds"
         console.print(row, style="dim")
     if tally.slowest_s:
@@ -137,7 +147,7 @@ def _print_tally(console: Console, result: FuzzResult, tally: MultiTally) -> Non
             f"virtual time to answer; the limit is {LIVENESS_S} s.",
         )
     if tally.unseen and result.seed is None:
-        unseen = "; ".join(COUNTED_WITH_REPLACEMENTS[name] for name in tally.unseen)
+        unseen = "; ".join(COUNTED[name] for name in tally.unseen)
         paragraph(console, f"Not seen in any seed: {unseen}. Run more seeds.", "yellow")
     if tally.stalled_count:
         paragraph(console, f"Safe, but not live: {tally.stalled_count:,} seeds.", "yellow")
@@ -158,8 +168,8 @@ def _print_no_failure(
         paragraph(console, text, "yellow")
     else:
         text = (
-            f"Nothing found in {tally.seed_count:,} seeds: safety held. After the faults were "
-            "healed, every running node answered and the cluster became idle."
+            f"Nothing found in {tally.seed_count:,} seeds: safety held, and the nodes answered "
+            "under lasting faults and after healing."
         )
         paragraph(console, text, "bold green")
     _print_repeat(console, order, tally.seed_count)
@@ -173,6 +183,8 @@ def _print_failure(console: Console, order: FuzzOrder, saved: dict[str, Any]) ->
         f"{saved['plans_tried']} plans. The remaining steps, on {saved['nodes']} nodes:",
         "bold",
     )
+    if setup := _describe_setup(saved):
+        paragraph(console, setup, "dim")
     for step in saved["steps"]:
         console.print(f"  {step}", soft_wrap=True, markup=False)
     console.print()
@@ -180,6 +192,14 @@ def _print_failure(console: Console, order: FuzzOrder, saved: dict[str, Any]) ->
     console.print()
     paragraph(console, f"Log: {Places.shown(Path(saved['folder']))}")
     _print_repeat(console, replace(order, first=saved["seed"]), 1)
+
+
+def _describe_setup(saved: dict[str, Any]) -> str:
+    """Name the settings, limits and network conditions that differ from the defaults."""
+    usual = asdict(Settings()) | asdict(CALM)
+    drawn = saved["settings"] | saved["limits"] | saved["conditions"]
+    unusual = [f"{name}={one}" for name, one in drawn.items() if one != usual.get(name)]
+    return f"With {', '.join(unusual)}." if unusual else ""
 
 
 def _print_repeat(console: Console, order: FuzzOrder, seed_count: int) -> None:

@@ -1,12 +1,15 @@
 """The clients of a fuzz plan: their sessions, retries and log events."""
 
+from collections import Counter
+from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
 
-from paxos._multi.commands import Command, Entry, Result
+from paxos._multi.commands import Command, Entry, InvalidCommand, Result
 from paxos.protocol import NodeId, node_name
 from paxos.simulator._multi.moves import Request
 from paxos.simulator._multi.node import NoResult
+from paxos.simulator._multi.sentences import describe_request
 from paxos.simulator._multi.virtual import reply_of
 from paxos.simulator._multi.world import MultiWorld
 
@@ -16,6 +19,7 @@ class Operation:
     """A request, which may take several calls.
 
     Attributes:
+        on_end: called when its last call has ended, with whether there is a result.
         open_count: the number of its calls that have not ended.
         result: the first result that any of its calls returned.
     """
@@ -23,46 +27,60 @@ class Operation:
     request: Request
     command: Command
     retries_left: int
+    on_end: Callable[[bool], None]
     open_count: int = 0
     result: Result | None = None
 
 
 class Clients:
-    """Any number of clients. A session is reused once all calls of its last write have ended."""
+    """Any number of clients. A session is reused once all calls of its last write have ended.
 
-    def __init__(self, world: MultiWorld) -> None:
-        self._world = world
+    Args:
+        note: called with a description of each call.
+
+    Attributes:
+        counts: how many calls the nodes refused, by their names in ``coverage``.
+    """
+
+    def __init__(self, world: MultiWorld, note: Callable[[str], None]) -> None:
+        self._world, self._note = world, note
         self._last_numbers: dict[str, int] = {}
         self._writes: dict[str, Operation] = {}
         self._seen: dict[str, Entry] = {}
         self._call_count = 0
+        self.counts: Counter[str] = Counter()
 
-    def send(self, request: Request, node: NodeId) -> Operation:
+    def send(
+        self, request: Request, node: NodeId, on_end: Callable[[bool], None] = lambda _: None
+    ) -> None:
         """Send a request to a node, or resend an unanswered write if ``may_repeat`` is set."""
         unanswered = [one for one in self._writes.values() if one.result is None]
         if request.may_repeat and unanswered:
             self._call(unanswered[0], node)
-            return unanswered[0]
+            return
         session, number = self._next_name() if request.has_session else ("", 0)
-        command = Command(session, number, request.op, request.key, request.value)
+        command = Command(session, number, request.op, request.key, request.value, end=request.end)
+        command = command._replace(**dict(request.malformed))
         if request.compare is not None:
             seen = self._seen.get(request.key, Entry("", 0, 0, 0))
             expected = getattr(seen, request.compare)
             command = command._replace(compare=request.compare, expected=expected)
-        operation = Operation(request, command, request.retry_count)
+        operation = Operation(request, command, request.retry_count, on_end)
         if session:
             self._writes[session] = operation
         self._call(operation, node)
-        return operation
 
     def _next_name(self) -> tuple[str, int]:
         free = (session for session in self._last_numbers if session not in self._writes)
         session = next(free, f"c{len(self._last_numbers) + 1}")
-        self._last_numbers[session] = self._last_numbers.get(session, 0) + 1
+        # Clients may count from 0 or from 1.
+        first = 1 - len(self._last_numbers) % 2
+        self._last_numbers[session] = self._last_numbers.get(session, first - 1) + 1
         return session, self._last_numbers[session]
 
     def _call(self, operation: Operation, node: NodeId) -> None:
         command, cause = operation.command, None
+        self._note(describe_request(command, node_name(node)))
         self._call_count += 1
         operation.open_count += 1
         if not operation.request.is_external:
@@ -80,6 +98,7 @@ class Clients:
         self, operation: Operation, number: int, node: NodeId, result: Result | NoResult
     ) -> None:
         world = self._world
+        self._check_validation(operation, node, result)
         if not operation.request.is_external:
             reply = reply_of(result).as_json()
             fields = {name: one for name, one in reply.items() if one not in (None, "")}
@@ -94,6 +113,19 @@ class Clients:
         else:
             self._close_call(operation)
 
+    def _check_validation(
+        self, operation: Operation, node: NodeId, result: Result | NoResult
+    ) -> None:
+        """Assert that a node refuses exactly the malformed commands as invalid."""
+        is_malformed, name = bool(operation.request.malformed), node_name(node)
+        if isinstance(result, Result):
+            assert not is_malformed, f"{name} ran a malformed command"
+        elif isinstance(result.refusal, InvalidCommand):
+            assert is_malformed, f"{name} refused a valid command: {result.reason}"
+            self.counts["malformed_calls"] += 1
+        elif result.refusal is not None:
+            self.counts["refused_calls"] += 1
+
     def _retry(self, operation: Operation, node: NodeId) -> None:
         self._call(operation, node)
         self._close_call(operation)
@@ -102,6 +134,7 @@ class Clients:
         operation.open_count -= 1
         if not operation.open_count:
             self._writes.pop(operation.command.session, None)
+            operation.on_end(operation.result is not None)
 
     def _remember(self, command: Command, result: Result) -> None:
         """Remember what a reply says about a key, so that a later ``cas`` can succeed."""

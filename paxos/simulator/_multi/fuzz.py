@@ -1,69 +1,39 @@
-"""The Multi-Paxos fuzzer: for each seed, run a random plan, heal all faults, and check the log.
+"""The Multi-Paxos fuzzer: for each seed, run a random plan, check liveness, and check the log.
 
 Only the log checker decides whether a run is safe, for the correct protocol and for broken variants
-alike. The correct protocol has three more requirements: its invariants must hold, every node must
-answer a client after the faults are healed, and the cluster must then become idle.
+alike. The correct protocol has more requirements: its invariants must hold, it must raise no
+exception, it must make progress (see ``liveness``), and its log must be checked completely.
 """
 
+import traceback
 from collections import Counter
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Final
+from pathlib import PurePath
+from typing import Any, Final
 
-from paxos._multi.commands import WRITES
+from paxos._multi.limits import LIMITS
 from paxos.checker import VIOLATED, Verdict, check_lines
 from paxos.events import Line
 from paxos.simulator._delta_debugging import ddmin
+from paxos.simulator._multi.coverage import COUNTED, count_events
+from paxos.simulator._multi.liveness import LivenessCheck, NotLive
 from paxos.simulator._multi.moves import Move, MultiPlan
 from paxos.simulator._multi.plan import NODE_COUNTS, make_plan
 from paxos.simulator._multi.run import PlanRun
 from paxos.simulator._multi.world import MultiParts
+from paxos.simulator.conditions import CALM
 from paxos.simulator.fuzz import LIVENESS, Tally, rare_collections
 from paxos.simulator.parts import CORRECT, Parts
 
 INVARIANT: Final = "invariant"
 """The name of the failure in which an assertion about a replica's state does not hold."""
+EXCEPTION: Final = "exception"
+"""The name of the failure in which a node raises an exception. A real node would exit."""
+NOT_CHECKED: Final = "not checked"
+"""The name of the failure in which the log checker cannot give a complete verdict."""
 
-SHRINK_RUN_LIMIT: Final = 400
-
-COUNTED: Final = {
-    "slots": "slots applied",
-    "ballots": "ballots started",
-    "reproposals": "reported values proposed again",
-    "no_ops": "gaps filled with a no-op",
-    "checkpoints": "checkpoints written",
-    "snapshots": "snapshots installed",
-    "paged_promises": "Promises sent in pages",
-    "repeated_writes": "writes applied in several slots",
-    "external_calls": "calls of external clients",
-    "late_messages": "stalled messages delivered",
-    "restarts": "restarts",
-    "failpoints": "failpoints hit",
-    "disk_faults": "disk faults",
-    "operations": "operations checked",
-}
-"""The display text of each count, by its JSON key. Each must be above 0 in some seed."""
-
-COUNTED_WITH_REPLACEMENTS: Final = COUNTED | {
-    "replacements": "replacements finished",
-    "unfinished_replacements": "replacements left unfinished",
-    "failed_replacements": "replacements refused or failed",
-    "kept_disks": "new disks kept by a rerun",
-    "restored_disks": "previous disks put back",
-    "epochs": "epochs started",
-}
-
-_REPLACEMENT_COUNTS: Final = {
-    "ok": "replacements",
-    "unknown": "unfinished_replacements",
-    "failed": "failed_replacements",
-}
-_COUNTED_EVENTS: Final = {
-    "multi_round_persisted": "ballots",
-    "checkpoint_persisted": "checkpoints",
-    "snapshot_installed": "snapshots",
-    "failpoint_hit": "failpoints",
-}
+SHRINK_RUN_LIMIT: Final = 600
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,11 +41,11 @@ class MultiOutcome:
     """The result of running one plan.
 
     Attributes:
-        rule: the first violated rule, ``invariant``, ``liveness``, or ``None``.
-        problem: a description of the invariant or liveness failure, or an empty string.
+        rule: the first violated rule, another kind of failure, or ``None``.
+        problem: a description of a failure that is not a violated rule, or an empty string.
         counts: how often each thing in :data:`COUNTED` happened.
-        steps: one sentence for each command that ran.
-        settled_s: the time from healing until every running node had answered, if all did.
+        steps: one sentence for each command that ran, up to the first violation.
+        settled_s: the longest time that a node took to answer after all faults were healed.
     """
 
     plan: MultiPlan
@@ -85,7 +55,7 @@ class MultiOutcome:
     counts: Counter[str]
     lines: list[Line]
     steps: list[str]
-    settled_s: float | None
+    settled_s: float
 
 
 @dataclass(slots=True)
@@ -109,7 +79,7 @@ class MultiTally(Tally):
         self.stalled_count += outcome.rule == LIVENESS
         self.seen.update(outcome.counts.keys())
         self.totals.update(outcome.counts)
-        self.slowest_s = max(self.slowest_s, outcome.settled_s or 0.0)
+        self.slowest_s = max(self.slowest_s, outcome.settled_s)
 
     def merge(self, other: Tally) -> None:
         """Add the counts of another tally."""
@@ -131,30 +101,45 @@ def run_seed(
     *,
     replaces: bool = False,
 ) -> MultiOutcome:
-    """Run and check one seed's plan. With ``replaces``, the plan also replaces disks."""
+    """Run and check one seed's plan. With ``replaces``, the plan surely replaces disks."""
     plan = make_plan(seed, node_counts, replaces=replaces or needs_replacement(parts))
     return run_plan(plan, parts)
 
 
 def run_plan(plan: MultiPlan, parts: Parts = CORRECT) -> MultiOutcome:
-    """Run a plan, heal all faults, and check the log."""
+    """Run a plan, check liveness, and check the log."""
     run = PlanRun(plan, parts)
+    liveness, rule, problem = LivenessCheck(run), None, ""
     try:
-        problem = run.perform()
-        rule = LIVENESS if problem else None
+        run.perform()
+        if plan.checks_liveness:
+            liveness.perform()
+    except NotLive as error:
+        rule, problem = LIVENESS, str(error)
     except AssertionError as error:
-        problem, rule = str(error), INVARIANT
+        rule, problem = INVARIANT, str(error)
     except Exception as error:
-        error.add_note(f"seed {plan.seed}, {plan.node_count} nodes, variant {parts.name}")
-        raise
+        rule, problem = EXCEPTION, _describe_exception(error)
     lines = run.close(problem)
-    verdict = check_lines(lines, trusted=True)
+    verdict, steps = check_lines(lines, trusted=True), run.steps
     if verdict.violations:
-        rule = verdict.violations[0].rule
-    counts = _count(lines) + _count_replacements(lines)
-    counts["late_messages"] = run.stalls.late_count
+        rule, at_ns = verdict.violations[0].rule, verdict.violations[0].at["at_ns"]
+        steps = [step for step in steps if step[0] <= at_ns]
+    elif rule is None and plan.checks_liveness and not verdict.ok:
+        rule, problem = NOT_CHECKED, verdict.as_text()
+    counts = count_events(lines) + run.stalls.counts + run.clients.counts
+    counts["lasting_answers"] = liveness.lasting_answer_count
     counts["operations"] = verdict.rules["linearizable"].judged
-    return MultiOutcome(plan, rule, problem, verdict, +counts, lines, run.steps, run.settled_s)
+    sentences = [f"{at_ns / 1e6:7.1f} ms  {sentence}" for at_ns, sentence in steps]
+    return MultiOutcome(plan, rule, problem, verdict, +counts, lines, sentences, liveness.settled_s)
+
+
+def _describe_exception(error: Exception) -> str:
+    frames = traceback.extract_tb(error.__traceback__)
+    own = [frame for frame in frames if "paxos" in PurePath(frame.filename).parts]
+    frame = (own or frames)[-1]
+    place = f"{PurePath(frame.filename).name}, line {frame.lineno}, in {frame.name}"
+    return f"{type(error).__name__}: {error!s:.300} ({place})"
 
 
 def find(
@@ -168,14 +153,16 @@ def find(
     """Return the outcome of the first failing seed, if any.
 
     Every variant violates safety, but some stall a cluster far more often. For a variant, the
-    search therefore continues after a seed that violates only liveness.
+    search therefore continues after a seed that is only not live or not completely checked.
     """
     with rare_collections() as run_done:
         for seed in seeds:
             outcome = run_seed(seed, parts, node_counts, replaces=replaces)
             if tally is not None:
                 tally.count(outcome)
-            if outcome.rule is not None and (outcome.rule != LIVENESS or parts.name is None):
+            if outcome.rule is not None and (
+                parts.name is None or outcome.rule not in {LIVENESS, NOT_CHECKED}
+            ):
                 return outcome
             run_done()
     return None
@@ -187,73 +174,47 @@ def shrink(
     progress: Callable[[int, int], None] = lambda _runs, _commands: None,
     run_limit: int = SHRINK_RUN_LIMIT,
 ) -> tuple[MultiOutcome, int]:
-    """Remove commands for as long as the same rule is violated first.
+    """Remove commands and features for as long as the same rule is violated first.
 
     Returns:
         The smallest failing run, and the number of plans that were tried.
     """
     best, run_count = found, 0
 
-    def still_fails(commands: Sequence[Move]) -> bool:
+    def still_fails(**changes: Any) -> bool:
         nonlocal best, run_count
         if run_count == run_limit:
             return False
         run_count += 1
-        outcome = run_plan(replace(found.plan, commands=tuple(commands)), parts)
+        outcome = run_plan(replace(best.plan, **changes), parts)
         run_done()
         if outcome.rule == found.rule:
             best = outcome
         progress(run_count, len(best.plan.commands))
         return best is outcome
 
+    def still_fails_with(commands: Sequence[Move]) -> bool:
+        return still_fails(commands=tuple(commands))
+
     with rare_collections() as run_done:
-        # Removing a command changes the timing of all later commands, which may hide the failure.
-        # Commands at the end of the plan have no such effect, so remove those first.
-        size = len(best.plan.commands) // 2
-        while size:
-            if size > len(best.plan.commands) or not still_fails(best.plan.commands[:-size]):
-                size //= 2
-        ddmin(best.plan.commands, still_fails)
+        # Each simplification changes the timing, so one that failed may succeed in a later pass.
+        before = None
+        while best is not before:
+            before = best
+            for changes in _simplifications(best.plan):
+                still_fails(**changes)
+            # Removing a command changes the timing of all later commands, which may hide the
+            # failure. Commands at the end of the plan have no such effect, so remove those first.
+            size = len(best.plan.commands) // 2
+            while size:
+                commands = best.plan.commands
+                if size > len(commands) or not still_fails_with(commands[:-size]):
+                    size //= 2
+            ddmin(best.plan.commands, still_fails_with)
     return best, run_count
 
 
-def _count_replacements(lines: Iterable[Line]) -> Counter[str]:
-    counts: Counter[str] = Counter()
-    for line in lines:
-        if line["event"] == "replacement_finished":
-            counts[_REPLACEMENT_COUNTS[line["outcome"]]] += 1
-        elif line["event"] == "disk_changed" and line["change"] != "new":
-            counts[f"{line['change']}_disks"] += 1
-        elif line["event"] == "epoch_started":
-            counts["epochs"] = max(counts["epochs"], line["epoch"])
-    return counts
-
-
-def _count(lines: Iterable[Line]) -> Counter[str]:
-    counts: Counter[str] = Counter()
-    writes: dict[str, list[tuple[str, int]]] = {}
-    applied: dict[int, str] = {}
-    for line in lines:
-        event = line["event"]
-        if event in _COUNTED_EVENTS:
-            counts[_COUNTED_EVENTS[event]] += 1
-        elif event == "slot_opened":
-            counts["no_ops"] += line["origin"] == "gap"
-            counts["reproposals"] += line["origin"] == "reported"
-            writes[str(line["value"])] = [
-                (one["session"], one["number"]) for one in line["commands"] if one["op"] in WRITES
-            ]
-        elif event == "slot_applied" and line["slot"] not in applied:
-            applied[line["slot"]] = str(line["value"])
-        elif event == "multi_promise_sent":
-            counts["paged_promises"] += "last" in line
-        elif event == "commands_received":
-            counts["external_calls"] += sum("cause" not in one for one in line["commands"])
-        elif event == "node_started":
-            counts["restarts"] += line["incarnation"] > 1
-        elif event == "fault_applied":
-            counts["disk_faults"] += line["fault"] == "disk_fault"
-    names = Counter(name for value in applied.values() for name in writes.get(value, ()))
-    counts["slots"] = len(applied)
-    counts["repeated_writes"] = sum(count > 1 for count in names.values())
-    return counts
+def _simplifications(plan: MultiPlan) -> Iterator[dict[str, Any]]:
+    """Yield changes that each remove one of a plan's features besides its commands."""
+    usual = {"checks_liveness": False, "lasting": None, "conditions": CALM, "limits": LIMITS}
+    return ({name: one} for name, one in usual.items() if getattr(plan, name) != one)

@@ -8,7 +8,9 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Any
 
+from paxos._multi.limits import LIMITS, Limits
 from paxos.scenario import model as do
+from paxos.simulator.conditions import CALM, Conditions
 
 
 class Role(StrEnum):
@@ -39,12 +41,13 @@ class Request:
     """A client's command.
 
     Attributes:
-        value: the value to write. Each request of a plan writes a different value.
+        value: the value to write.
         compare: the field that ``cas`` compares with what a client last saw.
         retry_count: how often a client with a session tries another node if it gets no result.
         is_external: the client logs no events, like ``etcdctl``. Only the nodes log its calls.
         may_repeat: if a write with a session is still unanswered, resend that write instead of
             this request, as an impatient client would.
+        malformed: changes to the command's fields, after which the node must refuse it.
     """
 
     at: Target
@@ -57,6 +60,8 @@ class Request:
     is_external: bool = False
     timeout_ms: int = 2_000
     may_repeat: bool = False
+    end: str | None = None
+    malformed: tuple[tuple[str, Any], ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,20 +94,29 @@ class Stall:
 
     Attributes:
         kinds, source, to: the messages to match. Empty or ``None`` matches all.
+        side: match only the messages between these nodes and the others, in both directions.
         percent: the share of the matching messages that is kept.
         only_deposing: match only the messages that would make their receiver give up its ballot.
         only_one_slot: match only the slot of the first matching message.
+        only_own: match only the messages that a node sends to itself.
         drops: lose the messages instead of keeping them.
+        copies: let the messages pass, and keep a copy of each.
+        overtaking_percent: the chance that a kept message is delivered just before a new message
+            of the same kind to the same node. That is when a node could mistake it for current.
     """
 
     name: str
     kinds: tuple[str, ...] = ()
     source: Target | None = None
     to: Target | None = None
+    side: tuple[Target, ...] = ()
     percent: int = 100
     only_deposing: bool = False
     only_one_slot: bool = False
+    only_own: bool = False
     drops: bool = False
+    copies: bool = False
+    overtaking_percent: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -114,6 +128,17 @@ class Deliver:
 
     name: str
     pick: int | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Suspend:
+    """The point from which a stall lets new messages pass. It still keeps the earlier ones.
+
+    ``overtaking_percent`` replaces that of the :class:`Stall`.
+    """
+
+    name: str
+    overtaking_percent: int
 
 
 @dataclass(frozen=True, slots=True)
@@ -154,7 +179,8 @@ class ArmFailpoint:
 
 
 DiskMove = ChangeDisk | BeginReplacement | AwaitReplacements | InterruptReplacements | ArmFailpoint
-Action = Request | EarlyTimeout | Crash | StartAll | Stall | Deliver | DiskMove | do.Action
+StallMove = Stall | Suspend | Deliver
+Action = Request | EarlyTimeout | Crash | StartAll | StallMove | DiskMove | do.Action
 
 
 @dataclass(frozen=True, slots=True)
@@ -166,11 +192,32 @@ class Move:
 
 
 @dataclass(frozen=True, slots=True)
+class LastingFaults:
+    """The faults under which the cluster must still answer, after the plan's last move.
+
+    Attributes:
+        down_percent: the share of the nodes outside one quorum that are killed or paused.
+        cut_percent: the share of the links that are broken, of those that progress does not need.
+        drops_stalled: lose the stalled messages instead of delivering them.
+        quiet_ms: the time before the first call.
+        deadline_ms: the time after which the client gives up a call and makes a new one.
+    """
+
+    down_percent: int
+    cut_percent: int
+    has_slow_disks: bool
+    drops_stalled: bool
+    quiet_ms: int
+    deadline_ms: int
+
+
+@dataclass(frozen=True, slots=True)
 class MultiPlan:
     """The settings and commands of one fuzzer run. ``seed`` also seeds the simulation.
 
     Attributes:
         replaces: whether disks are replaced. Every node must then vote at the end.
+        checks_liveness: whether the run goes on after the last move. Only shrinking turns it off.
     """
 
     seed: int
@@ -178,3 +225,7 @@ class MultiPlan:
     settings: tuple[tuple[str, Any], ...]
     commands: tuple[Move, ...]
     replaces: bool = False
+    limits: Limits = LIMITS
+    conditions: Conditions = CALM
+    lasting: LastingFaults | None = None
+    checks_liveness: bool = True

@@ -2,7 +2,7 @@
 
 from collections import deque
 from collections.abc import Callable
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, field
 from typing import Final, Protocol
 
 from paxos._multi import effects, recorder
@@ -64,10 +64,12 @@ class NoResult:
 
     Attributes:
         outcome: ``failed`` if the call had no effect, and otherwise ``unknown``.
+        refusal: the error with which a running node refused the call, if it did.
     """
 
     outcome: str
     reason: str
+    refusal: Exception | None = field(default=None, compare=False, repr=False)
 
 
 @dataclass(slots=True, eq=False)
@@ -155,8 +157,10 @@ class MultiNode(Node):
             given, cause = self._inputs.popleft()
             done = self.replica.step(given)
             if type(self.replica) is Replica:
-                broken = broken_invariants(self.replica)
-                assert not broken, f"{self.name} broke an invariant on {given}: {broken}"
+                broken = broken_invariants(self.replica, done)
+                assert not broken, (
+                    f"{self.name} broke an invariant on {given!s:.200}: {'; '.join(broken)}"
+                )
             self._log_input(given, done, cause)
             if isinstance(given, effects.Received):
                 kind, slot = KINDS[type(given.message)], given.message.slot
@@ -197,7 +201,7 @@ class MultiNode(Node):
             command = self._calls.open(call.request, call, votes=self.replica.learner.votes)
         except (InvalidCommand, CallRefused) as refusal:
             del self._open_calls[call]
-            call.finish(NoResult("failed", str(refusal)))
+            call.finish(NoResult("failed", str(refusal), refusal))
             return
         call.name = command.name
         earlier: tuple[Command, ...] = ()

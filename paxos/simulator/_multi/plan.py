@@ -10,24 +10,28 @@ absence     a node is down or gets no messages while the log grows, then starts 
 rivals      nodes start elections in quick succession. Random phases of each ballot are
             stalled, and deposed leaders do not hear of their successors. The stalls then
             end in random order, between restarts and further requests.
-disk        only on request: a node's disk is replaced, often after it was lost. The attempt
-            meets crashes, stalls and interruptions, and is repeated. Old disks return.
-amnesia     only on request: a node misses some writes, and one of the nodes that accepted
-            them gets a new disk. The two then hear only from each other.
+split       the leader and perhaps a second node are cut off silently, and both sides get
+            requests, so that nodes accept different values in the same slots
+scramble    single moves in random order: stalls of any messages, elections, ties between
+            candidates, crashes of nodes by role, and long waits
+burst       many requests at once
+blackout    all nodes go down, and start again
+disk        a node's disk is replaced, often after it was lost. The attempt meets crashes,
+            stalls and interruptions, and is repeated. Old disks return.
+amnesia     a node misses some writes, and one of the nodes that accepted them gets a new
+            disk. The two then hear only from each other.
 ==========  ================================================================================
 
-Throughout a plan, a few percent of the messages may be held back and delivered one at a time,
-long after their election has ended or their sender has exited.
-
-Each seed enables only some features and has its own settings, because a mix of everything makes
-every particular combination rare (Groce et al., "Swarm Testing", ISSTA 2012).
+Each seed uses only some of these (see ``swarm``). Throughout a plan, some messages or copies of
+them may be kept back, and a stall may keep its messages beyond its episode. They then arrive long
+after their election or epoch has ended, or their sender has exited.
 """
 
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import Any, Final
+from typing import Final
 
-from paxos._multi.commands import COMPARED, WRITES
+from paxos._multi.limits import Limits
 from paxos._multi.messages import KINDS
 from paxos.chance import Chance
 from paxos.scenario import model as do
@@ -42,64 +46,95 @@ from paxos.simulator._multi.moves import (
     Deliver,
     EarlyTimeout,
     InterruptReplacements,
+    LastingFaults,
     Move,
     MultiPlan,
-    Request,
     Role,
     Stall,
     StartAll,
+    Suspend,
     Target,
 )
+from paxos.simulator._multi.swarm import draw_conditions, draw_limits, draw_settings, subset
+from paxos.simulator._multi.workload import Workload
 
 NODE_COUNTS: Final = (3, 3, 4, 5, 5, 5)
 
 _KINDS: Final = tuple(KINDS.values())
-_OPS: Final = ("put", "put", "put", "cas", "cas", "delete", "get", "get", "get", "range")
 _CALLED: Final = (Role.ANY, Role.ANY, Role.LEADER, Role.OLD_LEADER)
+_ROLES: Final = (Role.ANY, Role.LEADER, Role.OLD_LEADER, Role.CANDIDATE, Role.FOLLOWER)
 _SAME: Final = Target(Role.SAME)
 _STRAGGLERS: Final = "stragglers"
-_SETTINGS: Final = {
-    "election_timeout_ms": (40, 150, 500, 500, 500),
-    "resend_interval_ms": (10, 20, 30),
-    "window_slot_count": (1, 2, 2, 4, 8),
-    "batch_command_count": (1, 1, 2, 256),
-    "message_value_count": (1, 2, 3, 256),
-    "checkpoint_slot_count": (1, 2, 3, 5, 500),
-}
+_REPLACING_PERCENT: Final = 25
+_MAX_OPEN_STALL_COUNT: Final = 3
 
 
 def make_plan(
     seed: int, node_counts: Sequence[int] = NODE_COUNTS, *, replaces: bool = False
 ) -> MultiPlan:
-    """Generate the plan for a seed, on a cluster of one of these sizes."""
+    """Generate the plan for a seed, on a cluster of one of these sizes.
+
+    With ``replaces`` the plan replaces disks, and otherwise the seed decides.
+    """
     # Use a separate random stream (`~seed`), because the simulation draws from `seed`.
     chance = Chance(~seed)
     node_count = chance.among(node_counts)
-    settings: dict[str, Any] = {name: chance.among(values) for name, values in _SETTINGS.items()}
-    moves = _Generator(chance, node_count).plan(replaces=replaces)
-    return MultiPlan(seed, node_count, tuple(settings.items()), tuple(moves), replaces)
+    replaces |= chance.percent(_REPLACING_PERCENT)
+    settings, limits = tuple(draw_settings(chance).items()), draw_limits(chance)
+    moves = _Generator(chance, node_count, limits).plan(replaces=replaces)
+    lasting = _lasting_faults(chance) if chance.percent(70) else None
+    conditions = draw_conditions(chance)
+    return MultiPlan(
+        seed, node_count, settings, tuple(moves), replaces, limits, conditions, lasting
+    )
+
+
+def _lasting_faults(chance: Chance) -> LastingFaults:
+    return LastingFaults(
+        down_percent=chance.among((0, 50, 100)),
+        cut_percent=chance.among((0, 40, 70, 100)),
+        has_slow_disks=chance.percent(10),
+        drops_stalled=chance.percent(50),
+        quiet_ms=chance.among((0, 50, 3_000)),
+        deadline_ms=chance.among((300, 2_000, 300_000)),
+    )
 
 
 class _Generator:
     """A generator of one plan's moves."""
 
-    def __init__(self, chance: Chance, node_count: int) -> None:
+    def __init__(self, chance: Chance, node_count: int, limits: Limits) -> None:
         self._chance = chance
+        self._node_count = node_count
         self._faults = FaultGenerator(chance, node_count, ("",))
+        self._request = Workload(chance, limits).request
         self._moves: list[Move] = []
         self._name_count = self._waited_us = 0
-        self._keys = "abc"[: chance.between(1, 3)]
-        self._session_percent = chance.among((30, 70, 100))
-        self._external_percent = chance.among((0, 30, 30, 100))
-        self._has_stragglers = chance.percent(40)
+        self._crash_verbs = subset(chance, ("kill", "power_loss", "power_loss", "stop"))
+        self._stalled_kinds = subset(chance, _KINDS)
+        self._enabled_faults: dict[str, bool] = {}
+        self._has_stragglers = chance.percent(60)
+        self._overtaking_percent = chance.among((0, 0, 15, 50))
+        self._suspended_percent = chance.among((0, 0, 20, 60))
+        self._tie_percent = chance.among((0, 0, 50))
+        # The stalls that still catch messages, and those that only keep their earlier messages.
+        self._open_stalls: list[str] = []
+        self._suspended_stalls: list[str] = []
 
     def plan(self, *, replaces: bool) -> list[Move]:
         chance = self._chance
         if self._has_stragglers:
-            self._add(Stall(_STRAGGLERS, percent=chance.between(1, 8)))
-        episodes = [self._usual_faults, self._gap, self._absence, self._rivals]
-        if chance.percent(50):
-            episodes = [self._rivals]
+            copies = chance.percent(60)
+            percent = chance.between(10, 40) if copies else chance.between(1, 8)
+            kinds = chance.among(((), self._stalled_kinds))
+            stall = Stall(_STRAGGLERS, kinds, percent=percent, copies=copies)
+            self._add(replace(stall, overtaking_percent=self._overtaking_percent))
+        races = [self._rivals, self._rivals, self._split, self._scramble]
+        others = [self._usual_faults, self._gap, self._absence, self._burst, self._blackout]
+        # Most bugs of consensus need a race, so half of the seeds spend all their time on one kind.
+        episodes = (
+            subset(chance, races + others, 45) if chance.percent(50) else (chance.among(races),)
+        )
         for _ in range(chance.between(3, 5)):
             self._requests(1, 2, within_ms=10)
             if replaces and chance.percent(60):
@@ -113,12 +148,23 @@ class _Generator:
     def _usual_faults(self) -> None:
         chance = self._chance
         for _ in range(chance.between(3, 10)):
-            for action in self._faults.draw():
+            for action in self._enabled_fault():
                 self._add(self._for_multi(action), chance.among((0, 3, 15, 100)))
             self._requests(0, 2, within_ms=3)
         if chance.percent(70):
             self._add(do.Heal(), 100)
             self._add(StartAll())
+
+    def _enabled_fault(self) -> list[do.Action]:
+        """Draw a single-decree fault or repair. Return nothing if this seed leaves its kind out."""
+        actions = self._faults.draw()
+        if not actions or isinstance(actions[0], do.Heal | do.Release):
+            return actions
+        first = actions[0]
+        kind = getattr(first, "verb", "") or getattr(first, "action", type(first).__name__)
+        if kind not in self._enabled_faults:
+            self._enabled_faults[kind] = kind in {"start", "resume"} or self._chance.percent(65)
+        return actions if self._enabled_faults[kind] else []
 
     def _gap(self) -> None:
         chance, name = self._chance, self._name("gap")
@@ -126,19 +172,19 @@ class _Generator:
         self._add(Stall(name, ("accept",), percent=percent, only_one_slot=True, drops=True), 40, 20)
         self._requests(2, 5, within_ms=2)
         self._add(self._crash(Role.LEADER, restarts=chance.percent(30)), 15, 3)
-        self._add(Deliver(name), 5, 4)
+        self._end_stall(name, 5, 4)
         self._requests(1, 2, within_ms=10)
         self._add(StartAll(), 60)
 
     def _absence(self) -> None:
         chance, name = self._chance, self._name("absence")
         absent = Target(Role.ANY, chance.word() % 1_000)
-        self._add(Stall(name, to=absent, drops=chance.percent(70)), 20)
+        self._stall(Stall(name, to=absent, drops=chance.percent(70)), 20)
         if chance.percent(40):
             self._add(Crash(self._crash_verb(), absent, restarts=False))
         self._requests(3, 8, within_ms=12)
         self._add(StartAll(), 30)
-        self._add(Deliver(name), 5, 4)
+        self._end_stall(name, 5, 4)
         self._add(EarlyTimeout(absent))
         self._add(self._request(_SAME))
         self._add(EarlyTimeout(_SAME))
@@ -155,7 +201,7 @@ class _Generator:
         last = [self._stall(Stall(self._name("deposing"), only_deposing=True))]
         stalls = []
         for _ in range(chance.among((1, 1, 2))):
-            self._challenge()
+            (self._tie if chance.percent(self._tie_percent) else self._challenge)()
             stalls.append(self._hinder_candidate())
             self._requests(0, 1, within_ms=4)
         self._challenge()
@@ -165,7 +211,7 @@ class _Generator:
             last += self._restart()
         for names in (stalls, last):
             while names:
-                self._add(Deliver(names.pop(chance.between(0, len(names) - 1))), 25)
+                self._end_stall(self._take(names), 25)
             self._wait(20, 10)
 
     def _challenge(self) -> None:
@@ -176,6 +222,13 @@ class _Generator:
         request, repeats = self._request(_SAME, "put"), self._chance.percent(80)
         self._add(replace(request, has_session=True, may_repeat=repeats, timeout_ms=2_000))
         self._add(EarlyTimeout(_SAME))
+
+    def _tie(self) -> None:
+        """Make nodes start elections before they hear of each other, so their rounds are equal."""
+        name = self._stall(Stall(self._name("tie"), ("prepare",)))
+        for _ in range(self._chance.between(2, 3)):
+            self._challenge()
+        self._add(Deliver(name), 5, 3)
 
     def _hinder_candidate(self) -> str:
         """Stall a phase of the last candidate's ballot, and return the name of the stall."""
@@ -197,6 +250,81 @@ class _Generator:
             return []
         return [self._stall(Stall(self._name("catch-up"), ("entries", "snapshot"), to=_SAME))]
 
+    def _split(self) -> None:
+        chance = self._chance
+        self._add(StartAll())
+        self._wait(40, 10)
+        name = self._stall(Stall(self._name("split"), side=self._side(), drops=chance.percent(70)))
+        self._requests(1, 3, within_ms=3, roles=(Role.LEADER,))
+        self._challenge()
+        self._wait(60, 10)
+        self._requests(0, 3, within_ms=5)
+        self._end_stall(name, 30)
+
+    def _side(self) -> tuple[Target, ...]:
+        second = self._target(Role.ANY)
+        is_pair = self._node_count > 3 and self._chance.percent(50)
+        return self._target(Role.LEADER), *[second] * is_pair
+
+    def _scramble(self) -> None:
+        chance = self._chance
+
+        def some_node() -> Target:
+            return self._target(chance.among(_ROLES))
+
+        kinds = (
+            self._stall_anything,
+            self._stall_anything,
+            self._challenge,
+            self._challenge,
+            self._tie,
+            lambda: self._add(EarlyTimeout(some_node()), 10),
+            lambda: self._add(self._crash(chance.among(_ROLES), restarts=chance.percent(85)), 10),
+            lambda: self._add(self._failpoint(some_node()), 5),
+            lambda: self._wait(chance.among((50, 50, 1_000)), 10),
+        )
+        enabled = (*subset(chance, kinds, 70), *[lambda: self._requests(1, 2, within_ms=8)] * 2)
+        for _ in range(chance.between(6, 16)):
+            chance.among(enabled)()
+            if self._open_stalls and chance.percent(20):
+                self._end_stall(self._take(self._open_stalls), 10)
+        self._add(StartAll(), 20)
+
+    def _stall_anything(self) -> None:
+        """Stall or lose a random class of messages, perhaps until a later episode."""
+        chance = self._chance
+        if len(self._open_stalls) == _MAX_OPEN_STALL_COUNT:
+            self._end_stall(self._open_stalls.pop(0), 5)
+        source, to = (
+            self._target(chance.among(_ROLES)) if chance.percent(45) else None for _ in range(2)
+        )
+        stall = Stall(
+            self._name("stall"),
+            () if (source or to) and chance.percent(50) else subset(chance, self._stalled_kinds),
+            source,
+            to,
+            percent=chance.among((30, 60, 100, 100)),
+            drops=chance.percent(30),
+        )
+        if chance.percent(20):
+            stall = replace(stall, kinds=(), to=None, only_own=True)
+        elif chance.percent(25):
+            stall = replace(stall, source=None, to=None, side=self._side())
+        self._open_stalls.append(self._stall(stall))
+
+    def _burst(self) -> None:
+        self._requests(5, 14, within_ms=self._chance.among((0, 1, 8)))
+        self._wait(60, 0)
+
+    def _blackout(self) -> None:
+        chance = self._chance
+        self._requests(1, 6, within_ms=6)
+        for index in range(self._node_count):
+            self._add(Crash(self._crash_verb(), Target(Role.ANY, index), restarts=False), 2)
+        self._add(StartAll(), 20)
+        self._requests(1, 2, within_ms=10)
+        self._wait(chance.among((5, 100)), 0)
+
     def _replacement(self) -> None:
         chance, node = self._chance, self._target(Role.ANY)
         if chance.percent(70):
@@ -206,7 +334,7 @@ class _Generator:
             self._add(ChangeDisk(chance.among(("lose", "lose", "corrupt", "new_disk")), node), 10)
             self._requests(0, 3, within_ms=5)
         for _ in range(chance.among((1, 1, 2, 3))):
-            stalls = [self._hinder_replacement(node)] if chance.percent(40) else []
+            stalls = [self._hinder_replacement(node)] if chance.percent(50) else []
             self._add(BeginReplacement(node, chance.among((300, 5_000, 5_000))), 10)
             for _ in range(chance.between(0, 4)):
                 self._disturb_replacement(node)
@@ -216,7 +344,7 @@ class _Generator:
                 # The new disk's vote must survive this, even if it was admitted a moment ago.
                 self._add(Crash("power_loss", node, restarts=True))
             for name in stalls:
-                self._add(Deliver(name), 30)
+                self._end_stall(name, 30)
             self._add(StartAll(), 20)
         if chance.percent(40):
             self._add(ChangeDisk("restore_disk", node), 10)
@@ -239,12 +367,10 @@ class _Generator:
         """Add one move shortly after the last, so that it falls between a replacement's steps."""
         chance, other = self._chance, self._target(Role.ANY)
         victim = chance.among((node, node, other, self._target(Role.LEADER)))
-        point = chance.among(("before_write", "before_sync", "after_sync"))
-        kind = chance.among(("", "snapshot", "entries", "commit", "accepted"))
         rarer: tuple[Action, ...] = BeginReplacement(other, 5_000), ChangeDisk("restore_disk", node)
         actions: tuple[Action, ...] = (
             Crash("power_loss", victim, restarts=chance.percent(80)),
-            ArmFailpoint(victim, point, kind),
+            self._failpoint(victim),
             InterruptReplacements(),
             chance.among(rarer),
             *(self._request(at) for at in (node, other, other)),
@@ -278,13 +404,31 @@ class _Generator:
         self._moves.append(Move(after_us, action))
         if self._has_stragglers and most_ms and chance.percent(25):
             self._moves.append(Move(0, Deliver(_STRAGGLERS, chance.word() % 1_000)))
+        if self._suspended_stalls and most_ms and chance.percent(6):
+            self._moves.append(Move(0, Deliver(self._take(self._suspended_stalls))))
 
     def _wait(self, most_ms: int, least_ms: int) -> None:
         self._waited_us += self._chance.between(least_ms * 1_000, most_ms * 1_000)
 
-    def _stall(self, stall: Stall) -> str:
-        self._add(stall)
+    def _stall(self, stall: Stall, most_ms: int = 0) -> str:
+        self._add(stall, most_ms)
         return stall.name
+
+    def _end_stall(self, name: str, most_ms: int, least_ms: int = 0) -> None:
+        """Let new messages pass a stall. Deliver its messages now, or at some later move."""
+        if self._chance.percent(self._suspended_percent):
+            self._add(Suspend(name, self._overtaking_percent), most_ms, least_ms)
+            self._suspended_stalls.append(name)
+        else:
+            self._add(Deliver(name), most_ms, least_ms)
+
+    def _take(self, names: list[str]) -> str:
+        return names.pop(self._chance.between(0, len(names) - 1))
+
+    def _failpoint(self, at: Target) -> ArmFailpoint:
+        point = self._chance.among(("before_write", "before_sync", "after_sync"))
+        kinds = "", "prepare", "accept", "accepted", "commit", "entries", "snapshot"
+        return ArmFailpoint(at, point, self._chance.among(kinds))
 
     def _requests(
         self, least: int, most: int, *, within_ms: int, roles: Sequence[Role] = _CALLED
@@ -292,29 +436,11 @@ class _Generator:
         for _ in range(self._chance.between(least, most)):
             self._add(self._request(self._target(self._chance.among(roles))), within_ms)
 
-    def _request(self, at: Target, op: str = "") -> Request:
-        chance = self._chance
-        op = op or chance.among(_OPS)
-        writes_value = op == "put" or (op == "cas" and chance.percent(85))
-        has_session = op in WRITES and chance.percent(self._session_percent)
-        return Request(
-            at,
-            op,
-            chance.among(self._keys),
-            value=self._name("v") if writes_value else None,
-            compare=chance.among(("value", *COMPARED)) if op == "cas" else None,
-            has_session=has_session,
-            retry_count=chance.between(0, 3) if has_session else 0,
-            # A `command_invoked` event cannot describe a range, so only external clients send one.
-            is_external=op == "range" or chance.percent(self._external_percent),
-            timeout_ms=chance.among((20, 200, 2_000, 2_000)),
-        )
-
     def _crash(self, role: Role, *, restarts: bool) -> Crash:
         return Crash(self._crash_verb(), self._target(role), restarts)
 
     def _crash_verb(self) -> str:
-        return self._chance.among(("kill", "kill", "power_loss", "power_loss", "stop"))
+        return self._chance.among(self._crash_verbs)
 
     def _for_multi(self, action: do.Action) -> do.Action:
         """Adapt a single-decree fault, so that it names a Multi-Paxos message kind."""

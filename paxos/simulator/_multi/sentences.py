@@ -2,6 +2,7 @@
 
 import json
 from dataclasses import fields
+from typing import Final
 
 from paxos._multi.commands import Command
 from paxos.protocol import NodeId, node_name
@@ -9,30 +10,46 @@ from paxos.scenario import model as do
 from paxos.scenario._multi.actions import NewDisk, RestoreDisk
 from paxos.simulator._multi.moves import Stall
 
+_SHOWN_CHARACTER_COUNT: Final = 12
+
 
 def describe_request(command: Command, node: str) -> str:
     """Describe a client's call."""
-    text = f"{command.op} {command.key}"
+    text = f"{command.op} {_shown(command.key)}"
     if command.op == "cas":
-        change = "delete it" if command.value is None else f"write {command.value}"
-        text += f": if its {command.compare} is {command.expected!r}, {change}"
+        change = "delete it" if command.value is None else f"write {_shown(command.value)}"
+        text += f": if its {command.compare} is {_shown(command.expected)}, {change}"
     elif command.value is not None:
-        text += f" = {command.value}"
+        text += f" = {_shown(command.value)}"
+    elif command.end is not None:
+        text += f" up to {_shown(command.end)}"
     session = f" (session {command.session}, number {command.number})" if command.session else ""
     return f"client to {node}: {text}{session}"
 
 
-def describe_stall(stall: Stall, source: NodeId | None, to: NodeId | None) -> str:
+def _shown(text: object) -> str:
+    if not isinstance(text, str) or (text.isalnum() and len(text) <= _SHOWN_CHARACTER_COUNT):
+        return str(text)
+    rest = f"... ({len(text):,} characters)" if len(text) > _SHOWN_CHARACTER_COUNT else ""
+    return repr(text[:_SHOWN_CHARACTER_COUNT]) + rest
+
+
+def describe_stall(
+    stall: Stall, source: NodeId | None, to: NodeId | None, side: frozenset[NodeId]
+) -> str:
     """Describe a stall between the nodes that were selected for it."""
     phrases: list[str | int | None] = [
-        "drop" if stall.drops else "stall",
+        "drop" if stall.drops else "keep a copy of" if stall.copies else "stall",
         "all" if stall.percent == 100 else f"{stall.percent} % of",
         " and ".join(kind.title() for kind in stall.kinds),
         "messages",
         source and f"from {node_name(source)}",
         to and f"to {node_name(to)}",
+        bool(side) and f"between {' '.join(map(node_name, sorted(side)))} and the others",
+        stall.only_own and "that a node sends to itself",
         stall.only_one_slot and "of the next slot",
         stall.only_deposing and "that would end their receiver's ballot",
+        stall.overtaking_percent and "until a similar one arrives",
     ]
     return f"{' '.join(str(one) for one in phrases if one)} ({stall.name})"
 

@@ -18,6 +18,10 @@ from pathlib import Path
 from tests.benchmarks.mutants import judges, results
 from tests.benchmarks.mutants.catalogue import all_mutants
 
+# Half of all mutants drop an argument or pass None. Nearly all of those crash the first time they
+# run, so they would make any judge look good.
+SKIPPED_OPERATORS = ["argument.removal"]
+
 
 def parse_arguments():
     parser = argparse.ArgumentParser("make mutants MUTANTS_ARGS=", description=__doc__)
@@ -29,7 +33,7 @@ def parse_arguments():
     add("--only", nargs="+", help="mutants' names, or results files for their uncaught mutants")
     add("--results", type=Path, help="results file (default: logs/mutants/seed-SEED.jsonl)")
     add("--judge", choices=judges.CAUGHT, help="run only the judges that use this command")
-    add("--skip-operator", nargs="+", default=[], help="operators to leave out of the sample")
+    add("--skip-operator", nargs="*", default=SKIPPED_OPERATORS, help="operators to leave out")
     add("--skip-baseline", action="store_true", help="do not judge the unmutated code first")
     add("--list", action="store_true", help="only count the mutants by file and by operator")
     options = parser.parse_args()

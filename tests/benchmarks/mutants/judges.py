@@ -13,8 +13,8 @@ from pathlib import Path
 
 # Each judge does a fixed amount of work in one process, so results do not depend on the load.
 JUDGES = (
-    "fuzz --protocol multi --jobs 1 --seeds 1..100",
-    "fuzz --protocol multi --jobs 1 --seeds 101..200 --replace",
+    "fuzz --protocol multi --jobs 1 --seeds 1..150",
+    "fuzz --protocol multi --jobs 1 --seeds 151..200 --replace",
     "explore --protocol multi",
 )
 CPU_LIMIT_S = 180

@@ -10,6 +10,7 @@ from click.testing import CliRunner
 from orchestrator.__main__ import app
 from orchestrator.utils.paths import HOME_VARIABLE
 from paxos.checker import check_path
+from paxos.simulator._multi.coverage import COUNTED
 
 
 def _fuzz(home, *arguments):
@@ -29,8 +30,12 @@ class TestFuzzMulti:
         output = _fuzz(tmp_path, "--seeds", "2..2", "--replace").output
         assert re.search(r"replacements finished +[1-9]", output)
         assert "--replace" in output.partition("Again:")[2]
-        totals = json.loads(_fuzz(tmp_path, "--seeds", "2..2", "--json").stdout)["totals"]
-        assert "replacements" not in totals
+
+    def test_the_summary_names_the_rare_events_that_no_seed_reached(self, tmp_path):
+        report = json.loads(_fuzz(tmp_path, "--seeds", "1..1", "--json").stdout)
+        assert report["unseen"] == [name for name, count in report["totals"].items() if not count]
+        text = " ".join(_fuzz(tmp_path, "--seeds", "1..1").output.split())
+        assert COUNTED[report["unseen"][0]] in text.partition("Not seen in any seed")[2]
 
     @pytest.mark.parametrize("jobs", ["1", "2"])
     def test_time_limit_ends_the_run_after_the_current_seed(self, tmp_path, jobs):
@@ -43,7 +48,7 @@ class TestFuzzMulti:
         result = _fuzz(tmp_path, "--seeds", "1..5", "--variant", "leader-reads-alone", "--json")
         assert result.exit_code == 1
         found = json.loads(result.stdout)["found"]
-        assert (found["seed"], found["rule"]) == (1, "L3")
+        assert found["rule"] == "L3"
         assert found["commands"] < found["commands_before"]
         folder = Path(found["folder"])
         assert check_path(folder).violations[0].rule == "L3"

@@ -16,10 +16,10 @@ from paxos.checker._multi.start import START_FILE, Start
 from paxos.checker.reader import collect
 from paxos.checker.table import Run
 from paxos.events import encode
-from paxos.parts import parts_of
 from paxos.simulator._multi.fuzz import run_seed
 from paxos.variants._multi import VARIANTS
 from tests.support.multi.cluster import Cluster, random_run
+from tests.support.multi.fuzzing import first_outcome, outcome_of
 from tests.support.multi.logs import (
     check_part,
     edited,
@@ -33,8 +33,6 @@ from tests.support.multi.parts import check_in_parts, pieces_at_lags
 from tests.support.thorough import THOROUGH
 
 MEMBERS = ["n1", "n2", "n3"]
-CAUGHT_BY_SEED = {"commit-any-ballot": 5, "applied-slot-reused": 101}
-"""The seed that exposes a variant, where that is not seed 1."""
 
 
 def in_parts(outcome, seed):
@@ -61,12 +59,11 @@ def test_correct_run_is_checked_as_fully_in_parts(seed, monkeypatch):
 @pytest.mark.parametrize("variant", VARIANTS)
 def test_broken_variant_violates_the_same_rules_in_parts(variant, monkeypatch):
     monkeypatch.setattr(handover, "MIN_SLOT_COUNT", 2)
-    caught = CAUGHT_BY_SEED.get(variant, 1)
-    # With this seed, a write is proposed again after the model has lost track of the slots.
-    short = {caught, 2} if variant == "past-the-stop" else {caught}
-    for seed in {caught, *range(1, 12)} if THOROUGH else short:
-        outcome = run_seed(seed, parts_of(variant, protocol="multi"))
-        assert outcome.verdict.violations or seed != caught
+    caught = first_outcome(variant).plan.seed
+    # In many seeds of this variant, a write is proposed again after the model has lost track.
+    more_count = 11 if THOROUGH else 4 * (variant == "past-the-stop")
+    for seed in {caught, *range(1, more_count + 1)}:
+        outcome = outcome_of(variant, seed)
         parts = in_parts(outcome, seed)
         assert set().union(*map(violated, parts)) == violated(outcome.verdict), seed
 

@@ -1,40 +1,44 @@
-"""The Multi-Paxos fuzzer: the correct protocol passes, and the log checker catches each variant.
+"""The Multi-Paxos fuzzer: the correct protocol passes, and each kind of mistake is found."""
 
-A change to the plans or to the protocol's messages can move a pinned seed. To find the new one,
-run ``paxos-lab fuzz --protocol multi --variant NAME --seeds 1..500``.
-"""
+from dataclasses import replace
 
 import pytest
 
+from paxos._multi import commands, recorder
 from paxos._multi.clients import Clients
+from paxos._multi.context import Context
 from paxos._multi.leader import Leader
+from paxos._multi.learner import Learner
+from paxos._multi.limits import LIMITS
 from paxos._multi.store import Store
 from paxos.events import problems
 from paxos.parts import parts_of
-from paxos.simulator._multi.fuzz import (
-    COUNTED_WITH_REPLACEMENTS,
-    MultiTally,
-    find,
-    run_plan,
-    run_seed,
-    shrink,
-)
+from paxos.simulator._multi import liveness
+from paxos.simulator._multi.fuzz import MultiTally, find, run_plan, run_seed, shrink
+from paxos.simulator._multi.plan import make_plan
 from paxos.variants._multi import VARIANTS
+from tests.support.multi.fuzzing import first_outcome
+from tests.support.multi.logs import violated
 from tests.support.thorough import THOROUGH
 
 CATCHES = [
-    ("leader-reads-alone", 1, {"L3"}),
-    ("leader-reads-alone", 5, {"L3", "linearizable"}),
-    ("no-sessions", 1, {"L2"}),
-    ("promise-one-slot", 1, {"R1"}),
-    ("commit-any-ballot", 5, {"R5", "agreement", "L1"}),
-    ("votes-after-compaction", 1, {"R2"}),
-    ("applied-slot-reused", 101, {"R5", "agreement", "L1"}),
-    ("snapshot-without-sessions", 1, {"L2"}),
-    ("checkpoint-drops-tail", 1, {"R6"}),
-    ("new-disk-votes", 1, {"R1", "R2"}),
-    ("past-the-stop", 1, {"L1", "R1"}),
+    ("leader-reads-alone", {"L3", "linearizable"}),
+    ("no-sessions", {"L2"}),
+    ("promise-one-slot", {"R1"}),
+    ("commit-any-ballot", {"R5", "agreement", "L1"}),
+    ("votes-after-compaction", {"R2"}),
+    ("applied-slot-reused", {"R5", "agreement", "L1"}),
+    ("snapshot-without-sessions", {"L2"}),
+    ("checkpoint-drops-tail", {"R6"}),
+    ("new-disk-votes", {"R1", "R2"}),
+    ("past-the-stop", {"L1", "R1"}),
 ]
+SEEDS = range(1, 60)
+
+
+@pytest.fixture
+def fails_quickly(monkeypatch):
+    monkeypatch.setattr(liveness, "LIVENESS_EVENT_COUNT", 2_000)
 
 
 class TestCorrectProtocol:
@@ -42,66 +46,104 @@ class TestCorrectProtocol:
     def test_no_seed_fails_and_everything_happens_sometimes(self):
         """A fuzzer that never reaches a situation shows nothing about it."""
         tally = MultiTally()
-        failed = find(range(1, 201 if THOROUGH else 37), tally=tally)
+        failed = find(range(1, 1_001 if THOROUGH else 101), tally=tally)
         assert failed is None, (failed.plan.seed, failed.rule, failed.problem)
-        assert tally.unknown_count == 0
         assert tally.unseen == ()
-
-    @pytest.mark.slow
-    def test_no_seed_fails_with_replacements_and_each_kind_happens(self):
-        """Replacements finish, are interrupted, refused and resumed, and old disks return."""
-        tally = MultiTally(facts=tuple(COUNTED_WITH_REPLACEMENTS))
-        failed = find(range(1, 41 if THOROUGH else 13), tally=tally, replaces=True)
-        assert failed is None, (failed.plan.seed, failed.rule, failed.problem)
-        assert tally.unknown_count == 0
-        assert tally.unseen == ()
-
-    def test_a_node_that_gets_no_vote_back_violates_liveness(self, monkeypatch):
-        """The other nodes would go on answering without it."""
-        monkeypatch.setattr(Store, "is_current", lambda *_: False)
-        monkeypatch.setattr("paxos.simulator._multi.run.LIVENESS_EVENT_COUNT", 500)
-        outcome = run_seed(2, replaces=True)
-        assert "did not finish" in outcome.problem
-
-    def test_a_duplicate_call_may_share_an_answer_that_is_already_due(self):
-        """In this seed the client gets the first answer, although its call is logged after it."""
-        assert run_seed(386).verdict.ok
 
     def test_a_seed_always_gives_the_same_valid_log(self):
         """Replay by seed depends on this."""
-        lines = run_seed(2).lines
-        assert lines == run_seed(2).lines
-        assert [problem for line in lines for problem in problems(line)] == []
+        for seed in range(1, 4):
+            lines = run_seed(seed).lines
+            assert lines == run_seed(seed).lines
+            assert [problem for line in lines for problem in problems(line)] == []
+
+    def test_each_seed_leaves_some_features_out(self):
+        plans = [make_plan(seed) for seed in SEEDS]
+        kinds = [frozenset(type(move.action) for move in plan.commands) for plan in plans]
+        assert len(set(kinds)) > 10
+        assert {plan.limits == LIMITS for plan in plans} == {True, False}
+        assert {plan.replaces for plan in plans} == {True, False}
+        assert all(make_plan(seed, replaces=True).replaces for seed in SEEDS)
+
+
+@pytest.mark.usefixtures("fails_quickly")
+class TestPlantedMistakes:
+    def test_a_node_that_gets_no_vote_back_violates_liveness(self, monkeypatch):
+        """The other nodes would go on answering without it."""
+        monkeypatch.setattr(Store, "is_current", lambda *_: False)
+        assert "did not finish" in find(SEEDS, replaces=True).problem
 
     def test_a_node_that_does_not_answer_violates_liveness(self, monkeypatch):
         """Safety alone would accept a cluster that does nothing."""
         monkeypatch.setattr(Clients, "answer", lambda *_: None)
-        monkeypatch.setattr("paxos.simulator._multi.run.LIVENESS_EVENT_COUNT", 500)
-        outcome = run_seed(2)
-        assert outcome.rule == "liveness"
-        assert outcome.problem.endswith("did not answer")
+        assert find(SEEDS).rule == "liveness"
+
+    def test_a_mistake_that_healing_hides_is_found_under_lasting_faults(self, monkeypatch):
+        """Without detours, a node that is cut off from the leader cannot get its command there."""
+        monkeypatch.setattr(Clients, "take_detour", lambda *_: None)
+        found = find(SEEDS)
+        assert "reached a majority" in found.problem
+        assert run_plan(replace(found.plan, lasting=None)).rule is None
 
     def test_a_broken_invariant_fails_the_seed(self, monkeypatch):
         """The assertion becomes a result that can be shrunk."""
         monkeypatch.setattr(Leader, "on_applied", lambda *_: None)
-        assert find([2]).rule == "invariant"
+        assert find(SEEDS).rule == "invariant"
+
+    def test_an_exception_fails_the_seed_and_names_its_place(self, monkeypatch):
+        monkeypatch.setattr(Leader, "outranks", None)
+        found = find(SEEDS)
+        assert found.rule == "exception"
+        assert "leader.py" in found.problem
+
+    def test_a_message_above_the_limit_is_found(self, monkeypatch):
+        """A real node would refuse it, every time that it is sent again."""
+        monkeypatch.setattr(Context, "fitting_count", lambda _self, values: len(list(values)))
+        assert "so large" in find(SEEDS).problem
+
+    def test_a_store_that_ignores_its_limit_of_sessions_is_found(self, monkeypatch):
+        monkeypatch.setattr(
+            Store, "client_session_count", property(lambda _: 0, lambda *_: None), raising=False
+        )
+        assert find(SEEDS).rule in {"L2", "L3"}
+
+    def test_a_log_that_is_never_compacted_is_found(self, monkeypatch):
+        monkeypatch.setattr(Learner, "is_checkpoint_due", lambda _self: False)
+        assert "checkpoints" in find(SEEDS).problem
+
+    def test_a_malformed_command_that_is_not_refused_is_found(self, monkeypatch):
+        monkeypatch.setattr(commands, "_validate_number", lambda *_: None)
+        assert find(SEEDS) is not None
+
+    def test_a_log_that_cannot_be_checked_is_a_finding(self, monkeypatch):
+        """Here the log hides what each slot holds, so the checker's model cannot follow."""
+        recorded = recorder.effect_event
+
+        def with_unknown_operations(*arguments):
+            event = recorded(*arguments)
+            for command in event.get("commands", ()) if event else ():
+                command["op"] = "unknown"
+            return event
+
+        monkeypatch.setattr(recorder, "effect_event", with_unknown_operations)
+        assert find(SEEDS).rule == "not checked"
 
 
 class TestVariants:
-    def test_every_variant_has_a_pinned_seed(self):
+    def test_every_variant_has_a_case(self):
         """A new variant must be found too."""
-        assert {variant for variant, _, _ in CATCHES} == set(VARIANTS)
+        assert {variant for variant, _ in CATCHES} == set(VARIANTS)
 
-    @pytest.mark.parametrize(("variant", "seed", "rules"), CATCHES)
-    def test_log_checker_catches_each_variant(self, variant, seed, rules):
-        outcome = run_seed(seed, parts_of(variant, protocol="multi"))
-        assert rules <= {violation.rule for violation in outcome.verdict.violations}
+    @pytest.mark.parametrize(("variant", "rules"), CATCHES)
+    def test_log_checker_catches_each_variant(self, variant, rules):
+        assert first_outcome(variant, lambda verdict: rules <= violated(verdict))
 
     def test_a_shrunk_plan_is_shorter_and_violates_the_same_rule(self):
         """Shrinking stops at its limit with the best plan so far."""
         parts = parts_of("promise-one-slot", protocol="multi")
-        found = run_seed(1, parts)
-        least, run_count = shrink(found, parts, run_limit=6)
-        assert run_count == 6
+        found = first_outcome("promise-one-slot")
+        least, run_count = shrink(found, parts, run_limit=12)
+        assert run_count == 12
         assert len(least.plan.commands) < len(found.plan.commands)
+        assert not least.plan.checks_liveness
         assert run_plan(least.plan, parts).rule == found.rule

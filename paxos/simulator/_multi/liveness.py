@@ -1,0 +1,256 @@
+"""The end of a fuzz run: the cluster must make progress under lasting faults, and after healing.
+
+Healing everything first would hide many mistakes, because each link that comes up and each node
+that restarts makes the nodes repeat their messages. So some faults first stay for good, as in the
+liveness mode of TigerBeetle's simulator. For the same reason only one client calls at a time: a
+second client's command could rescue the first.
+"""
+
+from collections import Counter
+from collections.abc import Callable, Iterable
+from dataclasses import asdict, replace
+from itertools import permutations
+from typing import Final
+
+from paxos._multi.context import Settings
+from paxos._multi.replica import Replica
+from paxos._multi.store import session_owner
+from paxos.chance import Chance
+from paxos.lab.world import MS, SECOND
+from paxos.protocol import NodeId, majority, node_name
+from paxos.scenario import model as do
+from paxos.simulator._multi.moves import LastingFaults, Request, Role, Target
+from paxos.simulator._multi.run import PlanRun
+
+LIVENESS_S: Final = 60
+"""The time limit for each node to answer after all faults are healed, and then to become idle."""
+LASTING_S: Final = 300
+"""The time limit for an answer under lasting faults, where several elections may have to fail."""
+LIVENESS_EVENT_COUNT: Final = 20_000
+"""The event limit for each such wait, so that a cluster that is busy in vain fails quickly."""
+
+_LASTING_CALL_COUNT: Final = 2
+_RETRY_MS: Final = 50
+_SLOW_SYNC_US: Final = 400_000
+"""Three of these syncs still fit in four default election timeouts."""
+_FINAL_ROUND_COUNT: Final = 4
+"""How often a replacement is tried after healing. It may have to wait for that of another node."""
+
+
+class NotLive(Exception):
+    """The cluster did not do in time what it guarantees. The message says what."""
+
+
+class LivenessCheck:
+    """The last phases of one run.
+
+    Attributes:
+        settled_s: the longest time that a node took to answer after all faults were healed.
+        lasting_answer_count: the number of answers under lasting faults.
+    """
+
+    def __init__(self, run: PlanRun) -> None:
+        self._run, self._world = run, run.world
+        self._chance = Chance(run.plan.seed + (1 << 32))
+        self._call_count = 0
+        self.settled_s = 0.0
+        self.lasting_answer_count = 0
+
+    def perform(self) -> None:
+        """Require progress under the plan's lasting faults, and then without any fault.
+
+        Raises:
+            NotLive: there was none.
+        """
+        run, world = self._run, self._world
+        healthy = world.conditions = replace(world.conditions, loss_percent=0, duplicate_percent=0)
+        if run.plan.lasting is not None:
+            self._check_lasting(run.plan.lasting)
+            world.conditions = healthy
+        run.stalls.end_all()
+        run.fault(do.Heal())
+        for number in world.members:
+            self._revive(number)
+        self._finish_replacements()
+        run.note("all faults are healed, and each running node in turn gets a request")
+        up = {number: node.replica for number, node in world.processes.items() if node.replica}
+        assert len(up) >= majority(len(world.members)), "a plan destroys only a minority of disks"
+        if self._chance.percent(50):
+            self._await_idle()
+        for number in self._shuffled(up):
+            began_ns = world.now_ns
+            if not self._is_answered(number, LIVENESS_S * 1_000, LIVENESS_S):
+                raise NotLive(f"after all faults were healed, {node_name(number)} did not answer")
+            self.settled_s = max(self.settled_s, (world.now_ns - began_ns) / SECOND)
+        self._await_idle()
+        self._check_end_state(up)
+
+    # --- lasting faults ---------------------------------------------------------------
+
+    def _check_lasting(self, faults: LastingFaults) -> None:
+        """Check the guarantee in "Progress" of ``docs/explanation/multi-paxos.md``.
+
+        One voting node, the hub, keeps working links to a majority. Its clients and those of its
+        neighbours must get answers, whatever has become of the other nodes and links.
+        """
+        run, world = self._run, self._world
+        run.stalls.end_all(drops=faults.drops_stalled)
+        run.heal(run.faults.rules)
+        core = self._revive_quorum()
+        if not core:
+            return
+        hub = core[0]
+        for number in world.members:
+            if number not in core:
+                self._freeze_node(number, faults.down_percent)
+        blocked = self._freeze_links(core, faults.cut_percent)
+        if faults.has_slow_disks:
+            run.fault(do.Configure(tuple(asdict(Settings()).items())))
+            slow = {"sync_least_us": _SLOW_SYNC_US // 2, "sync_most_us": _SLOW_SYNC_US}
+            world.conditions = replace(world.conditions, **slow)
+            run.note(f"each sync takes up to {_SLOW_SYNC_US // 1_000} ms")
+        others = ", ".join(map(node_name, sorted(core[1:])))
+        run.note(f"the faults stay as they are; {node_name(hub)} has working links to {others}")
+        run.wait(faults.quiet_ms * MS)
+        served = [
+            node.node_id
+            for node in world.running()
+            if not {(hub, node.node_id), (node.node_id, hub)} & blocked
+        ]
+        deadline_ms = LASTING_S * 1_000 if faults.has_slow_disks else faults.deadline_ms
+        for number in self._shuffled(served)[:_LASTING_CALL_COUNT]:
+            if not self._is_answered(number, deadline_ms, LASTING_S):
+                reach = "it" if number == hub else f"its neighbour {node_name(hub)}"
+                raise NotLive(
+                    f"{node_name(number)} did not answer, although {reach} reached a majority"
+                )
+            self.lasting_answer_count += 1
+
+    def _revive_quorum(self) -> list[NodeId]:
+        """Bring a random quorum of voting nodes into working order, and return it.
+
+        Return nothing if replacements in progress leave it open which nodes vote.
+        """
+        core: list[NodeId] = []
+        for number in self._shuffled(self._world.members):
+            if node_name(number) not in self._run.disks.unsettled:
+                self._revive(number)
+                core += [number] if self._world.processes[number].up else []
+            if len(core) == majority(len(self._world.members)):
+                return core
+        return []
+
+    def _freeze_node(self, number: NodeId, down_percent: int) -> None:
+        node = self._world.processes[number]
+        if node.up and (node.armed or node.disk.sync_fails or node.dying):
+            self._revive(number)
+        if self._chance.percent(down_percent):
+            self._run.fault(do.Command(self._chance.among(("kill", "pause")), (node.name,)))
+
+    def _freeze_links(self, core: list[NodeId], cut_percent: int) -> set[tuple[NodeId, NodeId]]:
+        """Break random links besides the hub's, and return all blocked directions."""
+        run, chance, members = self._run, self._chance, self._world.members
+        needed = {way for peer in core[1:] for way in ((core[0], peer), (peer, core[0]))}
+        is_symmetric, actions = (
+            chance.percent(70),
+            chance.among((["cut"], ["drop"], ["cut", "drop"])),
+        )
+        blocked: set[tuple[NodeId, NodeId]] = set()
+        for source, to in permutations(members, 2):
+            is_mirror = is_symmetric and source > to
+            is_broken = (to, source) in blocked if is_mirror else chance.percent(cut_percent)
+            if is_broken and (source, to) not in needed:
+                blocked.add((source, to))
+        for source in members:
+            if names := tuple(node_name(to) for to in members if (source, to) in blocked):
+                name = node_name(source)
+                action = chance.among(actions)
+                run.fault(do.GateRule(action, f"lasting-{name}", (name,), names, percent=100))
+        cuts = self._world.network.cuts
+        run.heal([name for name in run.faults.cuts if cuts[name] & needed])
+        return blocked.union(*cuts.values())
+
+    # --- healing ----------------------------------------------------------------------
+
+    def _revive(self, number: NodeId) -> None:
+        """Resume or start a node. Restart it if it has a pending failpoint or sync failure."""
+        fault, node = self._run.fault, self._world.processes[number]
+        if node.paused:
+            fault(do.Command("resume", (node.name,)))
+        if node.up and (node.armed or node.disk.sync_fails):
+            fault(do.Command("kill", (node.name,)))
+        if node.dying:
+            # A failpoint ends this node once its last message arrives or is lost.
+            fault(do.Exits(node.name))
+        if not node.up:
+            fault(do.Command("start", (node.name,)))
+
+    def _finish_replacements(self) -> None:
+        """Replace every disk that may lack a vote."""
+        run, disks = self._run, self._run.disks
+        disks.interrupt()
+        for _ in range(_FINAL_ROUND_COUNT):
+            for name in disks.unsettled:
+                run.replace(name, LIVENESS_S * 1_000)
+                self._run_until(lambda: not disks.is_replacing, LIVENESS_S)
+                if disks.interrupt():
+                    raise NotLive(f"the replacement of {name} did not finish")
+        if disks.unsettled:
+            raise NotLive(f"{', '.join(disks.unsettled)} could not be replaced")
+
+    # --- requirements -----------------------------------------------------------------
+
+    def _is_answered(self, number: NodeId, deadline_ms: int, limit_s: int) -> bool:
+        """Call one node again and again, and return whether it answered within the limit."""
+        run, world = self._run, self._world
+        self._call_count += 1
+        is_write, is_answered = self._chance.percent(50), False
+
+        def call() -> None:
+            replica = world.processes[number].replica
+            # A node without a vote refuses a write that has no session.
+            may_write = is_write and replica is not None and replica.learner.votes
+            op, value = ("put", f"last-{self._call_count}") if may_write else ("get", None)
+            request = Request(Target(Role.ANY), op, "a", value, timeout_ms=deadline_ms)
+            run.clients.send(request, number, on_end)
+
+        def on_end(has_result: bool) -> None:
+            nonlocal is_answered
+            is_answered = has_result
+            if not has_result:
+                world.after(_RETRY_MS * MS, call)
+
+        call()
+        return self._run_until(lambda: is_answered, limit_s)
+
+    def _await_idle(self) -> None:
+        # The timeout of each answered call is still scheduled, so wait for longer than that.
+        if not self._run_until(lambda: self._world.next_ns() is None, LIVENESS_S + LASTING_S):
+            raise NotLive("after all faults were healed, the cluster did not become idle")
+
+    def _check_end_state(self, up: dict[NodeId, Replica]) -> None:
+        """Check that the idle nodes have converged, and have freed what they no longer need."""
+        run = self._run
+        last_slot = max(replica.learner.applied for replica in up.values())
+        for number in self._world.members:
+            name, replica = node_name(number), up.get(number)
+            if run.plan.replaces and not (replica and replica.learner.votes):
+                raise NotLive(f"{name} did not get a vote back")
+            if replica is None:
+                continue
+            learner = replica.learner
+            if learner.applied < last_slot:
+                raise NotLive(f"the cluster is idle, but {name} did not apply the last slot")
+            assert len(learner.log) <= 2 * run.longest_checkpoint_interval, (
+                f"{name} keeps {len(learner.log)} slots, which is more than two checkpoints span"
+            )
+            lenders = Counter(filter(None, map(session_owner, learner.store.sessions)))
+            assert max(lenders.values(), default=0) <= run.plan.limits.open_call_count, (
+                "a node has lent more sessions than it may have open calls"
+            )
+
+    def _run_until(self, is_done: Callable[[], bool], limit_s: int) -> bool:
+        return self._run.run_until(is_done, limit_s * SECOND, LIVENESS_EVENT_COUNT)
+
+    def _shuffled(self, nodes: Iterable[NodeId]) -> list[NodeId]:
+        return sorted(nodes, key=lambda _node: self._chance.word())

@@ -1,0 +1,106 @@
+"""The random client requests of a fuzz plan."""
+
+from dataclasses import replace
+from typing import Any, Final
+
+from paxos._multi.commands import COMPARED, WRITES
+from paxos._multi.limits import LIMITS, Limits
+from paxos.chance import Chance
+from paxos.simulator._multi.moves import Request, Target
+from paxos.simulator._multi.swarm import subset
+
+# The documented limits. They are repeated here, so that a change to the node's own is noticed.
+_KEY_BYTES: Final = 1024
+_VALUE_BYTES: Final = 32 * 1024
+_LARGEST_NUMBER: Final = 2**62
+
+_OPS: Final = ("put", "cas", "cas", "delete", "get", "get", "get", "range")
+_KEYS: Final = ("abc", "abc", ("é", "z", "\U0001f600", "\uffee"), ("a", "a\x00", 'a"/\\', "a/b"))
+_FILLERS: Final = ("x", "é", "\U0001f600", '"', "\x01", "\u2028")
+"""Characters that take 1 to 6 bytes in a batch."""
+_COMMAND_OVERHEAD_BYTES: Final = 220
+
+_MALFORMED: Final[tuple[dict[str, Any], ...]] = (
+    {"op": "append"},
+    {"key": ""},
+    {"key": "é" * (_KEY_BYTES // 2) + "k"},
+    {"key": 7},
+    {"value": None},
+    {"value": "é" * (_VALUE_BYTES // 2) + "v"},
+    {"value": "\ud800"},
+    {"end": "z"},
+    {"op": "get"},
+    {"op": "range", "value": None, "end": "z" * (_KEY_BYTES + 1)},
+    {"op": "cas", "compare": "value"},
+    {"op": "cas", "compare": "size", "expected": 1},
+    {"op": "cas", "compare": "value", "expected": 1},
+    {"op": "cas", "compare": "value", "expected": "v" * (_VALUE_BYTES + 1)},
+    {"op": "cas", "compare": "version", "expected": "1"},
+    {"op": "cas", "compare": "version", "expected": -1},
+    {"op": "admit", "key": "n1", "value": "a/b", "expected": 0},
+    {"session": "n1/original/1", "number": 1},
+    {"session": "s" * 65, "number": 1},
+    {"session": "s", "number": -1},
+    {"session": "s", "number": _LARGEST_NUMBER + 1},
+)
+"""Changes that each turn a valid ``put`` into a command that a node must refuse."""
+
+
+class Workload:
+    """A source of requests, with one seed's own mix of operations, keys and values."""
+
+    def __init__(self, chance: Chance, limits: Limits) -> None:
+        self._chance = chance
+        self._ops = ("put", *subset(chance, _OPS, 65))
+        self._keys = list(subset(chance, chance.among(_KEYS), 65))
+        self._session_percent = chance.among((0, 30, 70, 100))
+        self._external_percent = chance.among((0, 30, 30, 100))
+        self._malformed_percent = chance.among((0, 0, 0, 15))
+        self._timeouts_ms = subset(chance, (20, 200, 2_000, 2_000), 70)
+        self._value_count = 0
+        # A `cas` holds two values, and every command must fit in a batch.
+        fitting_bytes = (limits.message_bytes - _COMMAND_OVERHEAD_BYTES) // 2
+        self._padded_bytes = min(chance.among((0, 0, 60, 600)), fitting_bytes)
+        self._has_largest = limits.message_bytes == LIMITS.message_bytes and chance.percent(6)
+        if self._has_largest:
+            self._keys.append("é" * (_KEY_BYTES // 2))
+
+    def request(self, at: Target, op: str = "") -> Request:
+        """Draw a request, with any operation unless ``op`` is given."""
+        chance = self._chance
+        if not op and chance.percent(self._malformed_percent):
+            changes = tuple(chance.among(_MALFORMED).items())
+            return Request(at, "put", "a", "v", is_external=True, malformed=changes)
+        op = op or chance.among(self._ops)
+        writes_value = op == "put" or (op == "cas" and chance.percent(85))
+        has_session = op in WRITES and chance.percent(self._session_percent)
+        request = Request(
+            at,
+            op,
+            chance.among(self._keys),
+            value=self._value() if writes_value else None,
+            compare=chance.among(("value", *COMPARED)) if op == "cas" else None,
+            has_session=has_session,
+            retry_count=chance.between(0, 3) if has_session else 0,
+            is_external=chance.percent(self._external_percent),
+            timeout_ms=chance.among(self._timeouts_ms),
+        )
+        if op == "range":
+            # A `command_invoked` event cannot describe a range, so only external clients send one.
+            return replace(request, end=chance.among((None, *self._keys)), is_external=True)
+        return request
+
+    def _value(self) -> str:
+        """Draw a value. All but the empty one are unique, so that a read identifies its write."""
+        chance = self._chance
+        self._value_count += 1
+        value = f"v{self._value_count}"
+        if self._has_largest and chance.percent(15):
+            return value.ljust(_VALUE_BYTES, chance.among("x\x01"))
+        if not self._padded_bytes:
+            return value
+        if chance.percent(10):
+            return ""
+        filler = chance.among(_FILLERS)
+        filler_bytes = 6 if filler == "\x01" else len(filler.encode()) + (filler == '"')
+        return value + filler * (chance.between(0, self._padded_bytes) // filler_bytes)
