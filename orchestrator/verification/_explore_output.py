@@ -7,11 +7,14 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Final
 
+from rich.console import Console
 from rich.status import Status
 
 from orchestrator.console.narrator import make_console
+from orchestrator.console.report import whole
 from orchestrator.utils.signals import at_interrupt
 from orchestrator.utils.system import peak_mib
+from orchestrator.utils.wrapping import wrapped
 from paxos import explorer
 from paxos.explorer import messages
 
@@ -91,3 +94,9 @@ def early_end_text(ended: explorer.Ended, why: str, progress: explorer.Progress)
             return f"The search ended early: {why}. {_UNDECIDED}"
         case _:
             return f"The search was stopped with {progress.frontier:,} states queued. {_UNDECIDED}"
+
+
+def hanging(console: Console, label: str, text: str) -> None:
+    """Print a label and a wrapped text whose later rows are indented by the label's width."""
+    for row in wrapped(text, console.width, label, " " * len(label)):
+        whole(console, row)

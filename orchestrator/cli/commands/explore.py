@@ -45,13 +45,13 @@ def _list_models(protocol: str, *, as_json: bool) -> None:
     import json
 
     from orchestrator.console.narrator import make_console
-    from orchestrator.console.report import paragraph
+    from orchestrator.verification._explore_output import hanging
 
     for name, bounds in _models(protocol).items():
         if as_json:
             click.echo(json.dumps({"model": name, "bounds": bounds}))
         else:
-            paragraph(make_console(), bounds, indent=f"{name:<11}")
+            hanging(make_console(), f"{name:<12}", bounds)
 
 
 def _explore_multi(asked: dict[str, Any]) -> int:
@@ -126,7 +126,7 @@ def explore_command(**asked: Any) -> None:
     protocol = asked.pop("protocol", "single")
     if asked.pop("lists", False):
         _list_models(protocol, as_json=asked["as_json"])
-        return
+        sys.exit(0)
     if protocol == "multi":
         sys.exit(_explore_multi(asked))
     with Loading():

@@ -30,6 +30,7 @@ from orchestrator.verification._explore_output import (
     cost_since,
     early_end_text,
     exit_code,
+    hanging,
     with_progress,
 )
 from orchestrator.verification.parallel.base import go_on
@@ -224,7 +225,7 @@ def _report_counterexample(console: Console, found: Explored, options: Options) 
     console.print()
     paragraph(console, f"The shortest run that violates {name}:", "bold")
     for number, sentence in enumerate(script.sentences, start=1):
-        paragraph(console, sentence, indent=f"{number:4}  ")
+        hanging(console, f"{number:4}  ", sentence)
     paragraph(console, f"Violation: {'; '.join(evidence)}.", "red")
     console.print()
     data = script.scenario(f"Shortest counterexample to {name}", options.variant)
@@ -244,23 +245,22 @@ def _report_counterexample(console: Console, found: Explored, options: Options) 
 def _replay(console: Console, name: str, data: dict[str, Any]) -> dict[str, Any]:
     """Run a scenario in the simulator, save it, and print whether the log checker confirms it."""
     places, variant = Places.from_environment(), data.get("variant")
+    scenario, parts = parse(name, data), parts_of(variant, protocol="multi")
     try:
-        parts = parts_of(variant, protocol="multi")
-        violations = check_lines(
-            play(parse(name, data), data["nodes"], _SEED, parts).lines
-        ).violations
+        run = play(scenario, data["nodes"], _SEED, parts)
     except Exception as error:
+        # The simulator asserts the core's invariants, and a changed core can raise anything.
         path = places.logs / f"{new_run_name(places, name)}.yaml"
         path.parent.mkdir(parents=True, exist_ok=True)
         write_scenario(path, data)
-        text = f"The replay in the simulator ends with {type(error).__name__}, so it has no log to check: {error}"
+        why = f"{type(error).__name__}: {error}"
+        text = f"The replay in the simulator crashes, so there is no log to check. {why}"
         paragraph(console, text, "yellow")
-        return {"scenario": str(path), "confirmed": False, "not_played": str(error)}
+        return {"scenario": str(path), "confirmed": False, "not_played": why}
+    violations = check_lines(run.lines).violations
     if variant and violations:
-        data = {key: data[key] for key in data if key != "steps"} | {
-            "breaks": violations[0].rule,
-            "steps": data["steps"],
-        }
+        data = {**data, "breaks": violations[0].rule}
+        data["steps"] = data.pop("steps")
     session = Session(places, silent=True, seed=_SEED)
     with interruptible(), contextlib.closing(session):
         result = session.play(parse(name, data), "sim", data["nodes"])
@@ -272,10 +272,12 @@ def _replay(console: Console, name: str, data: dict[str, Any]) -> dict[str, Any]
         )
         whole(console, result.verdict.breaches_text(1, width=console.width), "red")
     else:
-        text = (
-            "Not confirmed: the log checker finds no violation in the simulator's replay. A log "
-            "shows a store only in checkpoints and replies, and the run may end before those."
+        why = (
+            f"The replay stopped at {run.failure}."
+            if run.failure
+            else "A log shows a store only in checkpoints and replies, which may come later."
         )
+        text = f"Not confirmed: the log checker finds no violation in the simulator's replay. {why}"
         paragraph(console, text, "yellow")
     return {
         "scenario": str(path),

@@ -1,6 +1,7 @@
 """The model checker for Multi-Paxos. It runs the real core, :mod:`paxos._multi`, on three nodes.
 
 ``models``    the bounds of a search, and the named models;
+``budget``    the ballots, crashes and timeouts that a state has left;
 ``replicas``  how a replica is copied, compared and given an input;
 ``rules``     what must hold in every state, and what some state must reach;
 ``tables``    numbered node states and their transitions;

@@ -11,8 +11,8 @@ from paxos.protocol import NodeId, node_name
 MEMBERS: Final = (1, 2, 3)
 KEY: Final = "fruit"
 NEW_DISK: Final = "new"
-MAX_BALLOT_COUNT: Final = 8
-MAX_CRASH_COUNT: Final = 8
+MAX_COUNT: Final = 8
+"""The highest bound on ballots, crashes or timeouts."""
 
 
 class Request(NamedTuple):
@@ -21,7 +21,7 @@ class Request(NamedTuple):
     Attributes:
         op: ``put``, ``get``, or ``admit``, which is sent once the replaced node has its new disk.
         value: the value of a ``put``. A second ``put`` of the same value is a retry.
-        after: the call begins only after the ``put`` of this value was acknowledged.
+        after: the call begins only after the ``put`` of this value, or ``admit``, was answered.
     """
 
     op: str
@@ -40,7 +40,10 @@ class Model:
         slots: an Accept is lost if its slot is not among this many first slots of an epoch.
         reaches: the reachability properties (``rules.SOMETIMES``) that some state must have.
         crashing: the nodes that may crash.
+        timeouts: how often election timers may fire; ``None`` for any number of times.
         replaced: the node that may lose its disk and restart on a new one.
+        restored_after: that node may restart on its old disk once the ``put`` of this value
+            was acknowledged.
         cut: two nodes between which every message is lost.
         forwards: whether a Forward can arrive. Otherwise only a client's node proposes its command.
         delays_own: whether a node's messages to itself can be delayed, repeated and lost too.
@@ -55,16 +58,18 @@ class Model:
     reaches: tuple[str, ...]
     crashes: int = 0
     crashing: tuple[NodeId, ...] = MEMBERS
+    timeouts: int | None = None
     replaced: NodeId | None = None
+    restored_after: str | None = None
     cut: tuple[NodeId, ...] = ()
     forwards: bool = False
     delays_own: bool = False
     settings: Mapping[str, int] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
-        for name, least, most in ("ballots", 1, MAX_BALLOT_COUNT), ("crashes", 0, MAX_CRASH_COUNT):
-            if not least <= (count := getattr(self, name)) <= most:
-                raise ModelError(f"{name} must be from {least} to {most}, not {count}")
+        for name, least in ("ballots", 1), ("crashes", 0):
+            if not least <= (count := getattr(self, name)) <= MAX_COUNT:
+                raise ModelError(f"{name} must be from {least} to {MAX_COUNT}, not {count}")
 
     def command(self, index: int) -> Command:
         """Return the command of a request. A retry has the same one as the first ``put``."""
@@ -85,9 +90,14 @@ class Model:
         parts = [calls, _counted(self.ballots, "ballot"), _counted(self.slots, "slot")]
         if self.crashes:
             nodes = " or ".join(map(node_name, self.crashing))
+            nodes = "any node" if self.crashing == MEMBERS else nodes
             parts.append(f"{self.crashes} crash{'es' * (self.crashes > 1)} of {nodes}")
+        if self.timeouts is not None:
+            parts.append(_counted(self.timeouts, "election timeout"))
         if self.replaced is not None:
             parts.append(f"a new disk for {node_name(self.replaced)}")
+        if self.restored_after:
+            parts[-1] += f", whose old disk may return after {self.restored_after}"
         if self.cut:
             parts.append(f"no link between {' and '.join(map(node_name, self.cut))}")
         if self.forwards:
@@ -105,78 +115,152 @@ def _put(value: str, at: NodeId, after: str | None = None) -> Request:
     return Request("put", at, value, after)
 
 
-_APPLE, _PLUM, _PEAR = _put("apple", 1), _put("plum", 1), _put("pear", 2)
+def _get(at: NodeId, after: str) -> Request:
+    return Request("get", at, after=after)
+
+
+_RIVALS: Final = _put("apple", 1), _put("pear", 2)
+_PIPELINED: Final = _put("apple", 1), _put("plum", 1), _put("pear", 2)
+_READ_BACK: Final = _put("apple", 1), _get(2, "apple")
 _CHECKPOINTS: Final = {"checkpoint_slot_count": 1}
 _APART: Final = 1, 2
 """With this link cut, every quorum of n1 or n2 includes n3. That removes most interleavings."""
 
 _SMALL: Final = (
-    Model("election", (_APPLE, _PEAR), 2, 1, ("nack", "reported", "entries")),
-    Model(
-        "crash",
-        (_APPLE, _PEAR),
-        3,
-        1,
-        ("crash", "mid-step"),
-        crashes=1,
-        cut=_APART,
-        delays_own=True,
-    ),
-    Model(
-        "read",
-        (_APPLE, _put("pear", 2, "apple"), Request("get", 1, after="pear")),
-        3,
-        3,
-        ("read",),
-        cut=_APART,
-    ),
+    Model("election", _RIVALS, ballots=2, slots=1, reaches=("nack", "reported", "entries")),
+    Model("two-slots", _RIVALS, ballots=2, slots=2, reaches=("reported", "write"), timeouts=0),
     Model(
         "log",
-        (_APPLE, _PLUM, _PEAR),
-        2,
-        2,
-        ("gap", "split"),
+        _PIPELINED,
+        ballots=2,
+        slots=2,
+        reaches=("gap", "split"),
         cut=_APART,
         settings={"message_value_count": 1},
     ),
     Model(
-        "snapshot",
-        (_APPLE, _PLUM, _PEAR),
-        2,
-        2,
-        ("snapshot", "crash"),
+        "read",
+        (_put("apple", 1), _put("pear", 2, "apple"), _get(1, "pear")),
+        ballots=3,
+        slots=3,
+        reaches=("read",),
+        cut=_APART,
+    ),
+    Model(
+        "restart",
+        _READ_BACK,
+        ballots=3,
+        slots=2,
+        reaches=("read", "snapshot", "mid-step"),
+        crashes=2,
+        cut=_APART,
+        settings=_CHECKPOINTS,
+    ),
+    Model(
+        "checkpoint",
+        (_put("apple", 1), _put("plum", 1, "apple"), _put("pear", 2, "plum")),
+        ballots=3,
+        slots=2,
+        reaches=("checkpoint", "crash", "reported"),
         crashes=1,
         crashing=(3,),
         cut=_APART,
         settings=_CHECKPOINTS,
     ),
     Model(
-        "restart",
-        (_APPLE, Request("get", 2, after="apple")),
-        3,
-        2,
-        ("read", "snapshot", "mid-step"),
-        crashes=2,
+        "relay",
+        _RIVALS,
+        ballots=2,
+        slots=2,
+        reaches=("relay", "write"),
+        timeouts=1,
+        cut=_APART,
+        forwards=True,
+    ),
+    Model("lost-disk", _RIVALS, ballots=3, slots=1, reaches=("write",), replaced=3, cut=_APART),
+    Model(
+        "retry",
+        (_put("apple", 1), _put("apple", 2)),
+        ballots=2,
+        slots=2,
+        reaches=("repeat", "snapshot"),
+        crashes=1,
+        settings=_CHECKPOINTS,
+    ),
+    Model(
+        "crash",
+        _RIVALS,
+        ballots=3,
+        slots=1,
+        reaches=("crash", "mid-step"),
+        crashes=1,
+        cut=_APART,
+        delays_own=True,
+    ),
+    Model(
+        "snapshot",
+        _PIPELINED,
+        ballots=2,
+        slots=2,
+        reaches=("snapshot", "crash"),
+        crashes=1,
+        crashing=(3,),
         cut=_APART,
         settings=_CHECKPOINTS,
     ),
     Model(
-        "retry",
-        (_APPLE, _put("apple", 2)),
-        2,
-        2,
-        ("repeat", "snapshot"),
-        crashes=1,
-        settings=_CHECKPOINTS,
+        "replace",
+        (_put("apple", 1), Request("admit", 2)),
+        ballots=3,
+        slots=1,
+        reaches=("epoch", "new-vote"),
+        replaced=3,
     ),
-    Model("relay", (_APPLE, _PEAR), 1, 2, ("relay",), forwards=True, cut=_APART),
-    Model("lost-disk", (_APPLE, _PEAR), 3, 1, ("write",), replaced=3, cut=_APART),
-    Model("replace", (_APPLE, Request("admit", 2)), 3, 1, ("epoch", "new-vote"), replaced=3),
+)
+_LARGE: Final = (
+    Model(
+        "old-disk",
+        (Request("admit", 1), _put("apple", 1, "admit"), _put("pear", 2, "apple")),
+        ballots=3,
+        slots=2,
+        reaches=("epoch", "new-vote", "old-disk"),
+        timeouts=1,
+        replaced=3,
+        restored_after="apple",
+    ),
+    Model(
+        "forward",
+        _READ_BACK,
+        ballots=1,
+        slots=2,
+        reaches=("relay", "read"),
+        timeouts=1,
+        forwards=True,
+    ),
+    Model(
+        "duel",
+        _RIVALS,
+        ballots=2,
+        slots=1,
+        reaches=("reported", "crash"),
+        crashes=1,
+        delays_own=True,
+    ),
 )
 
-MODELS: Final = {model.name: model for model in _SMALL}
+MODELS: Final = {model.name: model for model in (*_SMALL, *_LARGE)}
 DEFAULT_MODELS: Final = tuple(model.name for model in _SMALL)
 """The models that are searched if none is named."""
 
-EXPOSED_BY: Final[dict[str, str]] = {"commit-any-ballot": "election"}
+EXPOSED_BY: Final = {
+    "leader-reads-alone": "read",
+    "no-sessions": "retry",
+    "promise-one-slot": "log",
+    "commit-any-ballot": "election",
+    "votes-after-compaction": "restart",
+    "snapshot-without-sessions": "retry",
+    "checkpoint-drops-tail": "checkpoint",
+    "new-disk-votes": "lost-disk",
+    "past-the-stop": "old-disk",
+}
 """A named model that has a counterexample, for each broken variant that has one."""

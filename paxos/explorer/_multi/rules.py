@@ -40,6 +40,7 @@ SOMETIMES: Final = {
     "mid-step": "a node crashes between two effects",
     "epoch": "a new epoch starts",
     "new-vote": "a new disk votes",
+    "old-disk": "a replaced disk returns",
 }
 
 
@@ -198,7 +199,8 @@ def _orders(model: Model) -> Iterator[_Order]:
     firsts = {one.value: one for one in reversed(model.requests) if one.op == "put"}
     for values in permutations(firsts):
         order = None, *values
-        if all(order.index(one.after) < order.index(one.value) for one in firsts.values()):
+        waiting = (one for one in firsts.values() if one.after in firsts)
+        if all(order.index(one.after) < order.index(one.value) for one in waiting):
             yield order
 
 
@@ -218,5 +220,5 @@ def _explains_writes(order: _Order, writes: list[Answered], stores: list[Stored]
 
 def _explains_read(order: _Order, read: Answered) -> bool:
     result = read.result
-    is_recent = result.revision > order.index(read.request.after)
+    is_recent = read.request.after not in order[result.revision :]
     return is_recent and _holds(order, result.revision, result.entry)

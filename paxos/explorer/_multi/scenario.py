@@ -26,6 +26,7 @@ class Script:
         self.sentences: list[str] = []
         self._model, self._replica_class = model, replica_class
         self._disks = dict.fromkeys(MEMBERS, Checkpoint())
+        self._old_disk = Checkpoint()
         self._replicas: dict[NodeId, Replica] = {}
         self._sent: list[tuple[NodeId, effects.Received]] = []
         self._delivered: set[int] = set()
@@ -60,8 +61,14 @@ class Script:
         if move.fault == "new_disk":
             self.steps.append({"new_disk": name})
             self.sentences.append(f"{name} loses its disk, and restarts on a new one")
-            self._disks[node] = Checkpoint()
+            self._old_disk, self._disks[node] = self._disks[node], Checkpoint()
             self._start(node, NEW_DISK)
+            return
+        if move.fault == "restore_disk":
+            self.steps += [{"kill": name}, {"restore_disk": name}, {"start": name}]
+            self.sentences.append(f"{name} restarts on its old disk")
+            self._disks[node] = self._old_disk
+            self._start(node, ORIGINAL_DISK)
             return
         self._add_inputs(move)
         if move.fault:

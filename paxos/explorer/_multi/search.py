@@ -6,23 +6,23 @@ step and never hides a violation, which allows two reductions:
 
 - A *free* step leaves its node unchanged and only adds facts, so it is taken at once.
 - A state is skipped if an earlier one has the same nodes and all of its facts, because that state
-  can do everything that the skipped one can. Unused ballots and crashes count as facts here.
+  can do everything that the skipped one can. The unused ``budget`` counts as facts here.
 """
 
 import time
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from functools import reduce
+from operator import or_
 from typing import Final, NamedTuple
 
 from paxos._multi.replica import Replica
-from paxos.explorer._multi import rules
-from paxos.explorer._multi.models import MAX_BALLOT_COUNT, MAX_CRASH_COUNT, MEMBERS, Model
+from paxos.explorer._multi import budget, rules
+from paxos.explorer._multi.models import MEMBERS, Model
 from paxos.explorer._multi.tables import Move, Step, Tables, bits_of
 from paxos.explorer.model import ModelError
 from paxos.explorer.result import Ended, Progress, Watch
 
-_BALLOT_BITS: Final = (1 << MAX_BALLOT_COUNT) - 1
-_CRASH_BITS: Final = ((1 << MAX_CRASH_COUNT) - 1) << MAX_BALLOT_COUNT
 _WATCH_STATE_COUNT: Final = 1_000
 
 _Nodes = tuple[int, ...]
@@ -76,20 +76,6 @@ class Explored:
         return found | {name: "seen" if name in self.reached else never for name in required}
 
 
-def full_budget(model: Model) -> int:
-    """Return one bit for each ballot and each crash that a model allows."""
-    return (1 << model.ballots) - 1 | ((1 << model.crashes) - 1) << MAX_BALLOT_COUNT
-
-
-def paid(facts: int, step: Step) -> int | None:
-    """Remove the ballots and crashes that a step uses. Return ``None`` if too few are left."""
-    for field in (_BALLOT_BITS,) * step.ballot_count + (_CRASH_BITS,) * step.crash_count:
-        if not (left := facts & field):
-            return None
-        facts ^= left & -left
-    return facts
-
-
 class Search:
     """One search of a model, with the correct replica or that of a broken variant.
 
@@ -104,7 +90,6 @@ class Search:
         self._reached: set[frozenset[str]] = set()
         self._checked: set[int] = set()
         self._violations: dict[str, _State] = {}
-        self._first_facts = full_budget(model)
 
     def run(
         self,
@@ -157,12 +142,14 @@ class Search:
             {name: self._counterexample(name, state) for name, state in self._violations.items()},
         )
 
+    def start(self) -> tuple[_Nodes, int]:
+        """Return the nodes and the facts of the initial state, before any free step."""
+        nodes, facts = zip(*map(self.tables.first_state, MEMBERS), strict=True)
+        return nodes, reduce(or_, facts, budget.full(self.model))
+
     def _first_state(self) -> _State:
-        firsts = [self.tables.first_state(member) for member in MEMBERS]
-        nodes = tuple(number for number, _ in firsts)
-        for _, facts in firsts:
-            self._first_facts |= facts
-        self.seen[nodes] = [self._with_free_facts(nodes, self._first_facts)]
+        nodes, facts = self.start()
+        self.seen[nodes] = [self._with_free_facts(nodes, facts)]
         return _State(nodes, self.seen[nodes][0])
 
     def _expand(
@@ -179,7 +166,7 @@ class Search:
                 reached.update(options.free_reached)
                 head, tail = nodes[:index], nodes[index + 1 :]
                 for step in options.changes:
-                    left = paid(before, step) if step.ballot_count or step.crash_count else before
+                    left = budget.paid(before, step.cost) if step.cost else before
                     if left is None:
                         continue
                     self._generated += 1
@@ -221,30 +208,44 @@ class Search:
     # --- counterexamples --------------------------------------------------------------
 
     def _counterexample(self, name: str, last: _State) -> Counterexample:
-        evidence = last.facts & self.tables.observed
+        # The search took every free step, so remove the moves that the violation does not need.
+        moves, count = list(self._moves_to(last)), None
+        while len(moves) != count:
+            count = len(moves)
+            for at in reversed(range(count)):
+                if name in self._violated(self._facts_after(moves[:at] + moves[at + 1 :])):
+                    del moves[at]
+        evidence = self._facts_after(moves) & self.tables.observed
         for bit in reversed(list(bits_of(evidence))):
             if name in self._violated(evidence ^ bit):
                 evidence ^= bit
-        moves, needed = [], evidence
-        for step, new_facts, is_free in reversed(list(self._steps_to(last))):
-            if not is_free or new_facts & needed:
-                moves.append(step.move)
-                needed |= step.needs
-        texts = tuple(map(str, self.tables.observations(evidence)))
-        return Counterexample(tuple(reversed(moves)), texts)
+        return Counterexample(tuple(moves), tuple(map(str, self.tables.observations(evidence))))
 
-    def _steps_to(self, last: _State) -> Iterator[tuple[Step, int, bool]]:
-        """Yield each step to a state, with the facts that are new and whether the step is free."""
+    def _moves_to(self, last: _State) -> Iterator[Move]:
+        """Yield the moves that lead to a state, including the free ones."""
         path = [last]
         while path[-1].parent is not None:
             path.append(path[-1].parent)
-        facts = self._first_facts
+        facts = self.start()[1]
         for state in reversed(path):
             if state.step is not None:
-                yield state.step, state.step.added & ~facts, False
+                yield state.step.move
                 facts |= state.step.added
             while state.facts & ~facts:
                 for member, number in zip(MEMBERS, state.nodes, strict=True):
-                    for step in self.tables.options(member, number, facts).free:
-                        yield step, step.added & ~facts, True
-                        facts |= step.added
+                    for step in self.tables.steps(member, number, facts):
+                        if step.after == number and not step.cost and step.added & ~facts:
+                            yield step.move
+                            facts |= step.added
+
+    def _facts_after(self, moves: Sequence[Move]) -> int:
+        """Return the facts after these moves, or none if one of the moves is not possible."""
+        first_nodes, facts = self.start()
+        nodes = dict(zip(MEMBERS, first_nodes, strict=True))
+        for move in moves:
+            steps = self.tables.steps(move.node, nodes[move.node], facts)
+            step = next((one for one in steps if one.move == move), None)
+            if step is None or (left := budget.paid(facts, step.cost)) is None:
+                return 0
+            nodes[move.node], facts = step.after, left | step.added
+        return facts

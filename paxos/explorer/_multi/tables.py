@@ -15,11 +15,9 @@ from paxos._multi.effects import Timer
 from paxos._multi.invariants import broken_invariants
 from paxos._multi.records import ORIGINAL_DISK, Checkpoint
 from paxos._multi.replica import Replica
-from paxos.explorer._multi import replicas, rules
+from paxos.explorer._multi import budget, replicas, rules
 from paxos.explorer._multi.models import (
     KEY,
-    MAX_BALLOT_COUNT,
-    MAX_CRASH_COUNT,
     MEMBERS,
     NEW_DISK,
     Model,
@@ -27,8 +25,6 @@ from paxos.explorer._multi.models import (
 from paxos.explorer.model import ModelError
 from paxos.protocol import NodeId, node_name
 
-BUDGET_BIT_COUNT: Final = MAX_BALLOT_COUNT + MAX_CRASH_COUNT
-"""The lowest bits are no facts. ``search`` keeps the unused ballots and crashes there."""
 MAX_FACT_COUNT: Final = 5_000
 MAX_NODE_STATE_COUNT: Final = 200_000
 
@@ -39,7 +35,7 @@ class Move(NamedTuple):
     Attributes:
         inputs: what the node handles first; see :func:`replicas.inputs_of`.
         request: the position in the model of the request that the input carries.
-        fault: ``crash`` or ``new_disk``. The node restarts at once.
+        fault: ``crash``, ``new_disk`` or ``restore_disk``. The node restarts at once.
         write_count: with inputs, the node crashes before the next write after this many.
     """
 
@@ -62,8 +58,7 @@ class Step(NamedTuple):
 
     after: int
     added: int
-    ballot_count: int
-    crash_count: int
+    cost: budget.Cost
     reached: frozenset[str]
     needs: int
     move: Move
@@ -73,16 +68,28 @@ class Options(NamedTuple):
     """What a node can do, given a set of facts.
 
     Attributes:
-        free: the steps that leave the node unchanged and use no ballot or crash.
-        free_facts: the facts that those steps add.
+        free_facts: the facts of the *free* steps, which leave the node unchanged and cost nothing.
         free_reached: the reachability properties that each of them shows.
         changes: all other steps.
     """
 
     free_facts: int
-    free: tuple[Step, ...]
     free_reached: frozenset[frozenset[str]]
     changes: tuple[Step, ...]
+
+
+class _Outside(NamedTuple):
+    """The part of a node's state that survives a crash.
+
+    Attributes:
+        requests: the positions in the model of the requests that have not arrived yet.
+        old_disk: the disk that was replaced, while it may still return.
+    """
+
+    disk: Checkpoint
+    requests: tuple[int, ...]
+    old_disk: Checkpoint | None = None
+    is_replaced: bool = False
 
 
 @dataclass(slots=True)
@@ -90,7 +97,6 @@ class _Node:
     """One state of a node. Its replica is never changed.
 
     Attributes:
-        requests: the positions in the model of the requests that have not arrived yet.
         facts: what the rules observe in this state.
         untried: the facts that the node has not been given yet. Bit 0 stands for the inputs that
             need no fact.
@@ -98,8 +104,7 @@ class _Node:
     """
 
     replica: Replica
-    disk: Checkpoint
-    requests: tuple[int, ...]
+    outside: _Outside
     facts: int
     untried: int = -1
     useful: int = 0
@@ -139,11 +144,14 @@ class Tables:
             need = NEW_DISK if request.op == "admit" else request.after
             self._request_needs.append(self._bit(need) if need else 0)
             self._awaited[request.at] |= self._request_needs[-1]
+        self._restore_need = self._bit(model.restored_after) if model.restored_after else 0
+        if model.replaced is not None:
+            self._awaited[model.replaced] |= self._restore_need
 
     def first_state(self, node: NodeId) -> tuple[int, int]:
         """Return the number of a node's initial state, and what the rules observe in it."""
         requests = tuple(at for at, one in enumerate(self.model.requests) if one.at == node)
-        return self._start(node, ORIGINAL_DISK, Checkpoint(), requests)
+        return self._start(node, ORIGINAL_DISK, _Outside(Checkpoint(), requests))
 
     def observations(self, facts: int) -> list[rules.Observation]:
         """Return the observations among a set of facts."""
@@ -155,53 +163,58 @@ class Tables:
         if untried := (facts & self._awaited[node_id] | 1) & node.untried:
             node.untried &= ~untried
             for bit in bits_of(untried):
-                for step in self._new_steps(number, bit & ~1):
-                    if step.after != number or step.added & ~node.facts:
-                        node.steps.append(step)
-                        node.useful |= step.needs
+                self._add_steps(number, bit & ~1)
         facts &= node.useful
         if (options := node.options.get(facts)) is None:
             free_facts, free, changes = 0, [], {}
             for step in node.steps:
                 if step.needs & facts != step.needs:
                     continue
-                if step.after == number and not (step.ballot_count or step.crash_count):
+                if step.after == number and not step.cost:
                     free_facts |= step.added
                     free.append(step)
                 else:
-                    changes.setdefault(step[:5], step)
+                    changes.setdefault(step[:4], step)
             shown = frozenset(step.reached for step in free if step.reached)
-            options = Options(free_facts, tuple(free), shown, tuple(changes.values()))
+            options = Options(free_facts, shown, tuple(changes.values()))
             node.options[facts] = options
         return options
 
+    def steps(self, node_id: NodeId, number: int, facts: int) -> list[Step]:
+        """Return the steps of :meth:`options`, also those that have the same result as another."""
+        self.options(node_id, number, facts)
+        return [step for step in self.nodes[number].steps if step.needs & facts == step.needs]
+
     # --- steps ------------------------------------------------------------------------
 
-    def _new_steps(self, number: int, needs: int) -> Iterator[Step]:
-        """Yield the steps that need this fact, or for 0 those that need none."""
-        node, model = self.nodes[number], self.model
-        context = node.replica.context
-        node_id = context.node_id
+    def _add_steps(self, number: int, needs: int) -> None:
+        node = self.nodes[number]
+        for move in self._moves(node, needs):
+            for step in self._run(number, needs, move):
+                if step.after != number or step.added & ~node.facts:
+                    node.steps.append(step)
+                    node.useful |= needs
+
+    def _moves(self, node: _Node, needs: int) -> Iterator[Move]:
+        """Yield the moves that need this fact, or for 0 those that need none."""
+        context, outside = node.replica.context, node.outside
+        node_id, requests = context.node_id, outside.requests
         if needs in self._messages:
-            yield from self._run(number, needs, Move(node_id, (self._messages[needs],)))
-        elif node.requests and self._request_needs[node.requests[0]] == needs:
-            given = effects.Requested((self._commands[node.requests[0]],))
-            yield from self._run(number, needs, Move(node_id, (given,), node.requests[0]))
+            yield Move(node_id, (self._messages[needs],))
+        elif requests and self._request_needs[requests[0]] == needs:
+            yield Move(node_id, (effects.Requested((self._commands[requests[0]],)),), requests[0])
+        if outside.old_disk is not None and needs == self._restore_need:
+            yield Move(node_id, fault="restore_disk")
         if needs:
             return
         # The leader repeats an Accept only when its timer fires for the second time.
         for timer, count in (Timer.ELECTION, 1), (Timer.RESEND, 1), (Timer.RESEND, 2):
             if timer in context.timers:
-                yield from self._run(
-                    number, 0, Move(node_id, (replicas.fired(timer, node_id),) * count)
-                )
+                yield Move(node_id, (replicas.fired(timer, node_id),) * count)
         if self._may_crash(node_id):
-            after, added = self._start(node_id, context.disk, node.disk, node.requests)
-            yield Step(after, added, 0, 1, frozenset({"crash"}), 0, Move(node_id, fault="crash"))
-        if node_id == model.replaced and context.disk != NEW_DISK:
-            after, added = self._start(node_id, NEW_DISK, Checkpoint(), node.requests)
-            added |= self._bit(NEW_DISK)
-            yield Step(after, added, 0, 0, frozenset(), 0, Move(node_id, fault="new_disk"))
+            yield Move(node_id, fault="crash")
+        if node_id == self.model.replaced and not outside.is_replaced:
+            yield Move(node_id, fault="new_disk")
 
     def _may_crash(self, node: NodeId) -> bool:
         return self.model.crashes > 0 and node in self.model.crashing
@@ -209,61 +222,79 @@ class Tables:
     def _run(self, number: int, needs: int, move: Move) -> list[Step]:
         """Return a move's step, and the steps in which a crash interrupts it."""
         try:
+            if not move.inputs:
+                return [self._restart(self.nodes[number], needs, move)]
             return list(self._steps_of(number, needs, move))
         except ModelError:
             raise
         except Exception as error:
+            # A changed core can raise anything, and that is a finding.
             frame = traceback.extract_tb(error.__traceback__)[-1]
             place = f"{PurePath(frame.filename).name}:{frame.lineno}"
             failed = rules.Failed(f"{node_name(move.node)} raised {error!r} at {place}")
-            return [Step(number, self._observe(failed), 0, 0, frozenset(), needs, move)]
+            return [Step(number, self._observe(failed), (), frozenset(), needs, move)]
+
+    def _restart(self, node: _Node, needs: int, move: Move) -> Step:
+        disk, requests, old_disk, _ = node.outside
+        if move.fault == "crash":
+            after, added = self._start(move.node, node.replica.context.disk, node.outside)
+            return Step(after, added, (budget.CRASH,), frozenset({"crash"}), needs, move)
+        if old_disk is not None:
+            outside = _Outside(old_disk, requests, is_replaced=True)
+            after, added = self._start(move.node, ORIGINAL_DISK, outside)
+            return Step(after, added, (), frozenset({"old-disk"}), needs, move)
+        kept = disk if self.model.restored_after else None
+        outside = _Outside(Checkpoint(), requests, kept, is_replaced=True)
+        after, added = self._start(move.node, NEW_DISK, outside)
+        return Step(after, added | self._bit(NEW_DISK), (), frozenset(), needs, move)
 
     def _steps_of(self, number: int, needs: int, move: Move) -> Iterator[Step]:
         node, node_id = self.nodes[number], move.node
-        replica, disk, disk_name = (
-            replicas.copied(node.replica),
-            node.disk,
-            node.replica.context.disk,
+        replica, outside = replicas.copied(node.replica), node.outside
+        disk_name = replica.context.disk
+        if move.request is not None:
+            outside = outside._replace(requests=outside.requests[1:])
+        added = write_count = 0
+        is_timeout = move.inputs == (replicas.fired(Timer.ELECTION, node_id),)
+        cost: budget.Cost = (
+            (budget.TIMEOUT,) if is_timeout and self.model.timeouts is not None else ()
         )
-        requests = node.requests if move.request is None else node.requests[1:]
-        added = write_count = ballot_count = 0
         reached: set[str] = set()
         for given, done in replicas.inputs_of(replica, move.inputs, self.model):
             ballot = replica.leader.ballot
             self.call_count += 1
             done.extend(replica.step(given))
-            ballot_count += replica.leader.ballot not in (None, ballot)
+            if replica.leader.ballot not in (None, ballot):
+                cost += (budget.BALLOT,)
             for effect in done:
                 if isinstance(effect, effects.Persist):
                     # A crash at any other position differs from one of these only by lost messages.
                     if self._may_crash(node_id) and (added or write_count):
-                        after, more = self._start(node_id, disk_name, disk, requests)
+                        after, more = self._start(node_id, disk_name, outside)
                         cut = move._replace(fault="crash", write_count=write_count)
                         shown = frozenset({"mid-step"})
-                        yield Step(after, added | more, ballot_count, 1, shown, needs, cut)
-                    disk, write_count = replicas.written(disk, effect.record), write_count + 1
+                        yield Step(after, added | more, (*cost, budget.CRASH), shown, needs, cut)
+                    outside = outside._replace(disk=replicas.written(outside.disk, effect.record))
+                    write_count += 1
                 added |= self._facts_of(effect, given, node_id, reached)
                 reached.update(rules.reached_by(effect, disk_name))
-        after, more = self._number(replica, disk, requests)
-        yield Step(after, added | more, ballot_count, 0, frozenset(reached), needs, move)
+        after, more = self._number(replica, outside)
+        yield Step(after, added | more, cost, frozenset(reached), needs, move)
 
     # --- node states ------------------------------------------------------------------
 
-    def _start(
-        self, node: NodeId, disk_name: str, disk: Checkpoint, requests: tuple[int, ...]
-    ) -> tuple[int, int]:
-        replica = replicas.started(self.replica_class, self.model, node, disk_name, disk)
-        return self._number(replica, disk, requests)
+    def _start(self, node: NodeId, disk_name: str, outside: _Outside) -> tuple[int, int]:
+        replica = replicas.started(self.replica_class, self.model, node, disk_name, outside.disk)
+        return self._number(replica, outside)
 
-    def _number(
-        self, replica: Replica, disk: Checkpoint, requests: tuple[int, ...]
-    ) -> tuple[int, int]:
+    def _number(self, replica: Replica, outside: _Outside) -> tuple[int, int]:
         """Return the number of a node state, and what the rules observe in that state."""
         context, learner = replica.context, replica.learner
-        state = replicas.fingerprint(replica, self.model, has_requests=bool(requests))
+        state = replicas.fingerprint(replica, self.model, has_requests=bool(outside.requests))
         # A disk matters only if the node can restart from it.
-        kept = disk if self._may_crash(context.node_id) else None
-        key = context.node_id, context.disk, kept, requests, state
+        may_return = self.model.restored_after and context.node_id == self.model.replaced
+        kept = outside if may_return or self._may_crash(context.node_id) else outside[1:]
+        key = context.node_id, context.disk, kept, state
         if (known := self._numbers.get(key)) is not None:
             return known
         if len(self.nodes) >= MAX_NODE_STATE_COUNT:
@@ -277,7 +308,7 @@ class Tables:
             text = f"{node_name(context.node_id)} broke the invariant that {invariant}"
             facts |= self._observe(rules.Failed(text))
         self._numbers[key] = len(self.nodes), facts
-        self.nodes.append(_Node(replica, disk, requests, facts))
+        self.nodes.append(_Node(replica, outside, facts))
         return self._numbers[key]
 
     # --- facts ------------------------------------------------------------------------
@@ -288,21 +319,22 @@ class Tables:
         facts = 0
         if isinstance(effect, effects.Send):
             facts = self._send(node, effect)
-            if isinstance(effect.message, messages.Accepted):
-                match given:
-                    case effects.Received(_, messages.Accept(slot, ballot, value)):
-                        facts |= self._observe(rules.Vote(node, slot, ballot, value))
+            asked = given.message if isinstance(given, effects.Received) else None
+            if isinstance(effect.message, messages.Accepted) and isinstance(asked, messages.Accept):
+                facts |= self._observe(rules.Vote(node, asked.slot, asked.ballot, asked.value))
         elif isinstance(effect, effects.Learned | effects.Applied):
             facts = self._observe(rules.Decided(effect.slot, effect.value))
         elif isinstance(effect, effects.Answer):
             results = dict(effect.results)
             for request, command in zip(self.model.requests, self._commands, strict=True):
-                if request.at == node and command.name in results and request.op != "admit":
+                if request.at != node or command.name not in results:
+                    continue
+                facts |= self._bits.get(request.value or request.op, 0)
+                if request.op != "admit":
                     reached.add("write" if request.op == "put" else "read")
                     facts |= self._observe(
                         rules.Answered(request, effect.slot, results[command.name])
                     )
-                    facts |= self._bits.get(request.value, 0)
         return facts
 
     def _send(self, source: NodeId, send: effects.Send) -> int:
@@ -332,4 +364,4 @@ class Tables:
     def _bit(self, fact: Hashable) -> int:
         if len(self._bits) > MAX_FACT_COUNT:
             raise ModelError(f"the nodes sent more than {MAX_FACT_COUNT:,} different messages")
-        return self._bits.setdefault(fact, 1 << (BUDGET_BIT_COUNT + len(self._bits)))
+        return self._bits.setdefault(fact, 1 << (budget.BIT_COUNT + len(self._bits)))

@@ -1,8 +1,107 @@
-"""The model checker for Multi-Paxos."""
+"""The model checker for Multi-Paxos: its state counts, its reductions and its counterexamples.
 
+The state counts are pinned, so that a search cannot shrink unnoticed. A change of the core may
+change them; update them, and docs/explanation/model-checker.md, when the other assertions hold.
+"""
+
+import random
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from paxos._multi.commands import Entry, Result, Status
+from paxos._multi.learner import Learner
+from paxos._multi.records import ORIGINAL_DISK, Checkpoint
 from paxos._multi.replica import Replica
-from paxos.explorer._multi.models import MODELS
+from paxos.checker import check_lines
+from paxos.explorer import Ended
+from paxos.explorer._multi import budget, replicas, rules
+from paxos.explorer._multi.models import DEFAULT_MODELS, EXPOSED_BY, MEMBERS, MODELS
+from paxos.explorer._multi.scenario import Script
 from paxos.explorer._multi.search import Search
+from paxos.parts import parts_of
+from paxos.protocol import Ballot
+from paxos.scenario import parse
+from paxos.simulator.player import play
+from paxos.variants._multi import VARIANTS
+
+STATE_COUNTS = {
+    "election": 20_905,
+    "two-slots": 4_543,
+    "log": 16_419,
+    "read": 27_227,
+    "restart": 30_008,
+    "checkpoint": 17_489,
+    "relay": 17_772,
+    "lost-disk": 15_956,
+    "retry": 51_135,
+    "crash": 83_435,
+    "snapshot": 83_886,
+    "replace": 78_502,
+    "old-disk": 158_698,
+    "forward": 536_009,
+    "duel": 787_093,
+}
+QUICK_MODELS = {"election", "two-slots", "checkpoint"}
+VIOLATED = {
+    "leader-reads-alone": "reads",
+    "no-sessions": "writes",
+    "snapshot-without-sessions": "writes",
+}
+
+
+def replayed(moves, model, variant=None):
+    script = Script(moves, model, VARIANTS[variant].replica if variant else Replica)
+    scenario = parse("test", script.scenario("test", variant))
+    return play(scenario, 3, 1, parts_of(variant, protocol="multi"))
+
+
+def successors(search, nodes, facts):
+    """Yield every step from a state, with no reduction, and the state after it."""
+    for at, member in enumerate(MEMBERS):
+        for step in search.tables.steps(member, nodes[at], facts):
+            if (left := budget.paid(facts, step.cost)) is not None:
+                yield step, ((*nodes[:at], step.after, *nodes[at + 1 :]), left | step.added)
+
+
+@pytest.mark.parametrize(
+    "name",
+    [pytest.param(one, marks=() if one in QUICK_MODELS else pytest.mark.slow) for one in MODELS],
+)
+def test_correct_core_has_every_property_and_the_pinned_state_count(name):
+    found = Search(MODELS[name]).run()
+    assert set(found.verdicts.values()) == {"holds", "seen"}
+    assert found.progress.distinct == STATE_COUNTS[name]
+
+
+def test_docs_give_the_pinned_state_counts():
+    page = Path(__file__).parents[4] / "docs/explanation/model-checker.md"
+    rows = page.read_text(encoding="utf-8").splitlines()
+    for name, count in STATE_COUNTS.items():
+        (row,) = (one for one in rows if one.startswith(f"| `{name}` |"))
+        assert f"| {count:,} |" in row
+        assert all(variant in row for variant, model in EXPOSED_BY.items() if model == name)
+
+
+def test_default_models_require_everything_but_the_return_of_an_old_disk():
+    required = {one for name in DEFAULT_MODELS for one in MODELS[name].reaches}
+    assert rules.SOMETIMES.keys() - required == {"chosen", "old-disk"}
+
+
+@pytest.mark.parametrize(
+    "variant",
+    [
+        pytest.param(variant, marks=pytest.mark.slow if model == "retry" else ())
+        for variant, model in EXPOSED_BY.items()
+    ],
+)
+def test_counterexample_of_a_variant_replays_and_is_confirmed(variant):
+    model = MODELS[EXPOSED_BY[variant]]
+    found = Search(model, VARIANTS[variant].replica).run()
+    run = replayed(found.counterexamples[VIOLATED.get(variant, "agreement")].moves, model, variant)
+    assert run.failure is None
+    assert check_lines(run.lines).violations
 
 
 def test_search_reports_a_broken_invariant(monkeypatch):
@@ -10,3 +109,144 @@ def test_search_reports_a_broken_invariant(monkeypatch):
     monkeypatch.setattr(Replica, "restart_outdated_election", lambda _self: None)
     (evidence,) = Search(MODELS["election"]).run().counterexamples["invariants"].evidence
     assert evidence.endswith("a candidate has not applied the first slot of its Prepare")
+
+
+def test_model_in_which_nothing_is_chosen_does_not_pass(monkeypatch):
+    monkeypatch.setattr(Replica.leader_class, "counts", lambda _self, _vote: False)
+    found = Search(MODELS["two-slots"]).run()
+    assert (found.ended, found.verdicts["chosen"]) == (Ended.COMPLETE, "never")
+
+
+@pytest.mark.slow
+def test_search_finds_a_bug_that_needs_a_crash_between_two_effects(monkeypatch):
+    """The patched node sends its messages before it writes."""
+    step = Replica.step
+
+    def writing_last(self, given):
+        return sorted(step(self, given), key=lambda one: type(one).__name__ == "Persist")
+
+    monkeypatch.setattr(Replica, "step", writing_last)
+    moves = Search(MODELS["crash"]).run().counterexamples["agreement"].moves
+    assert any(move.fault and move.inputs for move in moves)
+    run = replayed(moves, MODELS["crash"])
+    assert run.failure is None
+    assert check_lines(run.lines).violations
+
+
+def test_search_finds_an_acknowledged_write_that_a_snapshot_loses(monkeypatch):
+    install = Learner.install
+
+    def install_without_keys(self, snapshot):
+        install(self, replace(snapshot, store=""))
+
+    monkeypatch.setattr(Learner, "install", install_without_keys)
+    assert "writes" in Search(MODELS["restart"]).run(until=["writes"]).counterexamples
+
+
+class TestReductions:
+    MODEL = replace(MODELS["restart"], ballots=2, slots=1, crashes=1, crashing=(3,), timeouts=0)
+
+    @staticmethod
+    def levels(search):
+        """Yield the states of a plain breadth-first search, with their numbers of changing steps."""
+        level, seen, depth = {search.start()}, {search.start()}, 0
+        while level:
+            following, due = set(), list(level)
+            while due:
+                state = due.pop()
+                yield depth, state
+                for step, after in successors(search, *state):
+                    if after[0] != state[0] or step.cost:
+                        following.add(after)
+                    elif after not in seen:
+                        seen.add(after)
+                        due.append(after)
+            level, depth = following - seen, depth + 1
+            seen |= level
+
+    def test_reduced_search_keeps_exactly_the_largest_states_of_the_plain_one(self):
+        search = Search(self.MODEL)
+        search.run()
+        reduced = {(nodes, facts) for nodes, known in search.seen.items() for facts in known}
+        plain = {state for _, state in self.levels(search)}
+        assert reduced <= plain
+        assert len(plain) > 5 * len(reduced)
+        for nodes, facts in plain:
+            assert any(facts & other == facts for other in search.seen[nodes])
+
+    def test_counterexample_is_as_short_as_that_of_the_plain_search(self):
+        search = Search(self.MODEL, VARIANTS["votes-after-compaction"].replica)
+        found = search.run()
+        shortest = next(
+            depth
+            for depth, (_, facts) in self.levels(search)
+            if any(rules.violated(search.tables.observations(facts), self.MODEL))
+        )
+        assert found.progress.depth == shortest + 1
+
+    def test_ignored_fields_exist(self):
+        replica = replicas.started(Replica, self.MODEL, 1, ORIGINAL_DISK, Checkpoint())
+        roles = replica.leader, replica.learner, replica.elector
+        assert {name for role in roles for name in vars(role)} >= replicas.TIMING_FIELDS
+
+    @pytest.mark.parametrize("name", ["crash", "restart", "relay", "retry", "old-disk"])
+    def test_simulator_follows_random_walks_through_the_tables(self, name):
+        """The simulator merges no node states, so it ends elsewhere if a merged field matters."""
+        model, chance = MODELS[name], random.Random(1)
+        search = Search(model)
+        for _ in range(10):
+            state, moves = search.start(), []
+            for _ in range(40):
+                if choices := [one for one in successors(search, *state) if one[1] != state]:
+                    step, state = chance.choice(choices)
+                    moves.append(step.move)
+            run = replayed(moves, model)
+            assert run.failure is None
+            for member, number in zip(MEMBERS, state[0], strict=True):
+                both = search.tables.nodes[number].replica, run.world.processes[member].replica
+                ours, theirs = (
+                    (
+                        one.learner.applied,
+                        one.learner.store.entries,
+                        one.acceptor.promised,
+                        one.leader.ballot,
+                        list(one.leader.open),
+                        len(one.clients.waiting),
+                    )
+                    for one in both
+                )
+                assert ours == theirs
+
+
+class TestRules:
+    MODEL = MODELS["read"]
+    APPLE, PEAR, GET = MODEL.requests
+
+    def violated(self, *observations):
+        return list(rules.violated(observations, self.MODEL))
+
+    @staticmethod
+    def entry(value):
+        return Entry(value, 2, 2, 1)
+
+    def test_two_values_need_two_quorums(self):
+        votes = [
+            rules.Vote(node, 1, Ballot(1, owner), value)
+            for owner, value in ((1, "a"), (2, "b"))
+            for node in (owner, 3)
+        ]
+        assert self.violated(*votes[:3]) == []
+        assert self.violated(*votes) == ["agreement"]
+
+    def test_store_must_hold_a_write_from_the_slot_of_its_acknowledgement(self):
+        reply = rules.Answered(self.APPLE, 2, Result(Status.OK, 2))
+        assert self.violated(reply, rules.Stored(1, 1, None, "")) == []
+        assert self.violated(reply, rules.Stored(2, 1, None, "")) == ["writes"]
+
+    @pytest.mark.parametrize(
+        ("revision", "value", "expected"),
+        [(3, "pear", []), (2, "apple", ["reads"]), (3, "apple", ["reads"]), (2, "pear", ["reads"])],
+    )
+    def test_read_must_return_the_write_that_it_followed(self, revision, value, expected):
+        result = Result(Status.OK, revision, found=True, entry=self.entry(value))
+        assert self.violated(rules.Answered(self.GET, 3, result)) == expected
