@@ -166,7 +166,8 @@ class Tables:
                 self._add_steps(number, bit & ~1)
         facts &= node.useful
         if (options := node.options.get(facts)) is None:
-            free_facts, free, changes = 0, [], {}
+            free_facts, free = 0, []
+            changes: dict[Hashable, Step] = {}
             for step in node.steps:
                 if step.needs & facts != step.needs:
                     continue
