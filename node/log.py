@@ -9,8 +9,11 @@ same bytes as the reference encoder (docs/reference/log-format.md):
 - :meth:`Log.gather` buffers protocol events, dozens per decision. It encodes them with
   orjson, or with the slower reference encoder if orjson is not installed.
   :meth:`Log.flush` writes them together.
+
+The one exception is a very long line, in which :class:`Output` escapes non-ASCII characters.
 """
 
+import json
 import os
 import time
 from collections.abc import Callable, Mapping
@@ -32,6 +35,9 @@ else:
     _OPTIONS: Final = orjson.OPT_APPEND_NEWLINE | orjson.OPT_PASSTHROUGH_DATACLASS
 
 STANDARD_OUTPUT: Final = 1
+
+_DOCKER_CHUNK_BYTES: Final = 16 * 1024
+"""Docker stores a longer line in chunks, and replaces a character that two chunks share."""
 
 _FREE_KINDS: Final = frozenset({"object", "fault", "rules"})
 """Field kinds that may hold a float, which orjson formats differently from the reference."""
@@ -65,6 +71,8 @@ class Output:
         Raises:
             LogBroken: the log's reader has exited, or its disk is full.
         """
+        if len(data) > _DOCKER_CHUNK_BYTES and not data.isascii():
+            data = b"\n".join(map(_safe_to_split, data.split(b"\n")))
         rest = memoryview(data)
         try:
             # One write is enough unless a pipe is nearly full.
@@ -72,6 +80,12 @@ class Output:
                 rest = rest[os.write(self._descriptor, rest) :]
         except OSError as error:
             raise LogBroken(f"cannot write the log: {error.strerror}") from error
+
+
+def _safe_to_split(line: bytes) -> bytes:
+    if len(line) < _DOCKER_CHUNK_BYTES or line.isascii():
+        return line
+    return json.dumps(json.loads(line), separators=(",", ":")).encode()
 
 
 class _Lines(structlog.BoundLoggerBase):

@@ -1,5 +1,6 @@
 """Buffered log events match the reference encoder and are written in order, in one write."""
 
+import json
 import runpy
 import sys
 
@@ -75,3 +76,16 @@ def test_buffered_events_are_flushed_before_an_immediate_write():
 def test_invalid_event_is_not_buffered(log_class, line):
     with pytest.raises(LogFormatError):
         log_class(1, 1, Writes()).gather(line)
+
+
+def test_long_line_survives_a_split_at_any_byte(tmp_path):
+    """Docker decodes each 16 KiB of a line separately."""
+    commands = [{"op": "put", "key": "k", "value": "😀" * count} for count in (1, 8_000)]
+    with (tmp_path / "log").open("wb") as file:
+        log = Log(1, 1, node.log.Output(file.fileno()))
+        for command in commands:
+            log.gather({"event": "commands_received", "commands": [command]})
+        log.flush()
+    rows = (tmp_path / "log").read_bytes().splitlines()
+    assert [row.isascii() for row in rows] == [False, True]
+    assert [json.loads(row)["commands"][0] for row in rows] == commands
