@@ -26,12 +26,14 @@ class ClientPool:
 
     Attributes:
         outcomes: the number of completed requests, by outcome.
+        interval_s: the interval at which each client sends from now on.
     """
 
     def __init__(
         self, workload: Workload, members: Sequence[str], clock: Callable[[], float], spool: IO[str]
     ) -> None:
         self.outcomes: Counter[str] = Counter()
+        self.interval_s = _INTERVAL_S
         self._workload = workload
         self._avoid_until_s = dict.fromkeys(members, 0.0)
         self._clock = clock
@@ -59,7 +61,7 @@ class ClientPool:
         return (Request(*json.loads(row)) for row in self._spool)
 
     def _run(self, chance: Chance) -> None:
-        while not self._stopped.wait(_INTERVAL_S - self._clock() % _INTERVAL_S):
+        while not self._stopped.wait(self.interval_s - self._clock() % self.interval_s):
             start_s = self._clock()
             preferred = [node for node, until in self._avoid_until_s.items() if until <= start_s]
             node = chance.among(preferred or list(self._avoid_until_s))

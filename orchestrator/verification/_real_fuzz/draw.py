@@ -66,12 +66,17 @@ class Mix:
 
 @dataclass(frozen=True, slots=True)
 class Round:
-    """The draw for ``ROUND_MS`` of the plan. Rounds are numbered from 1."""
+    """The draw for ``ROUND_MS`` of the plan. Rounds are numbered from 1.
+
+    Attributes:
+        interval_ms: the interval at which each client sends requests.
+    """
 
     number: int
     faults: tuple[str, ...]
     settings: Mapping[str, int]
     requests: Mix
+    interval_ms: int
 
 
 def fills_store(seed: int) -> bool:
@@ -108,7 +113,9 @@ def draw_round(seed: int, at_ms: int) -> Round:
         *(_MIN_CHECKPOINT_SLOT_COUNTS.get(one, 1) for one in (fill, requests.texts)),
     )
     faults = _subset(chance, MULTI_KINDS, _MIN_KIND_COUNT, chance.among((25, 50, 75)))
-    return Round(number, faults, settings, requests)
+    # Only under load do several steps share a sync. With large texts, the log would be too long.
+    interval_ms = 200 if requests.texts == "large" else chance.among((10, 10, 200))
+    return Round(number, faults, settings, requests, interval_ms)
 
 
 def _subset(chance: Chance, items: Sequence[_Item], least: int, percent: int) -> tuple[_Item, ...]:

@@ -156,6 +156,11 @@ class Runner:
                     self._kv.audit.add_event(line)
                     self._outcome.rare_events.update(rare_events_in(line))
 
+    @property
+    def _is_garbled(self) -> bool:
+        """Whether the audit has failed the run. Such nodes may never answer, so waits end."""
+        return self._kv is not None and self._kv.audit.has_failed
+
     def _clock(self) -> float:
         return time.monotonic() - self._began
 
@@ -198,13 +203,14 @@ class Runner:
         self._outcome.is_filled = True
         self._began = time.monotonic()
 
-    def _enter_round(self, at_ms: int) -> None:
+    def _enter_round(self, at_ms: int, clients: ClientPool) -> None:
         """Switch to the settings and requests of a time of the plan, if a new round has begun."""
         rounds = self._outcome.rounds
         if self._kv is not None and (not rounds or at_ms >= rounds[-1].number * ROUND_MS):
             rounds.append(draw_round(self._options.seed, at_ms))
             self._world.configure(rounds[-1].settings)
             self._kv.mix = rounds[-1].requests
+            clients.interval_s = rounds[-1].interval_ms / 1000
 
     def _run_under_load(self, clients: ClientPool) -> None:
         """Inject the faults, heal them and wait for a decision, while the clients send requests."""
@@ -213,11 +219,12 @@ class Runner:
             with self._phase():
                 if self._options.is_multi and fills_store(self._options.seed):
                     self._fill_store()
-                self._enter_round(0)
+                self._enter_round(0, clients)
                 clients.start(self._options.client_count, self._options.seed)
                 self._inject_faults(clients)
             outcome.seconds = self._clock()
-            if self._options.is_multi and not (self._problems or outcome.is_interrupted):
+            has_ended = self._problems or outcome.is_interrupted or self._is_garbled
+            if self._options.is_multi and not has_ended:
                 with self._phase():
                     self._check_progress(clients)
             healing_from_s = self._clock()
@@ -257,7 +264,7 @@ class Runner:
                 if left_s <= 0:
                     break
                 time.sleep(min(left_s, _POLL_S))
-            if self._clock() >= options.seconds:
+            if self._clock() >= options.seconds or self._is_garbled:
                 return
             # Defer Ctrl-C, so that a fault is never left half applied.
             with undisturbed():
@@ -265,7 +272,7 @@ class Runner:
                 if not step.heals and self._note_crashes():
                     return
                 if not step.heals:
-                    self._enter_round(step.at_ms)
+                    self._enter_round(step.at_ms, clients)
                 self._injector.perform(step)
 
     def _check_progress(self, clients: ClientPool) -> None:
@@ -288,7 +295,7 @@ class Runner:
             self._progress(f"Waiting for a reply from {node} under the lasting faults")
             called_s = self._clock()
             while self._workload.request_decision(node) != "chosen":
-                if self._note_crashes():
+                if self._note_crashes() or self._is_garbled:
                     return
                 if self._clock() - called_s > limit_s:
                     faults = ", ".join(lasting.labels)
@@ -310,6 +317,8 @@ class Runner:
         self._progress("Waiting for the first decision after healing")
         healed_s, limit_s = self._clock(), self._options.stall_limit_s
         for node in itertools.cycle(self._cluster.members):
+            if self._is_garbled:
+                return
             if self._workload.request_decision(node) == "chosen":
                 self._outcome.first_decision_s = self._clock() - healed_s
                 return
@@ -322,7 +331,7 @@ class Runner:
     def _await_goal(self) -> None:
         """Wait for as long as the cluster makes progress, so that a slow machine does not fail."""
         least, progress_s, limit_s = None, self._clock(), self._options.stall_limit_s
-        while True:
+        while not self._is_garbled:
             count, left = self._workload.finish()
             if not count:
                 self._expect(self._workload.goal, "")

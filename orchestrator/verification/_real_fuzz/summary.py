@@ -239,7 +239,7 @@ class Summary:
 def _round_rows(drawn: Round, width: int) -> list[str]:
     mix = drawn.requests
     requests = f"{counted(mix.key_count, 'key')}, {mix.texts} texts, "
-    requests += f"{mix.session_percent}% of writes in a session"
+    requests += f"{mix.session_percent}% in sessions, every {drawn.interval_ms} ms"
     settings = [f"{name}={value}" for name, value in drawn.settings.items()]
     rows = _row(f"Round {drawn.number}", requests, [], width)
     for label, parts in (

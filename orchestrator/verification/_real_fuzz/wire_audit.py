@@ -31,6 +31,11 @@ class WireAudit:
         self._answered_ranges: set[RangeRead] = set()
         self._received_ranges: dict[RangeRead, str] = {}
 
+    @property
+    def has_failed(self) -> bool:
+        """Whether a problem is known already."""
+        return bool(self._problem)
+
     def problem(self) -> str:
         """Return the first problem, or "". Call it only when the nodes' logs are complete."""
         for read, node in self._received_ranges.items():

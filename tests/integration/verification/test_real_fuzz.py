@@ -17,6 +17,7 @@ from orchestrator.verification._real_fuzz.injector import Injector
 from orchestrator.verification._real_fuzz.kv_workload import KvRequests
 from orchestrator.verification._real_fuzz.options import Options
 from orchestrator.verification._real_fuzz.plan import KINDS, Fault
+from orchestrator.verification._real_fuzz.wire_audit import WireAudit
 from orchestrator.web.files import list_runs
 from paxos.judging import judge_path
 from tests.support.terminal import terminal_in
@@ -176,6 +177,19 @@ def test_node_that_answers_only_after_healing_fails_the_run(tmp_path, monkeypatc
     summary = run(tmp_path, protocol="multi", seconds=0, stall_limit_s=0)
     assert (summary["exit_code"], summary["lasting"]["answer_s"][calls[0]]) == (1, None)
     assert f"no reply from {calls[0]}" in summary["expectations"][0]["evidence"]
+
+
+def test_rejected_message_fails_the_run_at_once(tmp_path, monkeypatch):
+    """Nodes that reject each other's messages may never answer, so the run must not wait."""
+    add = WireAudit.add_event
+
+    def reject(audit, line):
+        add(audit, line | {"event": "request_refused", "method": "Exchange", "reason": "bad batch"})
+
+    monkeypatch.setattr(WireAudit, "add_event", reject)
+    summary = run(tmp_path, protocol="multi", seconds=3_600)
+    assert (summary["exit_code"], summary["lasting"]) == (1, None)
+    assert "bad batch" in summary["expectations"][0]["evidence"]
 
 
 def test_disks_in_every_state_are_replaced(tmp_path, monkeypatch):
