@@ -159,6 +159,7 @@ _TABLE: Final = (
         "Request that a node's new disk may vote, without waiting (Multi-Paxos).",
         record(_NODE, Field("at", NODE, "The node that gets the request.")),
         actions.Admit,
+        told="admit the new disk of {node} at {at}",
         manual=True,
         only=(Place.FILE,),
     ),

@@ -250,3 +250,26 @@ class TestRules:
     def test_read_must_return_the_write_that_it_followed(self, revision, value, expected):
         result = Result(Status.OK, revision, found=True, entry=self.entry(value))
         assert self.violated(rules.Answered(self.GET, 3, result)) == expected
+
+
+class TestScenarioSteps:
+    """The steps that were added to the scenario language for counterexamples."""
+
+    @staticmethod
+    def run(*steps):
+        data = {"version": 1, "protocol": "multi", "title": "t", "nodes": 3, "manual": True}
+        return play(parse("test", data | {"steps": list(steps), "expectations": []}), 3, 1)
+
+    def test_deliver_passes_over_older_matches(self):
+        run = self.run(
+            {"put": {"key": "k", "value": "v", "at": "n1"}},
+            {"fire": {"node": "n1", "timer": "election"}},
+            {"deliver": {"kind": "prepare", "from": "n1", "to": "n2", "skip": 1}},
+            {"deliver": {"kind": "prepare", "from": "n1", "to": "n2", "skip": 1}},
+        )
+        received = [one for one in run.lines if one["event"] == "multi_prepare_received"]
+        assert [one["ballot"] for one in received] == ["2.n1"]
+        assert run.failure.startswith("step 4: no prepare after the 1 skipped")
+
+    def test_admit_needs_a_new_disk(self):
+        assert "n3 has no new disk" in self.run({"admit": {"node": "n3", "at": "n1"}}).failure
