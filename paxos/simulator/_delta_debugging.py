@@ -1,4 +1,4 @@
-"""Delta debugging, with which the fuzzers of both protocols shrink a failing plan."""
+"""Delta debugging, with which the single-decree fuzzer shrinks a failing plan."""
 
 from collections.abc import Callable, Sequence
 from typing import TypeVar

@@ -125,6 +125,7 @@ def _save(console: Console, places: Places, found: MultiOutcome, parts: Parts) -
         "plans_tried": run_count,
         "folder": str(folder),
         "evidence": first.as_text() if first.violations else least.problem,
+        "violation": first.breaches_text(),
         "steps": least.steps,
     }
 
@@ -140,7 +141,7 @@ def _print_tally(console: Console, result: FuzzResult, tally: MultiTally) -> Non
         label = COUNTED[name]
         row = f"  {label:<32} {tally.totals[name]:>11,} in {tally.seen[name]:>7,} seeds"
         console.print(row, style="dim")
-    if tally.slowest_s:
+    if tally.slowest_s and result.seed is None:
         paragraph(
             console,
             f"After all faults were healed, the slowest node took {tally.slowest_s:.1f} s of "
@@ -188,7 +189,10 @@ def _print_failure(console: Console, order: FuzzOrder, saved: dict[str, Any]) ->
     for step in saved["steps"]:
         console.print(f"  {step}", soft_wrap=True, markup=False)
     console.print()
-    console.print(saved["evidence"], soft_wrap=True, style="red", markup=False)
+    # The rest of the verdict is in the run directory and in --json.
+    console.print(
+        saved["violation"] or saved["evidence"], soft_wrap=True, style="red", markup=False
+    )
     console.print()
     paragraph(console, f"Log: {Places.shown(Path(saved['folder']))}")
     _print_repeat(console, replace(order, first=saved["seed"]), 1)

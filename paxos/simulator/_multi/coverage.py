@@ -92,6 +92,8 @@ def count_events(lines: Iterable[Line]) -> Counter[str]:
                 rounds[line["slot"], line["round"]] += 1
             case "epoch_started":
                 counts["epochs"] = max(counts["epochs"], line["epoch"])
+            case _:
+                pass
     names = Counter(name for value in applied.values() for name in writes.get(value, ()))
     counts["slots"] = len(applied)
     counts["repeated_writes"] = sum(count > 1 for count in names.values())

@@ -8,6 +8,7 @@ exception, it must make progress (see ``liveness``), and its log must be checked
 import traceback
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import PurePath
 from typing import Any, Final
@@ -15,7 +16,6 @@ from typing import Any, Final
 from paxos._multi.limits import LIMITS
 from paxos.checker import VIOLATED, Verdict, check_lines
 from paxos.events import Line
-from paxos.simulator._delta_debugging import ddmin
 from paxos.simulator._multi.coverage import COUNTED, count_events
 from paxos.simulator._multi.liveness import LivenessCheck, NotLive
 from paxos.simulator._multi.moves import Move, MultiPlan
@@ -33,7 +33,8 @@ EXCEPTION: Final = "exception"
 NOT_CHECKED: Final = "not checked"
 """The name of the failure in which the log checker cannot give a complete verdict."""
 
-SHRINK_RUN_LIMIT: Final = 600
+SHRINK_EVENT_LIMIT: Final = 1_500_000
+"""Shrinking stops after runs with this many events in all, which take about a minute."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -172,21 +173,22 @@ def shrink(
     found: MultiOutcome,
     parts: Parts = CORRECT,
     progress: Callable[[int, int], None] = lambda _runs, _commands: None,
-    run_limit: int = SHRINK_RUN_LIMIT,
+    event_limit: int = SHRINK_EVENT_LIMIT,
 ) -> tuple[MultiOutcome, int]:
     """Remove commands and features for as long as the same rule is violated first.
 
     Returns:
         The smallest failing run, and the number of plans that were tried.
     """
-    best, run_count = found, 0
+    best, run_count, event_count = found, 0, 0
 
     def still_fails(**changes: Any) -> bool:
-        nonlocal best, run_count
-        if run_count == run_limit:
+        nonlocal best, run_count, event_count
+        if event_count >= event_limit:
             return False
         run_count += 1
         outcome = run_plan(replace(best.plan, **changes), parts)
+        event_count += len(outcome.lines)
         run_done()
         if outcome.rule == found.rule:
             best = outcome
@@ -196,7 +198,8 @@ def shrink(
     def still_fails_with(commands: Sequence[Move]) -> bool:
         return still_fails(commands=tuple(commands))
 
-    with rare_collections() as run_done:
+    # Ctrl-C ends the shrinking, but the best run so far is still reported.
+    with rare_collections() as run_done, suppress(KeyboardInterrupt):
         # Each simplification changes the timing, so one that failed may succeed in a later pass.
         before = None
         while best is not before:
@@ -210,7 +213,14 @@ def shrink(
                 commands = best.plan.commands
                 if size > len(commands) or not still_fails_with(commands[:-size]):
                     size //= 2
-            ddmin(best.plan.commands, still_fails_with)
+            # One sweep for each size of a block, from the end. Delta debugging would start over
+            # after each success, and most of its attempts would fail for the timing again.
+            size = len(best.plan.commands) // 2
+            while size:
+                for end in range(len(best.plan.commands), 0, -size):
+                    commands = best.plan.commands
+                    still_fails_with(commands[: max(end - size, 0)] + commands[end:])
+                size //= 2
     return best, run_count
 
 

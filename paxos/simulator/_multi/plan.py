@@ -27,7 +27,7 @@ them may be kept back, and a stall may keep its messages beyond its episode. The
 after their election or epoch has ended, or their sender has exited.
 """
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -272,7 +272,7 @@ class _Generator:
         def some_node() -> Target:
             return self._target(chance.among(_ROLES))
 
-        kinds = (
+        kinds: Sequence[Callable[[], None]] = (
             self._stall_anything,
             self._stall_anything,
             self._challenge,
@@ -283,7 +283,10 @@ class _Generator:
             lambda: self._add(self._failpoint(some_node()), 5),
             lambda: self._wait(chance.among((50, 50, 1_000)), 10),
         )
-        enabled = (*subset(chance, kinds, 70), *[lambda: self._requests(1, 2, within_ms=8)] * 2)
+        enabled: Sequence[Callable[[], None]] = (
+            *subset(chance, kinds, 70),
+            *[lambda: self._requests(1, 2, within_ms=8)] * 2,
+        )
         for _ in range(chance.between(6, 16)):
             chance.among(enabled)()
             if self._open_stalls and chance.percent(20):
