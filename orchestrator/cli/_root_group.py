@@ -28,7 +28,7 @@ _GROUPS: Final = {
         "partition isolate cut cut-one-way heal drop delay duplicate reorder hold release"
     ),
     "Live cluster: disk faults (start with `up --disk-faults`)": "disk-fault refuses new-disk restore-disk",
-    "Live cluster: manual delivery (start with `up --manual`)": "deliver fire",
+    "Live cluster: manual delivery (start with `up --manual`)": "deliver fire admit",
     "Benchmarks": "bench bench-explorer",
     "Set up and publish": "completion compose base-image pyodide site",
 }

@@ -50,8 +50,7 @@ def _file() -> dict[str, Any]:
 def _command() -> dict[str, Any]:
     """List the steps that are also CLI commands. ``paxos-lab --help`` reads this list."""
     found = [verb for verb in VERBS.values() if verb.places != (Place.RECIPE,)]
-    # A live Multi-Paxos run has no manual delivery.
-    found += [verb for verb in OWN_VERBS.values() if not verb.manual]
+    found += OWN_VERBS.values()
     return {"oneOf": [{"const": verb.name, "description": verb.help} for verb in found]}
 
 

@@ -88,7 +88,7 @@ def command_of(verb: Verb) -> click.Command:
 def _epilog(verb: Verb) -> str:
     if verb.name in {"replace", "new_disk", "restore_disk"}:
         return _REPLACE_EXIT_CODES
-    return _STORE_EXIT_CODES if verb.name in OWN_VERBS else _EXIT_CODES
+    return _STORE_EXIT_CODES if verb.name in OWN_VERBS and not verb.manual else _EXIT_CODES
 
 
 def _add_absent_flag(cas: click.Command) -> None:

@@ -156,7 +156,7 @@ _TABLE: Final = (
     Verb(
         "admit",
         Role.BY_HAND,
-        "Request that a node's new disk may vote, without waiting (Multi-Paxos).",
+        "Request a vote for a node's new disk (Multi-Paxos).",
         record(_NODE, Field("at", NODE, "The node that gets the request.")),
         actions.Admit,
         told="admit the new disk of {node} at {at}",

@@ -43,6 +43,7 @@ SESSIONS = {
     """,
     ("multi", "--manual"): """
         put k apple --at n1; deliver prepare n1 n2; fire n1 election
+        new-disk n3; admit n3 n1
     """,
 }
 """The commands for each protocol and flag of ``up``. Each of them must succeed."""

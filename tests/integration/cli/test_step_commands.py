@@ -42,7 +42,7 @@ def up(tmp_path_factory):
 
 
 def test_every_step_is_a_command_and_shadows_no_other():
-    wanted = {*verbs.allowed(Place.FILE), *verbs.allowed(Place.LIVE), *OWN_VERBS} - {"admit"}
+    wanted = {*verbs.allowed(Place.FILE), *verbs.allowed(Place.LIVE), *OWN_VERBS}
     text = app.make_context("lab", [], resilient_parsing=True).get_help()
     groups = "".join(part for part in text.split("\n\n") if part.startswith("Live cluster:"))
     listed = set(re.findall(r"^  (\S+)", groups, flags=re.MULTILINE))
