@@ -8,7 +8,7 @@ VARIANT = Variant(
     change="Each proposer owns a block of 1,000 ballot numbers, so the highest block always wins.",
     breaks=LIVENESS,
     insight=Insight.SCHEMES,
-    seen_in="the classic script that teaches Paxos",
+    seen_in="teaching code that gives each proposer a block of numbers",
     story=(
         "The blocks 0-999, 1000-1999 and 2000-2999 never collide, so the scheme is safe. But if "
         "the proposer with the highest block stops, no other can ever exceed its ballots."
