@@ -20,6 +20,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from paxos.checker import merge
 from paxos.events import Line, bundled, encode, level_of
+from paxos.events._multi.slots import slot_name
 
 _Entry = TypeVar("_Entry")
 
@@ -65,7 +66,7 @@ class Printer:
     def _print(self, line: Line, sentence: str) -> None:
         at = time.strftime("%H:%M:%S", time.localtime(line["at_ns"] // 1_000_000_000))
         part = line["at_ns"] // 1_000_000 % 1000
-        instance = line.get("instance", line.get("slot"))
+        instance = slot_name(line["slot"]) if "slot" in line else line.get("instance")
         about = f"[{instance}]" if instance is not None else ""
         self._console.print(
             Text(f"{at}.{part:03} {about:>6} ", "dim") + Text(sentence), soft_wrap=True

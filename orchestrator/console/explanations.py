@@ -1,6 +1,5 @@
 """The output of ``check --why``: the checker's explanations of one event, or of all events."""
 
-import re
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any, Final
@@ -12,11 +11,10 @@ from paxos.checker import LogFormatError
 from paxos.checker._multi.kinds import is_multi
 from paxos.checker.reader import load
 from paxos.checker.why import ALSO, explain_log
-from paxos.events._multi.slots import EPOCH_SLOT_COUNT, slot_name
+from paxos.events._multi.slots import parse_slot, slot_name
 from paxos.events.rules import rule_label
 
 ALL: Final = "all"
-_SLOT: Final = re.compile(r"slot:(?:([0-9]{1,9})\.([0-9]{1,9})|([0-9]{1,18}))")
 _INDENT: Final = " " * 13
 
 
@@ -25,15 +23,15 @@ def why_text(paths: Sequence[str | Path], wanted: str, width: int = WIDTH) -> st
 
     Args:
         paths: as for ``check``.
-        wanted: an event ID such as ``n1/2/41``, a slot such as ``slot:3`` or ``slot:1.15``,
+        wanted: an event ID such as ``n1/2/41``, a slot such as ``slot:3`` or ``slot:e1:15``,
             or ``all``.
 
     Raises:
         LabError: the paths are not a log, or there is no explanation for that event.
     """
-    if slot := _SLOT.fullmatch(wanted):
-        number = int(slot[3]) if slot[3] else int(slot[1]) * EPOCH_SLOT_COUNT + int(slot[2])
-        return _slot_text(paths, number, width)
+    slot = parse_slot(wanted.removeprefix("slot:")) if wanted.startswith(("slot:", "e")) else None
+    if slot is not None:
+        return _slot_text(paths, slot, width)
     try:
         log = load(*paths, also=ALSO)
     except LogFormatError as error:

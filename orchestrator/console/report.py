@@ -21,6 +21,7 @@ from orchestrator.utils.wrapping import wrapped
 from paxos.checker import OK, RULES, UNKNOWN, VIOLATED
 from paxos.events import line_id
 from paxos.events._multi.rules import LOG_RULES
+from paxos.events._multi.slots import with_slot_names
 from paxos.events.rules import rule_label
 from paxos.scenario import Scenario
 
@@ -141,7 +142,11 @@ def show_closing(
         console.print()
     for finding in findings:
         mark = ("  yes  ", "green") if finding.met else ("  NO   ", "bold red")
-        text = finding.expectation if finding.met else f"{finding.expectation}: {finding.evidence}"
+        text = (
+            finding.expectation
+            if finding.met
+            else f"{finding.expectation}: {with_slot_names(finding.evidence)}"
+        )
         for number, row in enumerate(wrapped(text, console.width - 7)):
             line = Text.assemble(mark if number == 0 else " " * 7, row)
             console.print(line, soft_wrap=True)
@@ -187,7 +192,9 @@ def show_verdict(
 def _show_stop(console: Console, result: StoppedResult) -> None:
     """Print why a run stopped early, in place of the expectations that it could not meet."""
     verb = "timed out" if result.timed_out else "was aborted"
-    paragraph(console, f"{result.scenario} {verb}: {result.failure}", "yellow")
+    paragraph(
+        console, f"{result.scenario} {verb}: {with_slot_names(str(result.failure))}", "yellow"
+    )
     whole(console, f"The run so far is saved in {Places.shown(result.folder)}/", "yellow")
 
 
@@ -259,7 +266,7 @@ def show_results(console: Console, results: Sequence[Result], *, with_table: boo
         for finding in result.unmet:
             paragraph(
                 console,
-                f"{result.scenario}: NOT as expected: {finding.expectation}: {finding.evidence}",
+                f"{result.scenario}: NOT as expected: {finding.expectation}: {with_slot_names(finding.evidence)}",
                 "red",
             )
 

@@ -3,14 +3,18 @@
 import re
 from typing import Final
 
+from paxos.events._multi.slots import with_slot_names
 from paxos.events.lines import CATALOGUE
 
 # A log is untrusted input, so bound the time that a regular expression can take.
 _MAX_REWORDED_CHARS: Final = 300
+_TEXTS_WITH_SLOTS: Final = frozenset({"reason", "evidence", "failure"})
 
 
 def display_text(path: str, text: str) -> str:
     """Return the catalogue's display wording for a logged text, or else the text itself."""
+    if path in _TEXTS_WITH_SLOTS:
+        text = with_slot_names(text)
     if len(text) <= _MAX_REWORDED_CHARS:
         for entry in CATALOGUE["plain"]["fields"].get(path, ()):
             if match := re.fullmatch(entry["logged"], text):

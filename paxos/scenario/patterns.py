@@ -3,6 +3,7 @@
 from typing import Any, Final
 
 from paxos.events import CATALOGUE, HEADER
+from paxos.events._multi.slots import parse_slot
 from paxos.scenario import pattern as fit
 from paxos.scenario import shapes
 from paxos.scenario.pattern import Condition, Pattern, Sight
@@ -90,12 +91,21 @@ def _read_pattern(node: DataNode, instances: tuple[str, ...], *, absent: bool) -
             _check_path(node.at(path), event, str(path), *_OWN[1:])
             if path == "instance" and instances:
                 node.at(path).text(among=instances)
-            conditions.append((str(path), _read_condition(node.at(path))))
+            condition = _read_condition(node.at(path))
+            if isinstance(condition, fit.Is) and str(path).endswith(("slot", "last")):
+                condition = fit.Is(tuple(map(_slot_number, condition.values)))
+            conditions.append((str(path), condition))
     if "each" in given:
         with errors.kept():
             _check_path(given["each"], event, given["each"].text())
     errors.raise_any()
     return Pattern(conditions=tuple(conditions), absent=absent, **own)
+
+
+def _slot_number(value: Any) -> Any:
+    """Convert a slot's name, such as ``e2:17``, to the number that events have."""
+    slot = parse_slot(value) if isinstance(value, str) and value.startswith("e") else None
+    return value if slot is None else slot
 
 
 def _read_event(node: DataNode) -> str:

@@ -5,6 +5,7 @@
 /** @import {Step} from "./state.js" */
 /** @import {Field, Input, Offer, Option} from "./verbs.js" */
 
+import { parseSlot } from "../multi/slots.js";
 import { verbOf } from "./verbs.js";
 
 /**
@@ -103,7 +104,8 @@ export function formStep({ name, bare, fields, button }, filled, node, members =
     const options = optionsOf(input, field, members);
     const text = filled[keyOf(input)]?.trim() || input.first || (input.blank ? "" : options[0]?.name);
     if (!text) continue;
-    const value = field.kind === "whole" ? parseInteger(text, input, field) : (options.find((one) => one.name === text)?.value ?? text);
+    const named = field.kind === "slot" ? parseSlot(text) : options.find((one) => one.name === text)?.value;
+    const value = field.kind === "whole" ? parseInteger(text, input, field) : (named ?? text);
     if (value !== false || field.schema.default !== false) body[input.field] = field.many ? [value] : value;
   }
   return { [name]: bare !== null && bare in body ? body[bare] : body };

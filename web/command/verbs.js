@@ -3,6 +3,7 @@
 
 /** @import {Step} from "./state.js" */
 
+import { slotName } from "../multi/slots.js";
 import { words } from "../words.js";
 import { command as texts } from "./words.js";
 
@@ -54,6 +55,7 @@ const inputOf = (verb, name) => verb.button?.inputs.find(({ field }) => field ==
 /** @param {Verb} verb @param {string} name of a field @param {any} value @returns {string} */
 function describeValue(verb, name, value) {
   const { kind = "text", words: own = {} } = verb.fields[name] ?? {};
+  if (kind === "slot" && typeof value === "number") return slotName(value);
   if (kind === "groups") return value.map((/** @type {string[]} */ side) => [side].flat().join(" ")).join(" | ");
   if (kind === "settings") return words.joined(Object.keys(value).map((one) => texts.setting(inputOf(verb, one)?.label ?? one, describeValue(verb, one, value[one]))));
   if (Array.isArray(value)) return kind === "choice" ? value.join(", ") : words.joined(value);

@@ -3,7 +3,7 @@
 
 /** @import {Line, Catalogue} from "./types.d.ts" */
 
-import { slotName } from "../multi/slots.js";
+import { slotName, withSlotNames } from "../multi/slots.js";
 import { equal, nodeKey } from "./lines.js";
 import { logWords } from "./words.js";
 
@@ -12,6 +12,7 @@ const HOLE = /\{([a-z_.]+)\}/g;
 // the narration.
 const QUOTED = new Set(["value", "wanted", "key"]);
 const SLOTS = new Set(["slot", "last"]);
+const TEXTS_WITH_SLOTS = new Set(["reason", "evidence", "failure"]);
 const UNPRINTABLE = /\p{C}|(?! )\p{Z}/gu;
 // A log is untrusted input, so bound the time that a regular expression can take.
 const MAX_REWORDED_CHARS = 300;
@@ -38,6 +39,7 @@ export function narrate(catalogue, line) {
  * @param {Catalogue} catalogue @param {string} path @param {string} text
  */
 function plain(catalogue, path, text) {
+  if (TEXTS_WITH_SLOTS.has(path)) text = withSlotNames(text);
   const entries = catalogue.plain.fields[path];
   if (entries === undefined || [...text].length > MAX_REWORDED_CHARS) return text;
   for (const { logged, shown } of entries) {

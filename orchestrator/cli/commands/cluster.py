@@ -13,6 +13,7 @@ from orchestrator.backends.docker._compose_parts import MULTI_FILE, multi_overri
 from orchestrator.backends.docker.compose_file import document_of, path_of
 from orchestrator.backends.docker.context import engine_address
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, Layout
+from orchestrator.cli._slot_option import slot_number
 from orchestrator.cli.commands._up import print_docker_summary, up_local, up_unsafe, variant_flag
 from orchestrator.cli.options import FORCE, JSON, NODES, REAL_WORLD, last_option
 from orchestrator.utils._container import REMOVE_ALL, START_NODES, need_host
@@ -336,8 +337,9 @@ def status(
     "--instance",
     "--slot",
     "instance",
-    type=click.IntRange(min=1),
-    help="Show only this instance or slot.",
+    type=slot_number,
+    metavar="N",
+    help="Show only this instance or slot, such as 17 or e2:17.",
 )
 @last_option(3, "Show this many of the latest instances or slots; 0 shows all.")
 @JSON

@@ -297,7 +297,8 @@ class MultiFlow:
                 return self._sections[-1][0]
             case "epoch_started":
                 self._applied[event["node"]] = event["slot"]
-                text = f"entered epoch {event['epoch']}, which begins with slot {event['epoch']}.1"
+                first = slot_name(event["slot"] + 1)
+                text = f"entered epoch {event['epoch']}, which begins with slot {first}"
                 return self._group(SlotRow(Kind.NOTE, text, peers={event["node"]}))
             case "multi_recovered" | "snapshot_installed":
                 self._applied[event["node"]] = event["slot"]

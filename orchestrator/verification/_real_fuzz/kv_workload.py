@@ -21,6 +21,7 @@ from paxos._multi.commands import COMPARED, to_json
 from paxos._multi.recorder import digest
 from paxos.chance import Chance
 from paxos.events import line_id
+from paxos.events._multi.slots import slot_name
 from paxos.lab._multi.kv_interface import KvReply, KvRequest
 from paxos.lab._multi.kv_operations import reply_fields, request_fields
 
@@ -104,7 +105,7 @@ class KvRequests:
         applied = {node: replica_state(self._rpc, node).applied_slot for node in self._members}
         last = max(applied.values())
         return sum(last - slot for slot in applied.values()), "; ".join(
-            f"slot {last:,} at {node}, which has applied slot {slot:,}"
+            f"slot {slot_name(last)} at {node}, which has applied slot {slot_name(slot)}"
             for node, slot in applied.items()
             if slot < last
         )

@@ -20,6 +20,7 @@ from paxos.checker.rules import RULES, Violation
 from paxos.checker.sight import why_not_judged
 from paxos.events import line_id, node_key, show
 from paxos.events._multi.rules import LOG_RULES
+from paxos.events._multi.slots import slot_name
 from paxos.events.rules import rule_label
 from paxos.events.witnessed import NOT_JUDGED
 
@@ -338,7 +339,8 @@ class Verdict:
         names = self.names or {}
         rows, unit = [], "instance" if self._multi is None else "slot"
         for number, chosen in islice(self.chosen.items(), _SHOWN):
-            label = f"{unit} {number}" + (f" ({names[number]})" if number in names else "")
+            label = f"{unit} {number if self._multi is None else slot_name(number)}"
+            label += f" ({names[number]})" if number in names else ""
             if chosen is None:
                 rows.append(f"{label}: no value is chosen")
                 continue

@@ -1,12 +1,31 @@
 """The names of Multi-Paxos slots in displayed text. ``web/multi/slots.js`` gives the same names."""
 
+import re
 from typing import Final
 
 EPOCH_SLOT_COUNT: Final = 1_000_000_000
 """The slot numbers of an epoch start after ``epoch * EPOCH_SLOT_COUNT``."""
 
+_NAME: Final = re.compile(r"(?:e([0-9]{1,9}):|([0-9]{1,9})\.)([0-9]{1,9})|([0-9]{1,18})")
+_IN_TEXT: Final = re.compile(r"\b(slot|is at) ([0-9]{10,15})\b")
+
 
 def slot_name(slot: int) -> str:
-    """Return a slot's number, or after a replacement its epoch and number, such as ``2.17``."""
+    """Return a slot's number, or after a replacement its epoch and number, such as ``e2:17``."""
     epoch, number = divmod(slot, EPOCH_SLOT_COUNT)
-    return f"{epoch}.{number}" if epoch > 0 else str(slot)
+    return f"e{epoch}:{number}" if epoch > 0 else str(slot)
+
+
+def parse_slot(name: str) -> int | None:
+    """Parse ``e2:17``, the full number ``2000000017`` or ``2.17``, as version 0.3 wrote it."""
+    found = _NAME.fullmatch(name.strip())
+    if found is None:
+        return None
+    if found[4]:
+        return int(found[4])
+    return int(found[1] or found[2]) * EPOCH_SLOT_COUNT + int(found[3])
+
+
+def with_slot_names(text: str) -> str:
+    """Replace the full slot numbers in a logged text, whose wording is frozen, by their names."""
+    return _IN_TEXT.sub(lambda found: f"{found[1]} {slot_name(int(found[2]))}", text)

@@ -4,10 +4,24 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any, Final
 
+from paxos.events._multi.slots import parse_slot
 from paxos.scenario import shapes
 from paxos.scenario._multi import actions
 from paxos.scenario.reading import DataNode, Names
 from paxos.scenario.shapes import BALLOT, MS, NODE, TRUTH, Field, Shape, record, whole
+
+_MAX_SLOT: Final = 10**15
+
+
+def _slot(node: DataNode, _names: Names) -> int:
+    """Read a slot's full number, or a name such as ``e2:17``."""
+    if isinstance(node.data, str | float):
+        # YAML reads 1.10 as the number 1.1, so the dotted name of version 0.3 is not accepted.
+        slot = parse_slot(str(node.data)) if str(node.data).startswith("e") else None
+        if slot is None:
+            raise node.error(f"{node.data!r} is not a slot; write 17, or e2:17 in epoch 2")
+        node = DataNode(slot, node.path)
+    return node.whole(1, _MAX_SLOT)
 
 
 def _exact_text(what: str, max_bytes: int, *, may_be_empty: bool) -> Shape:
@@ -34,7 +48,11 @@ VALUE_OR_NULL: Final = replace(
     schema={**VALUE.schema, "type": ["string", "null"]},
     read=lambda node, names: None if node.data is None else VALUE.read(node, names),
 )
-SLOT: Final = whole(1, 10**15)
+SLOT: Final = Shape(
+    "slot",
+    {"anyOf": [whole(1, _MAX_SLOT).schema, {"type": "string", "pattern": "^e[0-9]+:[0-9]+$"}]},
+    _slot,
+)
 KINDS: Final = shapes.several(shapes.choice((*actions.MESSAGE_KINDS, "probe")))
 
 

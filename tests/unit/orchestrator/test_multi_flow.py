@@ -121,7 +121,8 @@ def test_slots_of_later_epochs_have_short_names_in_sentences(tmp_path):
 
     paths = [tmp_path / "run.jsonl"]
     paths[0].write_text("".join(f"{json.dumps(event)}\n" for event in events), "utf-8")
-    assert why_text(paths, "slot:1000000002") == why_text(paths, "slot:1.2")
+    spellings = "slot:e1:2", "e1:2", "slot:1.2", "slot:1000000002"
+    assert len({why_text(paths, one) for one in spellings}) == 1
     assert "1000000" not in why_text(paths, "all")
 
     verdict = check_lines([e | {"slot": 10**9 + 1} if e is applied else e for e in events])

@@ -66,7 +66,7 @@ def test_the_port_agrees_with_the_checkers_projection(name):
     ported = ask("projected", lines)
     assert len(ported) >= 3
     for slot, events in ported.items():
-        epoch, _, number = slot.rpartition(".")
+        epoch, _, number = slot.removeprefix("e").rpartition(":")
         numbers = [int(epoch or 0) * 10**9 + int(number)]
         [projection] = project(list(enumerate(lines)), numbers, survey)
         expected = essentials(projection.events)
@@ -108,11 +108,11 @@ def test_captions_explain_why_a_leader_proposes_each_batch():
 
 
 def test_slots_of_later_epochs_have_two_numbers():
-    """A slot's full number is accepted too."""
-    assert list(ask("slots", log("epochs"))) == ["1", "2", "1.1"]
-    names = ["17", "2.17", "2000000017", "", "-1", "1.2.3", "1e3"]
-    later = [2_000_000_017, "2.17"]
-    assert ask("slotNames", names=names) == [[17, "17"], later, later, None, None, None, None]
+    """A slot's full number and the name that version 0.3 gave it are accepted too."""
+    assert list(ask("slots", log("epochs"))) == ["1", "2", "e1:1"]
+    names = ["17", "e2:17", "2.17", "2000000017", "", "-1", "1.2.3", "1e3"]
+    later = [2_000_000_017, "e2:17"]
+    assert ask("slotNames", names=names) == [[17, "17"], *[later] * 3, *[None] * 4]
 
 
 def test_different_batches_get_different_names():
@@ -252,4 +252,4 @@ def test_faults_in_slots_above_32_bits_are_indexed_and_shown():
         last = header | {"seq": last["seq"] + 1, "at_ns": 1000 * len(lines), "instance": slot}
         lines.append(last | fields)
     assert encode_columns(text_of(lines).encode(), [], "events.jsonl")
-    assert ask("slots", lines)["3.1"]["chosen"] == ["fruit=fig"]
+    assert ask("slots", lines)["e3:1"]["chosen"] == ["fruit=fig"]

@@ -132,7 +132,7 @@ def test_a_new_disk_has_no_vote_until_its_epoch_starts():
     grids = ask("grids", lines, positions=[started - 3, started, end, end + 1])
     assert [grid["n3"]["replaced"] for grid in grids] == [None, "waiting", "new", "old"]
     assert texts(grids[1]["n3"]["cells"]) == ["empty"] * 4
-    assert [column["name"] for column in grids[2]["columns"]] == ["1", "2", "1.1", "1.2"]
+    assert [column["name"] for column in grids[2]["columns"]] == ["1", "2", "e1:1", "e1:2"]
     ends = [[column["endsEpoch"] for column in grid["columns"]] for grid in grids[1:3]]
     assert ends == [[False] * 4, [False, True, False, False]]
 
