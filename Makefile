@@ -1,4 +1,4 @@
-# Shortcuts for the `paxos-lab` command line and for development. `make help` lists them.
+# Shortcuts for the `paxos-lab` command line and for development. `make help-all` lists them.
 #
 # All paths are relative, so the checkout's path may contain spaces. Scripts are run
 # through their interpreter, because a zip archive drops executable bits. Everything must
@@ -30,6 +30,8 @@ fuzz_world := $(if $(and $(real_world),$(findstring command,$(origin WORLD))),$(
 # because the tests start hundreds of interpreters, and each would recompile everything.
 paced := env -u PYTHONDONTWRITEBYTECODE $(PY) -m pytest --numprocesses=auto --pace
 cluster_protocol := $(if $(PROTOCOL), --protocol '$(PROTOCOL)')
+# A scenario names its own protocol, so a PROTOCOL from the environment does not apply to it.
+scenario_protocol := $(if $(findstring command,$(origin PROTOCOL)),$(cluster_protocol))
 disk_faults := $(if $(filter-out 0,$(DISK_FAULTS)),--disk-faults)
 
 ##@ Get started
@@ -39,14 +41,14 @@ demo: setup ## Show Paxos at work in a few short scenarios
 	@$(LAB) demo $(nodes)$(cluster_protocol)
 
 scenario-%: setup ## Run one scenario (WORLD=docker|local|sim SEED=)
-	@$(LAB) scenario '$*' $(world) $(nodes) $(variant) $(seed)
+	@$(LAB) scenario '$*' $(world) $(nodes) $(variant) $(seed)$(scenario_protocol)
 
 .PHONY: scenarios
 scenarios: setup ## Run all scenarios (WORLD=docker|local|sim SEED=)
 	@$(LAB) scenarios $(world) $(nodes) $(seed)$(cluster_protocol)
 
 .PHONY: web
-web: setup ## Serve the web UI (PORT= WORLD= NODES= PROTOCOL= DISK_FAULTS=1)
+web: setup ## Web UI (PORT= WORLD= NODES= PROTOCOL= DISK_FAULTS=1)
 	@[ -d web/pyodide/node_modules ] || ! command -v npm >/dev/null || $(PY) -m orchestrator.web.assets.pyodide || true
 	@$(LAB) web $(port) $(world) $(nodes) $(disk_faults)$(cluster_protocol)
 
@@ -238,9 +240,22 @@ setup: ## Install paxos-lab and its dependencies into .venv
 setup-dev: ## Also install the test dependencies into .venv
 	@sh .ci/venv dev
 
+# The targets that `make help` lists. They must fit on a screen of 40 lines.
+main_targets := demo scenario-NAME scenarios web check fuzz explore up down clean \
+	state logs status test lint
+# Print the targets that are named in $(1), or all targets, under their headings.
+list_targets = awk -v only='$(1)' 'BEGIN { FS = ":.*\#\# " } \
+  /^\#\#@ / { heading = substr($$0, 5) } \
+  /^[a-z%-]+:.*\#\# / { sub(/%/, "NAME", $$1); \
+    if (only != "" && !index(" " only " ", " " $$1 " ")) next; \
+    if (heading != "") printf "\n%s\n", heading; \
+    heading = ""; printf "  make %-16s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
+
 .PHONY: help
-help: ## List these targets
-	@awk 'BEGIN { FS = ":.*## " } \
-	  /^##@ / { printf "\n%s\n", substr($$0, 5) } \
-	  /^[a-z%-]+:.*## / { sub(/%/, "NAME", $$1); printf "  make %-16s %s\n", $$1, $$2 }' \
-	  $(firstword $(MAKEFILE_LIST))
+help: ## List the main targets
+	@$(call list_targets,$(main_targets))
+	@printf '\n%s\n' '`make help-all` lists all targets. See also `$(LAB) --help`.'
+
+.PHONY: help-all
+help-all: ## List all targets
+	@$(call list_targets,)

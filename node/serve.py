@@ -23,6 +23,7 @@ from node._multi.node import MultiNode
 from node._multi.unsafe import select_replica
 from node.codec import Codec
 from node.config import Address, BadConfiguration, Config
+from node.rpc._etcd_refusal import EtcdRefusal
 from node.rpc.catchup import Catchup
 from node.rpc.control_service import CONTROL, ControlService
 from node.rpc.manual_transport import Hand
@@ -259,7 +260,7 @@ class Node(BaseNode):
             names.append(CONTROL.full_name)
         else:
             served.append(self._streams.handler())
-        server.add_generic_rpc_handlers(served)
+        server.add_generic_rpc_handlers([*served, EtcdRefusal()])
         add_HealthServicer_to_server(self._health, server)
         reflection.enable_server_reflection(names, server)
 

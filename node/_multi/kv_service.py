@@ -43,7 +43,6 @@ DEFAULT_TIMEOUT_S: Final = 30.0
 VERSION: Final = "3.4.0-paxos-lab"
 """What ``Status`` reports. Clients parse it as the version of etcd's API."""
 
-_ETCD_PACKAGES: Final = ("/etcdserverpb.", "/v3lockpb.", "/v3electionpb.")
 _NUMBER: Final = re.compile(r"[0-9]{1,19}")
 _CAUSE: Final = re.compile(r"[A-Za-z0-9_-]{1,32}/[0-9]{1,19}/[0-9]{1,19}")
 _STORE_FULL: Final = "the store is full (the limit is {:,} bytes); delete some keys"
@@ -133,7 +132,7 @@ class _KvService(grpc.GenericRpcHandler):
         """Return the handler of a method, or ``None`` if the method is not etcd's."""
         method = handler_call_details.method
         handler = self._handlers.get(method)
-        if handler is None and method.startswith(_ETCD_PACKAGES):
+        if handler is None and method.startswith(kv_names.ETCD_PACKAGES):
             return _unimplemented(method)
         return handler
 

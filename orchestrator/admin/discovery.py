@@ -17,6 +17,7 @@ from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.membership import NO_CONTAINER
 from orchestrator.backends.selection import engine_answers
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, NODE_COUNTS, Layout
+from orchestrator.utils._cluster_hints import ClusterHints
 from orchestrator.utils._renamed import old_attribute, old_keywords
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
@@ -85,7 +86,7 @@ def find(
         if found := _in_docker(counts, protocols):
             return _first(found)
         if world == "docker":
-            up = f"make up{protocol_info(protocols[0]).make_setting}"
+            up = ClusterHints(world, node_count, protocols[0]).up
             raise LabError(f"no Docker cluster found; start one with `{up}`")
     local = places.state / "local"
     found = [
@@ -97,12 +98,10 @@ def find(
     if found:
         return _first(found)
     size = "" if node_count is None else f" of {node_count} nodes"
+    start = ClusterHints(world, node_count, protocols[0]).how_to_start()
     if protocol == MULTI.name:
-        raise LabError(f"found no Multi-Paxos cluster{size}; `make up PROTOCOL=multi` starts one")
-    raise LabError(
-        f"found no running cluster{size} and no state directories; "
-        "`make demo` runs local processes, and `make up` starts containers"
-    )
+        raise LabError(f"found no Multi-Paxos cluster{size}; {start}")
+    raise LabError(f"found no running cluster{size} and no state directories; {start}")
 
 
 def _first(found: Sequence[_Candidate], daemon: LiveClient | None = None) -> FoundCluster:

@@ -31,6 +31,7 @@ from orchestrator.backends.membership import Membership
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
 from orchestrator.backends.state_directory import read_state_directory
 from orchestrator.console.report import new_table, paragraph, show_table
+from orchestrator.utils._cluster_hints import ClusterHints
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.locks import in_use
@@ -244,12 +245,12 @@ def rule_in_words(rule: control_pb2.GateRule) -> str:
     return text
 
 
-def show_status(console: Console, status: dict[str, Any]) -> None:
-    """Print the nodes, the links and the faults."""
+def show_status(console: Console, status: dict[str, Any], *, _brief: bool = False) -> None:
+    """Print the nodes, the links and the faults. ``_brief`` omits incarnations and epoch 0."""
     protocol = protocol_info(status.get("protocol", SINGLE.name))
     headings = (
         "condition",
-        "incarnation",
+        *(() if _brief else ("incarnation",)),
         "highest\ninstance" if protocol.has_instances else "role and\nlast slot",
         "links ready",
     )
@@ -258,7 +259,8 @@ def show_status(console: Console, status: dict[str, Any]) -> None:
     for node in status["nodes"]:
         is_up = node["condition"] in {Condition.RUNNING, Condition.PAUSED}
         is_out = node["node"] in out and not is_up
-        table.add_row(*_row({"node": node["node"], "condition": _OUT} if is_out else node))
+        shown = {"node": node["node"], "condition": _OUT} if is_out else node
+        table.add_row(*_row(shown, with_incarnation=not _brief))
     show_table(console, table)
     if memories := memories_of(status["nodes"]):
         newest = max(memories.values(), key=lambda memory: memory["applied_slot"])
@@ -270,14 +272,17 @@ def show_status(console: Console, status: dict[str, Any]) -> None:
             f"after slot {slot_name(newest['applied_slot'])}.",
         )
     if disks := {node: one["disk"] for node, one in latest_reports(status["nodes"]).items()}:
-        paragraph(console, replicas.disks_sentence(status["epoch"], disks, status["non_voting"]))
+        sentence = replicas.disks_sentence(status["epoch"], disks, status["non_voting"])
+        if not _brief or sentence != replicas.NO_REPLACEMENT:
+            paragraph(console, sentence)
     for remark in status["remarks"]:
         paragraph(console, remark, "yellow")
     if status["world"] == "local" and "run" not in status:
+        up = ClusterHints("local", len(status["nodes"]), protocol.name).up
         paragraph(
             console,
             "Local nodes exit when their run ends, so this table was read from their disks. "
-            f"`make up WORLD=local{protocol.make_setting}` starts nodes that keep running.",
+            f"`{up}` starts nodes that keep running.",
         )
         return
     links = status["links"]
@@ -305,7 +310,7 @@ def show_status(console: Console, status: dict[str, Any]) -> None:
             paragraph(console, f"{node['node']}: {node['remark']}.", "red")
 
 
-def _row(node: dict[str, Any]) -> list[Text]:
+def _row(node: dict[str, Any], *, with_incarnation: bool) -> list[Text]:
     condition = node["condition"]
     text = condition
     # A node that answered has started, even if the engine has not run a health check yet.
@@ -317,7 +322,7 @@ def _row(node: dict[str, Any]) -> list[Text]:
     links = node.get("links_up")
     ports = _ports(node)
     cells = [
-        str(node.get("incarnation", "-")),
+        *([str(node.get("incarnation", "-"))] if with_incarnation else []),
         _progress(node),
         "-" if links is None else " ".join(links) or "none",
         str(ports.get("client", "-")),

@@ -5,9 +5,10 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Final, Self
 
 from orchestrator.backends._uninspected import Uninspected
+from orchestrator.utils._cluster_hints import ClusterHints
 from orchestrator.utils.command_hints import command
 from orchestrator.utils.errors import LabError
-from paxos._protocols import SINGLE, protocol_info
+from paxos._protocols import SINGLE
 from paxos.protocol import majority, node_name
 
 if TYPE_CHECKING:
@@ -172,21 +173,23 @@ class Membership:
         return {*self.voters, *repairable} - set(self.voteless)
 
     @property
-    def _cluster(self) -> str:
+    def _hints(self) -> ClusterHints:
         # Always name the size, or the suggested command could act on other running clusters.
-        return f"{'WORLD=local ' if self.world == 'local' else ''}NODES={len(self.members)}"
+        return ClusterHints(
+            "local" if self.world == "local" else None, len(self.members), self.protocol
+        )
 
     @property
     def _start(self) -> str:
         target = "scenario-sizes" if (self.world, self.protocol) == ("local", SINGLE.name) else "up"
-        return f"make {target} {self._cluster}{protocol_info(self.protocol).make_setting}"
+        return self._hints.make(target)
 
     @property
     def _clean(self) -> str:
-        return f"make clean NODES={len(self.members)}"
+        return ClusterHints(node_count=len(self.members)).make("clean")
 
     def _replace(self, node: str) -> str:
-        return f"make replace NODE={node} {self._cluster}"
+        return self._hints.make("replace", node)
 
     def _remedy(self, node: str) -> tuple[str, str]:
         """Return the command that helps an absent node, and a sentence with ``{}`` for it."""
@@ -215,7 +218,7 @@ class Membership:
             return self._replace(
                 node
             ), "While the cluster is up, {} gives it a new disk and a vote."
-        return f"make recover NODE={node} {self._cluster}", (
+        return self._hints.make("recover", node), (
             "{} brings it back as a non-voting node. "
             "To keep its vote, restore its disk exactly as it last was."
         )

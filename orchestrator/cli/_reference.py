@@ -2,13 +2,14 @@
 
 import inspect
 import re
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Sequence
 from typing import Final
 
 import click
 
 from orchestrator.cli._root_group import RootGroup, step_commands
 from orchestrator.cli.main import app
+from paxos.scenario._shared_rows import Row, SharedRows
 
 _INTRODUCTION: Final = """\
 # Command line
@@ -16,11 +17,14 @@ _INTRODUCTION: Final = """\
 This page lists every `paxos-lab` command and all [exit codes](#exit-codes). `make cli-docs` \
 generates it from the help texts; do not edit it.
 
-In a clone, `. .venv/bin/activate` puts `paxos-lab` on your path, and `make help` lists \
+In a clone, `. .venv/bin/activate` puts `paxos-lab` on your path, and `make help-all` lists \
 shortcuts. Every command takes `-h` or `--help`, and `paxos-lab --version` prints the version.
 
+## Shared options
+
 The commands under "Live cluster" are the steps of a [scenario](scenario-format.md), applied to a \
-[running cluster](../how-to/run-a-cluster.md). All of them also take these options:
+[running cluster](../how-to/run-a-cluster.md). All of them take `--world`, `--nodes` and \
+`--json`. Otherwise, each command lists the shared options that it takes.
 """
 
 _EXIT_CODES: Final = """\
@@ -73,17 +77,26 @@ def markdown() -> str:
     """Return the text of the page."""
     assert isinstance(app, RootGroup), "the root command must be a RootGroup group"
     root = click.Context(app, info_name="paxos-lab", **app.context_settings)
-    step = _load(root, "propose", step_commands()["propose"])
-    own = {option.name for option in step.command.params}.difference(_STEP_OPTIONS)
-    blocks = [_INTRODUCTION, _option_table(step, own)]
-    for title, commands in app.sections(root).items():
+    sections = {
+        title: {name: _load(root, name, command) for name, command in commands.items()}
+        for title, commands in app.sections(root).items()
+    }
+    options = {
+        name: _options(context, _STEP_OPTIONS if name in step_commands() else ())
+        for contexts in sections.values()
+        for name, context in contexts.items()
+    }
+    shared = SharedRows(options)
+    blocks = [_INTRODUCTION, _table(shared.rows())]
+    for title, contexts in sections.items():
         blocks.append(f"## {title}")
-        for name, command in commands.items():
-            context = _load(root, name, command)
+        for name, context in contexts.items():
             arguments = context.command.collect_usage_pieces(context)[1:]
             blocks.append(f"### `{' '.join([name, *arguments])}`")
             blocks.extend(_paragraphs(context.command.help or ""))
-            blocks.append(_option_table(context, _STEP_OPTIONS if name in step_commands() else ()))
+            blocks.append(_table([row for row in options[name] if row not in shared]))
+            if flags := [_flag(row) for row in options[name] if row in shared]:
+                blocks.append(f"[Shared](#shared-options): {', '.join(flags)}.")
     blocks.append(_EXIT_CODES)
     return "\n\n".join(block.strip() for block in blocks if block) + "\n"
 
@@ -102,15 +115,24 @@ def _paragraphs(help_text: str) -> Iterator[str]:
         yield _inline(text) if text == paragraph else f"```text\n{text}\n```"
 
 
-def _option_table(context: click.Context, omitted: Collection[str | None]) -> str:
-    rows = []
+def _options(context: click.Context, omitted: Collection[str | None]) -> list[Row]:
+    rows: list[Row] = []
     for option in context.command.params:
         record = option.get_help_record(context)
         if isinstance(option, click.Option) and record and option.name not in omitted:
             variable = f" Environment variable: `{option.envvar}`." if option.envvar else ""
-            cells = f"`{record[0]}`", _inline(record[1]) + variable
-            rows.append("| " + " | ".join(cell.replace("|", "\\|") for cell in cells) + " |")
-    return "\n".join(["| Option | Meaning |", "|---|---|", *rows]) if rows else ""
+            rows.append((f"`{record[0]}`", _inline(record[1]) + variable))
+    return rows
+
+
+def _flag(row: Row) -> str:
+    """Return an option's first flag, without its value."""
+    return re.split(r"[ ,]", row[0])[0].rstrip("`") + "`"
+
+
+def _table(rows: Sequence[Row]) -> str:
+    lines = ["| " + " | ".join(cell.replace("|", "\\|") for cell in row) + " |" for row in rows]
+    return "\n".join(["| Option | Meaning |", "|---|---|", *lines]) if rows else ""
 
 
 def _inline(text: str) -> str:

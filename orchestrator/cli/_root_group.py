@@ -32,7 +32,29 @@ _GROUPS: Final = {
     "Benchmarks": "bench bench-explorer",
     "Set up and publish": "completion compose base-image pyodide site",
 }
-"""The command names under each heading of ``--help`` and of the CLI reference."""
+"""The command names under each heading of ``--help-all`` and of the CLI reference."""
+
+_MAIN_GROUPS: Final = {
+    "Get started": "demo web list scenario check",
+    "Use a live cluster": "up status state propose put partition heal down",
+    "Find bugs": "explore fuzz try",
+}
+"""The commands that ``--help`` lists. It must fit on a screen of 40 lines."""
+
+_MORE: Final = (
+    "`paxos-lab --help-all` lists all commands, such as kill, pause, drop and logs, and the exit "
+    "codes. `paxos-lab COMMAND --help` explains one command."
+)
+_SHOWS_ALL: Final = "paxos-lab.help-all"
+"""The key in ``Context.meta`` that selects the complete help."""
+
+
+def print_complete_help(context: click.Context, _option: click.Parameter, is_given: bool) -> None:
+    """Print the help with every command and exit, if ``--help-all`` is given."""
+    if is_given and not context.resilient_parsing:
+        context.meta[_SHOWS_ALL] = True
+        click.echo(context.get_help())
+        context.exit()
 
 
 @functools.cache
@@ -102,8 +124,23 @@ class RootGroup(click.Group):
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """List the commands by task, each with its full summary, which click would truncate."""
-        for title, commands in self.sections(ctx).items():
+        sections = self.sections(ctx)
+        if not ctx.meta.get(_SHOWS_ALL):
+            known = {**step_commands(), **self.commands}
+            sections = {
+                title: {name: known[name] for name in names.split()}
+                for title, names in _MAIN_GROUPS.items()
+            } | {title: added for title, added in sections.items() if title not in _GROUPS}
+        for title, commands in sections.items():
             with formatter.section(title):
                 formatter.write_dl(
                     [(name, (one.help or "").split("\n\n")[0]) for name, one in commands.items()]
                 )
+
+    def format_epilog(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        """End the complete help with the exit codes, and the short help with where to find more."""
+        if ctx.meta.get(_SHOWS_ALL):
+            super().format_epilog(ctx, formatter)
+        else:
+            formatter.write_paragraph()
+            formatter.write_text(_MORE)

@@ -13,7 +13,7 @@ from typing import Any, Final, NoReturn
 import click
 
 from orchestrator.cli._protocol_option import protocol_option
-from orchestrator.cli._root_group import RootGroup
+from orchestrator.cli._root_group import RootGroup, print_complete_help
 from orchestrator.cli.commands.explore import explore_command
 from orchestrator.cli.commands.fuzz import fuzz_command
 from orchestrator.cli.commands.site import site_command
@@ -74,10 +74,7 @@ def _complete_scenario(_context: Any, _parameter: Any, incomplete: str) -> list[
     return [name for name in names if name.startswith(incomplete)]
 
 
-_HELP: Final = """Run Paxos consensus on a real cluster, inject faults, and check safety.
-
-Use `paxos-lab COMMAND --help` for the arguments and options of a command.
-"""
+_HELP: Final = "Run Paxos consensus on a real cluster, inject faults, and check safety."
 
 _EPILOG: Final = """\b
 Exit codes: 0 safety held and every expectation was met
@@ -97,6 +94,14 @@ All commands and exit codes: docs/reference/cli.md
     context_settings={"help_option_names": ["-h", "--help"], "max_content_width": 80},
 )
 @click.version_option(package_name="paxos-lab", prog_name="paxos-lab")
+@click.option(
+    "--help-all",
+    is_flag=True,
+    is_eager=True,
+    expose_value=False,
+    callback=print_complete_help,
+    help="List all commands and exit.",
+)
 def app() -> None:
     """Dispatch to a subcommand."""
 
@@ -118,6 +123,11 @@ def demo(nodes: str | None, detail: int) -> None:
 @NODES
 @_SEED
 @click.option("--variant", help="UNSAFE: run this broken variant of Paxos (local or sim).")
+@click.option(
+    "--protocol",
+    type=click.Choice(PROTOCOL_NAMES),
+    help="Refuse a scenario that is written for another protocol.",
+)
 @_detail
 @JSON
 def scenario(
@@ -129,6 +139,7 @@ def scenario(
     detail: int,
     *,
     as_json: bool,
+    protocol: str | None = None,
 ) -> None:
     """Run one scenario and check its log.
 
@@ -139,6 +150,10 @@ def scenario(
 
     # Read the file before the slow imports below, so that an error in the file is reported at once.
     counts, found = _counts(nodes), [read_scenario(find_scenario(name))]
+    if protocol not in {None, found[0].protocol}:
+        from orchestrator.scenarios._counterparts import wrong_protocol
+
+        raise wrong_protocol(found[0], world)
     with Loading():
         from orchestrator.cli.commands.scenario import run_scenarios
 
@@ -181,13 +196,19 @@ def scenarios(
 
 
 @app.command("list")
+@click.option(
+    "--all",
+    "with_broken",
+    is_flag=True,
+    help="Also list the scenarios of deliberately broken variants. --json always does.",
+)
 @JSON
-def list_scenarios(*, as_json: bool) -> None:
+def list_scenarios(*, as_json: bool, with_broken: bool = False) -> None:
     """List the built-in scenarios."""
     with Loading():
         from orchestrator.scenarios.catalog import print_scenarios
 
-    print_scenarios(as_json=as_json)
+    print_scenarios(as_json=as_json, _brief=not with_broken)
 
 
 @app.command()
@@ -213,8 +234,11 @@ def broken(detail: int, *, as_json: bool, protocol: str = "single") -> None:
     help="Explain why an event happened. EVENT is an event ID such as n1/1/20, a Multi-Paxos "
     "slot such as slot:3, or 'all'.",
 )
+@click.option(
+    "-v", "--verbose", is_flag=True, help="Also list the situations that did not occur in the run."
+)
 @JSON
-def check(path: tuple[Path, ...], why: str | None, *, as_json: bool) -> None:
+def check(path: tuple[Path, ...], why: str | None, *, as_json: bool, verbose: bool = False) -> None:
     """Check a run directory or log files against the safety rules.
 
     PATH defaults to the latest run. Use '-' to read standard input. The log may come from any
@@ -248,7 +272,7 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool) -> None:
                 from orchestrator.console.explanations import why_text
 
                 print(why_text(paths, why, text_width()), end="\n\n")
-            print(verdict.as_text("(--json shows all)", text_width()))
+            print(verdict.as_text("(--json shows all)", text_width(), _brief=not verbose))
     unmet = [one for one in verdict.expectations if not one["met"]]
     for one in () if as_json else unmet:
         print(
@@ -265,7 +289,7 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool) -> None:
     "--world",
     type=click.Choice(["docker", "local"]),
     envvar="WORLD",
-    help="Live cluster to use: the running containers (the default), or local processes.",
+    help="Live cluster to use. Default: containers if they are up, otherwise local processes.",
 )
 @click.option(
     "--disk-faults",

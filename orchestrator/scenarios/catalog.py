@@ -14,6 +14,7 @@ from orchestrator.scenarios._multi_catalog import (
     multi_paths,
     name_of,
 )
+from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import PROJECT
@@ -69,8 +70,11 @@ ORDER: Final = (
 """The teaching order, easiest first. Scenarios that are not listed here sort last."""
 
 
-def print_scenarios(*, as_json: bool) -> None:
-    """Print every scenario's name and title, with the broken variants in their own section."""
+def print_scenarios(*, as_json: bool, _brief: bool = False) -> None:
+    """Print every scenario's name and title, with the broken variants in their own section.
+
+    With ``_brief``, the text only counts the scenarios of broken variants.
+    """
     entries = [_entry(FOLDER / f"{name}.yaml") for name in scenario_names()]
     multi = [_entry(path) | {"protocol": "multi"} for path in multi_paths().values()]
     entries += [_entry(BROKEN / f"{name}.yaml") for name in broken_names()]
@@ -89,6 +93,12 @@ def print_scenarios(*, as_json: bool) -> None:
         print("\nScenarios for Multi-Paxos:\n")
     for entry in multi:
         print(f"{entry['name']:<20} {entry['title']}")
+    if _brief:
+        count = len(broken_multi) + sum(entry["variant"] is not None for entry in entries)
+        print(
+            typed(f"\n`paxos-lab list --all` adds {count} scenarios of deliberately broken Paxos.")
+        )
+        return
     if any(entry["variant"] for entry in entries):
         print("\nScenarios for deliberately broken variants:\n")
     for entry in entries:

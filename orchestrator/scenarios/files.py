@@ -126,7 +126,7 @@ def find_scenario(name: str) -> Path:
     if multi := multi_paths().get(name):
         return multi
     if advice := _meant(given):
-        raise LabError(f"there is no scenario {name!r}{advice} `paxos-lab list` shows all")
+        raise LabError(f"there is no scenario {name!r}{advice} `paxos-lab list --all` shows all")
     raise LabError(
         f"there is no scenario {name!r}; choose from {', '.join(scenario_names())} "
         "(or give the path of a .yaml file)"

@@ -13,6 +13,7 @@ PASSED_SETTINGS: Final = ("PAXOS_LAB_LIMIT_FACTOR", "PAXOS_LAB_PART_EVENTS")
 RUN: Final = "docker compose run --rm lab"
 """The command that takes the place of ``paxos-lab``."""
 START_NODES: Final = "docker compose up -d"
+START_MULTI_NODES: Final = "docker compose -f docker-compose.yml -f docker-compose.multi.yml up -d"
 START_WEB: Final = "docker compose --profile lab up"
 REMOVE_ALL: Final = "docker compose --profile lab down -v"
 

@@ -1,7 +1,8 @@
 """Rewriting of commands in messages: `make up` in a clone, `paxos-lab up` when installed.
 
 Messages in the source use the `make` form, or `paxos-lab …` if there is no make target. In the
-``lab`` container they become Compose commands.
+``lab`` container they become Compose commands. ``_cluster_hints`` builds the commands that depend
+on a cluster's world, size and protocol.
 """
 
 import re
@@ -21,12 +22,15 @@ _ARGUMENTS: Final = ("NODE", "RUN")
 """Make variables that become positional arguments."""
 _IN_COMPOSE: Final = {
     "`make up`": f"`{_container.START_NODES}`",
+    "`make up PROTOCOL=multi`": f"`{_container.START_MULTI_NODES}`",
     "`make web`": f"`{_container.START_WEB}`",
     "`make clean`": f"`{_container.REMOVE_ALL}`",
 }
 _HOST_ONLY: Final = frozenset({"up", "web", "clean", "recover", "base-image", "pyodide"})
 """Make targets that `docker compose run` cannot replace."""
-_DEFAULT_SETTINGS: Final = re.compile(r"(`make (?:up|web|clean))(?: WORLD=docker| NODES=5)+`")
+_DEFAULT_SETTINGS: Final = re.compile(
+    r"(`make (?:up|web|clean))(?: WORLD=docker| NODES=5)+(?=`| PROTOCOL=)"
+)
 
 
 def typed(text: str, *, installed: bool = IS_INSTALLED) -> str:
@@ -55,7 +59,7 @@ def _for_container(text: str) -> str:
             return _IN_COMPOSE.get(found[0], found[0])
         return _of_package(found)
 
-    text = _MAKE.sub(rewrite, _DEFAULT_SETTINGS.sub(r"\1`", text))
+    text = _MAKE.sub(rewrite, _DEFAULT_SETTINGS.sub(r"\1", text))
     # The pieces at odd indexes were in backquotes, so they are commands. Rewrite make variables
     # only outside them, because a command that still uses make needs its variables.
     pieces = text.replace("`paxos-lab ", f"`{_container.RUN} ").split("`")

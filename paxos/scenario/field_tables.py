@@ -10,6 +10,7 @@ from paxos.scenario._multi import fields as multi_fields
 from paxos.scenario._multi.protocols import verbs_of
 from paxos.scenario._multi.replies import REPLY
 from paxos.scenario._multi.verbs import OWN_VERBS
+from paxos.scenario._shared_rows import Row, SharedRows
 from paxos.scenario.parse import EXPECTATION, FILE, MUST_HAPPEN
 from paxos.scenario.shapes import REQUIRED, Field, Shape
 from paxos.scenario.verb import Verb
@@ -27,6 +28,7 @@ _KINDS: Final = {
     "steps": "a list of [steps](#steps)",
     "record": "the fields below",
 }
+_FIELD_HEADINGS: Final = ("Field", "Type", "Default", "Description")
 _MANUAL: Final = {None: "", True: " Only with `manual: true`.", False: " Not with `manual: true`."}
 
 
@@ -52,9 +54,11 @@ def _paragraphs() -> Iterator[str]:
     )
     yield "The other actions take named fields, as in `propose: {at: n1, value: apple}`."
     others = (verb for verb in steps.VERBS.values() if verb not in bare)
-    for table, alike in groupby(others, lambda verb: _table(verb.fields)):
+    shared = _shared_fields()
+    for table, alike in groupby(others, lambda verb: _action_fields(verb, shared)):
         yield from (*(f"**`{verb.name}`**: {_does(verb)}" for verb in alike), table)
     yield from _record(steps.REPEAT)
+    yield from ("### Shared fields", _rows(_FIELD_HEADINGS, shared.rows()))
     yield from (
         "### Expectations",
         "An expectation has exactly one of `answer`, `learned` and `measured`:",
@@ -70,10 +74,10 @@ def _paragraphs() -> Iterator[str]:
         "`accepted.value` or `commands.0.key` (the first entry of a list). Its value is a condition:"
     )
     yield _rows(("Condition", "Matches if the field"), patterns.CONDITIONS.items())
-    yield from _multi_paragraphs()
+    yield from _multi_paragraphs(shared)
 
 
-def _multi_paragraphs() -> Iterator[str]:
+def _multi_paragraphs(shared: SharedRows) -> Iterator[str]:
     yield from ("### Multi-Paxos settings", _table(multi_fields.SETTINGS.fields))
     yield from (
         "### Multi-Paxos steps",
@@ -85,7 +89,7 @@ def _multi_paragraphs() -> Iterator[str]:
         verbs_of(MULTI.name)["fire"],
     ):
         does = _does(verb).replace(" (Multi-Paxos)", "")
-        yield from (f"**`{verb.name}`**: {does}", _table(verb.fields))
+        yield from (f"**`{verb.name}`**: {does}", _action_fields(verb, shared))
     yield from ("### Multi-Paxos expectations", "The only kind is `answer`, with these fields:")
     yield _table(REPLY.fields)
 
@@ -98,9 +102,31 @@ def _record(one: Field) -> tuple[str, str]:
     return f"**`{one.name}`**: {one.help}", _table(one.shape.fields)
 
 
+def _shared_fields() -> SharedRows:
+    """Return the optional fields that several actions have. Required fields stay in place."""
+    return SharedRows(
+        {
+            verb.name: [_row(one) for one in verb.fields if one.default is not REQUIRED]
+            for verb in (*steps.VERBS.values(), *OWN_VERBS.values())
+            if not isinstance(verb.content, Field)
+        }
+    )
+
+
+def _action_fields(verb: Verb, shared: SharedRows) -> str:
+    """Return the table of an action's own fields, followed by the names of its shared fields."""
+    own = [one for one in verb.fields if _row(one) not in shared]
+    names = ", ".join(f"`{one.name}`" for one in verb.fields if one not in own)
+    parts = (own and _table(own), names and f"[Shared](#shared-fields): {names}.")
+    return "\n\n".join(part for part in parts if part)
+
+
+def _row(one: Field) -> Row:
+    return f"`{one.name}`", _takes(one.shape), _default(one), one.help
+
+
 def _table(fields: Iterable[Field]) -> str:
-    rows = ((f"`{one.name}`", _takes(one.shape), _default(one), one.help) for one in fields)
-    return _rows(("Field", "Type", "Default", "Description"), rows)
+    return _rows(_FIELD_HEADINGS, map(_row, fields))
 
 
 def _rows(head: tuple[str, ...], rows: Iterable[tuple[str, ...]]) -> str:

@@ -3,7 +3,7 @@
 from contextlib import suppress
 from typing import Any
 
-from paxos._protocols import MULTI, SINGLE
+from paxos._protocols import MULTI, protocol_info
 from paxos.scenario import model as do
 from paxos.scenario import shapes
 from paxos.scenario._file import EXPECTATION as EXPECTATION  # noqa: PLC0414
@@ -43,6 +43,9 @@ def _names(file: DataNode) -> FileNames:
 
     If the field that defines them is invalid, allow every name that the author might have meant.
     Otherwise that one mistake would be reported again at every step.
+
+    Raises:
+        ScenarioError: the file is not a mapping, or names an unknown protocol.
     """
     top = file.fields_as_meant(tuple(one.name for one in FILE.fields), Errors())
 
@@ -52,7 +55,9 @@ def _names(file: DataNode) -> FileNames:
         return None
 
     count, manual = min(value_of(NODES) or NODE_COUNTS[-1:]), value_of(MANUAL)
-    protocol = MULTI if str(top.data.get("protocol")).lower().startswith("mu") else SINGLE
+    # The protocol decides which steps exist, so after a mistake in it nothing else can be checked.
+    (protocol_field,) = (one for one in FILE.fields if one.name == "protocol")
+    protocol = protocol_info(protocol_field.read(top, Names((), ()), {}))
     return FileNames(
         tuple(f"n{number}" for number in range(1, count + 1)),
         (value_of(INSTANCES) or tuple(sorted(file.words()))) if protocol.has_instances else (),

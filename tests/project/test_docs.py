@@ -41,9 +41,9 @@ def test_every_make_command_in_the_readme_is_a_target() -> None:
         assert dry.returncode == 0, dry.stderr
 
 
-def test_make_help_lists_every_target_that_a_user_may_call() -> None:
-    """``make help`` is made of the targets' own comments, so none is left out."""
-    listed = _make("help").stdout
+def test_make_help_all_lists_every_target_that_a_user_may_call() -> None:
+    """``make help-all`` is made of the targets' own comments, so none is left out."""
+    listed = _make("help-all").stdout
     for target in _targets():
         assert re.search(rf"^ +make {target.replace('%', 'NAME')} ", listed, re.MULTILINE), target
     phony = set(

@@ -46,8 +46,8 @@ class Shell:
     def __init__(self) -> None:
         self._parts: list[str] = []
 
-    def run(self, words: str, code: int = 0) -> None:
-        """Run a command. The test states its exit code, so that no rewrite can change that."""
+    def run(self, words: str, code: int = 0) -> str:
+        """Run a command and return its output. No rewrite can change the expected exit code."""
         output, found = io.StringIO(), 0
         with contextlib.redirect_stdout(output), contextlib.redirect_stderr(output):
             try:
@@ -56,6 +56,7 @@ class Shell:
                 found = ended.code or 0
         assert found == code, output.getvalue()
         self._parts.append(f"$ paxos-lab {words}\n{output.getvalue()}")
+        return output.getvalue()
 
     def assert_transcript(self, name: str) -> None:
         """Compare all output so far with a transcript, without dates and durations."""

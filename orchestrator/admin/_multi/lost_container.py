@@ -11,7 +11,7 @@ from orchestrator.backends.docker.compose_cli import compose_up, find_compose
 from orchestrator.backends.docker.provision import make_disks_ready
 from orchestrator.backends.docker.volumes import survey_volumes
 from orchestrator.backends.topology import Layout
-from orchestrator.utils._container import START_NODES, need_host
+from orchestrator.utils._container import START_MULTI_NODES, need_host
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from paxos._protocols import MULTI
@@ -38,7 +38,7 @@ def with_container(places: Places, client: LiveClient, node: str) -> LiveClient:
         need_host(
             f"creating the container of {node}",
             "it needs Compose",
-            f"run `{START_NODES} {node}` on the host, and then repeat this command",
+            f"run `{START_MULTI_NODES} {node}` on the host, and then repeat this command",
         )
     _need_majority(client, layout, node)
     live_session.tell(f"Restarting the live run, because {node} lost its container.", aside=True)

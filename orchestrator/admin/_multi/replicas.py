@@ -15,6 +15,8 @@ from paxos.protocol import majority
 KEY_LIMIT: Final = 1000
 """The most keys of a store that are read."""
 
+NO_REPLACEMENT: Final = "Epoch 0: no disk has been replaced."
+
 
 def voting_disks(disks: Mapping[str, Mapping[str, Any]], members: Sequence[str]) -> dict[str, str]:
     """Return each member's voting disk, according to the newest checkpoint on these disks."""
@@ -31,7 +33,7 @@ def _newest_checkpoint(disks: Mapping[str, Mapping[str, Any]]) -> Data:
 def disks_sentence(epoch: int, disks: Mapping[str, str], non_voting: Collection[str]) -> str:
     """Give the epoch, and the name of each node's disk."""
     if not epoch and not non_voting and set(disks.values()) <= {ORIGINAL_DISK}:
-        return "Epoch 0: no disk has been replaced."
+        return NO_REPLACEMENT
     names = (
         f"{node} {disk}{' (does not vote)' * (node in non_voting)}" for node, disk in disks.items()
     )

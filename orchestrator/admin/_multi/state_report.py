@@ -74,7 +74,9 @@ def show(console: Console, state: ClusterState, data: Data) -> None:
     if memories:
         paragraph(console, replicas.leader_sentence(memories))
     disks = {one["node"]: one["on_disk"]["disk"] for one in data["nodes"] if one["on_disk"]}
-    paragraph(console, replicas.disks_sentence(data["epoch"], disks, data["non_voting"]))
+    sentence = replicas.disks_sentence(data["epoch"], disks, data["non_voting"])
+    if sentence != replicas.NO_REPLACEMENT:
+        paragraph(console, sentence)
     headings = "on disk:\npromised", "checkpoint\nat slot", "accepted\nslots", "in memory:\nrole"
     table = new_table("", *headings, "applied\nto slot", "revision")
     for node in data["nodes"]:

@@ -53,7 +53,7 @@ def _print_endpoints(ports: Sequence[int], *, flag: str = "") -> None:
         print(f"  etcdctl --endpoints {endpoints[0]} put fruit apple")
         fault = "disk-fault n3 fail_sync" if flag == "disk-faults" else "kill n1"
         hints = {
-            f"paxos-lab {fault}": "inject a fault; see --help for more",
+            f"paxos-lab {fault}": "inject a fault; --help-all lists more",
             "paxos-lab get fruit": "read with the lab's own client",
         }
     hints |= {
@@ -87,7 +87,7 @@ def up_local(places: Places, count: int, port_base: int | None, protocol: str) -
         f"Client ports of n1 to n{count}: 127.0.0.1:{base + 1} to {base + count}. Control ports: "
         f"{base + CONTROL_ABOVE + 1} to {base + CONTROL_ABOVE + count}.",
     )
-    _print_next_commands({"paxos-lab kill n3": "inject a fault; see --help for more"})
+    _print_next_commands({"paxos-lab kill n3": "inject a fault; --help-all lists more"})
 
 
 def up_unsafe(places: Places, world: str, count: int, flag: str, protocol: str) -> None:

@@ -16,13 +16,14 @@ from orchestrator.backends.topology import DEFAULT_NODE_COUNT, Layout
 from orchestrator.cli._slot_option import slot_number
 from orchestrator.cli.commands._up import print_docker_summary, up_local, up_unsafe, variant_flag
 from orchestrator.cli.options import FORCE, JSON, NODES, REAL_WORLD, last_option
-from orchestrator.utils._container import REMOVE_ALL, START_NODES, need_host
+from orchestrator.utils._cluster_hints import ClusterHints
+from orchestrator.utils._container import REMOVE_ALL, need_host
 from orchestrator.utils._protocol_errors import need_single, other_is_running
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.json_io import indented
 from orchestrator.utils.paths import PROJECT, Places
-from paxos._protocols import MULTI, PROTOCOL_NAMES, SINGLE, protocol_info
+from paxos._protocols import MULTI, PROTOCOL_NAMES, SINGLE
 
 # Each command does its own slow imports, to keep --help fast.
 # ruff: noqa: PLC0415
@@ -103,8 +104,9 @@ def up(
     from orchestrator.backends.docker import provision, teardown
     from orchestrator.backends.docker.engine import layout_of
 
-    need_host("`up`", "Compose runs on the host", f"run `{START_NODES}` there")
     count = int(nodes or DEFAULT_NODE_COUNT)
+    on_host = ClusterHints("docker", count, protocol).up
+    need_host("`up`", "Compose runs on the host", f"run `{on_host}` there")
     places = Places.from_environment()
     if manual or disk_faults or variant is not None:
         flag = ("manual" if manual else "disk-faults") + variant_flag(variant, protocol)
@@ -157,7 +159,8 @@ def recover(node: str, world: str | None, nodes: str | None) -> None:
     )
     places = Places.from_environment()
     found = find(places, world, _count(nodes))
-    need_single("`recover`", found.protocol, f"use `make replace NODE={node}` instead")
+    replace = ClusterHints(found.world, found.node_count).make("replace", node)
+    need_single("`recover`", found.protocol, f"use `{replace}` instead")
     print(typed(found.why))
     if found.unsafe:
         raise LabError(
@@ -196,7 +199,7 @@ def down(nodes: str | None, *, take_over: bool, world: str | None = None) -> Non
     local = [one for one in found if one.world == "local"]
     for one in local:
         kept = (
-            f"; `make up WORLD=local{_same_cluster(one)}` restarts them with their disks"
+            f"; `{_same_cluster(one)}` restarts them with their disks"
             if one.is_daemon and not one.unsafe
             else ""
         )
@@ -208,7 +211,10 @@ def down(nodes: str | None, *, take_over: bool, world: str | None = None) -> Non
             take_over=take_over,
             is_all=not found,
             is_aside=bool(local) and not needs_engine,
-            again=next((_same_cluster(one) for one in found if one.world == "docker"), ""),
+            again=next(
+                (_same_cluster(one) for one in found if one.world == "docker" and not one.unsafe),
+                "make up",
+            ),
         )
     elif not local:
         unseen = " Docker is not responding, so containers were not checked."
@@ -218,15 +224,17 @@ def down(nodes: str | None, *, take_over: bool, world: str | None = None) -> Non
 
 
 def _same_cluster(run_owner: live_client.LiveClient) -> str:
-    """Return the variables that `make up` needs to restart this Multi-Paxos cluster, or ""."""
-    if run_owner.protocol == SINGLE.name or run_owner.unsafe:
-        return ""
-    size = "" if run_owner.node_count == DEFAULT_NODE_COUNT else f" NODES={run_owner.node_count}"
-    return size + protocol_info(run_owner.protocol).make_setting
+    """Return the command that starts this cluster again."""
+    return ClusterHints(run_owner.world, run_owner.node_count, run_owner.protocol).up
 
 
 def _down_docker(
-    nodes: str | None, *, take_over: bool, is_all: bool, is_aside: bool = False, again: str = ""
+    nodes: str | None,
+    *,
+    take_over: bool,
+    is_all: bool,
+    is_aside: bool = False,
+    again: str = "make up",
 ) -> None:
     """Remove the containers. With ``is_aside``, print a summary only if something was removed."""
     from orchestrator.backends.docker import teardown
@@ -243,7 +251,7 @@ def _down_docker(
     elif is_all:
         print("Nothing is running.")
     if removed.volumes:
-        print(typed(f"{len(removed.volumes)} volumes are kept: `make up{again}` reuses them."))
+        print(typed(f"{len(removed.volumes)} volumes are kept: `{again}` reuses them."))
 
 
 @click.command()
@@ -310,9 +318,15 @@ def _confirm_removal() -> bool:
 @REAL_WORLD
 @NODES
 @_WHOSE_DISKS
+@click.option("-v", "--verbose", is_flag=True, help="Also show incarnations and the epoch.")
 @JSON
 def status(
-    world: str | None, nodes: str | None, *, as_json: bool, protocol: str | None = None
+    world: str | None,
+    nodes: str | None,
+    *,
+    as_json: bool,
+    protocol: str | None = None,
+    verbose: bool = False,
 ) -> None:
     """Show nodes, ports, links and active faults."""
     from orchestrator.admin.discovery import find
@@ -326,7 +340,7 @@ def status(
         print(indented(status))
         return
     print(typed(found.why))
-    show_status(make_console(), status)
+    show_status(make_console(), status, _brief=not verbose)
 
 
 @click.command()

@@ -21,6 +21,7 @@ from orchestrator.cli._slot_option import slot_number
 from orchestrator.cli.options import JSON, NODES, REAL_WORLD
 from orchestrator.console.spinner import waiting
 from orchestrator.utils import json_io
+from orchestrator.utils._cluster_hints import ClusterHints
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
@@ -43,6 +44,7 @@ _HELP_HERE: Final = {
 _DASH_HINT: Final = "Write `--` before the arguments if one of them starts with a dash."
 _FIELD: Final = re.compile(r"`\w+`|^'\w+'(?= is missing)")
 """A field name in one of the scenario parser's error messages."""
+_INCARNATION: Final = re.compile(r"(?<=started again): it serves as incarnation \d+")
 _EXIT_CODES: Final = (
     "Exit codes: 0 done; 1 the wait timed out, or the proposal failed; 2 not done; "
     "3 the outcome of the proposal is unknown.\n\nSee docs/how-to/run-a-cluster.md."
@@ -83,6 +85,9 @@ def command_of(verb: Verb) -> click.Command:
     )
     if verb.name == "cas":
         _add_absent_flag(command)
+    if verb.name in {"start", "restart"}:
+        help_text = "Also print each node's incarnation, which counts its starts."
+        command.params.append(click.Option(["-v", "--verbose"], is_flag=True, help=help_text))
     return JSON(NODES(REAL_WORLD(command)))
 
 
@@ -125,19 +130,25 @@ def _own_fields(verb: Verb) -> tuple[Field, ...]:
     return verb.shape.fields or verb.fields
 
 
-def _need_protocol(verb: Verb, values: dict[str, Any], protocol: str) -> None:
+def _need_protocol(verb: Verb, values: dict[str, Any], cluster: ClusterHints) -> None:
     """Reject a command or an option that belongs to the other protocol.
 
     Raises:
-        LabError: the command or one of its options does not apply to ``protocol``.
+        LabError: the command or one of its options does not apply to the cluster's protocol.
     """
+    protocol = cluster.protocol
     runs = f"this cluster runs {protocol_info(protocol).title}"
     if protocol == SINGLE.name and verb.name == "replace":
-        raise LabError(f"replace needs Multi-Paxos, but {runs}; use `paxos-lab recover` instead")
+        recover = cluster.make("recover", values["field_node"])
+        raise LabError(
+            f"replace needs Multi-Paxos, but {runs}; if the disk is lost, run `{recover}`"
+        )
     if protocol == SINGLE.name and verb.name in OWN_VERBS:
-        raise LabError(f"{verb.name} needs Multi-Paxos (`make up PROTOCOL=multi`), but {runs}")
+        raise LabError(
+            f"{verb.name} needs Multi-Paxos, but {runs}; {cluster.how_to_switch(MULTI.name)}"
+        )
     if reason := wrong_protocol(verb.name, protocol):
-        raise LabError(reason)
+        raise LabError(f"{reason}; {cluster.how_to_switch(SINGLE.name)}")
     known = {one.name for one in _own_fields(verbs_of(protocol)[verb.name])}
     for one in _fields(verb):
         if one.name not in known and values[_key(one)] is not None:
@@ -164,7 +175,7 @@ def _multi_hint(verb: Verb, field: Field) -> str:
     """For a step that both protocols have, describe how ``field`` differs in Multi-Paxos."""
     if verb.name not in VERBS or verb.name not in verbs_of(MULTI.name):
         return ""
-    if field.name not in {one.name for one in _own_fields(verb)}:
+    if field.name not in {one.name for one in (*_own_fields(verb), *_wait_fields(verb))}:
         return " Multi-Paxos only."
     other = {one.name: one.shape for one in _own_fields(verbs_of(MULTI.name)[verb.name])}
     among = _choices(other.get(field.name, field.shape))
@@ -299,14 +310,22 @@ def in_own_words(verb: Verb, refusal: str) -> str:
 
 
 def _run_step(
-    verb: Verb, world: str | None, nodes: str | None, *, as_json: bool, **values: Any
+    verb: Verb,
+    world: str | None,
+    nodes: str | None,
+    *,
+    as_json: bool,
+    verbose: bool = False,
+    **values: Any,
 ) -> None:
     try:
         step = step_of(verb, values)
         with waiting(f"{verb.name} ..."):
             places = Places.from_environment()
             client = _connect(places, world, int(nodes) if nodes else None, verb, values)
-            _need_protocol(verb, values, client.protocol)
+            _need_protocol(
+                verb, values, ClusterHints(client.world, client.node_count, client.protocol)
+            )
             if verb.name == "replace" and client.world == "docker" and not client.unsafe:
                 from orchestrator.admin._multi.lost_container import with_container  # noqa: PLC0415
 
@@ -321,6 +340,8 @@ def _run_step(
         raise KeyboardInterrupt(
             goes_on if verb.name == "replace" else "the command is not undone"
         ) from None
+    if not (verbose or as_json):
+        answer["sentence"] = _INCARNATION.sub("", answer["sentence"])
     _finish(answer, as_json=as_json)
 
 
@@ -353,14 +374,12 @@ def _connect(
 
     counts = [] if world == "local" else [n for n in clusters_up() if node_count in {None, n}]
     if not counts:
-        up = "make up" + (f" NODES={node_count}" if node_count and verb.name in OWN_VERBS else "")
-        up += (MULTI if verb.name in OWN_VERBS else SINGLE).make_setting
+        wanted = ClusterHints(world, node_count, (MULTI if verb.name in OWN_VERBS else SINGLE).name)
         raise LabError(
-            f"no {'such ' if world or node_count else ''}cluster is up: "
-            f"start local processes with `{up} WORLD=local`, or containers with `{up}`"
+            f"no {'such ' if world or node_count else ''}cluster is up: {wanted.how_to_start()}"
         )
     count = DEFAULT_NODE_COUNT if DEFAULT_NODE_COUNT in counts else counts[0]
     if protocol := containers_protocol(count):
         # Refuse now, so that a command for the other protocol does not start a run.
-        _need_protocol(verb, values, protocol)
+        _need_protocol(verb, values, ClusterHints("docker", count, protocol))
     return ensure_daemon(places, DaemonPlan("docker", count))

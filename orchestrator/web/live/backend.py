@@ -14,6 +14,8 @@ from orchestrator.backends.base import Cluster, Unsafe
 from orchestrator.backends.docker._containers import containers_protocol
 from orchestrator.backends.selection import clusters_up, engine_answers
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
+from orchestrator.utils._cluster_hints import ClusterHints
+from orchestrator.utils._container import IN_CONTAINER
 from orchestrator.utils._renamed import old_keywords
 from orchestrator.utils.command_hints import typed
 from orchestrator.utils.errors import LabError
@@ -67,12 +69,11 @@ class LabWorld:
         self._is_strict = is_strict
         self._port_base = port_base
         self._choice: Choice | None = None
-        setting = protocol_info(protocol).make_setting
-        self._up_command = f"`make up{setting}`"
-        self._instead = typed(
-            f"{self._up_command} starts a cluster; "
-            f"`make web{setting} WORLD=local` uses local processes"
+        self._up_command = f"`{ClusterHints('docker', node_count, protocol).up}`"
+        local = (
+            f"; `{ClusterHints('local', node_count, protocol).make('web')}` uses local processes"
         )
+        self._instead = typed(f"{self._up_command} starts a cluster{'' if IN_CONTAINER else local}")
         self._no_engine = f"Docker is not responding: start it ({self._instead})"
 
     def choose_implementation(self, protocol: str = "", variant: str = "") -> None:

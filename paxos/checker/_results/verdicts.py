@@ -200,20 +200,24 @@ class Verdict:
             json.dump(self.as_json(), file, ensure_ascii=False, indent=1)
             file.write("\n")
 
-    def as_text(self, rest: str = "in verdict.json", width: int = _WIDTH) -> str:
+    def as_text(
+        self, rest: str = "in verdict.json", width: int = _WIDTH, *, _brief: bool = False
+    ) -> str:
         """Format the verdict for a terminal, without colour. The summary comes last.
 
         Args:
             rest: where the reader can find the items that the text leaves out.
+            _brief: omit the situations that did not occur, and the note that Multi-Paxos has no
+                conformance replay.
         """
         parts = [
             _wrapped(self.headline, width),
             self._table(width),
             self._unseen_text(width),
             self.breaches_text(rest=rest, width=width),
-            self.conformance_text(width),
+            "" if _brief and self._multi is not None else self.conformance_text(width),
             self._chosen_text(width),
-            self._coverage_text(width),
+            self._coverage_text(width, with_unseen=not _brief),
             self._doubts_text(rest, width),
             _wrapped(self.sentence(), width),
         ]
@@ -359,14 +363,14 @@ class Verdict:
             rows.append(f"in total: a value is chosen in {count} of {len(self.chosen)} {unit}s")
         return "\n".join(rows)
 
-    def _coverage_text(self, width: int) -> str:
+    def _coverage_text(self, width: int, *, with_unseen: bool) -> str:
         coverage = {COVERAGE_TEXT.get(fact, fact): count for fact, count in self.coverage.items()}
         seen = [f"{fact} ({count:,})" for fact, count in coverage.items() if count]
         unseen = [fact for fact, count in coverage.items() if not count]
         parts = []
         if seen:
             parts.append(_wrapped(f"Seen: {'; '.join(seen)}.", width, "  "))
-        if unseen:
+        if unseen and with_unseen:
             parts.append(_wrapped(f"Not seen: {'; '.join(unseen)}.", width, "  "))
         return "\n".join(parts)
 

@@ -4,6 +4,7 @@ import re
 
 import click
 import pytest
+from click.shell_completion import ShellComplete
 from click.testing import CliRunner
 
 from orchestrator.cli._reference import markdown
@@ -11,19 +12,19 @@ from orchestrator.cli.main import app
 from tests.support.paths import ROOT
 
 
-def help_text():
-    """Return the output of ``paxos-lab --help``."""
-    return CliRunner().invoke(app, ["--help"], prog_name="paxos-lab").output
+def help_text(flag="--help-all"):
+    """Return the output of ``paxos-lab --help-all``, or of another flag."""
+    return CliRunner().invoke(app, [flag], prog_name="paxos-lab").output
 
 
 def listed_commands():
-    """Return the command names of ``--help``, in order."""
+    """Return the command names of ``--help-all``, in order."""
     groups = help_text().partition("Get started:")[2].partition("Exit codes:")[0]
     return re.findall(r"^  (\S+)", groups, re.MULTILINE)
 
 
 def test_every_command_is_in_exactly_one_group():
-    """A new command must be added to ``_GROUPS`` in orchestrator/cli/main.py."""
+    """A new command must be added to ``_GROUPS`` in orchestrator/cli/_root_group.py."""
     assert "Other commands" not in help_text()
     assert sorted(listed_commands()) == sorted(app.list_commands(click.Context(app)))
 
@@ -33,6 +34,27 @@ def test_command_without_a_group_is_listed_last(monkeypatch):
     monkeypatch.setitem(app.commands, "mine", click.Command("mine", help="Do my thing."))
     assert "Other commands:\n  mine  Do my thing." in help_text()
     assert listed_commands()[-1] == "mine"
+    assert "  mine  Do my thing." in help_text("--help")
+
+
+def test_short_help_fits_one_screen_and_points_to_the_rest():
+    text = help_text("--help")
+    assert len(text.splitlines()) <= 40
+    assert "paxos-lab --help-all" in text
+
+
+def test_command_that_the_short_help_omits_is_completed_and_suggested():
+    assert "power-loss" not in help_text("--help")
+    completions = ShellComplete(app, {}, "paxos-lab", "_").get_completions([], "")
+    assert sorted(one.value for one in completions) == sorted(listed_commands())
+    assert "Did you mean 'power-loss'?" in help_text("powerloss")
+
+
+@pytest.mark.parametrize("name", ["await", "wait", "exits"])
+def test_time_limit_is_offered_for_both_protocols(name):
+    text = CliRunner().invoke(app, [name, "--help"]).output
+    assert "--limit-s" in text
+    assert "Multi-Paxos only" not in " ".join(text.split())
 
 
 @pytest.mark.parametrize("columns", [80, 200])
@@ -56,6 +78,7 @@ def test_cli_reference_has_every_command_with_its_arguments_and_options():
     text = markdown()
     assert re.findall(r"^### `([a-z-]+)", text, re.MULTILINE) == listed_commands()
     propose = text.partition("### `propose AT VALUE`")[2].partition("###")[0]
-    assert "| `--timeout-ms N` |" in propose
+    assert "`--timeout-ms`" in propose
+    assert text.count("| `--timeout-ms N` | How long the client waits for the reply.") == 1
     assert "--json" not in propose
     assert "| `--world [docker\\|local\\|sim]` |" in text

@@ -13,6 +13,7 @@ from pathlib import Path
 
 import pytest
 from click.shell_completion import ShellComplete
+from click.testing import CliRunner
 
 from orchestrator.admin.live_client import LiveClient, noted, run_owners
 from orchestrator.backends.docker import teardown
@@ -43,7 +44,7 @@ def up(tmp_path_factory):
 
 def test_every_step_is_a_command_and_shadows_no_other():
     wanted = {*verbs.allowed(Place.FILE), *verbs.allowed(Place.LIVE), *OWN_VERBS}
-    text = app.make_context("lab", [], resilient_parsing=True).get_help()
+    text = CliRunner().invoke(app, ["--help-all"]).output
     groups = "".join(part for part in text.split("\n\n") if part.startswith("Live cluster:"))
     listed = set(re.findall(r"^  (\S+)", groups, flags=re.MULTILINE))
     # `replace` is listed beside `recover`, under "Manage a live cluster".

@@ -44,6 +44,7 @@ def simulate(name):
 
 def test_help_matches_its_transcript(shell):
     shell.run("--help")
+    shell.run("--help-all")
     shell.assert_transcript("help")
 
 
@@ -57,11 +58,15 @@ def test_make_help_matches_its_transcript():
         text=True,
         check=True,
     )
+    rows = done.stdout.splitlines()
+    assert len(rows) <= 40
+    assert max(map(len, rows)) <= 80
     assert_transcript("make-help", done.stdout)
 
 
 def test_list_matches_its_transcript(shell):
     shell.run("list")
+    shell.run("list --all")
     shell.assert_transcript("list")
 
 
@@ -124,10 +129,11 @@ def test_next_steps_after_simulated_runs_match_their_transcript(shell):
 
 @pytest.mark.parametrize(("protocol", "folder"), [("single", "3"), ("multi", "3-multi")])
 def test_status_of_stopped_nodes_matches_its_transcript(shell, tmp_path, protocol, folder):
-    """The second and the third `status` find one and two disks lost."""
+    """The last two `status` commands find one and two disks lost."""
     disks = tmp_path / "state/local" / folder
     make_ready(disks, "paxos-lab-local-3", (1, 2, 3), protocol=protocol)
     shell.run("status")
+    shell.run("status -v")
     for node in ("n3", "n2"):
         shutil.rmtree(disks / node)
         shell.run("status")
@@ -148,6 +154,8 @@ def test_status_of_running_nodes_matches_its_transcript(name):
 def test_check_of_a_multi_paxos_run_matches_its_transcript(shell, name):
     simulate(name)
     shell.run("check", 1 if name in VARIANTS else 0)
+    if name == "multi-steady-leader":
+        shell.run("check -v")
     shell.assert_transcript(f"multi-check/{name}")
 
 

@@ -123,6 +123,14 @@ def test_wrong_reference_is_rejected(data, reason):
         parse("test", data)
 
 
+@pytest.mark.parametrize("wrong", [{"protocol": "nulti"}, {"protocl": "multi"}])
+def test_misspelt_protocol_is_the_only_error(wrong):
+    """The steps are not reported as those of the wrong protocol."""
+    with pytest.raises(ScenarioError, match="protoc") as caught:
+        parse("test", {"title": "Test", **wrong, "steps": [PUT]})
+    assert not caught.value.others
+
+
 def test_example_of_the_reference_page_passes():
     page = (ROOT / "docs/reference/scenario-format.md").read_text("utf-8")
     (example,) = re.findall(r"```yaml\n(.*?)```", page, re.DOTALL)
