@@ -2,9 +2,6 @@
 
 from typing import Final
 
-ETCD_PACKAGES: Final = ("/etcdserverpb.", "/v3lockpb.", "/v3electionpb.")
-"""The prefixes of all of etcd's methods."""
-
 RANGE: Final = "/etcdserverpb.KV/Range"
 PUT: Final = "/etcdserverpb.KV/Put"
 DELETE_RANGE: Final = "/etcdserverpb.KV/DeleteRange"

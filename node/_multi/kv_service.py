@@ -24,6 +24,7 @@ from node._multi import kv_codec, kv_names
 from node._multi.inputs import OutcomeUnknown
 from node._multi.kv_codec import PreviousValueLost, Unsupported
 from node._multi.reply_budget import ReplyBudget
+from node.rpc._etcd_refusal import ETCD_PACKAGES
 from node.wire import _kv_pb2 as wire
 from paxos._multi.calls import CallRefused, TooManyCalls
 from paxos._multi.commands import (
@@ -132,7 +133,7 @@ class _KvService(grpc.GenericRpcHandler):
         """Return the handler of a method, or ``None`` if the method is not etcd's."""
         method = handler_call_details.method
         handler = self._handlers.get(method)
-        if handler is None and method.startswith(kv_names.ETCD_PACKAGES):
+        if handler is None and method.startswith(ETCD_PACKAGES):
             return _unimplemented(method)
         return handler
 

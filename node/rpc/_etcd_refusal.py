@@ -4,7 +4,8 @@ from typing import Any, Final
 
 import grpc
 
-from node._multi.kv_names import ETCD_PACKAGES
+ETCD_PACKAGES: Final = ("/etcdserverpb.", "/v3lockpb.", "/v3electionpb.")
+"""The prefixes of all of etcd's methods."""
 
 _REASON: Final = (
     "this node runs single-decree Paxos, which has no key-value store; stop the cluster, and "
