@@ -34,7 +34,7 @@ DEMO: Final = ("basic", "two-proposers", "restart-all", "partition")
 
 _ESCAPED: Final = "paxos-lab"
 _SINGLE_ONLY: Final = (
-    *("demo", "whatif", "try", "recover"),
+    *("whatif", "try", "recover"),
     *("propose", "learned", "measure", "bench-explorer"),
 )
 
@@ -108,12 +108,16 @@ def app() -> None:
 
 @app.command()
 @NODES
+@protocol_option("Show single-decree Paxos or Multi-Paxos.")
 @_detail
-def demo(nodes: str | None, detail: int) -> None:
+def demo(nodes: str | None, detail: int, protocol: str = "single") -> None:
     """Show Paxos at work in a few short scenarios, on local processes."""
     with Loading():
         from orchestrator.cli.commands.scenario import run_demo
+        from orchestrator.scenarios._multi_catalog import MULTI_DEMO
 
+    if protocol == "multi":
+        sys.exit(run_demo(MULTI_DEMO, int(nodes or 3), detail))
     sys.exit(run_demo(DEMO, int(nodes or 5), detail))
 
 

@@ -7,6 +7,11 @@ from orchestrator.utils.paths import PROJECT
 
 _FOLDER: Final = PROJECT / "scenarios" / "multi"
 BROKEN_MULTI: Final = PROJECT / "scenarios" / "broken-multi"
+MULTI_DEMO: Final = tuple(
+    str(PROJECT / "scenarios" / "demo" / f"demo-{name}.yaml")
+    for name in ("steady-leader", "leader-crash", "old-leader")
+)
+"""The files of ``demo --protocol multi``: short forms of the scenarios with these names."""
 _PREFIX: Final = "multi-"
 _ORDER: Final = (
     "log",

@@ -30,6 +30,10 @@ _INTRODUCTION: Final = (
     "messages are lost. Paxos does it in two phases, Prepare and Accept; each needs a\n"
     "majority. Once a value is chosen, no other can be chosen in the same instance."
 )
+_MULTI_INTRODUCTION: Final = (
+    "Multi-Paxos builds a replicated log. Each slot is one instance of Paxos, and "
+    "every node applies the slots in order to its own key-value store."
+)
 
 
 def run_demo(names: Sequence[str], node_count: int, detail: int) -> int:
@@ -39,24 +43,34 @@ def run_demo(names: Sequence[str], node_count: int, detail: int) -> int:
         LabError: a scenario does not support ``node_count`` nodes.
     """
     found = [read_scenario(find_scenario(name)) for name in names]
+    is_multi = any(scenario.protocol == "multi" for scenario in found)
     for scenario in found:
         try:
             counts_for(scenario, [node_count])
         except LabError as error:
-            raise LabError(
-                f"{error}; `make scenario-sizes` compares clusters of 3, 5, 7 and 9"
-            ) from error
+            advice = "`make scenario-sizes` compares clusters of 3, 5, 7 and 9"
+            if is_multi:
+                advice = "run `make demo PROTOCOL=multi`"
+            raise LabError(f"{error}; {advice}") from error
     session = Session(Places.from_environment(), detail, is_demo=True)
-    session.say(_INTRODUCTION)
+    session.say(_MULTI_INTRODUCTION if is_multi else _INTRODUCTION)
+    terms = (
+        "Each part starts with empty disks."
+        if is_multi
+        else "An instance is one independent decision."
+    )
     session.say(
-        f"Below, n1 to n{node_count} are real processes with disks. An instance is one independent "
-        "decision. A ballot (proposal number) such as 2.n5 is round 2 of proposer n5.",
+        f"Below, n1 to n{node_count} are real processes with disks. {terms} A ballot (proposal "
+        f"number) such as 2.n{node_count} is round 2 of proposer n{node_count}.",
         "dim",
     )
     free = borrowed(session.places, [("local", node_count)])
     with interruptible(), free, contextlib.closing(session):
         session.play_all([(scenario, "local", node_count) for scenario in found])
-        return show_end(session)
+        code = show_end(session)
+    if code == 0 and not is_multi:
+        session.say("Then: `make demo PROTOCOL=multi` shows a replicated log.")
+    return code
 
 
 def run_scenarios(

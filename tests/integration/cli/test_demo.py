@@ -136,10 +136,31 @@ def test_demo_is_short_and_ends_with_the_verdict_and_a_next_step(
     """A slow machine adds a few timeouts and retries to the usual 110 to 115 rows."""
     rows = first.stdout.splitlines()
     assert len(rows) <= 135
-    assert rows[-2].startswith("Safety held: 9 rules checked over ")
-    assert rows[-1].startswith("Next: ")
+    assert rows[-3].startswith("Safety held: 9 rules checked over ")
+    assert rows[-2].startswith("Next: ")
+    assert "`make demo PROTOCOL=multi`" in rows[-1]
     # Without WORLD=local, `make state` would show the containers if they are up.
     assert "`make state WORLD=local` reads them." in first.stdout
+
+
+@pytest.mark.slow
+def test_multi_paxos_demo_tells_its_three_parts_in_about_100_rows(tmp_path: Path) -> None:
+    run = lab("demo", "--protocol", "multi", home=tmp_path, cwd=tmp_path)
+    assert run.returncode == 0, run.stdout + run.stderr
+    rows = run.stdout.splitlines()
+    assert len(rows) <= 120
+    assert max(len(row) for row in rows if not row.startswith("Logs")) <= 80
+    rest = " ".join(run.stdout.split())
+    for row in (
+        "n2 → n1 Forward(1 command)",
+        "n1 killed with SIGKILL",
+        "n2 fills the gap with a no-op",
+        "get fruit: no result from n1",
+        "n1 gives up ballot 1.n1",
+        "Safety held: ",
+    ):
+        assert row in rest, row
+        rest = rest.partition(row)[2]
 
 
 def test_demo_fits_80_columns_and_writes_no_escapes_to_a_pipe(

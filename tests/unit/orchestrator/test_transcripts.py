@@ -76,7 +76,7 @@ def test_hints_without_a_cluster_match_their_transcript(shell):
         "put a b",
         "status",
         "state --protocol multi",
-        "demo --protocol multi",
+        "demo --protocol multi --nodes 5",
         "whatif --protocol multi",
         "try --protocol multi",
         "kill n1 --protocol multi",
