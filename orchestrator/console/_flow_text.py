@@ -7,6 +7,7 @@ from typing import Final
 
 from rich.text import Text
 
+from orchestrator.console._fault_order import faults_first
 from orchestrator.console._flow import Flow, Kind, Row, names
 from orchestrator.utils.wrapping import wrapped
 from paxos.checker import merge
@@ -67,7 +68,7 @@ def transcript_of(
     named = {_named_instances(events).get(name) for name in scenario.instances}
     # A `measure` step uses many instances of its own. At most one serves as an example.
     instances = used & named or set(sorted(used)[:1])
-    flow = Flow(events, instances, required, is_manual=scenario.manual)
+    flow = Flow(faults_first(events), instances, required, is_manual=scenario.manual)
     rows = _shortened(flow, row_limit)
     text = [*_flow_text(flow, rows, width, ascii_only=ascii_only), *_disks_text(flow, width)]
     if others := len(used - instances):

@@ -13,7 +13,7 @@ from typing import Any, Final
 
 from paxos.events._multi.slots import slot_name
 from paxos.events._wording import display_text
-from paxos.events.lines import CATALOGUE, Line, node_key
+from paxos.events.lines import CATALOGUE, LONG_VALUE_BYTES, Line, node_key
 
 _PLACEHOLDER: Final = re.compile(r"\{([a-z_.]+)\}")
 _TURN_PLACEHOLDER: Final = re.compile(r"\{([A-Za-z_]+)\}")
@@ -108,8 +108,14 @@ def _batch(path: str, entries: list[Line]) -> str:
         text += " (the stored result of an earlier attempt)" if first.get("repeated") else ""
     else:
         text = f"{show('op', first.get('op'))} {show('key', first.get('key'))}"
-        text += f" = {show('value', first['value'])}" if "value" in first else ""
+        text += f" = {_command_value(first['value'])}" if "value" in first else ""
     return text if len(entries) == 1 else f"{text} and {len(entries) - 1} more"
+
+
+def _command_value(value: Any) -> str:
+    """Quote a command's value, or give only its size if it is long."""
+    size = len(value.encode("utf-8", "surrogatepass")) if isinstance(value, str) else 0
+    return f"a value of {size} bytes" if size > LONG_VALUE_BYTES else show("value", value)
 
 
 def _printable(text: str) -> str:

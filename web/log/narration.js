@@ -16,6 +16,7 @@ const TEXTS_WITH_SLOTS = new Set(["reason", "evidence", "failure"]);
 const UNPRINTABLE = /\p{C}|(?! )\p{Z}/gu;
 // A log is untrusted input, so bound the time that a regular expression can take.
 const MAX_REWORDED_CHARS = 300;
+const LONG_VALUE_BYTES = 256;
 
 /**
  * Return an event's level of detail: that of its sentence template if it has one, or else that of
@@ -85,7 +86,8 @@ export function show(path, field) {
 function batch(path, entries) {
   if (entries.length === 0) return logWords.nothing;
   const first = entries[0];
-  const value = "value" in first ? ` = ${show("value", first.value)}` : "";
+  const size = typeof first.value === "string" ? new TextEncoder().encode(first.value).length : 0;
+  const value = "value" in first ? ` = ${size > LONG_VALUE_BYTES ? logWords.sizedValue(size) : show("value", first.value)}` : "";
   const text =
     path === "results"
       ? logWords.result(show("status", first.status), first.revision, first.repeated === true)

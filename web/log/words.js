@@ -45,6 +45,8 @@ export const logWords = {
   tooManyNodes: (most) => `more than ${most} nodes`,
   /** A value that was too long for the log. @param {number} bytes @param {string} digest */
   longValue: (bytes, digest) => `a value of ${bytes} bytes (sha256 ${digest}…)`,
+  /** @param {number} bytes */
+  sizedValue: (bytes) => `a value of ${bytes} bytes`,
   /** The result of a Multi-Paxos command. @param {string} status @param {number} revision @param {boolean} isRepeated */
   result: (status, revision, isRepeated) =>
     `${status} at revision ${revision}${isRepeated ? " (the stored result of an earlier attempt)" : ""}`,

@@ -6,8 +6,8 @@ const WIDTH = 96;
 /** Strings that YAML 1.2 and older parsers always read as text. */
 const PLAIN = /^[A-Za-z][A-Za-z0-9_/-]*(?:[ .][A-Za-z0-9_/-]+)*$/;
 const NOT_TEXT = /^(?:true|false|null|yes|no|on|off|y|n)$/i;
-// Characters that JSON leaves unescaped but YAML does not allow.
-const UNPRINTABLE = /[\u007f-\u009f\u2028\u2029\ud800-\udfff\ufeff\ufffe\uffff]/gu;
+// Characters that JSON leaves unescaped but YAML does not allow, and bidirectional controls.
+const UNPRINTABLE = /[\u007f-\u009f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ud800-\udfff\ufeff\ufffe\uffff]/gu;
 
 /**
  * @param {any} data an object of strings, whole numbers, booleans, nulls, lists and objects

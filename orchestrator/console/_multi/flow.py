@@ -22,11 +22,16 @@ from orchestrator.console._multi.texts import (
 )
 from paxos.events import Line, line_id, narrate
 from paxos.events._multi.slots import slot_name
+from paxos.lab.world import REFUSED
 
 _REPLIES: Final = frozenset({"promise", "accepted", "nack"})
 _PHASE_2: Final = frozenset({"accept", "accepted", "commit"})
-_INPUTS: Final = frozenset({"commands_received", "multi_timer_fired", "link_up", "node_started"})
+_INPUTS: Final = frozenset(
+    {"commands_received", "multi_timer_fired", "link_up", "link_down", "node_started"}
+)
 """The events that can make a node act, in addition to the receipt of a message."""
+_FOLDED_KINDS: Final = frozenset({"forward", "entries", "have"})
+_MIN_FOLDED_COUNT: Final = 4
 _NO_VOTE: Final = "this node's disk does not vote"
 _SIDE_EFFECTS: Final = frozenset({"command_completed", "node_exited"})
 """The orchestrator's events that a fault can cause before the fault itself is logged."""
@@ -34,9 +39,15 @@ _SIDE_EFFECTS: Final = frozenset({"command_completed", "node_exited"})
 
 @dataclass(eq=False, slots=True)
 class SlotRow(Row):
-    """A row of the flow. ``slot`` is set if the row shows a routine phase 2 message of a slot."""
+    """A row of the flow.
+
+    Attributes:
+        slot: set if the row shows a routine phase 2 message of a slot.
+        message_kind: set if the row shows a message between nodes.
+    """
 
     slot: int | None = None
+    message_kind: str = ""
 
 
 def _is_routine(opened: Line) -> bool:
@@ -77,6 +88,8 @@ class MultiFlow:
         self._open_calls: set[int] = set()
         self._writes: Counter[tuple[str, int]] = Counter()
         self._workloads: set[str] = set()
+        self._workload_starts: dict[str, SlotRow] = {}
+        self._open_workload_calls = Counter(map(workload_of, facts.calls.values()))
         self._workload_slots: set[int] = set()
         self._requests: dict[str, Line] = {}
         for event in events:
@@ -89,7 +102,21 @@ class MultiFlow:
     def rows(self) -> Iterator[SlotRow]:
         """Yield the rows in order."""
         for section in self._sections:
-            yield from section
+            yield from self._folded(section)
+
+    def _folded(self, section: list[SlotRow]) -> list[SlotRow]:
+        """Keep only the first row of a series of Forwards or of catch-up messages, with a count."""
+        series: dict[tuple[object, ...], list[SlotRow]] = {}
+        for row in section:
+            if row.message_kind in _FOLDED_KINDS and row.events.isdisjoint(self._required):
+                key = row.message_kind, row.hub, frozenset(row.peers), frozenset(row.remarks)
+                series.setdefault(key, []).append(row)
+        left_out: set[SlotRow] = set()
+        for first, *rest in series.values():
+            if 1 + len(rest) >= _MIN_FOLDED_COUNT:
+                first.remarks[f"{len(rest):,} more follow"] = set()
+                left_out.update(rest)
+        return [row for row in section if row not in left_out]
 
     def _add(self, event: Line) -> None:
         self._section = self._sections[self._place(event)]
@@ -219,6 +246,7 @@ class MultiFlow:
         hub, peer = (to, source) if is_reply else (source, to)
         row = SlotRow(Kind.MESSAGE, message_text(event, kind, self._facts), None, hub, is_reply)
         row.peers.add(peer)
+        row.message_kind = kind
         opened = self._opened.get((event["slot"], event.get("ballot", "")))
         if kind in _PHASE_2 and opened is not None and _is_routine(opened):
             row.slot = event["slot"]
@@ -244,6 +272,8 @@ class MultiFlow:
                 if event["outcome"] != "ok":
                     self._failures.append(self._note(failure_text(event, self._facts)))
                     return self._failures[-1]
+            case "command_completed" if event["operation"] in self._facts.calls:
+                return self._workload_call_ended(self._facts.calls[event["operation"]])
             case _:
                 pass
         return None
@@ -253,7 +283,8 @@ class MultiFlow:
             if workload in self._workloads:
                 return None
             self._workloads.add(workload)
-            return self._note(self._facts.workload_summary(workload))
+            self._workload_starts[workload] = self._note("A workload starts.")
+            return self._workload_starts[workload]
         self._open_calls.add(event["operation"])
         row = SlotRow(Kind.MESSAGE, labels.command_label(event), None, "client")
         row.peers.add(event["to"])
@@ -263,6 +294,18 @@ class MultiFlow:
             if self._writes[name] > 1:
                 row.remarks["retry: same session and number"] = set()
         return self._append(row)
+
+    def _workload_call_ended(self, invoked: Line) -> SlotRow | None:
+        """Summarise a workload after its last call."""
+        workload = workload_of(invoked)
+        self._open_workload_calls[workload] -= 1
+        if workload is None or self._open_workload_calls[workload]:
+            return None
+        summary, start = self._facts.workload_summary(workload), self._workload_starts[workload]
+        if self._section[-1:] != [start]:
+            return self._note(summary)
+        start.text = summary
+        return start
 
     def _answered(self, node: str, result: Line) -> SlotRow | None:
         command = self._commands.get((result["session"], result["number"]))
@@ -285,6 +328,8 @@ class MultiFlow:
                 return self._fault(event)
             case "leader_elected":
                 return self._remark_on_reply(event, f"{event['node']} leads")
+            case "node_exited" if event["exit_code"] == REFUSED:
+                return self._note(narrate(event), Kind.FAULT)
             case "leader_resigned":
                 return self._note(narrate(event))
             case "replacement_started" | "disk_changed" | "replacement_finished":
@@ -416,6 +461,9 @@ class MultiFlow:
             self._sections[-1].insert(1, row)
         else:
             self._sections.append([row])
+        if is_undone and fault == "pause":
+            # The node handles only now the messages that earlier steps sent to it.
+            self._section_of.update(dict.fromkeys(event["targets"], len(self._sections) - 1))
         return row
 
     def _crashed(self, text: str, nodes: list[str]) -> SlotRow:

@@ -4,6 +4,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 
 from rich.text import Text
 
+from orchestrator.console._fault_order import faults_first
 from orchestrator.console._flow import Kind, names
 from orchestrator.console._flow_text import (
     STYLES,
@@ -37,7 +38,8 @@ def multi_transcript_of(
     cited = set(map(line_id, evidence))
     required |= cited
     facts = Facts(events)
-    rows = _shortened(list(MultiFlow(events, facts, required).rows()), row_limit, required)
+    flow = MultiFlow(faults_first(events), facts, required)
+    rows = _shortened(list(flow.rows()), row_limit, required)
     text = [
         *(line for row in rows for line in _text(row, facts.members, width, ascii_only=ascii_only)),
         *closing_table(events, facts, width, is_safe=not cited),

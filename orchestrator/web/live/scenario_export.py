@@ -9,6 +9,7 @@ import io
 from collections.abc import Iterable, Mapping
 from typing import Any, Final
 
+from orchestrator.utils._terminal import escaped
 from orchestrator.web.live.commands import BESIDE
 from orchestrator.web.live.wait_conditions import Seen, Waits
 from paxos._protocols import MULTI, SINGLE
@@ -177,4 +178,5 @@ def as_yaml(data: Mapping[str, Any]) -> str:
     writer.sort_base_mapping_type_on_output = False  # type: ignore[assignment]
     text = io.StringIO()
     writer.dump(dict(data), text)
-    return text.getvalue()
+    # The emitter leaves bidirectional controls as they are. They occur only inside double quotes.
+    return escaped(text.getvalue())

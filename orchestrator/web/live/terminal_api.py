@@ -35,6 +35,9 @@ if TYPE_CHECKING:
 Answer = dict[str, Any]
 
 _EXIT_CODES: Final = {"ok": 0, "failed": 1, "unknown": 3}
+_RETRIED: Final = (
+    "A write takes effect only once: if an earlier attempt got through, this is its stored result."
+)
 _LONGEST_WAIT_S: Final = 600
 
 
@@ -168,7 +171,10 @@ class SharedWorld:
         for verb in data.keys() & CLIENT_VERBS:
             fields = data[verb] if isinstance(data[verb], Mapping) else {}
             if not fields.get("background", run.manual):
-                return _await_client(run, name)
+                reply = _await_client(run, name)
+                if verb == "retry" and reply["answers"][0]["outcome"] == "ok":
+                    reply["sentence"] += f" {_RETRIED}"
+                return reply
             done["name"] = name
         return {**done, "exit_code": 0}
 
@@ -235,7 +241,8 @@ def _wait(run: "LiveRun", data: Mapping[str, Any]) -> Answer:
             }
         case do.Learned(by=by, value=value, instance=instance):
             who = f"{', '.join(by) or 'Every node'} {'have' if len(by) > 1 else 'has'}"
-            reply = f"{who} learned {repr(value) if value else 'a value'} in {instance}."
+            what = repr(value) if value else "a value"
+            reply = f"{who} learned {what} in instance {run.state()['instances'][instance]}."
         case Applied(by=by, slot=slot):
             who = f"{', '.join(by) or 'Every running node'} {'have' if len(by) > 1 else 'has'}"
             reply = f"{who} applied {f'slot {slot_name(slot)}' if slot else 'the latest slot'}."

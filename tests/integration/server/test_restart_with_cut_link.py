@@ -20,4 +20,4 @@ def test_one_way_cut_does_not_block_a_restart(site: Site) -> None:
     site.command(resume="n3")
     site.command(heal=["isolate n3"])
     assert [fault["name"] for fault in site.live()["faults"]] == ["one-way"]
-    assert site.command(heal="all")["sentence"].startswith("cut one way of n1 is over")
+    assert site.command(heal="all")["sentence"].startswith("The one-way cut is healed")
