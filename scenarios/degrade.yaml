@@ -56,6 +56,6 @@ show:
   - {event: fault_applied, fault: kill, count: 4}
 notice: >-
   While a majority is up, every proposal succeeds and latency barely changes.
-  With one node fewer, no proposal succeeds. Availability is the fraction of
+  With one node fewer, no proposal succeeds. Uptime is the percentage of
   100 ms windows in which some value was decided.
 broken_by: [small-quorum]

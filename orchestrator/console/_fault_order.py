@@ -47,7 +47,7 @@ def _may_follow(event: Line, fault: Line) -> bool:
     if event["at_ns"] <= fault["at_ns"] - fault["elapsed_ms"] * 1_000_000:
         return False
     if fault["event"] == "fault_undone":
-        return event["event"] != "message_dropped"
+        return bool(event["event"] != "message_dropped")
     # A message that crossed one of the links shows that the cut was not in place yet.
     source, node, detail = event.get("source"), event["node"], fault["detail"]
     if "pairs" in detail:

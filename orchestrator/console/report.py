@@ -35,7 +35,7 @@ _FIGURE_HEADINGS: Final = {
     "unknown": "unknown",
     "success_percent": "success\n%",
     "p50_ms": "p50\nms",
-    "windows_percent": "available\n%",
+    "windows_percent": "uptime\n%",
     "messages_per_decision": "messages",
     "syncs_per_decision": "syncs",
 }

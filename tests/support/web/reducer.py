@@ -117,6 +117,7 @@ def walls() -> list[Line]:
     return builder.lines
 
 
+_OF_DETAIL = {"from": ["n1", "n2"], "to": ["n3"], "kinds": ["accept"]}
 _OF_KIND: dict[str, Any] = {
     "int": 7,
     "instance": 3,
@@ -170,7 +171,8 @@ def samples() -> Iterator[Line]:
             for path, want in wanted:
                 field, _, inner = path.partition(".")
                 if inner:
-                    fitting[field] = {**line[field], inner: 3 if want == "*" else want}
+                    given = _OF_DETAIL.get(inner, 3) if want == "*" else want
+                    fitting[field] = {**fitting[field], inner: given}
                 elif want != "*":
                     fitting[field] = want
             # Conditions of earlier sentences must not hold for a later one.
