@@ -37,6 +37,7 @@ def _size(message: Message) -> int:
 def _invariants(replica: Replica) -> Iterator[tuple[str, bool]]:
     acceptor, learner, leader = replica.acceptor, replica.learner, replica.leader
     elector, clients, applied = replica.elector, replica.clients, replica.learner.applied
+    limits = replica.context.limits
     yield (
         "no accepted ballot is higher than the promised ballot",
         all(proposal.ballot <= acceptor.promised for proposal in acceptor.accepted.values()),
@@ -65,6 +66,7 @@ def _invariants(replica: Replica) -> Iterator[tuple[str, bool]]:
             and list(leader.open) == list(range(applied + 1, leader.next_slot))
         ),
     )
+    yield "the leader's queue is within its limit", len(leader.queue) <= limits.queued_command_count
     yield "only a leader proposes", leader.leads or not (leader.open or leader.backlog)
     yield (
         "the leader applies the next slot as soon as that slot's value is chosen",
@@ -80,7 +82,7 @@ def _invariants(replica: Replica) -> Iterator[tuple[str, bool]]:
     )
     yield (
         "the store is within its size limit",
-        0 <= learner.store.byte_count <= replica.context.limits.store_bytes,
+        0 <= learner.store.byte_count <= limits.store_bytes,
     )
     yield (
         "the election timer runs while a client waits or an election is open",

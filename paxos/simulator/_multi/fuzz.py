@@ -226,5 +226,5 @@ def shrink(
 
 def _simplifications(plan: MultiPlan) -> Iterator[dict[str, Any]]:
     """Yield changes that each remove one of a plan's features besides its commands."""
-    usual = {"checks_liveness": False, "lasting": None, "conditions": CALM, "limits": LIMITS}
+    usual = {"checks_liveness": False, "lasting": (), "conditions": CALM, "limits": LIMITS}
     return ({name: one} for name, one in usual.items() if getattr(plan, name) != one)

@@ -64,8 +64,8 @@ class LivenessCheck:
         """
         run, world = self._run, self._world
         healthy = world.conditions = replace(world.conditions, loss_percent=0, duplicate_percent=0)
-        if run.plan.lasting is not None:
-            self._check_lasting(run.plan.lasting)
+        for faults in run.plan.lasting:
+            self._check_lasting(faults)
             world.conditions = healthy
         run.stalls.end_all()
         run.fault(do.Heal())
@@ -118,7 +118,9 @@ class LivenessCheck:
             if not {(hub, node.node_id), (node.node_id, hub)} & blocked
         ]
         deadline_ms = LASTING_S * 1_000 if faults.has_slow_disks else faults.deadline_ms
-        for number in self._shuffled(served)[:_LASTING_CALL_COUNT]:
+        # A call at the hub makes it the leader, after which its neighbours have it easy.
+        in_turn = sorted(self._shuffled(served), key=lambda number: number == hub)
+        for number in in_turn[:_LASTING_CALL_COUNT]:
             if not self._is_answered(number, deadline_ms, LASTING_S):
                 reach = "it" if number == hub else f"its neighbour {node_name(hub)}"
                 raise NotLive(

@@ -66,9 +66,10 @@ class Request:
 
 @dataclass(frozen=True, slots=True)
 class EarlyTimeout:
-    """The early expiry of a node's election timer. It has no effect if the timer is not set."""
+    """The early expiry of one of a node's timers. It has no effect if the timer is not set."""
 
     at: Target
+    timer: str = "election"
 
 
 @dataclass(frozen=True, slots=True)
@@ -217,6 +218,7 @@ class MultiPlan:
 
     Attributes:
         replaces: whether disks are replaced. Every node must then vote at the end.
+        lasting: the sets of faults under which progress is required, one after another.
         checks_liveness: whether the run goes on after the last move. Only shrinking turns it off.
     """
 
@@ -227,5 +229,5 @@ class MultiPlan:
     replaces: bool = False
     limits: Limits = LIMITS
     conditions: Conditions = CALM
-    lasting: LastingFaults | None = None
+    lasting: tuple[LastingFaults, ...] = ()
     checks_liveness: bool = True

@@ -6,7 +6,7 @@ from dataclasses import asdict, dataclass, field
 from typing import Final, Protocol
 
 from paxos._multi import effects, recorder
-from paxos._multi.calls import CallRefused, Calls
+from paxos._multi.calls import CallRefused, Calls, TooManyCalls
 from paxos._multi.commands import Command, InvalidCommand, Name, Result
 from paxos._multi.context import Context, Settings
 from paxos._multi.invariants import broken_invariants
@@ -201,8 +201,11 @@ class MultiNode(Node):
             command = self._calls.open(call.request, call, votes=self.replica.learner.votes)
         except (InvalidCommand, CallRefused) as refusal:
             del self._open_calls[call]
+            if isinstance(refusal, TooManyCalls):
+                assert self._is_full(), f"{self.name} refused a call below its limit"
             call.finish(NoResult("failed", str(refusal), refusal))
             return
+        assert not self._is_full(), f"{self.name} took a call beyond its limit"
         call.name = command.name
         earlier: tuple[Command, ...] = ()
         if self._inputs and isinstance(last := self._inputs[-1][0], effects.Requested):
@@ -211,6 +214,10 @@ class MultiNode(Node):
         if call.cause is not None:
             self._command_causes[command.name] = call.cause
         self._queue(effects.Requested(earlier if command in earlier else (*earlier, command)))
+
+    def _is_full(self) -> bool:
+        admitted_count = sum(call.name is not None for call in self._open_calls)
+        return admitted_count >= self.world.limits.open_call_count
 
     def _take_after_pause(self, call: Call) -> None:
         if not call.is_over:

@@ -82,7 +82,7 @@ def make_plan(
     replaces |= chance.percent(_REPLACING_PERCENT)
     settings, limits = tuple(draw_settings(chance).items()), draw_limits(chance)
     moves = _Generator(chance, node_count, limits).plan(replaces=replaces)
-    lasting = _lasting_faults(chance) if chance.percent(70) else None
+    lasting = tuple(_lasting_faults(chance) for _ in range(chance.between(0, 3)))
     conditions = draw_conditions(chance)
     return MultiPlan(
         seed, node_count, settings, tuple(moves), replaces, limits, conditions, lasting
@@ -96,7 +96,7 @@ def _lasting_faults(chance: Chance) -> LastingFaults:
         has_slow_disks=chance.percent(10),
         drops_stalled=chance.percent(50),
         quiet_ms=chance.among((0, 50, 3_000)),
-        deadline_ms=chance.among((300, 2_000, 300_000)),
+        deadline_ms=chance.among((300, 2_000, 300_000, 300_000)),
     )
 
 
@@ -278,7 +278,7 @@ class _Generator:
             self._challenge,
             self._challenge,
             self._tie,
-            lambda: self._add(EarlyTimeout(some_node()), 10),
+            lambda: self._add(EarlyTimeout(some_node(), chance.among(("election", "resend"))), 10),
             lambda: self._add(self._crash(chance.among(_ROLES), restarts=chance.percent(85)), 10),
             lambda: self._add(self._failpoint(some_node()), 5),
             lambda: self._wait(chance.among((50, 50, 1_000)), 10),

@@ -101,10 +101,10 @@ class PlanRun:
             case moves.Request():
                 node = self._last_node = self._select(action.at)
                 self.clients.send(action, node)
-            case moves.EarlyTimeout(at):
+            case moves.EarlyTimeout(at, timer):
                 node = self._last_node = self._select(at)
-                if self.world.processes[node].fire_timer(Timer.ELECTION):
-                    self.note(f"the election timer of {node_name(node)} fires early")
+                if self.world.processes[node].fire_timer(Timer(timer)):
+                    self.note(f"the {timer} timer of {node_name(node)} fires early")
             case moves.Crash(verb, at, restarts):
                 node = self._last_node = self._select(at)
                 if self.fault(do.Command(verb, (node_name(node),))) and restarts:

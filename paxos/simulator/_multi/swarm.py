@@ -23,7 +23,8 @@ _SETTINGS: Final = {
     "checkpoint_bytes": (300, 1 << 20, 1 << 20, 1 << 20),
 }
 _LOWERED_LIMITS: Final = {
-    "store_bytes": (120, 250, 400, 800),
+    # A short key with a short value counts 107 or 108 bytes, so these fit exactly or just do not.
+    "store_bytes": (107, 108, 214, 215, 216, 323, 324, 800),
     "client_session_count": (1, 2, 3),
     "message_bytes": (400, 600, 1_500),
     "open_call_count": (2, 3, 5),

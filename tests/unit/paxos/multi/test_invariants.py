@@ -24,6 +24,7 @@ DAMAGE = [
     ("a node is a candidate", LEADER, "context.disk", "new"),
     ("a candidate has not", CANDIDATE, "leader.election.first", 1),
     ("a leader's open slots", LEADER, "leader.open", {}),
+    ("the leader's queue", LEADER, "leader.queue", dict.fromkeys(range(4097))),
     ("only a leader proposes", LEADER, "leader.ballot", None),
     ("the leader applies", LEADER, "leader.open.2.acceptors", {1, 2}),
     ("the log has every slot", FOLLOWER, "learner.log", {}),

@@ -83,7 +83,7 @@ class TestPlantedMistakes:
         monkeypatch.setattr(Clients, "take_detour", lambda *_: None)
         found = find(SEEDS)
         assert "reached a majority" in found.problem
-        assert run_plan(replace(found.plan, lasting=None)).rule is None
+        assert run_plan(replace(found.plan, lasting=())).rule is None
 
     def test_a_broken_invariant_fails_the_seed(self, monkeypatch):
         """The assertion becomes a result that can be shrunk."""
