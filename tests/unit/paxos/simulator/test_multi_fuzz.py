@@ -142,8 +142,8 @@ class TestVariants:
         """Shrinking stops at its limit with the best plan so far."""
         parts = parts_of("promise-one-slot", protocol="multi")
         found = first_outcome("promise-one-slot")
-        least, run_count = shrink(found, parts, event_limit=10_000)
-        assert run_count < 30
+        assert shrink(found, parts, event_limit=1)[1] == 1
+        least, _ = shrink(found, parts, event_limit=10_000)
         assert len(least.plan.commands) < len(found.plan.commands)
         assert not least.plan.checks_liveness
         assert run_plan(least.plan, parts).rule == found.rule
