@@ -471,12 +471,14 @@ class TestImportContracts:
 
 class TestMakefile:
     def test_help_lists_every_target_with_a_line(self, root: Path, targets: set[str]) -> None:
-        """`make` alone is `make help`."""
-        done = subprocess.run(
-            ["make"], cwd=root, capture_output=True, text=True, check=True, timeout=120
-        )
-        listed = dict(re.findall(r"^  make (\S+) +(\S.*)$", done.stdout, re.MULTILINE))
-        assert set(listed) == {target.replace("%", "NAME") for target in targets}
+        """`make` alone is `make help`, which lists the main targets."""
+
+        def listed(*words: str) -> set[str]:
+            text = subprocess.check_output(["make", *words], cwd=root, text=True, timeout=120)
+            return set(re.findall(r"^  make (\S+) +\S.*$", text, re.MULTILINE))
+
+        assert listed("help-all") == {target.replace("%", "NAME") for target in targets}
+        assert {"demo", "test"} <= listed() == listed("help") < listed("help-all")
 
     def test_every_target_is_phony(self, root: Path, targets: set[str]) -> None:
         """A folder named `logs` must not keep `make logs` from running."""
