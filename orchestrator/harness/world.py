@@ -13,6 +13,7 @@ from orchestrator.backends.base import Cluster, Condition
 from orchestrator.backends.readiness import SERVE_LIMIT_S, await_serving, running
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
 from orchestrator.backends.state_directory import corrupt_directory, empty_directory
+from orchestrator.harness._listed_network import ListedNetwork
 from orchestrator.harness._multi.kv_calls import KvCalls
 from orchestrator.harness._multi.replacement_actions import RealReplacing
 from orchestrator.harness.log_watcher import Watch
@@ -99,7 +100,7 @@ class RealWorld(WatchedWorld):
         self._clients = clients
         self._manual = manual
         self._network = Network(cluster, clients, self.instances)
-        self._by_hand = ManualNetwork(cluster, clients, self.instances)
+        self._by_hand = ListedNetwork(cluster, clients, self.instances)
         self.settings: dict[str, Any] = {}
         self._behind: set[str] = set()
         self._armed_power: dict[str, bool] = {}

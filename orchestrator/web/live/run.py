@@ -17,6 +17,7 @@ from orchestrator.backends.base import Cluster, Condition, Follower
 from orchestrator.backends.membership import NO_CONTAINER
 from orchestrator.backends.readiness import make_whole, running
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
+from orchestrator.harness._listed_network import ListedNetwork
 from orchestrator.harness._multi.replacement_actions import RealReplacing
 from orchestrator.harness.instances import first_free
 from orchestrator.harness.runner import RealRun, Runner
@@ -188,8 +189,16 @@ class LiveRun(Runner):
             "paused": [n for n, found in conditions.items() if found is Condition.PAUSED],
             "faults": [fault.as_json() for fault in self._situation.in_force.values()],
             "commands": list(self._situation.verbs),
+            **self._held_fields(),
             **self._recorder.state(),
         }
+
+    def _held_fields(self) -> dict[str, Any]:
+        network = self._world.hand if self._world.manual else None
+        if not isinstance(network, ListedNetwork):
+            return {}
+        up = [node for node, found in self._known.items() if found is Condition.RUNNING]
+        return network.held_fields(up)
 
     def command(self, data: Mapping[str, Any]) -> str:
         """Carry out one step, and return a sentence that describes what was done."""
