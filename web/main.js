@@ -10,7 +10,8 @@ import { compareDrawn } from "./compare/index.js";
 import { learnDrawn } from "./learn/drawn.js";
 import { startTour } from "./learn/index.js";
 import { openKnownBugs, openLessons } from "./learn/list.js";
-import { left } from "./learn/state.js";
+import { MULTI_LESSONS } from "./learn/multi/lessons.js";
+import { guided, left } from "./learn/state.js";
 import { drawn } from "./field.js";
 import { makeLive } from "./live/controller.js";
 import { LogError } from "./log/files.js";
@@ -72,6 +73,7 @@ const show = makeStage(store, acts, player, { ...commands, delivers: sandbox.del
 const pageActs = {
   acts,
   tour: () => update((now) => ({ ...startTour(welcomed(now)), panel: /** @type {const} */ ("learn") })),
+  multiPaxos: () => update((now) => guided(welcomed(now), "exhibit", MULTI_LESSONS[0].id, 0)),
   breakIt: () => void acts.openSandbox(recipe({})),
   /** @type {import("./view/frame.js").ChooserActs} */
   choose: {
@@ -90,7 +92,10 @@ const pageActs = {
       lessons: () => openLessons(acts),
       sandbox: () => mode("sandbox"),
       live: () => mode("live"),
-      runs: () => update((now) => change.sheetToggled(now, "runs")),
+      runs: () => {
+        update((now) => change.sheetToggled(now, "runs"));
+        if (get().sheet === "runs") void opener.refreshRuns();
+      },
       bugs: () => openKnownBugs(acts),
     },
     sheet: (sheet) => update((now) => change.sheetToggled(now, sheet)),

@@ -23,6 +23,8 @@ export const words = {
   welcomeHow: "Consensus means that several computers agree on one value, even if some crash or messages are lost. Paxos is the classic algorithm for it. Here, five nodes use Paxos to agree on the value lemon.",
   takeTour: "Take the tour (10 minutes)",
   breakIt: "Break it yourself",
+  knowPaxos: "Already know Paxos?",
+  toMultiPaxos: "Go on to Multi-Paxos",
   closeWelcome: "Close the welcome message",
 
   // Header and sheets
@@ -70,7 +72,11 @@ export const words = {
   chooseHow: "To open a log, drop a run's folder or a .jsonl file anywhere on this page, or",
   runsTitle: "Your runs",
   storiesTitle: "Built-in scenarios (simulated)",
-  multiStoriesTitle: "Multi-Paxos: scenarios and broken variants",
+  multiStoriesTitle: "Multi-Paxos scenarios (simulated)",
+  /** @param {number} count */
+  brokenStories: (count) => `${counted(count, "run")} of broken variants`,
+  brokenSingleTitle: "Broken variants of Paxos",
+  brokenMultiTitle: "Broken variants of Multi-Paxos",
   counterexamplesTitle: "Counterexamples for the known bugs",
   pickFiles: "Pick files…",
   noRuns: "There are no recorded runs yet. Run “make demo” in a clone of the project to record some.",

@@ -43,7 +43,9 @@ const MATCHERS = {
   promise_received(line, timeline, at) {
     if (line.ignored !== undefined) return ["2a", now.ignored];
     const { parts, count, complete } = reportsOf(timeline, at);
-    return ["2a", complete && count < majority(timeline) ? now.tooFew : now.reports, { reports: parts }];
+    const isShort = complete && count < majority(timeline);
+    // In Multi-Paxos, rule 2a is the leader's, and a node without a majority is still a candidate.
+    return [isShort && timeline.multi ? "1a" : "2a", isShort ? now.tooFew : now.reports, { reports: parts }];
   },
   accept_sent(_, timeline, at) {
     const { parts, count } = reportsOf(timeline, at);

@@ -6,6 +6,7 @@
 /** @import {CommandActs} from "./steps.js" */
 
 import { typed } from "../field.js";
+import { shownChallenge } from "../learn/challenges.js";
 import { valueText } from "../log/values.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { command as texts } from "./words.js";
@@ -20,11 +21,15 @@ const MOST_CHARS = 200;
 const SEARCHED_COUNT = 5000;
 const SHOWN_CHARS = 24;
 
-/** Return what an input holds. Unless the user types a value, each write gets the next number. @param {App} app @param {string} name */
-function inputValue({ command, recipe }, name) {
-  if (name !== "value") return command.fields[name] ?? (name === "key" ? FIRST_KEY : "");
-  const inRecipe = (recipe?.commands ?? []).filter((/** @type {{do: Step}} */ one) => one.do.put || one.do.cas).length;
-  return command.fields.value ?? String(Math.max(command.writeCount, inRecipe) + 1);
+/** Return what an input holds: the user's text, or else what a challenge asks for. Any other write gets the next number. @param {App} app @param {string} name */
+function inputValue(app, name) {
+  const { command, recipe } = app;
+  const { key = FIRST_KEY, value } = shownChallenge(app)?.inputs ?? {};
+  if (name !== "value") return command.fields[name] ?? (name === "key" ? key : "");
+  /** @type {{value: string}[]} */
+  const writes = (recipe?.commands ?? []).flatMap((/** @type {{do: Step}} */ one) => one.do.put ?? one.do.cas ?? []);
+  const asked = writes.some((write) => write.value === value) ? undefined : value;
+  return command.fields.value ?? asked ?? String(Math.max(command.writeCount, writes.length) + 1);
 }
 
 /** Build a request from the inputs, or return null if the key is empty. @param {string} verb @param {string} at @param {App} app @returns {Step | null} */

@@ -9,7 +9,7 @@ export const command = {
   setting: (label, value) => `${label.replace(" (ms)", "").toLowerCase()} to ${value}${label.endsWith("(ms)") ? " ms" : ""}`,
   toolbar: "Common commands",
   tools: /** @type {Record<string, string>} */ ({
-    ...{ propose: "Propose", put: "Put", get: "Get", kill: "Crash", start: "Recover" },
+    ...{ propose: "Propose", put: "Put", get: "Get", kill: "Kill", start: "Start" },
     ...{ partition: "Partition", heal: "Heal", by_hand: "Manual", automatic: "Automatic" },
   }),
   toolHints: /** @type {Record<string, string>} */ ({
@@ -23,7 +23,7 @@ export const command = {
     partition: "Split the network into two groups that cannot reach each other.",
     heal: "Remove every partition and other network fault.",
   }),
-  toolPrompts: /** @type {Record<string, string>} */ ({ put: "Put at:", get: "Get at:", kill: "Crash which node?", start: "Start which node again?", partition: "Select one side:" }),
+  toolPrompts: /** @type {Record<string, string>} */ ({ put: "Put at:", get: "Get at:", kill: "Kill which node?", start: "Start which node?", partition: "Select one side:" }),
   /** @param {string} value */
   proposeAt: (value) => `Propose “${value}” at:`,
   apply: "Apply",

@@ -15,11 +15,13 @@ export function challengeCard(app, acts) {
   if (challenge === undefined) return nothing;
   const { page, stepId, place, id } = challenge;
   const text = page === "tour" ? words.tour[stepId] : words.lessons[stepId];
+  const view = app.timeline?.multi;
+  const isSolved = Boolean(view && challenge.isSolved?.(view.run, view.momentAt(app.cursor)));
   return html`
-    <section class="card challenge-card" aria-labelledby="challenge-title">
+    <section class="card challenge-card" ?data-solved=${isSolved} aria-labelledby="challenge-title">
       <div>
-        <h2 id="challenge-title">${words.challenge} <span class="muted small">${text.title}</span></h2>
-        <p>${text.challenge}</p>
+        <h2 id="challenge-title">${isSolved ? words.solved : words.challenge} <span class="muted small">${text.title}</span></h2>
+        <p role="status">${isSolved ? text.solved : text.challenge}</p>
       </div>
       <button @click=${() => acts.update((now) => guided(now, page, id, place))}>← ${page === "tour" ? words.backToTour : words.backToLesson}</button>
       <button class="close" aria-label=${words.closeChallenge} title=${words.closeChallenge} @click=${() => acts.update((now) => learned(now, { challenge: "" }))}>✕</button>

@@ -3,6 +3,7 @@
 
 /** @import {App} from "../state.js" */
 /** @import {Recipe} from "../sandbox/state.js" */
+/** @import {Opening} from "./scenes.js" */
 
 import { equal } from "../log/lines.js";
 import { TOURS, placesOf } from "./guides.js";
@@ -14,6 +15,8 @@ import { TOURS, placesOf } from "./guides.js";
  * @property {string} stepId the tour step or lesson that holds its text
  * @property {number} place the position in the guide at which it is shown
  * @property {Recipe} recipe its initial run
+ * @property {Opening["inputs"]} inputs
+ * @property {Opening["isSolved"]} isSolved
  */
 
 /**
@@ -26,7 +29,8 @@ export function challengeOf(id) {
   const places = placesOf(page, id);
   const place = places.findIndex(({ beat }) => beat.open !== undefined);
   if (place < 0) return undefined;
-  return { id, page, stepId: places[place].id, place, recipe: places[place].beat.open?.recipe };
+  const { recipe, inputs, isSolved } = /** @type {Opening} */ (places[place].beat.open);
+  return { id, page, stepId: places[place].id, place, recipe, inputs, isSolved };
 }
 
 /** The recipe fields that, with the commands, determine how a run starts. */

@@ -42,12 +42,12 @@ export function guide(app, acts) {
       <h2 id="guide-title" class="say" tabindex="-1" aria-live="polite">${withDefinitions(headline, marked)}</h2>
       <div class="guide-text" id="guide-text">
         ${caption === "" ? nothing : html`<p class="caption" aria-live="polite">${body}</p>`} ${here.beat.figure === "durable" ? durable() : nothing}
-        ${operationsInGuide(app, acts)}
+        ${operationsInGuide(app, acts)} ${here.beat.operations ? nothing : gridInGuide(app, acts)}
         ${here.beat.question === undefined || asked === undefined ? nothing : question(app, acts, here, asked)}
         <div role="status">
           ${answered === undefined || asked === undefined ? nothing : revealed(here, asked, answered)} ${trouble(app)} ${here.beat.simplified ? nothing : brokenSoFar(app)}
         </div>
-        ${gridInGuide(app, acts)}
+        ${here.beat.operations ? gridInGuide(app, acts) : nothing}
         ${here.beat.open === undefined ? nothing : opening(acts, here, text, guideId)}
       </div>
       ${buttons(app, acts, here)}

@@ -75,8 +75,9 @@ export const INTRO = [
   {
     id: "one-acceptor",
     beats: [
-      simplified(N5_ACCEPT, ["n1", "n3"], { messages: [{ source: "n1", to: "n3" }] }),
+      simplified(N5_ACCEPT, ["n1", "n3"], { decider: "n3", messages: [{ source: "n1", to: "n3" }] }),
       simplified({ event: "accepted_sent", node: "n3" }, ["n1", "n3"], {
+        decider: "n3",
         messages: [{ source: "n3" }],
         ...asks(2, { at: CRASH, focus: ALL, ...NO_MESSAGES }),
       }),

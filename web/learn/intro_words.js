@@ -38,7 +38,7 @@ export const intro = {
   ballots: {
     title: "Competing values",
     beats: [
-      "Acceptors must be able to vote again. If votes were final, a 2–2–1 split in another run would block the decision forever. So each attempt has a unique number, its *ballot* (the paper's proposal number), and a higher ballot replaces a lower one.",
+      "Acceptors must be able to vote again. Here apple won 3 to 2, but with a third value, final votes could leave every value short of a majority. So each attempt has a unique number, its *ballot* (the paper's proposal number), and a higher ballot replaces a lower one.",
       "n5's ballot, 1.n5, is higher than 1.n1. A ballot is a counter (the round) and the proposer's name, compared in that order. n4 and n5 have already accepted pear.",
     ],
     question: {

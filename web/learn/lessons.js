@@ -33,14 +33,13 @@ export function lessonList(app, acts) {
 
 /** @param {App} app @param {Acts} acts @param {string} id @param {number} number */
 function card(app, acts, id, number) {
-  const { title, insight, section } = words.lessons[id];
+  const { title, insight } = words.lessons[id];
   const isAnswered = Object.keys(app.learn.answers).some((key) => key.startsWith(`exhibit/${id}/`));
   return html`<li>
     <button class="run lesson" data-lesson=${id} ?data-answered=${isAnswered} @click=${() => acts.update((now) => guided(now, "exhibit", id, 0))}>
       <span class="lesson-number" aria-hidden="true">${number}</span>
       <strong>${title}</strong>
       <span>${insight}</span>
-      <span class="small muted">${words.paper} ${section}</span>
       ${isAnswered ? html`<span class="small good">✓ ${words.seen}</span>` : nothing}
     </button>
   </li>`;

@@ -20,6 +20,7 @@ import { find, findInLog, numberOf } from "./moments.js";
  * @property {[Moment, Moment]} [window] what the space-time view shows; all when not given
  * @property {string[]} [focus] the nodes that the caption mentions; the ring dims the others. By default, the nodes of the current event
  * @property {{kind?: string, source?: string, to?: string}[]} [messages] with `focus`, the only messages to draw while the ring is at rest
+ * @property {string} [decider] the node that decides alone, in a scene without majorities
  * @property {[string[], string[]]} [majorities] two majorities, which the ring outlines together with their overlap
  */
 
@@ -37,7 +38,11 @@ import { find, findInLog, numberOf } from "./moments.js";
 
 /**
  * The end of a guide: a recipe for the sandbox, and the story with the same run.
- * @typedef {{recipe: any, story: string}} Opening
+ * @typedef {object} Opening
+ * @property {any} recipe
+ * @property {string} story
+ * @property {{key: string, value?: string}} [inputs] what Put and Get offer during the challenge
+ * @property {(run: import("../multi/run.js").MultiRun, at: number) => boolean} [isSolved] whether the challenge is solved at a position of the log
  */
 
 /** The margin on each side of a scene's window, in slots. */

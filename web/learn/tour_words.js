@@ -17,6 +17,7 @@
  * @property {Record<number, Asked>} [questions] for a step with several questions: each one, by its beat's number from 1
  * @property {string} [section] of "Paxos Made Simple"
  * @property {string} [challenge] what to try in the sandbox
+ * @property {string} [solved] replaces the challenge once it is solved
  */
 
 /** @type {Record<string, StepWords>} */

@@ -52,6 +52,7 @@ export const words = {
   /** @param {string} term */
   inThePaper: (term) => `In “Paxos Made Simple”: ${term}`,
   challenge: "Your turn",
+  solved: "✓ Solved",
   openSandbox: "Open it in the sandbox",
   backToLesson: "Back to the lesson",
   backToTour: "Back to the tour",

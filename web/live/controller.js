@@ -219,6 +219,7 @@ export function makeLive(acts, catalogue) {
     // The list of variants shows their descriptions.
     void readVariants(/** @type {any} */ (acts));
   }
+  const startActs = { begin, choose, open: (/** @type {string} */ name) => void acts.openRun(name) };
   const end = () => void run("end", texts.ending);
 
   /** Jump to the newest event, and follow the run again. */
@@ -255,8 +256,8 @@ export function makeLive(acts, catalogue) {
       return answer;
     },
     /** @param {App} app */
-    beside: (app) => liveBeside(app, { begin, end, goLive }),
+    beside: (app) => liveBeside(app, { ...startActs, end, goLive }),
     /** @param {App} app */
-    stage: (app) => liveStage(app, { begin, choose, open: (run) => void acts.openRun(run) }),
+    stage: (app) => liveStage(app, startActs),
   };
 }

@@ -13,6 +13,9 @@
  * @property {string | null} [epoch] identifies the run's event stream
  * @property {string[]} [commands] the commands that this cluster supports
  * @property {string[]} [down] nodes that are down, as far as the lab knows
+ * @property {string[]} [paused]
+ * @property {any[]} [held] with manual delivery: the oldest waiting messages and the timers, each with the step that releases it
+ * @property {number} [held_count] with manual delivery: the number of waiting messages
  * @property {Record<string, number>} [instances] instance numbers by name, in order of creation
  * @property {{number: number, previous: string, verdict: string}} [part] set from the second part of a long run on; `verdict` is the worst of the parts checked so far
  * @property {{name: string, verb: string, text: string}[]} [faults] the active network faults

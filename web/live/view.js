@@ -1,18 +1,22 @@
-// The views of the Live cluster section: the controls beside the title, and the start card.
+// The views of the Live cluster section: the controls beside the title, the start card and the status line.
 
 /** @import {App} from "../state.js" */
 /** @import {Live, LiveInfo} from "./state.js" */
 
 import { typed } from "../field.js";
+import { stateAt } from "../log/timeline.js";
 import { variantOptions } from "../sandbox/view.js";
 import { sandbox as forms } from "../sandbox/words.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { prose } from "../shell/prose.js";
 import { timeOf } from "../view/time.js";
 import { words } from "../words.js";
+import { describeCluster } from "./status.js";
 import { live as texts } from "./words.js";
 
-/** @param {App} app @param {{begin: () => void, end: () => void, goLive: () => void}} act */
+/** @typedef {{begin: () => void, choose: (choice: Live["choice"]) => void, open: (run: string) => void}} StartActs */
+
+/** @param {App} app @param {StartActs & {end: () => void, goLive: () => void}} act */
 export function liveBeside(app, act) {
   const { live, timeline } = app;
   if (timeline === null) return nothing;
@@ -20,6 +24,7 @@ export function liveBeside(app, act) {
   // Ending a long run takes a while, so every tab shows the server's progress message.
   const busy = live.info?.state === "ending" ? live.info.why : live.busy;
   return html`
+    ${endedNotice(app, act)}
     <span class="chip">${texts.events(timeline.multi?.run.log.length ?? timeline.length)}</span>
     ${going ? now(app, act) : nothing}
     ${busy !== null
@@ -29,6 +34,16 @@ export function liveBeside(app, act) {
         : live.info?.available && live.token ? html`<button class="primary" data-action="begin-run" @click=${act.begin}>${beginLabel(live.info)}</button>` : nothing}
     ${app.details || live.ended !== null ? nothing : partNotice(live.info?.part, "small")}
   `;
+}
+
+/** Say that the run has ended, and offer the choices for the next one. @param {App} app @param {StartActs} act */
+function endedNotice(app, act) {
+  const { ended } = app.live;
+  if (ended === null) return nothing;
+  return html`<div class="ended" data-run=${ended}>
+    <p role="status">${texts.ended(ended)} <button class="link" data-action="open-run" @click=${() => act.open(ended)}>${texts.open}</button></p>
+    ${choices(app, act.choose)}
+  </div>`;
 }
 
 /**
@@ -76,16 +91,12 @@ function choices(app, choose) {
   </div>`;
 }
 
-/** @param {App} app @param {{begin: () => void, choose: (choice: Live["choice"]) => void, open: (run: string) => void}} act */
+/** @param {App} app @param {StartActs} act */
 export function liveStage(app, act) {
   const { live, timeline } = app;
   const { info, busy, ended, token } = live;
-  if (ended !== null) {
-    return html`<div class="card ended" data-run=${ended}>
-      <p role="status">${texts.ended(ended)} <button class="link" data-action="open-run" @click=${() => act.open(ended)}>${texts.open}</button></p>
-      ${choices(app, act.choose)}
-    </div>`;
-  }
+  // With a run on the stage, the notice is beside it.
+  if (ended !== null) return timeline === null ? html`<section class="card start">${endedNotice(app, act)}</section>` : nothing;
   if (timeline !== null) {
     return html`
       ${app.details ? partNotice(info?.part, "card") : nothing}
@@ -99,7 +110,26 @@ export function liveStage(app, act) {
       <h2 id="live-title">${texts.startTitle}</h2>
       <p>${texts.startHow}</p>
       ${info === null ? nothing : html`<p class=${info.available ? "muted" : "notice"}>${prose(info.why)}</p>`}
-      ${waits !== null ? html`<p class="muted" role="status">${waits}</p>` : info?.available ? html`${choices(app, act.choose)} ${begin}` : nothing}
+      ${waits !== null ? html`<p class="muted" role="status"><progress aria-hidden="true"></progress> ${waits}</p>` : info?.available ? html`${choices(app, act.choose)} ${begin}` : nothing}
     </section>
   `;
+}
+
+/** Render the present state of the live cluster, whichever moment the stage shows. @param {App} app */
+export function statusLine({ mode, live: { info, ended, feed }, timeline, command }) {
+  if (mode !== "live" || !info?.run || ended !== null || feed === "lost" || timeline === null) return nothing;
+  const { members = [], down = [], paused = [] } = info;
+  const running = members.filter((node) => !down.includes(node) && !paused.includes(node));
+  const role = (/** @type {string} */ node) => timeline.multi?.run.log.replicas.nodeAt(node, Infinity);
+  const { hasMajority, text } = describeCluster({
+    members,
+    voters: running.filter((node) => (role(node)?.replaced ?? "new") === "new"),
+    cuts: stateAt(timeline, timeline.length - 1).cuts,
+    leaders: info.protocol === "multi" ? running.filter((node) => role(node)?.leads) : null,
+    heldCount: info.held_count ?? null,
+  });
+  const pending = command.sent.find(({ state }) => state === "pending");
+  return html`<p class="live-status" role="status" data-majority=${hasMajority}>
+    ${pending === undefined ? text : html`<progress aria-hidden="true"></progress> ${texts.status.pending(pending.text)}`}
+  </p>`;
 }

@@ -22,7 +22,7 @@ export const live = {
   ending: "Ending the run: collecting and checking the logs…",
   asking: "Looking for a cluster…",
   startTitle: "Watch a live cluster",
-  startHow: "Real nodes run Paxos over gRPC, and you see each event as it happens. Propose values or write keys, crash nodes, partition the network, and rewind while the run continues. When you end the run, it is checked and saved.",
+  startHow: "Real nodes run Paxos over gRPC, and you see each event as it happens. Propose values or write keys, kill nodes, partition the network, and rewind while the run continues. When you end the run, it is checked and saved.",
   waiting: "The run has started. Waiting for its first events…",
   noToken: "This tab is read-only. To control the cluster, open the URL that the server printed when it started. It ends in #token=…",
   noAnswer: "The server is not responding. Check that it is still running.",
@@ -35,6 +35,23 @@ export const live = {
   part: ({ number, previous }) => `This is part ${number} of a long run. Active faults carry over. The events before it are in the run ${previous}.`,
   /** @type {Record<string, string>} */
   earlier: { violated: "Safety was violated in an earlier part.", unknown: "An earlier part could not be fully checked." },
+  status: {
+    /** @param {number} count @param {number} all */
+    majority: (count, all) => `A majority is connected (${count} of ${all}).`,
+    /** @param {number} count @param {number} all @param {number} need */
+    noMajority: (count, all, need) => `No majority: ${count} of ${all} connected, ${need} needed.`,
+    noLeader: "No leader.",
+    /** @param {string} node */
+    leader: (node) => `${node} leads.`,
+    /** @param {string} node */
+    believes: (node) => `${node} believes that it leads.`,
+    /** @param {string} node */
+    cutOffLeader: (node) => `${node} believes that it leads, but is cut off.`,
+    /** @param {number} count */
+    manual: (count) => `${words.counted(count, "message awaits", "messages await")} manual delivery.`,
+    /** @param {string} command */
+    pending: (command) => `In progress: ${command}…`,
+  },
   endedBadly: "The run has ended.",
   open: "Open the saved run",
   /** @param {string | null | undefined} world @param {string[]} members */

@@ -11,12 +11,15 @@ import { multiWords as words } from "./words.js";
 const MAX_KEY_CHARS = 16;
 const MAX_VALUE_CHARS = 16;
 
-/** Name a batch after its first command, and count the others. @param {{op: string, key: string, value?: Value}[]} commands */
+/** Whether a command is the read with which a replacement tests the cluster: `READ_KEY` in paxos/lab/_multi/replace_interface.py. @param {{op: string, key: string}} command */
+const isInternal = ({ op, key }) => op === "get" && key === "paxos-lab/replace";
+
+/** Name a batch after its first command from a client, and count the others. @param {{op: string, key: string, value?: Value}[]} commands */
 export function batchName(commands) {
   if (commands.length === 0) return words.noOp;
-  const [{ op, key, value }] = commands;
+  const { op, key, value } = commands.find((command) => !isInternal(command)) ?? commands[0];
   const subject = shortText(key, MAX_KEY_CHARS) + (value === undefined || op === "admit" ? "" : `=${shortText(value, MAX_VALUE_CHARS)}`);
-  const first = op === "put" ? subject : `${shortText(op)} ${subject}`;
+  const first = isInternal({ op, key }) ? words.internalRead : op === "put" ? subject : `${shortText(op)} ${subject}`;
   return commands.length === 1 ? first : `${first} +${commands.length - 1}`;
 }
 

@@ -303,19 +303,25 @@ export class SlotView {
   }
 
   /**
-   * Adapt the key moments: add each Prepare and the notes of the route, and drop the faults that belong to other slots.
+   * Adapt the key moments: add this slot's own Prepares and the notes of the route, and drop the faults that belong to other slots.
    * @param {Turn[]} turns @param {number} after only moments after this cursor are added @returns {Turn[]}
    */
   turns(turns, after) {
     const { previous, next, last } = this.run.log.spanOf(this.slot);
     const isNear = (/** @type {number} */ at) => (at > previous && at <= Math.max(next, last)) || this.run.log.route.slotAt(at) === this.slot;
     const firsts = new Map(this.events.flatMap(({ line }, at) => (line.event === "prepare_sent" ? [/** @type {const} */ ([line.ballot, at])] : [])).reverse());
-    const prepares = [...firsts.values()].filter((at) => at > after).map((at) => ({ at, kind: "prepare", say: "", rest: at }));
+    const prepares = [...firsts.values()].filter((at) => at > after && !this.#isEarlier(at)).map((at) => ({ at, kind: "prepare", say: "", rest: at }));
     const noted = new Set(this.run.log.route.notesOf(this.slot));
     const notes = this.events.flatMap(({ real, at: position }, at) => (at > after && noted.has(position) ? [{ at, kind: real.event, say: "", rest: at }] : []));
     const hasResult = (/** @type {Turn} */ { kind, at }) => kind in RESULTS && this.events[at + 1]?.real.event === RESULTS[kind] && this.lastBeforeExit(at) > at;
     const kept = turns.filter(({ kind, at }) => !FAULTS.has(kind) || isNear(this.positionAt(at)));
     return [...kept.map((turn) => (hasResult(turn) ? { ...turn, rest: turn.at + 1 } : turn)), ...prepares, ...notes];
+  }
+
+  /** Return whether an event of phase 1 happened for an earlier slot, and only carries over to this one. @param {number} cursor */
+  #isEarlier(cursor) {
+    const { real, at } = this.events[cursor];
+    return real.slot < this.slot && this.run.log.route.slotAt(at) !== this.slot;
   }
 
   /** Return sentences about what the verdict covers: its size, and the parts that were not checked. */
@@ -337,6 +343,7 @@ export class SlotView {
     if (at < 0) return common;
     const { line, real, at: position } = this.events[at];
     if (kind === "prepare") return { ...common, ballot: line.ballot, first: slotName(real.slot) };
+    if (kind === "quorum") return { ...common, earlier: this.#isEarlier(at), first: slotName(real.slot) };
     if (kind === "snapshot_installed") return { ...common, last: slotName(real.slot) };
     if (kind === "epoch_started") return { ...common, first: slotName(real.slot + 1) };
     if (kind === "leader_resigned") return { ...common, ballot: real.ballot };

@@ -4,6 +4,7 @@
 
 export const multiWords = {
   noOp: "no-op",
+  internalRead: "health check",
   slot: "Slot",
   /** @param {string} name */
   slotTitle: (name) => `Slot ${name}`,
@@ -89,6 +90,12 @@ export const CAPTIONS = {
       text: "{node} has a Promise from {have} of {all}, and {reported_by} reports {value} in slot {slot}.",
       label: "majority",
       why: "Each Promise reports what its acceptor has accepted in every slot that the Prepare covers. Any two majorities share an acceptor, so a batch that may be chosen cannot be missed.",
+    },
+    {
+      when: { earlier: true },
+      text: "Phase 1 was done earlier: a majority promised {ballot} for all slots from {first} on.",
+      label: "phase 1 done earlier",
+      why: "One Prepare covers all later slots, so the leader {node} needs only phase 2 in slot {slot}.",
     },
     {
       text: "{node} has Promise({ballot}) from {have} of {all}: a majority for slot {slot}.",

@@ -22,7 +22,7 @@ import { deliveryOf, heldList, messageSteps } from "./manual_delivery.js";
 import { afterOf, firstMoment, lengthOf, seenAt } from "./places.js";
 import { positionOf, positionOfEvent, runOf, violationsOf } from "./positions.js";
 import { forked, isByHand, kept, rewound } from "./recipe.js";
-import { recipeOf } from "./recipes.js";
+import { recipeOf, recipeOfForm } from "./recipes.js";
 import { atEnd, broughtBack, currentBranch, divergence, dropped, goesOn, inRest, inTurn, replaced, sharedLines, shownBranch } from "./state.js";
 import { sandboxBeside, sandboxStage } from "./view.js";
 import { makeWays } from "./explore_actions.js";
@@ -435,10 +435,12 @@ export function makeSandbox(acts, catalogue, give) {
       if (app.mode === "sandbox" && app.sandbox.rest !== null && !inRest(app)) set({ rest: null });
       if (app.mode === "sandbox" && app.sandbox.turn !== null && !inTurn(app)) set({ turn: null });
     },
-    /** Called when the user switches to the sandbox. */
+    /** Called when the user switches to the sandbox. The first visit opens a cluster with the usual settings. */
     enter() {
       void readVariants(/** @type {any} */ (acts));
-      if (["off", "failed"].includes(get().sandbox.engine)) viewActs.start();
+      const { branches, opening, engine: state } = get().sandbox;
+      if (branches.length === 0 && opening === null && state !== "missing") void open(recipeOfForm({}));
+      else if (["off", "failed"].includes(state)) viewActs.start();
     },
     /** Find out early whether an engine is available. */
     prepare: offered,

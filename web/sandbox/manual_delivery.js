@@ -1,4 +1,4 @@
-// Manual delivery: the list of held messages and timers, and the commands for one message.
+// Manual delivery: the list of held messages and timers, which a live run has too, and the commands for one message.
 
 /** @import {App} from "../state.js" */
 /** @import {Step} from "../command/state.js" */
@@ -17,30 +17,37 @@ const DELAY_MS = 50;
 
 /** @param {App} app @param {{give: (step: Step, cursor?: number) => void, rewind: () => void}} act */
 export function heldList(app, act) {
-  const branch = currentBranch(app.sandbox);
-  if (branch === null || (!isByHand(branch.recipe) && branch.held.length === 0)) return nothing;
-  return html`
+  /** @type {(count: number | null, content: unknown) => unknown} */
+  const section = (count, content) => html`
     <section class="held" aria-labelledby="held-title">
-      <h3 id="held-title" aria-level=${app.details ? nothing : 2}>${texts.held}${branch.timeline.multi && atEnd(app) ? ` (${branch.held.length})` : nothing}</h3>
-      ${atEnd(app) ? waiting(branch, act) : past(branch, act)}
+      <h3 id="held-title" aria-level=${app.details ? nothing : 2}>${texts.held}${count === null ? nothing : ` (${count})`}</h3>
+      ${content}
     </section>
   `;
+  if (app.mode === "live") {
+    const held = app.live.info?.held;
+    return held === undefined || app.timeline === null ? nothing : section(null, waiting({ held, timeline: app.timeline }, { isManual: true, canDrop: false }, act));
+  }
+  const branch = currentBranch(app.sandbox);
+  if (branch === null || (!isByHand(branch.recipe) && branch.held.length === 0)) return nothing;
+  if (!atEnd(app)) return section(null, past(branch, act));
+  const [isManual, isMulti] = [isByHand(branch.recipe), branch.timeline.multi !== null];
+  return section(isMulti ? branch.held.length : null, waiting(branch, { isManual, canDrop: isManual && isMulti }, act));
 }
 
-/** @param {Branch} branch @param {{give: (step: Step, cursor?: number) => void}} act */
-function waiting(branch, act) {
-  const can = branch.held.filter((one) => one.step !== null && one.step !== undefined);
+/** @param {Pick<Branch, "held" | "timeline">} run @param {{isManual: boolean, canDrop: boolean}} options @param {{give: (step: Step, cursor?: number) => void}} act */
+function waiting({ held, timeline }, { isManual, canDrop }, act) {
+  const can = held.filter((one) => one.step !== null && one.step !== undefined);
   if (can.length === 0) return html`<p class="small muted">${texts.heldNone}</p>`;
-  const { nodes } = stateAt(branch.timeline, branch.timeline.length - 1);
+  const { nodes } = stateAt(timeline, timeline.length - 1);
   /** @type {Set<string>} */
   const steps = new Set();
-  const canDrop = branch.timeline.multi !== null && isByHand(branch.recipe);
   return html`
-    <p class="small muted">${isByHand(branch.recipe) ? texts.heldHow : texts.heldByGate}</p>
+    <p class="small muted">${isManual ? texts.heldHow : texts.heldByGate}</p>
     <ul class="plain">
       ${can.map((one) => {
         const why = whyNot(one, nodes, steps);
-        const text = one.what === "timer" ? texts.heldTimer(one) : texts.heldMessage(withPayload(branch.timeline, one), one.slot ? slotName(one.slot) : "");
+        const text = one.what === "timer" ? texts.heldTimer(one) : texts.heldMessage(withPayload(timeline, one), one.slot ? slotName(one.slot) : "");
         return html`<li class="held-${one.what} ${one.kind ?? ""}">
           <span>${text}${why === "" ? nothing : html` <span class="muted small">(${why})</span>`}</span>
           <button aria-disabled=${why !== ""} @click=${() => why === "" && act.give(one.step)}>${one.what === "timer" ? texts.fire : texts.deliver}</button>
@@ -66,7 +73,7 @@ function whyNot({ what, rule, step, to }, nodes, steps) {
 
 /** Add the ballot and value from the log, because the message filter does not report them. @param {import("../log/timeline.js").Timeline} timeline @param {any} one */
 function withPayload(timeline, one) {
-  const at = timeline.at(one.line);
+  const at = one.line === undefined ? -1 : timeline.at(one.line);
   if (timeline.multi || one.ballot || at < 0 || timeline.flightAt[at] < 0) return one;
   const { ballot, value, accepted } = timeline.flight(timeline.flightAt[at]);
   return { ...one, ballot, value: value ?? accepted?.value ?? null, accepted: accepted?.ballot ?? null };

@@ -102,7 +102,7 @@ export const sandbox = {
   /** @param {any} one @param {string} slot the name of its slot, or "" */
   heldMessage: (one, slot) =>
     `${words.kinds[one.kind] ?? one.kind[0].toUpperCase() + one.kind.slice(1)} ${one.from} → ${one.to}${slot ? `, slot ${slot}` : ""}${one.ballot ? `, ${one.ballot}` : ""}${one.value ? `, ${typeof one.value === "string" ? `'${one.value}'` : "a long value"}` : ""}${
-      one.accepted ? `, reports ${one.accepted}` : ""
+      one.accepted && one.accepted !== "none" ? `, reports ${one.accepted}` : ""
     }`,
   /** @param {any} one */
   heldTimer: (one) => `${one.node}'s timer '${one.timer.replace("_", " ")}'`,

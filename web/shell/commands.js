@@ -15,6 +15,7 @@ import { order, partitionStep } from "../command/steps.js";
 import { applyTool, toolbar } from "../command/toolbar.js";
 import { inRecipe, describeStep } from "../command/verbs.js";
 import { command as texts } from "../command/words.js";
+import { statusLine } from "../live/view.js";
 import { live as liveTexts } from "../live/words.js";
 import { drawn } from "../field.js";
 import { ruleLabel } from "../learn/variant.js";
@@ -145,8 +146,10 @@ export function makeCommands(acts, live, sandbox) {
   function controls(app) {
     const world = worldOf(app);
     const state = toolbarState(app);
-    if (world === null || state === null) return nothing;
-    return html`<div class="stage-controls">${sandbox.challenge(app)} ${toolbar(app, state, world, { ...act, tool }, sandbox.branchBar(app))} ${listsHeld(app, world) ? sandbox.held(app) : nothing}</div>`;
+    const status = statusLine(app);
+    if (state === null || (world === null && status === nothing)) return nothing;
+    if (world === null) return html`<div class="stage-controls">${status}</div>`;
+    return html`<div class="stage-controls">${status} ${sandbox.challenge(app)} ${toolbar(app, state, world, { ...act, tool }, sandbox.branchBar(app))} ${listsHeld(app, world) ? sandbox.held(app) : nothing}</div>`;
   }
 
   /** Apply the open tool to a clicked node, and return whether it applied. @param {string} node */
@@ -188,8 +191,8 @@ function protocolOf({ mode, live, timeline }) {
   return timeline?.multi || (mode === "live" && live.info?.protocol === "multi") ? "multi" : "single";
 }
 
-/** Whether the held messages are listed below the toolbar. The ring shows only those of one slot. @param {App} app @param {World} world */
-const listsHeld = (app, world) => world.manual && world.protocol === "multi" && change.isStaged(app);
+/** Whether the held messages are listed below the toolbar. The ring shows only those of one slot, and delivers none in a live run. @param {App} app @param {World} world */
+const listsHeld = (app, world) => world.manual && (world.protocol === "multi" || app.mode === "live") && change.isStaged(app);
 
 /** Return the state that the toolbar acts on, or null if the stage is not shown alone. @param {App} app */
 function toolbarState(app) {
@@ -209,7 +212,7 @@ function worldOf(app) {
     if (!info?.run || !token || ended !== null) return null;
     const { members = [], commands = [], world = "local", instances = {}, faults = [] } = info;
     return {
-      ...{ members, protocol, real: world === "docker", kind: world ?? "local", instances: Object.keys(instances), manual: false },
+      ...{ members, protocol, real: world === "docker", kind: world ?? "local", instances: Object.keys(instances), manual: info.held !== undefined },
       knows: (verb) => commands.includes(verb) && !(verb === "propose" && protocol === "multi"),
       faults: faults.map(asFault),
     };
@@ -245,8 +248,8 @@ function faultsIn({ timeline, cursor }) {
 function panel(app, state, act, sandbox, acts) {
   const world = worldOf(app);
   if (world !== null) {
-    const held = app.mode === "sandbox" ? sandbox.held(app) : nothing;
-    return html`${banner(app, world, acts, sandbox.go)} ${commandPanel(app, shownState(app, state), world, act, world.manual ? held : nothing)}
+    const held = sandbox.held(app);
+    return html`${statusLine(app)} ${banner(app, world, acts, sandbox.go)} ${commandPanel(app, shownState(app, state), world, act, world.manual ? held : nothing)}
     ${world.manual ? nothing : held} ${app.mode === "sandbox" ? sandbox.exploration(app) : nothing}`;
   }
   if (app.mode === "live") return html`<p class="muted small">${app.live.token ? prose(app.live.info?.why ?? "") : liveTexts.noToken}</p>`;

@@ -24,6 +24,13 @@ export function makeOpener({ get, update }, catalogue) {
   let latest = 0;
   const progress = (/** @type {number} */ part) => update((now) => ({ ...now, progress: part }));
 
+  /** Fetch the list of runs again, because a run may have been recorded since. On an error, the old list stays. */
+  async function refreshRuns() {
+    const found = await getJson("runs.json").catch(() => null);
+    if (found !== null) update((now) => ({ ...now, runs: found.runs }));
+    return get().runs;
+  }
+
   /** @param {"run" | "story"} kind @param {string} name @returns {Promise<Opened>} */
   async function load(kind, name) {
     const { runs, stories } = get();
@@ -33,7 +40,8 @@ export function makeOpener({ get, update }, catalogue) {
       if (stories !== null && story === undefined) throw new LogError(words.noSuchStory(name));
       return openAt(await catalogue(), folderOf(kind, name), story?.files ?? [MERGED, ...COMPANIONS], name);
     }
-    const entry = runs?.find((one) => one.run === name);
+    const isNamed = (/** @type {{run: string}} */ one) => one.run === name;
+    const entry = runs?.find(isNamed) ?? (await refreshRuns())?.find(isNamed);
     if (entry === undefined) throw new LogError(words.noSuchRun(name));
     return openAt(await catalogue(), folderOf(kind, name), entry.files, name, progress, entry.bytes);
   }
@@ -109,7 +117,7 @@ export function makeOpener({ get, update }, catalogue) {
     update((now) => ({ ...now, busy: null }));
   }
 
-  return { load, stay, openRun, openStory, openPicked, openDropped: openTransfer };
+  return { load, refreshRuns, stay, openRun, openStory, openPicked, openDropped: openTransfer };
 }
 
 /**

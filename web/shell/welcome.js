@@ -67,6 +67,7 @@ export function welcomeCard(app, act) {
         <button data-action="sandbox" @click=${act.breakIt}>${words.breakIt}</button>
         <button class="close" aria-label=${words.closeWelcome} title=${words.closeWelcome} @click=${() => act.obey("close")}>✕</button>
       </div>
+      <p class="small">${words.knowPaxos} <button class="link" data-action="multi-paxos" @click=${act.multiPaxos}>${words.toMultiPaxos}</button></p>
     </section>
   `;
 }

@@ -4,6 +4,7 @@
 /** @import {App, Sheet} from "../state.js" */
 
 import { guideTitle } from "../learn/guide.js";
+import { showsWelcome } from "../shell/welcome.js";
 import { tabOf } from "../state.js";
 import { hasLatency } from "../latency/index.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
@@ -53,7 +54,7 @@ export function header(app, act, headline) {
         ${tabOf(app.mode) === "replay" ? nothing : html`<button class="wide" @click=${act.replay}>${texts.replay}</button>`}
         ${verdict(app, act)}
         <button aria-pressed=${app.details} @click=${act.details}>${texts.details} <kbd>d</kbd></button>
-        ${hasLatency(app) ? sheet("latency", texts.latency) : nothing} ${sheet("share", texts.export)} ${sheet("compare", texts.compare)}
+        ${hasLatency(app) ? sheet("latency", texts.latency) : nothing} ${hasTools(app) ? [sheet("share", texts.export), sheet("compare", texts.compare)] : nothing}
         <div class="menu-place">
           <button aria-haspopup="true" aria-expanded=${app.menu} @click=${act.menu}>${texts.more} <span aria-hidden="true">▾</span></button>
           ${app.menu ? menu(app, act, theme) : nothing}
@@ -62,6 +63,9 @@ export function header(app, act, headline) {
     </header>
   `;
 }
+
+/** Whether Export and Compare are offered. The first screen, the tour and the lessons have them only in the details. @param {App} app */
+const hasTools = (app) => app.details || !(showsWelcome(app) || app.learn.page === "lessons" || guideTitle(app) !== null);
 
 /** Return the user's newest run, or null if there is none. The server lists the newest first. @param {App} app */
 export function latestRun({ runs }) {
@@ -104,7 +108,7 @@ function menu(app, act, theme) {
       ${latest === null ? nothing : item(texts.latest, () => act.run(latest.run))}
       ${tabOf(app.mode) === "replay" ? nothing : item(texts.replay, act.replay)}
       ${hasLatency(app) ? item(texts.latency, () => act.sheet("latency")) : nothing}
-      ${item(texts.export, () => act.sheet("share"))} ${item(texts.compare, () => act.sheet("compare"))}
+      ${hasTools(app) ? [item(texts.export, () => act.sheet("share")), item(texts.compare, () => act.sheet("compare"))] : nothing}
       ${item(words.sheets.help, () => act.sheet("help"))}
       ${document.fullscreenEnabled ? item(texts.fullScreen, act.fullScreen) : nothing} ${item(theme, act.theme)}
     </div>

@@ -16,8 +16,8 @@ const OTHERS_SHOWN = 2;
 /** The space above the first row, in font sizes. */
 const TOP = 0.3;
 
-/** @param {Timeline} timeline @param {number} cursor @param {number} instance @param {InstanceView} view @param {Geometry} geo */
-export function drawResults(timeline, cursor, instance, view, geo) {
+/** @param {Timeline} timeline @param {number} cursor @param {number} instance @param {InstanceView} view @param {Geometry} geo @param {string} [decider] the only acceptor, in the tour's first idea */
+export function drawResults(timeline, cursor, instance, view, geo, decider) {
   const { font, corners: [left, right] } = geo;
   const x = left.x - left.width / 2;
   const line = (/** @type {string} */ name, /** @type {string} */ text, /** @type {number} */ y, /** @type {number} */ size) =>
@@ -32,7 +32,7 @@ export function drawResults(timeline, cursor, instance, view, geo) {
     ${line("instance", timeline.multi?.title ?? texts.instance(instance), 0.8, font * 1.2)}
     ${
       first === undefined
-        ? svg`<g class="result-empty">${line("minor", texts.nothingChosen, 2.2, font)}</g>`
+        ? svg`<g class="result-empty">${line("minor", decider === undefined ? texts.nothingChosen : texts.decidesAlone(decider), 2.2, font)}</g>`
         : second === undefined
           ? svg`<g class="result-chosen">${chosen(first)}${line("minor", texts.chosenBy(first.acceptors.toSorted(compareNodes), first.ballot), 3.5, minor)}</g>`
           : svg`<g class="result-broken">${chosen(first, texts.and, second)}${line("violated", texts.twoChosen, 3.5, minor)}</g>`

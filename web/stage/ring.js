@@ -9,6 +9,7 @@ import { drawProgress } from "./badges.js";
 import { arrow, distance, gapTo, outline } from "./geometry.js";
 import { colourOf, drawLabel, drawLeader, drawPin } from "./labels.js";
 import { drawNode } from "./nodes.js";
+import { sceneOf } from "../learn/state.js";
 import { drawResults } from "./results.js";
 import { ring as texts } from "./ring_words.js";
 
@@ -32,7 +33,7 @@ export function ring(scene, act) {
       ${evidence.map(({ routes, isFault }) => routes.map((route) => drawArrow(scene, route, isFault ? "fault" : "")))}
       ${[...labels, ...evidence.flatMap(({ placed }) => placed ?? [])].map(drawLeader)}
     </g>
-    ${drawResults(timeline, app.cursor, scene.instance, scene.view, geo)}
+    ${drawResults(timeline, app.cursor, scene.instance, scene.view, geo, sceneOf(app)?.scene.decider)}
     ${scene.progress.map(drawProgress)}
     <g class="nodes">${scene.nodes.map((node) => drawNode(timeline, node, { picked: app.node === node.name, dimmed: bright !== null && !bright.includes(node.name) }, act.node))}</g>
     ${messages.map((message) => messageDot(scene, message, act))}

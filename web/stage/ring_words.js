@@ -14,6 +14,8 @@ export const ring = {
   /** @param {number} number 0 before the first client request */
   instance: (number) => (number === 0 ? "No instance yet" : `Instance ${number}`),
   nothingChosen: "nothing chosen yet",
+  /** @param {string} node */
+  decidesAlone: (node) => `${node} decides alone`,
   chosen: "chosen:",
   and: "and",
   /** @param {string[]} acceptors @param {string} ballot */
@@ -68,9 +70,9 @@ export const ring = {
   /** @param {Flight} flight @param {string} text of its label @param {boolean} held */
   messageLabel: ({ kind, source, to }, text, held) => `${words.messageTitle(words.kinds[kind], source, to)}: ${text}${held ? ", delayed" : ""}`,
   /** @param {number} delayed @param {number} flying */
-  collapsed: (delayed, flying) => [...(delayed > 0 ? [`${delayed} delayed`] : []), ...(flying > 0 ? [`${flying} in flight`] : [])].join(", "),
+  collapsed: (delayed, flying) => (delayed === 0 ? `${words.counted(flying, "message")} in flight` : `${words.counted(delayed, "message")} delayed${flying > 0 ? `, ${flying} in flight` : ""}`),
   /** @param {number} count */
-  collapse: (count) => `hide ${count}`,
+  collapse: (count) => `hide ${words.counted(count, "message")}`,
   collapsedHow: "Show or hide the messages that the caption does not mention",
 
   // Partitions
@@ -104,7 +106,7 @@ export const ring = {
     ["reports (1.n1, apple)", "the proposal that the sender of a Promise accepted last"],
     ["stale ballot", "a receiver has already promised a higher ballot"],
     ["delayed, dashed arrow", "the network is holding the message back"],
-    ["4 delayed", "messages that the caption does not mention; click to show them"],
+    ["4 messages delayed", "messages that the caption does not mention; click to show them"],
     ["promised, accepted", "the acceptor's state; dashed while it is not on disk yet"],
     ["learned", "this node knows which value is chosen"],
     ["proposer", "this node is handling a client request"],

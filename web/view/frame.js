@@ -97,8 +97,9 @@ function instances(app, narrow) {
 
 /** The lists of runs and stories. @param {App} app @param {ChooserActs} act */
 export function chooser(app, act) {
-  const single = (app.stories ?? []).filter((story) => story.protocol !== "multi");
-  const multi = (app.stories ?? []).filter((story) => story.protocol === "multi");
+  const isMulti = (/** @type {StoryEntry} */ story) => story.protocol === "multi";
+  const correct = (app.stories ?? []).filter((story) => !isBroken(story));
+  const broken = (app.stories ?? []).filter(isBroken);
   return html`
     <div class="chooser stack">
       ${files(act)}
@@ -108,12 +109,24 @@ export function chooser(app, act) {
         : html`<ul class="plain runs columns">
             ${app.runs.map((entry) => html`<li>${runCard(entry, act)}</li>`)}
           </ul>`}
-      ${storyList(words.storiesTitle, single.filter((story) => story.kind !== "counterexample"), act)}
-      ${storyList(words.multiStoriesTitle, multi, act)}
-      ${storyList(words.counterexamplesTitle, single.filter((story) => story.kind === "counterexample"), act)}
+      ${storyList(words.storiesTitle, correct.filter((story) => !isMulti(story)), act)}
+      ${storyList(words.multiStoriesTitle, correct.filter(isMulti), act)}
+      ${broken.length === 0
+        ? nothing
+        : html`<details class="broken-stories">
+            <summary>${words.brokenStories(broken.length)}</summary>
+            <div class="stack">
+              ${storyList(words.brokenSingleTitle, broken.filter((story) => !isMulti(story) && story.kind !== "counterexample"), act)}
+              ${storyList(words.brokenMultiTitle, broken.filter(isMulti), act)}
+              ${storyList(words.counterexamplesTitle, broken.filter((story) => !isMulti(story) && story.kind === "counterexample"), act)}
+            </div>
+          </details>`}
     </div>
   `;
 }
+
+/** Whether a story runs a broken variant or unsafe settings. @param {StoryEntry} story */
+const isBroken = ({ name, kind, variant }) => Boolean(variant) || kind === "counterexample" || name.startsWith("broken");
 
 /** @param {ChooserActs} act */
 function files(act) {

@@ -26,4 +26,4 @@ def test_live_view_follows_into_the_next_part_and_says_so(browser, tmp_path, mon
         expect(page.locator("main")).to_contain_text("quince")
         expect_verdict(page, "so-far", timeout=120_000)
         action(page, "end-run").click()
-        expect(page.locator(".card.ended")).to_contain_text(f"{first}-part-", timeout=120_000)
+        expect(page.locator(".ended")).to_contain_text(f"{first}-part-", timeout=120_000)

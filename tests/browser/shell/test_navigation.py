@@ -26,7 +26,12 @@ def choose_story(page: Page, text: str) -> None:
     """Open the list of runs and click the entry with this name."""
     settled(page)
     choose(page, "Runs")
-    page.locator(".chooser .story", has=page.get_by_text(text, exact=True)).click()
+    entry = page.locator(".chooser .story", has=page.get_by_text(text, exact=True))
+    if text.startswith("broken"):
+        expect(entry).to_be_attached()
+        expect(entry).to_be_hidden()
+        page.locator(".broken-stories summary").click()
+    entry.click()
     expect(page.locator(".sheet")).to_have_count(0)
 
 

@@ -1,4 +1,4 @@
-"""What the space-time view draws: each sign of docs/how-to/use-the-web-ui.md, and that it is absent where its cause is.
+"""What the space-time view draws: each sign of its legend, and that it is absent where its cause is.
 
 Each sign is looked for in a log that has its cause, and missed in the same
 log or moment without it.

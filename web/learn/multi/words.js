@@ -12,12 +12,12 @@ export const multiLessons = {
     insight: "Each slot of a log is one Paxos instance, and a leader runs phase 1 once for all of them.",
     beats: [
       "One Paxos instance chooses only one value. A key-value store must agree on a sequence of commands, so Multi-Paxos keeps a *replicated log* with one instance for each *slot*. A client asks n1 to write x=1.",
-      "n1 completes phase 1 and becomes the *leader*. Its Prepare(1.n1) covers slot 1 and all later slots, and n1 and n2 have promised it. The ring shows one slot, and the grid shows every slot at every node.",
+      "n1 completes phase 1 and becomes the *leader*. Its Prepare(1.n1) covers slot 1 and all later slots, and n1 and n2 have promised it. The grid shows every slot at every node.",
       "x=1 is chosen in slot 1. n1 counted a majority of Accepted replies, and informed the others with a *Commit*. Every node has *applied* the slot: it has run the command on its own copy of the store.",
       "A client asks n1 to write y=2. This command needs slot 2, which is a new instance.",
       "The next write, x=3, arrives at n3. n3 has promised 1.n1, so it assumes that n1 is the leader.",
       "Three slots needed only one phase 1. Every node applied the slots in order, so every store holds x=3 and y=2. After the first write, the leader needed one round trip for each slot instead of two.",
-      "With a bug, a promise holds only for its first slot. In this run n3 promised 2.n2 from slot 1 on, and Bob's request for a lock (cas, a compare-and-swap) was chosen in slot 2. Now the old leader's Accept, with Alice's request, is on its way to n3.",
+      "With a bug, a promise holds only for its first slot. In this new run, n3 promised 2.n2 from slot 1 on, and n2's command was chosen in slot 2. Now the old leader's Accept, with a different command for slot 2, is on its way to n3.",
       "n3 accepts it, so two values are chosen in slot 2. A correct n3 would reply with a Nack. Running phase 1 once is safe only because one promise stops lower ballots in all later slots.",
     ],
     questions: {
@@ -44,6 +44,7 @@ export const multiLessons = {
     },
     section: SECTION,
     challenge: "In a correct cluster, n1 is the leader. Put a value at n3, and see that the ballot stays 1.n1. Then kill n1 and put a value at n2, which must run phase 1.",
+    solved: "n2 ran phase 1 with a higher ballot, and is now the leader.",
   },
   gaps: {
     title: "A new leader fills the gaps",
@@ -92,6 +93,7 @@ export const multiLessons = {
     },
     section: SECTION,
     challenge: "In a new run, n1's Accepts of y=2 in slot 2 are held, and z=3 is chosen in slot 3. Kill n1, then get z at n2, and see slot 2 filled with a no-op.",
+    solved: "The new leader filled slot 2 with a no-op, so slot 3 can be applied.",
   },
   reads: {
     title: "A leader must not read alone",
@@ -128,6 +130,7 @@ export const multiLessons = {
       },
     },
     section: SECTION,
-    challenge: "In a new run, leaders answer reads alone, and n1 has written fruit=apple. Isolate n1, put fruit=pear at n2, then get fruit at n1.",
+    challenge: "In a new run, leaders answer reads alone, and n1 has written fruit=apple. Partition n1 from the others, put fruit=pear at n2, then get fruit at n1.",
+    solved: "A read returned an old value after a newer write had finished. That is not linearizable.",
   },
 };

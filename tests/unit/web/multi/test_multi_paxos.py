@@ -105,6 +105,8 @@ def test_captions_explain_why_a_leader_proposes_each_batch():
     assert again in slots["3"]["captions"]
     assert slots["4"]["chosen"] == ["fruit=apple +3"]
     assert set(slots["1"]["rules"]) == {None, "1a", "1b", "2a", "2b", "learn"}
+    # A node with too few Promises is still a candidate, so its rule is 1a, not the leader's 2a.
+    assert "1a" in slots["1"]["rules"][slots["1"]["rules"].index("1b") :]
 
 
 def test_slots_of_later_epochs_have_two_numbers():

@@ -1,0 +1,27 @@
+// The text of the status line of a live run: who leads, whether a majority is connected, and what waits for the user.
+
+import { live } from "./words.js";
+
+const texts = live.status;
+
+/**
+ * @typedef {object} Cluster
+ * @property {string[]} members
+ * @property {string[]} voters the nodes that are running and may vote
+ * @property {string[]} cuts the links that are cut, such as `n1>n2`
+ * @property {string[] | null} leaders the running nodes that believe that they lead; null in single-decree Paxos
+ * @property {number | null} heldCount the messages that wait for manual delivery; null if delivery is automatic
+ */
+
+/** Describe a cluster in a few short sentences. @param {Cluster} cluster */
+export function describeCluster({ members, voters, cuts, leaders, heldCount }) {
+  const need = Math.floor(members.length / 2) + 1;
+  const reach = (/** @type {string} */ node) => voters.filter((other) => !cuts.includes(`${node}>${other}`) && !cuts.includes(`${other}>${node}`)).length;
+  const most = Math.max(0, ...voters.map(reach));
+  const hasMajority = most >= need;
+  const sentences = [hasMajority ? texts.majority(most, members.length) : texts.noMajority(most, members.length, need)];
+  if (leaders?.length === 0) sentences.push(texts.noLeader);
+  for (const node of leaders ?? []) sentences.push(reach(node) < need ? texts.cutOffLeader(node) : leaders?.length === 1 ? texts.leader(node) : texts.believes(node));
+  if (heldCount !== null) sentences.push(texts.manual(heldCount));
+  return { hasMajority, text: sentences.join(" ") };
+}
