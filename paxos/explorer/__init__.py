@@ -14,7 +14,7 @@
 ``choices``   a smaller search for the values that can still be chosen;
 ``messages``  the model of ``Paxos.tla``, whose state counts are published.
 
-``docs/explanation/model-checker.md`` describes the model, and ``docs/how-to/find-bugs.md`` its use.
+``docs/explanation/model-checker.md`` describes the model, and ``docs/how-to/model-check.md`` its use.
 """
 
 from collections.abc import Collection

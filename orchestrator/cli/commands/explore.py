@@ -121,7 +121,7 @@ def explore_command(**asked: Any) -> None:
     With --protocol multi and no MODEL, it searches several small models, up to the first that
     fails. Only --ballots and --crashes override their bounds.
 
-    See docs/how-to/find-bugs.md.
+    See docs/how-to/model-check.md.
     """
     protocol = asked.pop("protocol", "single")
     if asked.pop("lists", False):

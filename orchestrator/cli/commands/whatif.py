@@ -49,7 +49,7 @@ def whatif_command(
     Exit codes: 0 safe within the bounds; 1 a violation is reachable or has already happened;
     3 inconclusive.
 
-    See docs/how-to/find-bugs.md.
+    See docs/how-to/what-if.md.
     """
     with Loading():
         from orchestrator.verification.whatif import run_whatif  # noqa: PLC0415 - fast --help
