@@ -1,17 +1,18 @@
 """The type of the options that take a Multi-Paxos slot."""
 
+from typing import Any, Final
+
 import click
 
 from paxos.events._multi.slots import parse_slot
 
 
-def slot_number(text: str) -> int:
-    """Convert a number or a name such as ``e2:17``. Use this as the ``type`` of an option."""
-    # A slot's number could always be written in any form that ``int`` accepts.
-    try:
-        slot = int(text)
-    except ValueError:
-        slot = parse_slot(text) or 0
-    if slot < 1:
-        raise click.BadParameter(f"{text!r} is not a number from 1, or a slot such as e2:17")
-    return slot
+class _Slot(click.IntRange):
+    """An integer from 1, which may also be written as a slot's name, such as ``e2:17``."""
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
+        slot = parse_slot(str(value))
+        return super().convert(value if slot is None else slot, param, ctx)
+
+
+SLOT: Final = _Slot(min=1)

@@ -12,6 +12,7 @@ import pytest
 from node.state.formatting import read_directory
 from orchestrator.web.assets.stories import story_files
 from paxos.events import encode
+from paxos.events._multi.slots import parse_slot
 from paxos.judging import judge_path
 from tests.released.lab_home import install_runs, lab, live_cluster
 from tests.released.played import as_released, recorded
@@ -179,6 +180,9 @@ def test_links_open_the_same_slot(release, runs, played_recipes):
             (folder,) = [folder for folder in runs.values() if folder.name == now["run"]]
             log = (folder / "events.jsonl").read_bytes()
         found = ask_node("multi.mjs", {"ask": "located", "text": log.decode(), "moment": moment})
-        assert (found["slot"], found["notice"]) == (then["slot"], None), name
+        # A slot's displayed name has changed since, so compare the slots' numbers.
+        assert parse_slot(then["slot"]) is not None
+        assert parse_slot(found["slot"]) == parse_slot(then["slot"]), name
+        assert found["notice"] is None, name
         if now["run"] is not None:
             assert found["at"] == then["at"]

@@ -13,7 +13,7 @@ from orchestrator.backends.docker._compose_parts import MULTI_FILE, multi_overri
 from orchestrator.backends.docker.compose_file import document_of, path_of
 from orchestrator.backends.docker.context import engine_address
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT, Layout
-from orchestrator.cli._slot_option import slot_number
+from orchestrator.cli._slot_option import SLOT
 from orchestrator.cli.commands._up import print_docker_summary, up_local, up_unsafe, variant_flag
 from orchestrator.cli.options import FORCE, JSON, NODES, REAL_WORLD, last_option
 from orchestrator.utils._cluster_hints import ClusterHints
@@ -351,7 +351,7 @@ def status(
     "--instance",
     "--slot",
     "instance",
-    type=slot_number,
+    type=SLOT,
     metavar="N",
     help="Show only this instance or slot, such as 17 or e2:17.",
 )

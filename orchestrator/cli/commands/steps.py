@@ -17,7 +17,7 @@ import click
 from orchestrator.admin.live_client import DaemonPlan, LiveClient, ensure_daemon, run_owners
 from orchestrator.admin.live_session import tell
 from orchestrator.backends.topology import DEFAULT_NODE_COUNT
-from orchestrator.cli._slot_option import slot_number
+from orchestrator.cli._slot_option import SLOT
 from orchestrator.cli.options import JSON, NODES, REAL_WORLD
 from orchestrator.console.spinner import waiting
 from orchestrator.utils import json_io
@@ -195,7 +195,7 @@ def _display_name(field: Field) -> str:
 
 def _parameter(verb: Verb, field: Field) -> click.Parameter:
     shape, name = field.shape, _display_name(field)
-    kinds: dict[str, Any] = {"whole": int, "number": float, "truth": bool, "slot": slot_number}
+    kinds: dict[str, Any] = {"whole": int, "number": float, "truth": bool, "slot": SLOT}
     kind = kinds.get(shape.kind, str)
     common: dict[str, Any] = {"type": kind, "shell_complete": partial(_complete, shape)}
     if field.default is not shapes.REQUIRED:

@@ -5,7 +5,7 @@ from dataclasses import replace
 import click
 import pytest
 
-from orchestrator.cli._slot_option import slot_number
+from orchestrator.cli._slot_option import SLOT
 from paxos.checker import check_lines
 from paxos.events import narrate
 from paxos.scenario import ScenarioError
@@ -14,13 +14,13 @@ from tests.support.multi.transcripts import events_of, run_of, scenario_of, unme
 
 @pytest.mark.parametrize("text", ["e2:10", "2.10", "2000000010"])
 def test_option_accepts_every_spelling(text):
-    assert slot_number(text) == 2_000_000_010
+    assert SLOT(text) == 2_000_000_010
 
 
 @pytest.mark.parametrize("text", ["", "0", "-1", "e2", "e2:", "2.n1", "e1:1000000000"])
 def test_option_rejects_other_text(text):
     with pytest.raises(click.BadParameter):
-        slot_number(text)
+        SLOT(text)
 
 
 def test_scenario_rejects_a_decimal_because_yaml_drops_its_zeros():
