@@ -20,7 +20,8 @@ from node.codec import WireError
 from node.config import BOUNDS
 from node.rpc.outbox import BATCH_LIMIT_BYTES
 from paxos._multi import messages
-from paxos._multi.commands import InvalidCommand, decode_batch, encode_batch, to_json
+from paxos._multi.commands import decode_batch, encode_batch
+from paxos._multi.data import InvalidCommand, to_json
 from paxos._multi.limits import MAX_MESSAGE_BYTES
 from paxos._multi.messages import EPOCH_SLOT_COUNT, KINDS, Message, epoch_of
 from paxos.protocol import Ballot, NodeId, Proposal

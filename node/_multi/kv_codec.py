@@ -13,16 +13,8 @@ from google.protobuf.message import Message
 from google.protobuf.unknown_fields import UnknownFieldSet
 
 from node.wire import _kv_pb2 as wire
-from paxos._multi.commands import (
-    MAX_KEY_BYTES,
-    MAX_NUMBER,
-    Command,
-    Entry,
-    InvalidCommand,
-    Result,
-    Status,
-    byte_count,
-)
+from paxos._multi.commands import Command, Entry, Result, Status
+from paxos._multi.data import MAX_KEY_BYTES, MAX_NUMBER, Data, InvalidCommand, byte_count, bytes_of
 
 _NO_END: Final = b"\0"
 _SURROGATES: Final = range(0xD800, 0xE000)
@@ -216,7 +208,7 @@ def range_response(
     count = len(result.entries) if request.range_end else int(result.found)
     if request.count_only or not count:
         return wire.RangeResponse(header=header, count=count)
-    found: Sequence[tuple[str, Entry]] = result.entries or [(request.key.decode(), _entry(result))]
+    found: Sequence[tuple[Data, Entry]] = result.entries or [(request.key.decode(), _entry(result))]
     descends = request.sort_order == wire.RangeRequest.DESCEND
     if field := _SORTED_BY.get(request.sort_target):
         found = sorted(found, key=lambda pair: getattr(pair[1], field), reverse=descends)
@@ -224,7 +216,7 @@ def range_response(
         found = found[::-1]
     if request.limit > 0:
         found = found[: request.limit]
-    kvs = [_key_value(key.encode(), entry, keys_only=request.keys_only) for key, entry in found]
+    kvs = [_key_value(bytes_of(key), entry, keys_only=request.keys_only) for key, entry in found]
     return wire.RangeResponse(header=header, kvs=kvs, more=len(kvs) < count, count=count)
 
 
@@ -277,5 +269,5 @@ def _key_value(key: bytes, entry: Entry, *, keys_only: bool = False) -> wire.Key
         create_revision=entry.created,
         mod_revision=entry.modified,
         version=entry.version,
-        value=b"" if keys_only else entry.value.encode(),
+        value=b"" if keys_only else bytes_of(entry.value),
     )

@@ -27,15 +27,8 @@ from node._multi.reply_budget import ReplyBudget
 from node.rpc._etcd_refusal import ETCD_PACKAGES
 from node.wire import _kv_pb2 as wire
 from paxos._multi.calls import CallRefused, TooManyCalls
-from paxos._multi.commands import (
-    MAX_NUMBER,
-    WRITES,
-    Command,
-    InvalidCommand,
-    Result,
-    Status,
-    TooLarge,
-)
+from paxos._multi.commands import WRITES, Command, Result, Status
+from paxos._multi.data import MAX_NUMBER, InvalidCommand, TooLarge
 from paxos._multi.replica import Replica
 from paxos.protocol import NodeId, majority, node_name
 

@@ -21,6 +21,7 @@ from google.protobuf.message import Message
 from node._multi import kv_codec
 from node.wire import _kv_pb2 as wire
 from paxos._multi.calls import CallRefused
+from paxos._multi.data import NO_END, bytes_of, covers
 from paxos._multi.store import Store
 
 MAX_RUNNING_RANGE_COUNT: Final = 4
@@ -118,9 +119,11 @@ def _estimate_bytes(request: wire.RangeRequest, store: Store) -> int:
         return 0
     first, end, has_values = command.key, command.end, not request.keys_only
     sizes = [
-        _ENTRY_FRAMING_BYTES + len(key.encode()) + (len(entry.value.encode()) if has_values else 0)
+        _ENTRY_FRAMING_BYTES
+        + len(bytes_of(key))
+        + (len(bytes_of(entry.value)) if has_values else 0)
         for key, entry in store.entries.items()
-        if first <= key and (end is None or key < end)
+        if covers(first, end or NO_END, key)
     ]
     return sum(sorted(sizes)[-request.limit :] if request.limit > 0 else sizes)
 

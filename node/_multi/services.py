@@ -27,9 +27,11 @@ from node.state.files import RealFiles
 from node.wire import control_pb2 as wire
 from node.wire import paxos_pb2
 from paxos._multi.calls import CallRefused
-from paxos._multi.commands import Command, InvalidCommand, Status
+from paxos._multi.commands import Command, Status
+from paxos._multi.data import InvalidCommand
+from paxos._multi.keys import entry_bytes
 from paxos._multi.messages import KINDS, epoch_of
-from paxos._multi.store import Store, entry_bytes
+from paxos._multi.store import Store
 from paxos.faults.gate import PROBE
 from paxos.protocol import Ballot, node_name
 
@@ -173,10 +175,10 @@ def _ballot(ballot: Ballot) -> paxos_pb2.Ballot:
 def _first_entries(store: Store, count: int) -> list[wire.StoreEntry]:
     entries = []
     size_bytes = 0
-    for key in heapq.nsmallest(count, store.entries):
+    for key in heapq.nsmallest(count, (one for one in store.entries if isinstance(one, str))):
         entry = store.entries[key]
         size_bytes += entry_bytes(key, entry.value)
         if size_bytes > ENTRIES_LIMIT_BYTES:
             break
-        entries.append(wire.StoreEntry(key=key, **entry._asdict()))
+        entries.append(wire.StoreEntry(key=key, **entry.fields()))
     return entries

@@ -4,14 +4,15 @@ import json
 from typing import Any, Final
 
 from node.codec import WireError
-from paxos._multi.commands import MAX_KEY_BYTES, MAX_VALUE_BYTES, Entry, Status
+from paxos._multi.commands import Entry, Status
+from paxos._multi.data import MAX_KEY_BYTES, MAX_VALUE_BYTES
 from paxos._multi.limits import MAX_CLIENT_SESSION_COUNT, MAX_OPEN_CALL_COUNT, MAX_STORE_BYTES
 from paxos._multi.messages import EPOCH_SLOT_COUNT
 
 _SESSION_BYTES: Final = 200
 """Upper bound on a session's size in a snapshot, with the longest name and the highest numbers."""
 _STORE_FIELDS: Final = {"revision", "entries", "sessions", "epoch", "disks"}
-_ENTRY_FIELDS: Final = set(Entry._fields)
+_ENTRY_FIELDS: Final = set(Entry._fields) - {"lease"}
 _SESSION_FIELDS: Final = {"number", "status", "revision", "found"}
 _STATUSES: Final = tuple(Status)
 

@@ -11,6 +11,9 @@ Read the modules in this order. ``docs/explanation/multi-paxos.md`` gives the re
 - ``leader``: phase 1 once, no-ops in gaps, batching and pipelining.
 - ``learner``: applies slots in order; catch-up, snapshots and checkpoints.
 - ``store``: the state machine, with the sessions that make a write take effect at most once.
+- ``keys``, ``transactions``, ``data``: the store's entries, and atomic changes of several.
+- ``leases``, ``lease_clock``: keys that are deleted when their client stops renewing them.
+- ``history``, ``watches``: a node's recent changes, and the clients that follow them.
 - ``election``: decides when to start an *election*, in which this node runs phase 1 as a
   *candidate* for leader.
 - ``clients``: keeps a command until it is applied, and gets it to the leader.

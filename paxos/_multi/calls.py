@@ -5,7 +5,8 @@ Every driver uses this table to give each call's command a *name*: a session and
 
 from typing import Final, Generic, TypeVar
 
-from paxos._multi.commands import WRITES, Command, InvalidCommand, Name, validate
+from paxos._multi.commands import WRITES, Command, Name, validate
+from paxos._multi.data import InvalidCommand
 from paxos._multi.limits import LIMITS, Limits
 from paxos._multi.store import session_owner
 
@@ -64,13 +65,15 @@ class Calls(Generic[_Call]):
         """
         if session_owner(request.session) is not None:
             raise InvalidCommand("a session name must not contain a slash")
+        if request.op == "expire":
+            raise InvalidCommand("only a node may expire a lease; revoke it instead")
         validate(request if request.session else request._replace(session="none"))
         if self._count >= self._max_count:
             raise TooManyCalls(
                 f"{self._node} already has {self._max_count:,} open calls; try again later"
             )
         if request.op not in WRITES:
-            # A read always gets a new name, so a retry cannot get the result of an earlier slot.
+            # A read or a renewal always gets a new name, so a retry cannot get the result of an earlier slot.
             command = self._named(request, self._prefix + "read")
         elif request.session:
             command = request

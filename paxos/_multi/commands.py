@@ -5,19 +5,34 @@ import re
 from collections.abc import Iterable, Iterator
 from enum import StrEnum
 from functools import lru_cache
-from typing import Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple, Self
 
-MAX_KEY_BYTES: Final = 1024
-MAX_VALUE_BYTES: Final = 32 * 1024
+from paxos._multi.data import (
+    MAX_KEY_BYTES,
+    MAX_VALUE_BYTES,
+    Data,
+    InvalidCommand,
+    byte_count,
+    to_json,
+    validate_lease_id,
+    validate_number,
+    validate_text,
+)
+from paxos._multi.transactions import Txn, validate_txn
+
 MAX_BATCH_BYTES: Final = 512 * 1024
 """The limit on a batch's size as JSON. Any one command fits, even if all its bytes are escaped."""
-MAX_NUMBER: Final = 2**62
+MIN_TTL_S: Final = 2
+MAX_TTL_S: Final = 9_000_000_000
 
 NO_OP: Final = "[]"
 """The batch that fills a gap: it has no commands."""
 
-WRITES: Final = frozenset({"put", "delete", "cas"})
-READS: Final = frozenset({"get", "range"})
+WRITES: Final = frozenset({"put", "delete", "cas", "txn", "grant", "revoke"})
+"""The commands that need a session, because they must take effect at most once."""
+READS: Final = frozenset({"get", "range", "query", "leases"})
+WITHOUT_KEY: Final = frozenset({"txn", "query", "grant", "renew", "revoke", "expire", "leases"})
+"""The commands whose ``key`` is empty. Nodes of release 0.3.0 do not know them."""
 COMPARED: Final = ("value", "created", "modified", "version")
 """The fields of an :class:`Entry` that ``cas`` can compare."""
 
@@ -32,12 +47,18 @@ _ARGUMENTS: Final = {
     "get": (set(), set()),
     "range": (set(), {"end"}),
     "admit": ({"value", "expected"}, set[str]()),
+    "txn": ({"txn"}, set()),
+    "query": ({"txn"}, set()),
+    "grant": ({"ttl_s"}, {"lease"}),
+    "renew": ({"lease"}, set()),
+    "revoke": ({"lease"}, set()),
+    "expire": ({"lease"}, set()),
+    "leases": (set(), {"lease"}),
 }
 _MAX_OVERHEAD_BYTES: Final = 256
 """More than the JSON of a command's field names, session, operation and numbers."""
 _SESSION: Final = re.compile(r"[A-Za-z0-9._/-]{1,64}")
 _NODE_OR_DISK: Final = re.compile(r"[A-Za-z0-9._-]{1,32}")
-_encoder: Final = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"))
 
 
 class Command(NamedTuple):
@@ -47,12 +68,16 @@ class Command(NamedTuple):
         session: identifies the sender. A session has at most one write in progress.
         number: increases with each command of the session.
         op: ``put``, ``delete``, ``cas`` (compare-and-swap), ``get``, ``range``, or ``admit``,
-            which lets a node vote with a new disk in place of its old disk.
+            which lets a node vote with a new disk in place of its old disk. The others take no
+            key: ``txn``, ``query`` (a transaction that only reads), and for leases ``grant``,
+            ``renew``, ``revoke``, ``expire`` and ``leases`` (which reads one or all).
         key: the key; for ``range`` the first key; for ``admit`` the node's name.
         value: the new value. A ``cas`` without one deletes. For ``admit``, the disk's name.
         compare: the field that ``cas`` compares. For a missing key, the numeric fields count as 0.
         expected: what that field must equal. For ``admit``, the current epoch.
         end: the key before which ``range`` stops, if any.
+        lease: a lease's ID, in hexadecimal.
+        ttl_s: the time to live of a new lease.
     """
 
     session: str
@@ -63,6 +88,9 @@ class Command(NamedTuple):
     compare: str | None = None
     expected: str | int | None = None
     end: str | None = None
+    txn: Txn | None = None
+    lease: str | None = None
+    ttl_s: int | None = None
 
     @property
     def name(self) -> Name:
@@ -71,16 +99,45 @@ class Command(NamedTuple):
 
     def fields(self) -> dict[str, Any]:
         """Return the fields that are set, as they appear in JSON."""
-        return {name: one for name, one in zip(self._fields, self, strict=True) if one is not None}
+        found = {name: one for name, one in zip(self._fields, self, strict=True) if one is not None}
+        return found if self.txn is None else found | {"txn": self.txn.fields()}
+
+    @classmethod
+    def from_fields(cls, fields: Any) -> Self:
+        """Undo :meth:`fields`. Raise ``ValueError``, ``TypeError`` or the like if that fails."""
+        return cls(
+            **fields | {"txn": Txn.from_fields(fields["txn"])} if "txn" in fields else fields
+        )
 
 
 class Entry(NamedTuple):
-    """A key's value, the revisions of its creation and last change, and its number of writes."""
+    """A key's value, the revisions of its creation and last change, its number of writes, its lease."""
 
-    value: str
+    value: Data
     created: int
     modified: int
     version: int
+    lease: str = ""
+
+    def fields(self) -> dict[str, Any]:
+        """Return the fields as they appear in JSON, where an entry without a lease has none."""
+        fields = self._asdict()
+        if not self.lease:
+            del fields["lease"]
+        return fields
+
+
+Found = tuple[tuple[Data, Entry], ...]
+"""Keys with their entries, sorted by key."""
+
+
+class LeaseState(NamedTuple):
+    """A lease, as the command ``leases`` returns it."""
+
+    lease: str
+    ttl_s: int
+    stamp: int
+    keys: tuple[Data, ...]
 
 
 class Status(StrEnum):
@@ -88,7 +145,13 @@ class Status(StrEnum):
 
     OK = "ok"
     MISMATCH = "mismatch"
-    """The comparison of a ``cas`` or an ``admit`` failed, so nothing changed."""
+    """The comparison of a ``cas``, an ``admit`` or an ``expire`` failed, so nothing changed.
+
+    For a transaction, a comparison failed, and so its second branch ran.
+    """
+    NO_LEASE = "no_lease"
+    LEASE_EXISTS = "lease_exists"
+    TOO_MANY_LEASES = "too_many_leases"
     STORE_FULL = "store_full"
     TOO_MANY_SESSIONS = "too_many_sessions"
     SUPERSEDED = "superseded"
@@ -102,38 +165,30 @@ class Result(NamedTuple):
     """The reply to a command.
 
     Attributes:
-        revision: the store's revision after the command. Every change increases it by one.
+        revision: the store's revision after the command. Each command that changes a key adds one.
         found: whether the key existed before the command.
         entry: what the key held before the command. A repeated result has no entry: if sessions
             kept old values, deleting a key would not free its space.
         entries: the keys that a ``range`` found, sorted.
         repeated: whether the write was applied earlier and this result comes from its session.
+        parts: for each operation of a transaction's branch, what its key or range held just before.
+            A repeated result has none.
+        deleted_count: how many keys a transaction deleted.
+        lease: the ID of the lease that was granted.
+        ttl_s: the time to live of the lease that was renewed.
     """
 
     status: Status
     revision: int
     found: bool = False
     entry: Entry | None = None
-    entries: tuple[tuple[str, Entry], ...] = ()
+    entries: Found = ()
     repeated: bool = False
-
-
-class InvalidCommand(ValueError):
-    """A command or batch that the store cannot run. The message says why."""
-
-
-class TooLarge(InvalidCommand):
-    """A key or value is above its size limit."""
-
-
-def byte_count(text: str) -> int:
-    """Return the size of a text in UTF-8."""
-    return len(text) if text.isascii() else len(text.encode())
-
-
-def to_json(data: object) -> str:
-    """Return compact JSON, in which only quotes, backslashes and control characters are escaped."""
-    return _encoder.encode(data)
+    parts: tuple[Found, ...] = ()
+    deleted_count: int = 0
+    lease: str = ""
+    ttl_s: int = 0
+    leases: tuple[LeaseState, ...] = ()
 
 
 def validate(command: Command) -> None:
@@ -142,45 +197,50 @@ def validate(command: Command) -> None:
         raise InvalidCommand(f"there is no operation {command.op!r:.40}")
     if type(command.session) is not str or not _SESSION.fullmatch(command.session):
         raise InvalidCommand("a session name has 1 to 64 letters, digits, dots, - or _")
-    _validate_number("the command's number", command.number)
+    validate_number("the command's number", command.number)
     required, optional = _ARGUMENTS[command.op]
     given = command.fields().keys() - {"session", "number", "op", "key"}
     if not required <= given <= required | optional:
         raise InvalidCommand(f"{command.op} has the wrong arguments: {sorted(given)}")
-    _validate_text("key", command.key, MAX_KEY_BYTES)
-    if not command.key:
-        raise InvalidCommand("the key is empty")
+    _validate_key(command)
+    if command.op in WITHOUT_KEY:
+        _validate_txn_and_lease(command)
     if command.value is not None:
-        _validate_text("value", command.value, MAX_VALUE_BYTES)
+        validate_text("value", command.value, MAX_VALUE_BYTES)
     if command.op == "admit" and not all(
         _NODE_OR_DISK.fullmatch(str(name)) for name in (command.key, command.value)
     ):
         # Both names become part of the names of the sessions that the node lends.
         raise InvalidCommand("a node or disk name has 1 to 32 letters, digits, dots, - or _")
     if command.end is not None:
-        _validate_text("end of the range", command.end, MAX_KEY_BYTES)
+        validate_text("end of the range", command.end, MAX_KEY_BYTES)
     if command.compare is not None and command.compare not in COMPARED:
         raise InvalidCommand(f"cas cannot compare {command.compare!r:.40}")
     if command.compare == "value":
-        _validate_text("expected value", command.expected, MAX_VALUE_BYTES)
+        validate_text("expected value", command.expected, MAX_VALUE_BYTES)
     elif command.expected is not None:
-        _validate_number("the expected number", command.expected)
+        validate_number("the expected number", command.expected)
 
 
-def _validate_number(what: str, number: object) -> None:
-    if type(number) is not int or not 0 <= number <= MAX_NUMBER:
-        raise InvalidCommand(f"{what} must be a whole number from 0 to {MAX_NUMBER}")
+def _validate_key(command: Command) -> None:
+    if command.op in WITHOUT_KEY:
+        if command.key != "":
+            raise InvalidCommand(f"{command.op} takes no key")
+    elif not validate_text("key", command.key, MAX_KEY_BYTES):
+        raise InvalidCommand("the key is empty")
 
 
-def _validate_text(what: str, text: object, max_bytes: int) -> None:
-    if type(text) is not str:
-        raise InvalidCommand(f"the {what} must be text")
-    try:
-        size = byte_count(text)
-    except UnicodeEncodeError:
-        raise InvalidCommand(f"the {what} is not valid Unicode") from None
-    if size > max_bytes:
-        raise TooLarge(f"the {what} has {size:,} bytes; the limit is {max_bytes:,}")
+def _validate_txn_and_lease(command: Command) -> None:
+    if command.txn is not None:
+        validate_txn(command.txn)
+        if command.op == "query" and command.txn.may_write:
+            raise InvalidCommand("a query must not write")
+    if command.lease is not None:
+        validate_lease_id(command.lease)
+    if command.ttl_s is not None and not (
+        type(command.ttl_s) is int and MIN_TTL_S <= command.ttl_s <= MAX_TTL_S
+    ):
+        raise InvalidCommand(f"a lease's TTL must be from {MIN_TTL_S} to {MAX_TTL_S:,} seconds")
 
 
 def encode_batch(commands: Iterable[Command]) -> str:
@@ -198,10 +258,10 @@ def decode_batch(value: str) -> tuple[Command, ...]:
         items = json.loads(value)
         if type(items) is not list:
             raise InvalidCommand("it is not a list")
-        commands = tuple(Command(**fields) for fields in items)
+        commands = tuple(map(Command.from_fields, items))
         for command in commands:
             validate(command)
-    except (ValueError, TypeError, RecursionError) as error:
+    except (ValueError, TypeError, KeyError, AttributeError, RecursionError) as error:
         raise InvalidCommand(f"invalid batch: {error}") from None
     return commands
 
@@ -230,5 +290,7 @@ def split_into_batches(
 
 def _size_bound(command: Command) -> int:
     """Return an upper bound on a valid command's size as JSON, at 6 bytes a character."""
+    if command.txn is not None:
+        return _MAX_OVERHEAD_BYTES + byte_count(to_json(command.txn.fields()))
     texts = command.key, command.value, command.expected, command.end
     return _MAX_OVERHEAD_BYTES + 6 * sum(len(text) for text in texts if isinstance(text, str))

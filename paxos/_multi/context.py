@@ -3,7 +3,8 @@
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 
-from paxos._multi.commands import Command, byte_count, split_into_batches
+from paxos._multi.commands import Command, split_into_batches
+from paxos._multi.data import byte_count
 from paxos._multi.effects import Effect, Send, SetTimer, Timer
 from paxos._multi.limits import LIMITS, Limits
 from paxos._multi.messages import Message

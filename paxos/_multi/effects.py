@@ -14,12 +14,14 @@ from paxos.protocol import Ballot, Ignore, NodeId
 
 
 class Timer(StrEnum):
-    """A replica's two timers. Neither runs while the cluster is idle."""
+    """A replica's timers. None runs while the cluster is idle and has no lease."""
 
     ELECTION = "election"
     """The election timeout is over, so the node checks for commands that still have no result."""
     RESEND = "resend"
     """The leader repeats the messages that were not answered."""
+    LEASE = "lease"
+    """A second has passed, which counts towards the age of each lease."""
 
 
 # --- inputs ---------------------------------------------------------------------------
@@ -183,5 +185,22 @@ class EpochStarted:
     disks: tuple[tuple[str, str], ...]
 
 
-Note = Elected | Resigned | Opened | Learned | Applied | Installed | EpochStarted | Ignore
+@dataclass(frozen=True, slots=True)
+class LeaseTimedOut:
+    """The node has waited for the whole time to live of some leases, and proposes to end them."""
+
+    commands: tuple[Command, ...]
+
+
+Note = (
+    Elected
+    | Resigned
+    | Opened
+    | Learned
+    | Applied
+    | Installed
+    | EpochStarted
+    | LeaseTimedOut
+    | Ignore
+)
 Effect = Persist | Send | SetTimer | Answer | Note

@@ -85,6 +85,10 @@ def _invariants(replica: Replica) -> Iterator[tuple[str, bool]]:
         0 <= learner.store.byte_count <= limits.store_bytes,
     )
     yield (
+        "the lease timer runs while a lease exists",
+        Timer.LEASE in replica.context.timers or not learner.store.leases,
+    )
+    yield (
         "the election timer runs while a client waits or an election is open",
         Timer.ELECTION in replica.context.timers or not (clients.waiting or leader.election),
     )

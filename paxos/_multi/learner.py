@@ -9,8 +9,9 @@ from collections.abc import Container
 from itertools import count, takewhile
 from typing import ClassVar
 
-from paxos._multi.commands import READS, Name, Result, byte_count, decode_batch
+from paxos._multi.commands import READS, Name, Result, decode_batch
 from paxos._multi.context import Context
+from paxos._multi.data import byte_count
 from paxos._multi.effects import Applied, EpochStarted, Installed
 from paxos._multi.messages import EPOCH_SLOT_COUNT, Entries, Snapshot, epoch_of
 from paxos._multi.records import Checkpoint

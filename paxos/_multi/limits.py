@@ -14,6 +14,7 @@ MAX_STORE_BYTES: Final = 8 * 1024 * 1024
 MAX_CLIENT_SESSION_COUNT: Final = 4096
 MAX_MESSAGE_BYTES: Final = MAX_BATCH_BYTES
 MAX_OPEN_CALL_COUNT: Final = 1024
+MAX_LEASE_COUNT: Final = 1024
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,6 +37,9 @@ class Limits:
             of only to the leader.
         snapshot_bytes_per_request: after sending a snapshot, a node ignores one further request of
             that peer for each this many bytes of it.
+        lease_count: the number of leases that exist at once.
+        history_revision_count, history_bytes: how many changes a node keeps for watches.
+        watch_reply_bytes: the size of the changes in one reply to a watch.
     """
 
     store_bytes: int = MAX_STORE_BYTES
@@ -47,6 +51,10 @@ class Limits:
     unapplied_vote_count: int = 1024
     detour_command_count: int = 1000
     snapshot_bytes_per_request: int = 1024 * 1024
+    lease_count: int = MAX_LEASE_COUNT
+    history_revision_count: int = 10_000
+    history_bytes: int = 16 * 1024 * 1024
+    watch_reply_bytes: int = 1024 * 1024
 
     def event_fields(self) -> dict[str, dict[str, int]]:
         """Return the field of ``node_started`` that lists the lowered limits, if there are any."""

@@ -18,8 +18,11 @@ from functools import lru_cache
 from typing import Any, Final
 
 from paxos._multi import effects, messages
-from paxos._multi.commands import Command, Name, Result, decode_batch, to_json
+from paxos._multi.commands import Command, Found, Name, Result, decode_batch
+from paxos._multi.data import Data, packed, to_json
 from paxos._multi.records import Checkpoint, Pairs, Record
+from paxos._multi.transactions import Comparison, Operation
+from paxos._multi.watches import Watch, WatchReply
 from paxos.events import Line, logged_value
 from paxos.protocol import AcceptorRecord, Ignore, NodeId, RoundRecord, node_name
 
@@ -80,6 +83,8 @@ def effect_event(effect: effects.Effect, cause: str | None = None) -> Line | Non
         case effects.Answer(slot, results):
             logged = [_result(name, result) for name, result in results]
             return {"event": "commands_answered", "slot": slot, "results": logged}
+        case effects.LeaseTimedOut(commands):
+            return {"event": "leases_timed_out", "commands": [one.fields() for one in commands]}
         case Ignore():
             return None
         case effects.Learned() | effects.Applied() | effects.Opened():
@@ -91,6 +96,29 @@ def effect_event(effect: effects.Effect, cause: str | None = None) -> Line | Non
 def recovered_event(stored: Checkpoint) -> Line:
     """Return the event that reports what a node found on its disk at start-up."""
     return {"event": "multi_recovered", **_checkpoint_fields(stored)}
+
+
+def watch_event(number: int, watch: Watch, reply: WatchReply) -> Line:
+    """Return the event of a reply to a watch. ``number`` identifies the watch within its process.
+
+    A driver logs it after the slots that made these changes, and before the reply leaves.
+    """
+    rows = [
+        [revision, one.key, *(one.new.fields().values() if one.new else ())]
+        for revision, one in reply.changes
+    ]
+    end = {} if watch.end is None else {"end": packed(watch.end)}
+    return {
+        "event": "watch_replied",
+        "watch": number,
+        "key": packed(watch.key),
+        **end,
+        "after": reply.after,
+        "through": reply.through,
+        "first": reply.changes[0][0],
+        "change_count": len(rows),
+        "digest": digest(to_json(rows)),
+    }
 
 
 @lru_cache(maxsize=2)
@@ -198,9 +226,30 @@ def _received(command: Command, causes: Mapping[Name, str]) -> Line:
     for name in ("value", "expected"):
         if isinstance(line.get(name), str):
             line[name] = logged_value(line[name])
+    if (txn := command.txn) is not None:
+        logged = (fields for part in line["txn"].values() for fields in part)
+        parts: list[Comparison | Operation] = [*txn.comparisons, *txn.then, *txn.otherwise]
+        for one, fields in zip(parts, logged, strict=True):
+            fields.update(_logged_values(one))
     if command.name in causes:
         line["cause"] = causes[command.name]
     return line
+
+
+def _logged_values(one: Comparison | Operation) -> Line:
+    if isinstance(one, Operation):
+        return {} if one.value is None else {"value": _logged_data(one.value)}
+    return {} if isinstance(one.expected, int) else {"expected": _logged_data(one.expected)}
+
+
+def _logged_data(value: Data) -> str | Line:
+    if isinstance(value, str):
+        return logged_value(value)
+    return {"bytes": len(value), "sha256": hashlib.sha256(value).hexdigest()}
+
+
+def _rows(found: Found) -> list[list[object]]:
+    return [[key, *entry.fields().values()] for key, entry in found]
 
 
 def _result(name: Name, result: Result) -> Line:
@@ -212,10 +261,16 @@ def _result(name: Name, result: Result) -> Line:
         "found": result.found,
     }
     if result.entry is not None:
-        line["entry"] = {**result.entry._asdict(), "value": logged_value(result.entry.value)}
+        line["entry"] = {**result.entry.fields(), "value": _logged_data(result.entry.value)}
     if result.entries:
-        rows = [[key, *entry] for key, entry in result.entries]
-        line |= {"key_count": len(rows), "digest": digest(to_json(rows))}
+        line |= {"key_count": len(result.entries), "digest": digest(to_json(_rows(result.entries)))}
+    if result.parts:
+        parts = list(map(_rows, result.parts))
+        line |= {"key_count": sum(map(len, parts)), "digest": digest(to_json(parts))}
+    if result.leases:
+        line |= {"lease_count": len(result.leases), "digest": digest(to_json(result.leases))}
+    optional = {"deleted_count": result.deleted_count, "lease": result.lease, "ttl_s": result.ttl_s}
+    line |= {name: one for name, one in optional.items() if one}
     if result.repeated:
         line["repeated"] = True
     return line

@@ -9,6 +9,7 @@ from paxos._multi.context import Context
 from paxos._multi.election import Elector
 from paxos._multi.leader import Leader
 from paxos._multi.learner import Learner
+from paxos._multi.lease_clock import LeaseClock
 from paxos._multi.messages import (
     Accept,
     Accepted,
@@ -24,6 +25,7 @@ from paxos._multi.messages import (
     epoch_of,
 )
 from paxos._multi.records import Checkpoint
+from paxos._multi.watches import Watch
 from paxos.protocol import Ballot, NodeId, Proposal
 
 
@@ -35,6 +37,8 @@ class Replica:
     learner_class: ClassVar[type[Learner]] = Learner
     leader_class: ClassVar[type[Leader]] = Leader
     clients_class: ClassVar[type[Clients]] = Clients
+    lease_clock_class: ClassVar[type[LeaseClock]] = LeaseClock
+    watch_class: ClassVar[type[Watch]] = Watch
 
     def __init__(self, context: Context, stored: Checkpoint) -> None:
         self.context = context
@@ -43,6 +47,7 @@ class Replica:
         self.leader = self.leader_class(context, self.learner, stored)
         self.elector = Elector(context, self.learner, self.leader, stored.promised)
         self.clients = self.clients_class(context, self.learner, self.leader, self.elector)
+        self.lease_clock = self.lease_clock_class(context, self.learner, self.leader, self.clients)
 
     def step(self, given: effects.Input) -> list[effects.Effect]:
         """Handle one input, and return the effects in the order in which they must happen."""
@@ -58,6 +63,8 @@ class Replica:
                 context.timers.discard(timer)
                 if timer is effects.Timer.ELECTION:
                     self.clients.on_election_timer()
+                elif timer is effects.Timer.LEASE:
+                    self.lease_clock.on_tick()
                 else:
                     self.leader.on_resend_timer(reachable)
             case effects.LinkChanged(peer, is_up):
@@ -68,6 +75,7 @@ class Replica:
                     self.learner.on_link_up(peer)
                     self._ask_for_entries(peer)
         self._apply_chosen_slots()
+        self.lease_clock.keep_running()
         self.restart_outdated_election()
         self.clients.resubmit()
         self.leader.propose()

@@ -5,18 +5,15 @@ are deterministic too: if a write does not fit in the store, every node refuses 
 """
 
 import json
-from typing import Final, Self
+from typing import Self
 
-from paxos._multi.commands import WRITES, Command, Entry, Result, Status, byte_count, to_json
+from paxos._multi import leases
+from paxos._multi.commands import WRITES, Command, Entry, Result, Status
+from paxos._multi.data import NO_END, bytes_of, to_json, unpacked
+from paxos._multi.keys import Keys, Lease
 from paxos._multi.limits import LIMITS, Limits
 from paxos._multi.records import ORIGINAL_DISK
-
-ENTRY_OVERHEAD_BYTES: Final = 100
-
-
-def entry_bytes(key: str, value: str) -> int:
-    """Return how much a key counts towards the limit: about its size in a snapshot."""
-    return byte_count(to_json(key)) + byte_count(to_json(value)) + ENTRY_OVERHEAD_BYTES
+from paxos._multi.transactions import Operation
 
 
 def session_owner(session: str) -> tuple[str, str] | None:
@@ -25,42 +22,48 @@ def session_owner(session: str) -> tuple[str, str] | None:
     return (node, rest.partition("/")[0]) if slash else None
 
 
-class Store:
-    """Everything that the replicated log decides.
+class Store(Keys):
+    """Everything that the replicated log decides: the keys and leases, and the following.
 
     Attributes:
-        revision: 1 plus the number of changes so far, as in etcd.
         sessions: the number and result of each session's last write.
         disks: the voting disk of each node whose disk was replaced.
         epoch: the number of such replacements.
     """
 
-    def __init__(self, limits: Limits = LIMITS) -> None:
-        self.limits = limits
-        self.revision = 1
-        self.entries: dict[str, Entry] = {}
+    def __init__(self, limits: Limits = LIMITS, revision: int = 1) -> None:
+        super().__init__(limits, revision)
         self.sessions: dict[str, tuple[int, Result]] = {}
         self.disks: dict[str, str] = {}
         self.epoch = 0
-        self.byte_count = 0
         self.client_session_count = 0
 
     def run(self, command: Command) -> Result:
         """Run a command and return its result."""
         if command.op in WRITES:
             return self.earlier_result(command) or self._write_once(command)
+        # A repeat of one of the next three does no harm, so they need no session.
         if command.op == "admit":
             return self._admit(command)
+        if command.op == "renew":
+            return leases.renew(self, str(command.lease))
+        if command.op == "expire":
+            return self._expire(command)
         return self.read(command)
 
     def read(self, command: Command) -> Result:
-        """Run a ``get`` or a ``range``."""
+        """Run a command that changes nothing."""
         if command.op == "get":
             entry = self.entries.get(command.key)
             return Result(Status.OK, self.revision, entry is not None, entry)
-        first, end = command.key, command.end
-        keys = sorted(key for key in self.entries if first <= key and (end is None or key < end))
-        return Result(Status.OK, self.revision, entries=tuple((k, self.entries[k]) for k in keys))
+        if command.op == "leases":
+            return leases.describe(self, command.lease)
+        if command.txn is not None:
+            return self.transact(command.txn)
+        # In this command, an end that is not above the first key always gives an empty range.
+        is_empty = command.end is not None and command.end <= command.key
+        found = () if is_empty else self.find(command.key, command.end or NO_END)
+        return Result(Status.OK, self.revision, entries=found)
 
     def earlier_result(self, command: Command) -> Result | None:
         """Return the reply to a write that must not run (again), or ``None`` if it may.
@@ -90,33 +93,45 @@ class Store:
             if self.client_session_count >= self.limits.client_session_count:
                 return Result(Status.TOO_MANY_SESSIONS, self.revision)
             self.client_session_count += 1
-        before = self.entries.get(command.key)
-        status, found = self._write(command, before), before is not None
+        result = self._write(command)
         # A refusal is remembered too. Otherwise a repeat could succeed after the client was
         # told that the write had failed.
-        remembered = Result(status, self.revision, found, repeated=True)
+        remembered = result._replace(entry=None, parts=(), repeated=True)
         self.sessions[command.session] = command.number, remembered
-        return Result(status, self.revision, found, before)
+        return result
 
-    def _write(self, command: Command, before: Entry | None) -> Status:
+    def _write(self, command: Command) -> Result:
+        if command.txn is not None:
+            return self.transact(command.txn)
+        if command.ttl_s is not None:
+            return leases.grant(self, command.lease, command.ttl_s)
+        if command.lease is not None:
+            return leases.revoke(self, command.lease)
+        before = self.entries.get(command.key)
+        status = self._write_key(command, before)
+        return Result(status, self.revision, before is not None, before)
+
+    def _write_key(self, command: Command, before: Entry | None) -> Status:
         if command.compare is not None:
             missing = None if command.compare == "value" else 0
             if (getattr(before, command.compare) if before else missing) != command.expected:
                 return Status.MISMATCH
         key, value = command.key, command.value
-        size = self.byte_count - (entry_bytes(key, before.value) if before else 0)
-        if value is not None:
-            size += entry_bytes(key, value)
-            if size > self.limits.store_bytes:
-                return Status.STORE_FULL
-            self.revision += 1
-            created, version = (before.created, before.version) if before else (self.revision, 0)
-            self.entries[key] = Entry(value, created, self.revision, version + 1)
-        elif before:
-            self.revision += 1
-            del self.entries[key]
-        self.byte_count = size
+        if value is not None and not self.has_room([Operation("put", key, value)]):
+            return Status.STORE_FULL
+        if value is not None or before:
+            self.commit([self.change(key, value)])
         return Status.OK
+
+    def _expire(self, command: Command) -> Result:
+        lease = self.leases.get(str(command.lease))
+        if lease is not None and self.was_renewed(lease, command):
+            return Result(Status.MISMATCH, self.revision)
+        return leases.revoke(self, str(command.lease))
+
+    def was_renewed(self, lease: Lease, expire: Command) -> bool:
+        """Return whether a lease has a newer stamp than the one that an ``expire`` names."""
+        return lease.stamp != expire.number
 
     def _admit(self, command: Command) -> Result:
         """Make a new disk the node's voting disk, and end the epoch.
@@ -144,39 +159,50 @@ class Store:
         return admit.expected == self.epoch
 
     def dump(self) -> str:
-        """Return the store as JSON. Keys and sessions are sorted, so equal stores give equal text."""
-        sessions = {
-            name: {
-                "number": n,
-                "status": last.status,
-                "revision": last.revision,
-                "found": last.found,
-            }
-            for name, (n, last) in sorted(self.sessions.items())
+        """Return the store as JSON. Everything is sorted, so equal stores give equal text.
+
+        A field that release 0.3.0 lacks is left out while it is empty. A store without leases and
+        binary data therefore has the same text and digest as in that release.
+        """
+        sessions = {name: _session_fields(*last) for name, last in sorted(self.sessions.items())}
+        entries = [(key, self.entries[key].fields()) for key in sorted(self.entries, key=bytes_of)]
+        optional = {
+            # A name in a JSON object must be text.
+            "binary": [pair for pair in entries if isinstance(pair[0], bytes)],
+            "stamp": self.stamp,
+            "leases": dict(sorted(self.leases.items())),
         }
         return to_json(
             {
                 "revision": self.revision,
-                "entries": {key: entry._asdict() for key, entry in sorted(self.entries.items())},
+                "entries": dict(pair for pair in entries if isinstance(pair[0], str)),
                 "sessions": sessions,
                 "epoch": self.epoch,
                 "disks": dict(sorted(self.disks.items())),
             }
+            | {name: part for name, part in optional.items() if part}
         )
 
     @classmethod
     def load(cls, text: str, limits: Limits = LIMITS) -> Self:
         """Return the store that :meth:`dump` wrote, or an empty one for an empty text."""
-        store = cls(limits)
         if not text:
-            return store
+            return cls(limits)
         data = json.loads(text)
-        store.revision, store.epoch, store.disks = data["revision"], data["epoch"], data["disks"]
-        for key, fields in data["entries"].items():
-            store.entries[key] = Entry(**fields)
-            store.byte_count += entry_bytes(key, fields["value"])
+        store = cls(limits, data["revision"])
+        store.epoch, store.disks, store.stamp = data["epoch"], data["disks"], data.get("stamp", 0)
+        for name, lease in data.get("leases", {}).items():
+            store.leases[name], store.leased[name] = Lease(*lease), set()
+        for key, fields in (*data["entries"].items(), *data.get("binary", ())):
+            store.insert(unpacked(key), Entry(**fields | {"value": unpacked(fields["value"])}))
         for name, last in data["sessions"].items():
-            result = Result(Status(last["status"]), last["revision"], last["found"], repeated=True)
-            store.sessions[name] = last["number"], result
+            number, status = last.pop("number"), Status(last.pop("status"))
+            store.sessions[name] = number, Result(status, **last, repeated=True)
             store.client_session_count += session_owner(name) is None
         return store
+
+
+def _session_fields(number: int, last: Result) -> dict[str, object]:
+    fields = {"number": number, "status": last.status, "revision": last.revision}
+    optional = {"deleted_count": last.deleted_count, "lease": last.lease}
+    return fields | {"found": last.found} | {name: one for name, one in optional.items() if one}

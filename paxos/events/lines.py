@@ -334,19 +334,58 @@ def _object(
 
 _NAME: Final[dict[str, Callable[[Any], bool]]] = {"session": _is_text, "number": _is_int}
 _is_pair: Final = _object({"slot": _is_instance, "ballot": _is_ballot, "value": _is_value})
+_is_binary: Final = _object({"base64": _is_text})
+
+
+def _is_key(key: object) -> bool:
+    return _is_text(key) or _is_binary(key)
+
+
+def _is_list_of(is_item: Callable[[Any], bool], items: object) -> bool:
+    return isinstance(items, list) and all(map(is_item, items))
+
+
+_is_comparison: Final = _object(
+    {
+        "key": _is_key,
+        "field": _is_text,
+        "relation": _is_text,
+        "expected": lambda one: type(one) is int or _is_value(one) or _is_binary(one),
+    }
+)
+_is_operation: Final = _object(
+    {"op": _is_text, "key": _is_key},
+    value=lambda one: _is_value(one) or _is_binary(one),
+    end=_is_key,
+    lease=_is_text,
+)
 _is_command: Final = _object(
     _NAME | {"op": _is_text, "key": _is_text},
     value=_is_value,
     compare=_is_text,
     expected=_is_expected,
     end=_is_text,
+    txn=_object(
+        {
+            "comparisons": lambda part: _is_list_of(_is_comparison, part),
+            "then": lambda part: _is_list_of(_is_operation, part),
+            "otherwise": lambda part: _is_list_of(_is_operation, part),
+        }
+    ),
+    lease=_is_text,
+    ttl_s=_is_int,
     cause=_is_line_id,
 )
 _is_result: Final = _object(
     _NAME | {"status": _is_text, "revision": _is_int, "found": _is_bool},
     entry=_object(
-        {"value": _is_value, "created": _is_int, "modified": _is_int, "version": _is_int}
+        {"value": _is_value, "created": _is_int, "modified": _is_int, "version": _is_int},
+        lease=_is_text,
     ),
+    deleted_count=_is_int,
+    lease=_is_text,
+    ttl_s=_is_int,
+    lease_count=_is_int,
     key_count=_is_int,
     digest=_is_text,
     repeated=_is_bool,
@@ -354,6 +393,7 @@ _is_result: Final = _object(
 
 KINDS: Final[dict[str, Callable[[Any], bool]]] = {
     "int": _is_int,
+    "key": _is_key,
     "instance": _is_instance,
     "bool": _is_bool,
     "text": _is_text,

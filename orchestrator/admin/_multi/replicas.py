@@ -7,7 +7,8 @@ from typing import Any, Final
 
 from node.wire import control_pb2
 from orchestrator.backends._multi.reports import Data, leader_of
-from paxos._multi.commands import InvalidCommand, decode_batch
+from paxos._multi.commands import decode_batch
+from paxos._multi.data import InvalidCommand
 from paxos._multi.records import ORIGINAL_DISK
 from paxos._multi.store import Store
 from paxos.protocol import majority

@@ -14,7 +14,8 @@ from orchestrator.backends._multi import reports
 from orchestrator.backends._multi.reports import Data
 from orchestrator.console.report import new_table, paragraph, show_table
 from orchestrator.utils.command_hints import typed
-from paxos._multi.commands import InvalidCommand, decode_batch
+from paxos._multi.commands import decode_batch
+from paxos._multi.data import InvalidCommand
 from paxos._protocols import MULTI
 from paxos.events._multi.slots import slot_name
 

@@ -14,9 +14,9 @@ from typing import Final
 from orchestrator.backends._multi.client import call_store
 from orchestrator.backends._timeouts import LabTimeout
 from orchestrator.backends.rpc import Clients
-from paxos._multi.commands import MAX_VALUE_BYTES
+from paxos._multi.data import MAX_VALUE_BYTES
+from paxos._multi.keys import entry_bytes
 from paxos._multi.limits import MAX_STORE_BYTES
-from paxos._multi.store import entry_bytes
 from paxos.lab._multi.kv_interface import KvReply, KvRequest
 
 _FREE_BYTES: Final = 300

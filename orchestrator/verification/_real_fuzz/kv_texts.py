@@ -3,7 +3,7 @@
 from typing import Final
 
 from orchestrator.verification._real_fuzz.draw import Mix
-from paxos._multi.commands import MAX_KEY_BYTES, MAX_VALUE_BYTES, byte_count
+from paxos._multi.data import MAX_KEY_BYTES, MAX_VALUE_BYTES, byte_count
 from paxos.chance import Chance
 
 _PIECES: Final = (

@@ -17,7 +17,8 @@ from orchestrator.results.journal import Journal
 from orchestrator.verification._real_fuzz.draw import Mix
 from orchestrator.verification._real_fuzz.kv_texts import draw_key, draw_value
 from orchestrator.verification._real_fuzz.wire_audit import WireAudit
-from paxos._multi.commands import COMPARED, to_json
+from paxos._multi.commands import COMPARED
+from paxos._multi.data import to_json
 from paxos._multi.recorder import digest
 from paxos.chance import Chance
 from paxos.events import line_id

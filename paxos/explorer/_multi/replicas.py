@@ -17,7 +17,7 @@ from paxos.protocol import NodeId, Stored
 MAX_OWN_MESSAGE_COUNT: Final = 100
 """How many messages a node may send to itself because of one input."""
 
-_ROLES: Final = ("acceptor", "learner", "leader", "elector", "clients")
+_ROLES: Final = ("acceptor", "learner", "leader", "elector", "clients", "lease_clock")
 _LINKS: Final = frozenset({"context", "store", *_ROLES})
 _CONTAINERS: Final = frozenset({dict, set, deque, list, Election, OpenSlot})
 _ORDERED: Final = frozenset({"waiting", "queue", "open", "_held"})
@@ -116,6 +116,8 @@ def fingerprint(replica: Replica, model: Model, *, has_requests: bool) -> tuple[
         )
         fields |= vars(role)
     fields["_detour_count"] = bool(fields["_detour_count"])
+    # Only watches read the history, and the models have none. So copies share it, too.
+    fields["history"] = None
     # Each of these fields is set again before it is next read.
     if not leader.leads:
         fields["next_slot"] = None

@@ -11,7 +11,8 @@ from itertools import permutations
 from typing import Final
 
 from paxos._multi import effects, messages
-from paxos._multi.commands import Command, Entry, InvalidCommand, Result, Status, decode_batch
+from paxos._multi.commands import Command, Entry, Result, Status, decode_batch
+from paxos._multi.data import InvalidCommand
 from paxos._multi.records import ORIGINAL_DISK, Checkpoint
 from paxos.events._multi.slots import slot_name
 from paxos.explorer._multi.models import MEMBERS, Model, Request
@@ -88,7 +89,7 @@ def batch_text(value: str) -> str:
 
 def content_text(revision: int, entry: Entry | None) -> str:
     """Format what the key holds, for example ``apple at revision 2``."""
-    return f"{entry.value if entry else 'nothing'} at revision {revision}"
+    return f"{entry.value if entry else 'nothing'!s} at revision {revision}"
 
 
 @dataclass(frozen=True, slots=True)

@@ -8,7 +8,7 @@ MESSAGE_KINDS: Final = (
     *("prepare", "promise", "accept", "accepted", "nack"),
     *("commit", "have", "entries", "snapshot", "forward"),
 )
-TIMERS: Final = ("election", "resend")
+TIMERS: Final = ("election", "resend", "lease")
 MAX_KEY_BYTES: Final = 1024
 MAX_VALUE_BYTES: Final = 32 * 1024
 

@@ -5,7 +5,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
 
-from paxos._multi.commands import Command, Entry, InvalidCommand, Result
+from paxos._multi.commands import Command, Entry, Result
+from paxos._multi.data import InvalidCommand
 from paxos.protocol import NodeId, node_name
 from paxos.simulator._multi.moves import Request
 from paxos.simulator._multi.node import NoResult

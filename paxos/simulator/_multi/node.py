@@ -7,9 +7,11 @@ from typing import Final, Protocol
 
 from paxos._multi import effects, recorder
 from paxos._multi.calls import CallRefused, Calls, TooManyCalls
-from paxos._multi.commands import Command, InvalidCommand, Name, Result
+from paxos._multi.commands import Command, Name, Result
 from paxos._multi.context import Context, Settings
+from paxos._multi.data import Data, InvalidCommand
 from paxos._multi.invariants import broken_invariants
+from paxos._multi.lease_clock import TICK_MS
 from paxos._multi.limits import Limits
 from paxos._multi.messages import KINDS
 from paxos._multi.records import Checkpoint, recover
@@ -19,6 +21,7 @@ from paxos.events.failpoints import Failpoint
 from paxos.faults.failpoints import due
 from paxos.protocol import NodeId, node_name
 from paxos.simulator._multi.disk import MultiDisk
+from paxos.simulator._multi.watching import OnEnd, OnReply, Watches
 from paxos.simulator.disk import CLUSTER
 from paxos.simulator.node import EXIT_STATE_REFUSED, Node, Surroundings
 from paxos.simulator.steps import Given
@@ -130,6 +133,7 @@ class MultiNode(Node):
         self._open_calls: dict[Call, None] = {}
         self._command_causes: dict[Name, str] = {}
         self.timer_numbers: dict[effects.Timer, int] = {}
+        self.watches = Watches(self.write)
 
     # --- inputs -----------------------------------------------------------------------
 
@@ -232,6 +236,16 @@ class MultiNode(Node):
             self._queue(effects.Abandoned(call.name))
         call.finish(NoResult("unknown", "no answer came in time"))
 
+    def watch(
+        self, key: Data, end: Data | None, start: int, on_reply: OnReply, on_end: OnEnd
+    ) -> int:
+        """Open a watch from revision ``start`` on this running node, and return its number."""
+        assert self.replica is not None, "only a running node takes a watch"
+        number = self.watches.add(self.replica.watch_class(key, end, start), on_reply, on_end)
+        if not (self.busy or self.paused):
+            self.watches.serve(self.replica.learner.store)
+        return number
+
     # --- effects ----------------------------------------------------------------------
 
     def _continue(self, step: _Step) -> None:
@@ -254,6 +268,8 @@ class MultiNode(Node):
                     return
             elif isinstance(effect, effects.Answer):
                 self._answer(effect)
+        if self.replica is not None:
+            self.watches.serve(self.replica.learner.store)
         self.busy = False
         if step.cause is not None and self.world.network.awaited:
             self.world.network.received(step.cause)
@@ -354,7 +370,9 @@ class MultiNode(Node):
         world, settings = self.world, self.world.replica_settings
         for timer, number in self.timer_numbers.items():
             least_ms = most_ms = settings.resend_interval_ms
-            if timer is effects.Timer.ELECTION:
+            if timer is effects.Timer.LEASE:
+                least_ms = most_ms = TICK_MS
+            elif timer is effects.Timer.ELECTION:
                 least_ms, most_ms = (settings.election_timeout_ms * n for n in (1, 2))
             self.later(world.chance.between(least_ms, most_ms) * _MS, self._expire, (timer, number))
         for call in self._open_calls:
@@ -414,6 +432,7 @@ class MultiNode(Node):
         self._command_causes.clear()
         self.timer_numbers.clear()
         super().end(code, reason)
+        self.watches.end_all()
         for call in calls:
             call.finish(NoResult("unknown", f"{self.name} ended before it answered"))
 

@@ -107,8 +107,10 @@ def reply_of(result: Result | NoResult) -> KvReply:
         return KvReply(result.outcome, reason=result.reason)
     match result.status:
         case Status.OK | Status.MISMATCH:
-            value = None if result.entry is None else result.entry.value
+            value = None if result.entry is None else str(result.entry.value)
             return KvReply("ok", str(result.status), result.revision, result.found, value)
+        case Status.NO_LEASE | Status.LEASE_EXISTS | Status.TOO_MANY_LEASES:
+            return KvReply("failed", reason=str(result.status))
         case Status.SUPERSEDED:
             return KvReply("unknown", reason="its session has already sent a later write")
         case Status.STORE_FULL:

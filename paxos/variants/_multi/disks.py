@@ -4,7 +4,7 @@ import json
 from dataclasses import replace
 from typing import ClassVar, Final
 
-from paxos._multi.commands import to_json
+from paxos._multi.data import to_json
 from paxos._multi.learner import Learner
 from paxos._multi.messages import Snapshot
 from paxos._multi.records import Checkpoint

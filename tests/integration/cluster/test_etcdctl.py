@@ -15,7 +15,7 @@ import pytest
 
 from orchestrator.benchmarks._etcd_cluster import etcd_cluster
 from orchestrator.benchmarks._multi import servers
-from paxos._multi.commands import MAX_KEY_BYTES
+from paxos._multi.data import MAX_KEY_BYTES
 from tests.support.multi.kv_server import MemoryDriver, serving
 from tests.support.terminal import UP, terminal
 

@@ -9,7 +9,8 @@ from node._multi.codec import encode, stream_limit_bytes
 from node._multi.snapshots import snapshot_limit_bytes
 from node.wire import paxos_pb2
 from node.wire.peers_pb2 import OneWay, Parcel
-from paxos._multi.commands import MAX_BATCH_BYTES, MAX_VALUE_BYTES
+from paxos._multi.commands import MAX_BATCH_BYTES
+from paxos._multi.data import MAX_VALUE_BYTES
 from paxos._multi.messages import Accept, Entries, Have, Prepare, Snapshot
 from paxos._multi.store import Store
 from paxos.protocol import Ballot

@@ -8,7 +8,7 @@ import pytest
 
 from node.wire import control_pb2 as control
 from node.wire import paxos_pb2
-from paxos._multi.commands import MAX_VALUE_BYTES
+from paxos._multi.data import MAX_VALUE_BYTES
 from paxos._multi.limits import MAX_STORE_BYTES
 from tests.support.multi.nodes import (
     assert_safe,

@@ -11,11 +11,12 @@ from hypothesis import strategies as st
 from node._multi import kv_codec, kv_names
 from node.wire import _kv_pb2 as wire
 from orchestrator.backends._multi import kv_client
-from paxos._multi.commands import MAX_KEY_BYTES, MAX_NUMBER, MAX_VALUE_BYTES, Command, Status
+from paxos._multi.commands import Command, Status
+from paxos._multi.data import MAX_KEY_BYTES, MAX_NUMBER, MAX_VALUE_BYTES
 from paxos._multi.effects import LinkChanged, Received, Requested
+from paxos._multi.keys import entry_bytes
 from paxos._multi.limits import MAX_CLIENT_SESSION_COUNT, MAX_OPEN_CALL_COUNT, MAX_STORE_BYTES
 from paxos._multi.messages import Prepare
-from paxos._multi.store import entry_bytes
 from paxos.lab._multi.kv_interface import KvReply, KvRequest
 from paxos.protocol import Ballot
 from tests.support.multi.kv_server import MemoryDriver, serving

@@ -7,9 +7,9 @@ import grpc
 from node._multi import kv_names
 from node.wire import _kv_pb2 as wire
 from orchestrator.backends.rpc import CHANNEL_OPTIONS
-from paxos._multi.commands import MAX_VALUE_BYTES
+from paxos._multi.data import MAX_VALUE_BYTES
+from paxos._multi.keys import entry_bytes
 from paxos._multi.limits import MAX_STORE_BYTES
-from paxos._multi.store import entry_bytes
 
 VALUE = "v" * MAX_VALUE_BYTES
 FULL_KEY_COUNT = MAX_STORE_BYTES // entry_bytes("k000", VALUE)

@@ -10,7 +10,7 @@ from node._multi.codec import MAX_NUMBER, MAX_VALUE_COUNT, Decoder, encode
 from node._multi.snapshots import snapshot_limit_bytes
 from node.codec import WireError
 from node.rpc.outbox import BATCH_LIMIT_BYTES, OUTBOX_LIMIT_BYTES
-from paxos._multi import commands, effects, recorder, store
+from paxos._multi import data, effects, keys, recorder, store
 from paxos._multi import messages as m
 from paxos._multi.commands import MAX_BATCH_BYTES, Command, Entry, Result, Status, encode_batch
 from paxos._multi.context import Context, Settings
@@ -29,7 +29,7 @@ def store_text(**changes):
     """Return a store with one key as JSON, with some fields replaced."""
     made = store.Store()
     made.run(PUT)
-    return commands.to_json(json.loads(made.dump()) | changes)
+    return data.to_json(json.loads(made.dump()) | changes)
 
 
 def decode(data):
@@ -133,8 +133,8 @@ def test_fullest_store_fits_a_snapshot_and_a_snapshot_fits_the_outbox():
     empty_bytes = len(full.dump())
     full.entries["k"] = Entry("", big, big, big)
     entry_bytes = len(full.dump()) - empty_bytes + len(",")
-    assert entry_bytes <= store.entry_bytes("k", "")
-    full.sessions["s" * 64] = commands.MAX_NUMBER, Result(Status.TOO_MANY_SESSIONS, big)
+    assert entry_bytes <= keys.entry_bytes("k", "")
+    full.sessions["s" * 64] = data.MAX_NUMBER, Result(Status.TOO_MANY_SESSIONS, big)
     session_bytes = len(full.dump()) - empty_bytes - entry_bytes + len(",,")
     for count in (1, 3, 9):
         # Each member also has one entry in the table of disks.

@@ -9,8 +9,9 @@ from node._multi.inputs import QUEUE_LIMIT_BYTES, Arrival
 from node.config import Config
 from node.log import Log
 from paxos._multi import messages as m
-from paxos._multi.commands import MAX_BATCH_BYTES, MAX_VALUE_BYTES, Command, decode_batch
+from paxos._multi.commands import MAX_BATCH_BYTES, Command, decode_batch
 from paxos._multi.context import Context, Settings
+from paxos._multi.data import MAX_VALUE_BYTES
 from paxos._multi.effects import Received, Timer
 from paxos._multi.records import Checkpoint
 from paxos._multi.replica import Replica

@@ -8,7 +8,8 @@ from orchestrator.results.journal import Journal
 from orchestrator.verification._real_fuzz import kv_workload
 from orchestrator.verification._real_fuzz.draw import Mix
 from orchestrator.verification._real_fuzz.kv_workload import KvRequests
-from paxos._multi.commands import COMPARED, MAX_KEY_BYTES, MAX_VALUE_BYTES
+from paxos._multi.commands import COMPARED
+from paxos._multi.data import MAX_KEY_BYTES, MAX_VALUE_BYTES
 from paxos.chance import Chance
 from paxos.lab._multi.kv_interface import KvReply
 

@@ -3,7 +3,8 @@
 import pytest
 
 from paxos._multi.calls import CallRefused, Calls, TooManyCalls
-from paxos._multi.commands import Command, InvalidCommand, validate
+from paxos._multi.commands import Command, validate
+from paxos._multi.data import InvalidCommand
 from paxos._multi.limits import MAX_OPEN_CALL_COUNT
 
 PUT = Command("", 0, "put", "k", "v")

@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pytest
 
-from paxos._multi import store
 from paxos._multi.commands import Status
 from paxos._multi.effects import Abandoned, LinkChanged, Timer
+from paxos._multi.keys import entry_bytes
 from paxos._multi.limits import Limits
 from paxos._multi.messages import Forward, Prepare
 from paxos._multi.replica import Replica
@@ -225,7 +225,7 @@ def test_a_full_store_remembers_a_refusal_and_still_admits_a_disk():
     """There is room for one key. A delete frees it, although a session has written it."""
     cluster = led_by_n1()
     for replica in cluster.replicas.values():
-        replica.learner.store.limits = Limits(store_bytes=store.entry_bytes("a", "1"))
+        replica.learner.store.limits = Limits(store_bytes=entry_bytes("a", "1"))
 
     def run(name):
         cluster.settle()

@@ -4,20 +4,16 @@ import pytest
 
 from paxos._multi.commands import (
     MAX_BATCH_BYTES,
-    MAX_KEY_BYTES,
-    MAX_NUMBER,
-    MAX_VALUE_BYTES,
     NO_OP,
     Command,
-    InvalidCommand,
     _size_bound,
-    byte_count,
     decode_batch,
     encode_batch,
     split_into_batches,
     validate,
 )
 from paxos._multi.context import Context, Settings
+from paxos._multi.data import MAX_KEY_BYTES, MAX_NUMBER, MAX_VALUE_BYTES, InvalidCommand, byte_count
 from paxos._multi.effects import LinkChanged, Requested
 from paxos._multi.limits import LIMITS, MAX_MESSAGE_BYTES
 from paxos._multi.messages import Entries, Forward, Have

@@ -31,6 +31,7 @@ DAMAGE = [
     ("the store is in the epoch", FOLLOWER, "learner.store.epoch", 1),
     ("the store is within", FOLLOWER, "learner.store.byte_count", -1),
     ("the store is within", FOLLOWER, "learner.store.byte_count", MAX_STORE_BYTES + 1),
+    ("the lease timer runs", FOLLOWER, "learner.store.leases", {"7": (2, 1)}),
     ("the election timer runs", LEADER, "context.timers", set()),
 ]
 

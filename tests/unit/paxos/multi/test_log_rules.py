@@ -6,7 +6,8 @@ with a ``replica_class`` runs again on a variant without the rule, which must fa
 
 import pytest
 
-from paxos._multi.commands import MAX_VALUE_BYTES, NO_OP
+from paxos._multi.commands import NO_OP
+from paxos._multi.data import MAX_VALUE_BYTES
 from paxos._multi.effects import Timer
 from paxos._multi.leader import Leader
 from paxos._multi.limits import MAX_MESSAGE_BYTES

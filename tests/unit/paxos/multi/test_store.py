@@ -2,16 +2,13 @@
 
 import pytest
 
-from paxos._multi.commands import MAX_VALUE_BYTES, Command, Entry, Result, Status, byte_count
+from paxos._multi.commands import Command, Entry, Result, Status
+from paxos._multi.data import MAX_VALUE_BYTES, byte_count
+from paxos._multi.keys import entry_bytes
 from paxos._multi.limits import MAX_CLIENT_SESSION_COUNT, MAX_STORE_BYTES
 from paxos._multi.records import ORIGINAL_DISK
-from paxos._multi.store import Store, entry_bytes
-
-
-def run(store, op, key, value=None, **arguments):
-    """Run the next command of the session ``alice``."""
-    number = store.sessions.get("alice", (0,))[0] + 1
-    return store.run(Command("alice", number, op, key, value, **arguments))
+from paxos._multi.store import Store
+from tests.support.multi.store import run
 
 
 @pytest.fixture
@@ -173,5 +170,7 @@ def test_load_restores_everything_that_dump_wrote(store):
     store.run(Command("n3/new/1", 1, "cas", "a", "2", "version", 9))
     loaded = Store.load(store.dump())
     assert list(loaded.entries) != list(store.entries)
+    # Only the history of changes is not restored.
+    loaded.history = store.history
     assert (vars(loaded), loaded.dump()) == (vars(store), store.dump())
-    assert vars(Store.load("")) == vars(Store())
+    assert Store.load("").dump() == Store().dump()

@@ -7,7 +7,7 @@ import pytest
 from jsonschema import Draft7Validator
 from ruamel.yaml import YAML
 
-from paxos._multi import commands, messages
+from paxos._multi import data, messages
 from paxos._multi.context import Settings
 from paxos._multi.effects import Timer
 from paxos.scenario import Names, ScenarioError, parse, read_step
@@ -34,8 +34,8 @@ def test_names_and_limits_are_those_of_the_protocol():
     """The parser repeats them, because it does not import the protocol."""
     assert tuple(messages.KINDS.values()) == actions.MESSAGE_KINDS
     assert set(actions.TIMERS) == set(Timer)
-    assert actions.MAX_KEY_BYTES == commands.MAX_KEY_BYTES
-    assert actions.MAX_VALUE_BYTES == commands.MAX_VALUE_BYTES
+    assert actions.MAX_KEY_BYTES == data.MAX_KEY_BYTES
+    assert actions.MAX_VALUE_BYTES == data.MAX_VALUE_BYTES
     assert [one.name for one in SETTINGS.fields] == [one.name for one in fields(Settings)]
 
 

@@ -112,7 +112,7 @@ class TestPlantedMistakes:
         assert "checkpoints" in find(SEEDS).problem
 
     def test_a_malformed_command_that_is_not_refused_is_found(self, monkeypatch):
-        monkeypatch.setattr(commands, "_validate_number", lambda *_: None)
+        monkeypatch.setattr(commands, "validate_number", lambda *_: None)
         assert find(SEEDS) is not None
 
     def test_a_log_that_cannot_be_checked_is_a_finding(self, monkeypatch):

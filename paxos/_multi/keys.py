@@ -1,0 +1,126 @@
+"""The keys of the store with their revisions and leases, and how a transaction changes them."""
+
+from collections.abc import Sequence
+from typing import Final, NamedTuple
+
+from paxos._multi.commands import Entry, Found, Result, Status
+from paxos._multi.data import Data, byte_count, bytes_of, covers, to_json
+from paxos._multi.history import Change, History
+from paxos._multi.limits import Limits
+from paxos._multi.transactions import RELATIONS, Comparison, Operation, Txn
+
+ENTRY_OVERHEAD_BYTES: Final = 100
+LEASE_OVERHEAD_BYTES: Final = 32
+
+
+def entry_bytes(key: Data, value: Data, lease: str | None = None) -> int:
+    """Return how much a key counts towards the limit: about its size in a snapshot."""
+    overhead = ENTRY_OVERHEAD_BYTES + (LEASE_OVERHEAD_BYTES if lease else 0)
+    return byte_count(to_json(key)) + byte_count(to_json(value)) + overhead
+
+
+class Lease(NamedTuple):
+    """A lease's time to live, and the stamp of its grant or last renewal (see ``leases``)."""
+
+    ttl_s: int
+    stamp: int
+
+
+class Keys:
+    """The entries and the leases.
+
+    Attributes:
+        revision: 1 plus the number of commands that have changed an entry, as in etcd.
+        leases: the leases that exist, by their IDs.
+        stamp: the last stamp that a lease has got. No stamp is used twice.
+        leased: the keys of each lease. This follows from the entries.
+        history: the changes since the store was loaded. It differs between nodes.
+    """
+
+    def __init__(self, limits: Limits, revision: int = 1) -> None:
+        self.limits = limits
+        self.revision = revision
+        self.entries: dict[Data, Entry] = {}
+        self.byte_count = 0
+        self.leases: dict[str, Lease] = {}
+        self.stamp = 0
+        self.leased: dict[str, set[Data]] = {}
+        self.history = History(limits, revision)
+
+    def find(self, key: Data, end: Data | None = None) -> Found:
+        """Return one key or those of a range, sorted, with their entries."""
+        if end is None:
+            return ((key, self.entries[key]),) if key in self.entries else ()
+        keys = sorted((one for one in self.entries if covers(key, end, one)), key=bytes_of)
+        return tuple((one, self.entries[one]) for one in keys)
+
+    def insert(self, key: Data, entry: Entry) -> int:
+        """Add a key that is missing, and return its size."""
+        size = entry_bytes(key, entry.value, entry.lease)
+        self.entries[key] = entry
+        self.byte_count += size
+        if entry.lease:
+            self.leased[entry.lease].add(key)
+        return size
+
+    def change(self, key: Data, value: Data | None, lease: str | None = None) -> Change:
+        """Write a key, or delete it if ``value`` is ``None``. :meth:`commit` must follow."""
+        old, new, size, revision = self.entries.pop(key, None), None, 0, self.revision + 1
+        if old:
+            size = entry_bytes(key, old.value, old.lease)
+            self.byte_count -= size
+            if old.lease:
+                self.leased[old.lease].remove(key)
+        if value is not None:
+            created, version = (old.created, old.version) if old else (revision, 0)
+            new = Entry(value, created, revision, version + 1, lease or "")
+            size += self.insert(key, new)
+        return Change(key, old, new, size)
+
+    def commit(self, changes: list[Change]) -> None:
+        """Make the changes of one command a new revision, if there are any."""
+        if changes:
+            self.revision += 1
+            self.history.add(changes)
+
+    def transact(self, txn: Txn) -> Result:
+        """Run a transaction. It is refused before its first write or not at all."""
+        holds = all(map(self._holds, txn.comparisons))
+        operations = txn.then if holds else txn.otherwise
+        if any(one.lease and one.lease not in self.leases for one in operations):
+            return Result(Status.NO_LEASE, self.revision)
+        if not self.has_room(operations):
+            return Result(Status.STORE_FULL, self.revision)
+        changes, parts = [], []
+        for one in operations:
+            parts.append(self.find(one.key, one.end))
+            if one.op == "put":
+                changes.append(self.change(one.key, one.value, one.lease))
+            elif one.op == "delete":
+                changes += [self.change(key, None) for key, _ in parts[-1]]
+        self.commit(changes)
+        status = Status.OK if holds else Status.MISMATCH
+        deleted_count = sum(change.new is None for change in changes)
+        return Result(status, self.revision, parts=tuple(parts), deleted_count=deleted_count)
+
+    def _holds(self, comparison: Comparison) -> bool:
+        key, field, relation, expected = comparison
+        entry, holds = self.entries.get(key), RELATIONS[relation]
+        if isinstance(expected, int):
+            return holds(getattr(entry, field) if entry else 0, expected)
+        if field == "lease":
+            return holds(int((entry and entry.lease) or "0", 16), int(expected or "0", 16))
+        return entry is not None and holds(bytes_of(entry.value), bytes_of(expected))
+
+    def has_room(self, operations: Sequence[Operation]) -> bool:
+        """Return whether the store is within its limit after these operations."""
+        puts = [one for one in operations if one.value is not None]
+        size = self.byte_count + sum(
+            entry_bytes(one.key, one.value or "", one.lease) for one in puts
+        )
+        if size > self.limits.store_bytes:
+            # The entries that are overwritten or deleted make room. Two ranges may overlap.
+            writes = [one for one in operations if one.op != "get"]
+            gone = dict(pair for one in writes for pair in self.find(one.key, one.end))
+            size -= sum(entry_bytes(key, old.value, old.lease) for key, old in gone.items())
+        return size <= self.limits.store_bytes

@@ -1,0 +1,18 @@
+"""Commands on a store without a cluster."""
+
+from paxos._multi.commands import Command
+from paxos._multi.transactions import Operation, Txn
+
+
+def run(store, op, key="", value=None, **arguments):
+    """Run the next command of the session ``alice``."""
+    number = store.sessions.get("alice", (0,))[0] + 1
+    return store.run(Command("alice", number, op, key, value, **arguments))
+
+
+def put(key, value, lease=None):
+    return Operation("put", key, value, lease=lease)
+
+
+def transact(store, *operations):
+    return run(store, "txn", txn=Txn(then=operations))
