@@ -37,7 +37,8 @@ def test_manual_run_has_delivery_buttons_and_a_status_line(terminal, browser, op
         held.locator(".prepare", has_text="n1 → n2").get_by_role("button").click()
         expect(held.locator(".promise")).to_contain_text("n2 → n1")
         expect(status).to_contain_text("manual delivery")
-        held.locator(".held-timer", has_text="n1").first.get_by_role("button").click()
+        timer = "n1's timer 'resend'" if option else "n1's timer 'patience'"
+        held.locator(".held-timer", has_text=timer).get_by_role("button").click()
         # A leader resends its Prepare, and a proposer backs off.
         expect(held).to_contain_text("Prepare n1 → n2" if option else "timer 'retry'")
         terminal.done("kill n2 n3")
