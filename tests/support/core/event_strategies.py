@@ -88,6 +88,7 @@ _results = st.fixed_dictionaries(
 KINDS: dict[str, st.SearchStrategy[Any]] = {
     "int": _ints,
     "instance": st.integers(1, 3),
+    "key": _texts | st.just({"base64": "/w=="}),
     "bool": st.booleans(),
     "text": _texts,
     "node": _nodes | st.just("orchestrator"),
