@@ -1,45 +1,47 @@
-"""The limit on the memory that replies to range requests take.
+"""The limit on the memory that replies with many keys take.
 
-A range of a few bytes can ask for the whole store. Its data then takes memory in two stages:
+A request of a few bytes can read or delete the whole store. Its data takes memory in two stages:
 
-1. The result refers to every key in the range, even if the request asks for only a few of them. Its
+1. The result refers to every key in a range, even if the request asks for only a few of them. Its
    size is unknown until the command is applied, so the *number* of ranges in this stage is limited.
 2. gRPC keeps the serialised reply until the client has read it, which a slow client can delay. The
    total *size* of the replies in this stage is limited.
 
-A range reserves its space for stage 2 before it enters stage 1. It therefore holds no data while it
-waits, and slow clients cannot block the ranges whose replies are small.
+A request reserves its space for stage 2 before it enters stage 1. It therefore holds no data while
+it waits, and slow clients cannot block the requests whose replies are small. It is not known in
+advance which branch of a transaction will run, so the larger one counts.
 """
 
 import asyncio
+import contextlib
 from collections.abc import Awaitable, Callable
-from typing import Any, Final, TypeVar
+from typing import Final
 
-import grpc
 from google.protobuf.message import Message
 
-from node._multi import kv_codec
+from node._multi.kv_calls import Context
+from node._multi.kv_codec import Part, Request, bounds, branches
+from node._multi.kv_responses import MAX_TXN_REPLY_BYTES, reply_lost, reply_too_large
 from node.wire import _kv_pb2 as wire
 from paxos._multi.calls import CallRefused
-from paxos._multi.data import NO_END, bytes_of, covers
+from paxos._multi.commands import WRITES, Command, Result
+from paxos._multi.data import bytes_of, covers
 from paxos._multi.store import Store
+from paxos._multi.transactions import MAX_RANGE_COUNT
 
-MAX_RUNNING_RANGE_COUNT: Final = 4
+MAX_RUNNING_RANGE_COUNT: Final = MAX_RANGE_COUNT
+"""Enough for the ranges of any one transaction."""
 MAX_REPLY_BYTES: Final = 32 * 1024 * 1024
 """The total size of large replies. One reply that outgrew its reservation may exceed it."""
 SMALL_REPLY_BYTES: Final = 36 * 1024
 """A reply up to this size needs no reservation. Every reply about a single key is this small."""
 
-_ENTRY_FRAMING_BYTES: Final = 48
+_ENTRY_FRAMING_BYTES: Final = 56
 """An upper bound on what an entry adds to a reply besides its key and value."""
-
-_Context = grpc.aio.ServicerContext[Any, Any]
-_Request = TypeVar("_Request", bound=Message)
-_Respond = Callable[[_Request, _Context], Awaitable[Message]]
 
 
 class ReplyBudget:
-    """The space for one node's replies. Ranges get it in the order of their arrival.
+    """The space for one node's replies. Requests get it in the order of their arrival.
 
     Args:
         store: returns the node's current store, from which the size of a reply is estimated.
@@ -50,39 +52,59 @@ class ReplyBudget:
         self._store = store
         self._default_timeout_s = default_timeout_s
         self._running = asyncio.Semaphore(MAX_RUNNING_RANGE_COUNT)
+        self._running_queue = asyncio.Lock()
         self._queue = asyncio.Lock()
         self._released = asyncio.Event()
         self._reserved_bytes = 0
 
-    def limit(self, respond: _Respond[_Request]) -> _Respond[_Request]:
-        """Wrap a handler, so that its ranges wait for space or raise ``CallRefused``."""
+    async def run(
+        self,
+        request: Request,
+        command: Command,
+        context: Context,
+        respond: Callable[[], Awaitable[tuple[Result, Message]]],
+    ) -> Message:
+        """Wait for space, and then return the response from ``respond``, which runs the command."""
+        if command.txn is None and command.op != "range":
+            return (await respond())[1]
+        both, store = branches(request), self._store()
+        estimate_bytes = max(sum(_estimate_bytes(one, store) for one in parts) for parts in both)
+        if estimate_bytes > MAX_TXN_REPLY_BYTES:
+            raise reply_too_large()
+        reserved_bytes = _counted(estimate_bytes)
+        range_count = max(sum(bounds(one)[1] is not None for one in parts) for parts in both)
+        with contextlib.ExitStack() as running:
+            await self._admit(reserved_bytes, range_count, running, context)
+            result, response = await respond()
+        # The reply is larger than its estimate if the store has grown.
+        if (extra_bytes := _counted(response.ByteSize()) - reserved_bytes) > 0:
+            # Waiting would keep the reply in memory.
+            if self._reserved_bytes <= MAX_REPLY_BYTES:
+                self._reserve(extra_bytes)
+            elif command.op in WRITES:
+                raise reply_lost(result, "this node has no memory left for the reply")
+            else:
+                raise _busy()
+        return response
 
-        async def respond_within_budget(request: _Request, context: _Context) -> Message:
-            if not (isinstance(request, wire.RangeRequest) and request.range_end):
-                return await respond(request, context)
-            reserved_bytes = await self._admit(request, context)
-            try:
-                response = await respond(request, context)
-            finally:
-                self._running.release()
-            self._extend(reserved_bytes, _counted(response.ByteSize()))
-            return response
-
-        return respond_within_budget
-
-    async def _admit(self, request: wire.RangeRequest, context: _Context) -> int:
-        """Wait until a range may run, and return how many bytes it has reserved."""
-        size_bytes = _counted(_estimate_bytes(request, self._store()))
+    async def _admit(
+        self, size_bytes: int, range_count: int, running: contextlib.ExitStack, context: Context
+    ) -> None:
+        """Wait until a request may run. Its ranges count until ``running`` is closed."""
         # gRPC cancels this task at the deadline, if the call has one.
         timeout_s = self._default_timeout_s if context.time_remaining() is None else None
         try:
             async with asyncio.timeout(timeout_s):
                 if size_bytes:
                     await self._wait_and_reserve(size_bytes)
-                await self._running.acquire()
+                if range_count:
+                    # Without the lock, two transactions could each hold half and wait for ever.
+                    async with self._running_queue:
+                        for _ in range(range_count):
+                            await self._running.acquire()
+                            running.callback(self._running.release)
         except TimeoutError:
             raise _busy() from None
-        return size_bytes
 
     async def _wait_and_reserve(self, size_bytes: int) -> None:
         async with self._queue:
@@ -90,15 +112,6 @@ class ReplyBudget:
                 self._released.clear()
                 await self._released.wait()
             self._reserve(size_bytes)
-
-    def _extend(self, reserved_bytes: int, size_bytes: int) -> None:
-        """Reserve the rest of a reply that is larger than its estimate, because the store grew."""
-        if size_bytes <= reserved_bytes:
-            return
-        # Waiting would keep the reply in memory. A read has no effect, so it can still be refused.
-        if self._reserved_bytes > MAX_REPLY_BYTES:
-            raise _busy()
-        self._reserve(size_bytes - reserved_bytes)
 
     def _reserve(self, size_bytes: int) -> None:
         def release(_task: object) -> None:
@@ -112,20 +125,24 @@ class ReplyBudget:
         self._reserved_bytes += size_bytes
 
 
-def _estimate_bytes(request: wire.RangeRequest, store: Store) -> int:
+def _estimate_bytes(request: Part, store: Store) -> int:
     """Return an upper bound on the size of the entries with which this store would reply."""
-    command = kv_codec.range_command(request)
-    if request.count_only or store.byte_count <= SMALL_REPLY_BYTES:
+    if isinstance(request, wire.RangeRequest):
+        has_entries, has_values = not request.count_only, not request.keys_only
+        limit = max(request.limit, 0)
+    else:
+        has_entries, has_values, limit = request.prev_kv, True, 0
+    if not has_entries:
         return 0
-    first, end, has_values = command.key, command.end, not request.keys_only
+    first, end = bounds(request)
     sizes = [
         _ENTRY_FRAMING_BYTES
         + len(bytes_of(key))
         + (len(bytes_of(entry.value)) if has_values else 0)
-        for key, entry in store.entries.items()
-        if covers(first, end or NO_END, key)
+        for key, entry in (store.find(first) if end is None else store.entries.items())
+        if covers(first, end, key)
     ]
-    return sum(sorted(sizes)[-request.limit :] if request.limit > 0 else sizes)
+    return sum(sorted(sizes)[-limit:] if limit else sizes)
 
 
 def _counted(size_bytes: int) -> int:

@@ -73,12 +73,15 @@ class KeyValue(_message.Message):
     MOD_REVISION_FIELD_NUMBER: _builtins.int
     VERSION_FIELD_NUMBER: _builtins.int
     VALUE_FIELD_NUMBER: _builtins.int
+    LEASE_FIELD_NUMBER: _builtins.int
     key: _builtins.bytes
     create_revision: _builtins.int
     mod_revision: _builtins.int
     version: _builtins.int
     """The number of writes since the key was created."""
     value: _builtins.bytes
+    lease: _builtins.int
+    """The lease with which the key will be deleted, or 0."""
     def __init__(
         self,
         *,
@@ -87,10 +90,11 @@ class KeyValue(_message.Message):
         mod_revision: _builtins.int = ...,
         version: _builtins.int = ...,
         value: _builtins.bytes = ...,
+        lease: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["create_revision", b"create_revision", "key", b"key", "mod_revision", b"mod_revision", "value", b"value", "version", b"version"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["create_revision", b"create_revision", "key", b"key", "lease", b"lease", "mod_revision", b"mod_revision", "value", b"value", "version", b"version"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -154,21 +158,17 @@ class RangeRequest(_message.Message):
     """
     limit: _builtins.int
     revision: _builtins.int
-    """Refused."""
+    """Only the current revision can be read."""
     sort_order: Global___RangeRequest.SortOrder.ValueType
     sort_target: Global___RangeRequest.SortTarget.ValueType
     serializable: _builtins.bool
-    """Refused."""
+    """The answer is linearizable in either case."""
     keys_only: _builtins.bool
     count_only: _builtins.bool
     min_mod_revision: _builtins.int
-    """Refused."""
     max_mod_revision: _builtins.int
-    """Refused."""
     min_create_revision: _builtins.int
-    """Refused."""
     max_create_revision: _builtins.int
-    """Refused."""
     def __init__(
         self,
         *,
@@ -205,7 +205,7 @@ class RangeResponse(_message.Message):
     more: _builtins.bool
     """Whether the limit cut off some keys."""
     count: _builtins.int
-    """The number of keys in the range, regardless of the limit."""
+    """The number of keys in the range, regardless of the limit and the filters."""
     @_builtins.property
     def header(self) -> Global___ResponseHeader: ...
     @_builtins.property
@@ -239,7 +239,6 @@ class PutRequest(_message.Message):
     key: _builtins.bytes
     value: _builtins.bytes
     lease: _builtins.int
-    """Refused."""
     prev_kv: _builtins.bool
     ignore_value: _builtins.bool
     """Refused."""
@@ -296,7 +295,6 @@ class DeleteRangeRequest(_message.Message):
     PREV_KV_FIELD_NUMBER: _builtins.int
     key: _builtins.bytes
     range_end: _builtins.bytes
-    """Refused."""
     prev_kv: _builtins.bool
     def __init__(
         self,
@@ -352,20 +350,14 @@ class Compare(_message.Message):
         DESCRIPTOR: _descriptor.EnumDescriptor
         EQUAL: Compare._CompareResult.ValueType  # 0
         GREATER: Compare._CompareResult.ValueType  # 1
-        """Refused."""
         LESS: Compare._CompareResult.ValueType  # 2
-        """Refused."""
         NOT_EQUAL: Compare._CompareResult.ValueType  # 3
-        """Refused."""
 
     class CompareResult(_CompareResult, metaclass=_CompareResultEnumTypeWrapper): ...
     EQUAL: Compare.CompareResult.ValueType  # 0
     GREATER: Compare.CompareResult.ValueType  # 1
-    """Refused."""
     LESS: Compare.CompareResult.ValueType  # 2
-    """Refused."""
     NOT_EQUAL: Compare.CompareResult.ValueType  # 3
-    """Refused."""
 
     class _CompareTarget:
         ValueType = _typing.NewType("ValueType", _builtins.int)
@@ -378,7 +370,6 @@ class Compare(_message.Message):
         MOD: Compare._CompareTarget.ValueType  # 2
         VALUE: Compare._CompareTarget.ValueType  # 3
         LEASE: Compare._CompareTarget.ValueType  # 4
-        """Refused."""
 
     class CompareTarget(_CompareTarget, metaclass=_CompareTargetEnumTypeWrapper): ...
     VERSION: Compare.CompareTarget.ValueType  # 0
@@ -386,7 +377,6 @@ class Compare(_message.Message):
     MOD: Compare.CompareTarget.ValueType  # 2
     VALUE: Compare.CompareTarget.ValueType  # 3
     LEASE: Compare.CompareTarget.ValueType  # 4
-    """Refused."""
 
     RESULT_FIELD_NUMBER: _builtins.int
     TARGET_FIELD_NUMBER: _builtins.int
@@ -405,7 +395,6 @@ class Compare(_message.Message):
     mod_revision: _builtins.int
     value: _builtins.bytes
     lease: _builtins.int
-    """Refused."""
     range_end: _builtins.bytes
     """Refused."""
     def __init__(
@@ -499,25 +488,19 @@ Global___ResponseOp: _TypeAlias = ResponseOp  # noqa: Y015
 
 @_typing.final
 class TxnRequest(_message.Message):
-    """Compare-and-swap. All three parts name the same key."""
-
     DESCRIPTOR: _descriptor.Descriptor
 
     COMPARE_FIELD_NUMBER: _builtins.int
     SUCCESS_FIELD_NUMBER: _builtins.int
     FAILURE_FIELD_NUMBER: _builtins.int
     @_builtins.property
-    def compare(self) -> _containers.RepeatedCompositeFieldContainer[Global___Compare]:
-        """One comparison."""
-
+    def compare(self) -> _containers.RepeatedCompositeFieldContainer[Global___Compare]: ...
     @_builtins.property
     def success(self) -> _containers.RepeatedCompositeFieldContainer[Global___RequestOp]:
-        """One put or one delete."""
+        """The operations that run if all comparisons hold."""
 
     @_builtins.property
-    def failure(self) -> _containers.RepeatedCompositeFieldContainer[Global___RequestOp]:
-        """Nothing, or one get."""
-
+    def failure(self) -> _containers.RepeatedCompositeFieldContainer[Global___RequestOp]: ...
     def __init__(
         self,
         *,

@@ -50,16 +50,16 @@ def call(
         future = send.future(
             message.SerializeToString(), timeout=request.timeout_s, metadata=metadata
         )
-    except ValueError as error:  # A number is out of range, or the channel is closed.
+    except ValueError as error:  # A number or a text is invalid, or the channel is closed.
         answer(KvReply("failed", reason=f"the request was not sent: {error}"))
         return
     future.add_done_callback(lambda done: answer(_reply(request, done)))
 
 
 def _encode(request: KvRequest) -> tuple[str, Message]:
-    key = _bytes(request.key)
+    key = request.key.encode()
     get = wire.RangeRequest(key=key)
-    put = wire.PutRequest(key=key, value=_bytes(request.value or ""), prev_kv=True)
+    put = wire.PutRequest(key=key, value=(request.value or "").encode(), prev_kv=True)
     delete = wire.DeleteRangeRequest(key=key, prev_kv=True)
     if request.op != "cas":
         return {
@@ -69,7 +69,7 @@ def _encode(request: KvRequest) -> tuple[str, Message]:
         }[request.op]
     target, field = _COMPARED[request.compare or "value"]
     expected = request.expected
-    operand: dict[str, Any] = {field: _bytes(expected) if isinstance(expected, str) else expected}
+    operand: dict[str, Any] = {field: expected.encode() if isinstance(expected, str) else expected}
     if request.value is None:
         then = wire.RequestOp(request_delete_range=delete)
     else:
@@ -79,11 +79,6 @@ def _encode(request: KvRequest) -> tuple[str, Message]:
         success=[then],
         failure=[wire.RequestOp(request_range=get)],
     )
-
-
-def _bytes(text: str) -> bytes:
-    # Let the node refuse a text that is not Unicode, as it does for any client.
-    return text.encode(errors="surrogatepass")
 
 
 def _reply(request: KvRequest, future: Any) -> KvReply:

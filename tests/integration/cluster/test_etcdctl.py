@@ -148,7 +148,6 @@ def test_output_and_exit_codes_equal_those_of_etcd(folder, endpoints):
     ("command", "words"),
     [
         ("get fruit --rev 2", "RangeRequest.revision is not supported"),
-        ("del dir/ --prefix", "delete one key at a time"),
         ("lease grant 60", "Lease/LeaseGrant is not supported"),
         ("member remove 1", "Cluster/MemberRemove is not supported"),
         ("watch fruit", ""),
