@@ -113,7 +113,7 @@ def watch_event(number: int, watch: Watch, reply: WatchReply) -> Line:
         "watch": number,
         "key": packed(watch.key),
         **end,
-        "after": reply.after,
+        "since": reply.after,
         "through": reply.through,
         "first": reply.changes[0][0],
         "change_count": len(rows),
