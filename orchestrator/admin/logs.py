@@ -15,6 +15,7 @@ from orchestrator.backends.docker.engine import connect
 from orchestrator.backends.docker.logs import ContainerFollower
 from orchestrator.backends.log_files import FileFollower, read_lines
 from orchestrator.backends.rpc import at_once
+from orchestrator.console._multi.upkeep import UpkeepFilter
 from orchestrator.console.narrator import LEVELS
 from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
@@ -44,6 +45,8 @@ class Printer:
         self._raw = raw
         self._lock = threading.Lock()
         self._waiting: list[Line] = []
+        self._upkeep = UpkeepFilter()
+        self._has_hidden_upkeep = False
 
     def put(self, lines: list[Line]) -> None:
         """Queue events for printing. Thread-safe."""
@@ -60,8 +63,17 @@ class Printer:
                 print(encode(line).decode("utf-8"), end="", flush=True)
             return
         shown = [line for line in lines if LEVELS[level_of(line)] <= self._detail]
+        if not self._detail:
+            shown = self._without_upkeep(shown)
         for bundle in _last(list(bundled(shown)), last_count):
             self._print(bundle.lines[0], bundle.text)
+
+    def _without_upkeep(self, lines: list[Line]) -> list[Line]:
+        kept = [line for line in lines if not self._upkeep.matches(line)]
+        if len(kept) < len(lines) and not self._has_hidden_upkeep:
+            self._has_hidden_upkeep = True
+            self._console.print(Text("[not shown: lease renewals and pulses; use -v]", "dim"))
+        return kept
 
     def _print(self, line: Line, sentence: str) -> None:
         at = time.strftime("%H:%M:%S", time.localtime(line["at_ns"] // 1_000_000_000))

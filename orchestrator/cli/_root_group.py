@@ -21,7 +21,7 @@ _GROUPS: Final = {
     "Manage a live cluster": "status state logs recover replace down clean",
     "Live cluster: propose and wait": "propose await learned wait measure configure",
     "Live cluster: key-value store (start with `up --protocol multi`)": (
-        "put get delete cas retry workload applied"
+        "put get delete cas lock renew unlock watch retry workload applied"
     ),
     "Live cluster: node faults": "kill stop start restart pause resume power-loss failpoint exits",
     "Live cluster: network faults": (

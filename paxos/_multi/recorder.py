@@ -21,7 +21,7 @@ from paxos._multi import effects, messages
 from paxos._multi.commands import Command, Found, Name, Result, decode_batch
 from paxos._multi.data import Data, packed, to_json
 from paxos._multi.records import Checkpoint, Pairs, Record
-from paxos._multi.transactions import Comparison, Operation
+from paxos._multi.transactions import Comparison, Operation, Txn
 from paxos._multi.watches import Watch, WatchReply
 from paxos.events import Line, logged_value
 from paxos.protocol import AcceptorRecord, Ignore, NodeId, RoundRecord, node_name
@@ -226,13 +226,20 @@ def _received(command: Command, causes: Mapping[Name, str]) -> Line:
     for name in ("value", "expected"):
         if isinstance(line.get(name), str):
             line[name] = logged_value(line[name])
-    if (txn := command.txn) is not None:
-        logged = (fields for part in line["txn"].values() for fields in part)
-        parts: list[Comparison | Operation] = [*txn.comparisons, *txn.then, *txn.otherwise]
-        for one, fields in zip(parts, logged, strict=True):
-            fields.update(_logged_values(one))
+    if command.txn is not None:
+        line["txn"] = logged_txn(command.txn)
     if command.name in causes:
         line["cause"] = causes[command.name]
+    return line
+
+
+def logged_txn(txn: Txn) -> Line:
+    """Return a transaction for an event, with a digest in place of each long or binary value."""
+    line = txn.fields()
+    logged = (fields for part in line.values() for fields in part)
+    parts: list[Comparison | Operation] = [*txn.comparisons, *txn.then, *txn.otherwise]
+    for one, fields in zip(parts, logged, strict=True):
+        fields.update(_logged_values(one))
     return line
 
 

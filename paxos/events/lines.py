@@ -359,19 +359,20 @@ _is_operation: Final = _object(
     end=_is_key,
     lease=_is_text,
 )
+_is_txn: Final = _object(
+    {
+        "comparisons": lambda part: _is_list_of(_is_comparison, part),
+        "then": lambda part: _is_list_of(_is_operation, part),
+        "otherwise": lambda part: _is_list_of(_is_operation, part),
+    }
+)
 _is_command: Final = _object(
     _NAME | {"op": _is_text, "key": _is_text},
     value=_is_value,
     compare=_is_text,
     expected=_is_expected,
     end=_is_text,
-    txn=_object(
-        {
-            "comparisons": lambda part: _is_list_of(_is_comparison, part),
-            "then": lambda part: _is_list_of(_is_operation, part),
-            "otherwise": lambda part: _is_list_of(_is_operation, part),
-        }
-    ),
+    txn=_is_txn,
     lease=_is_text,
     ttl_s=_is_int,
     cause=_is_line_id,
@@ -411,6 +412,7 @@ KINDS: Final[dict[str, Callable[[Any], bool]]] = {
     "slot": lambda value: _is_int(value) and value >= 0,
     "pairs": _lists(_is_pair),
     "expected": _is_expected,
+    "txn": _is_txn,
     "commands": _lists(_is_command),
     "results": _lists(_is_result),
     "object": lambda value: isinstance(value, dict | list),

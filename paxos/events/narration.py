@@ -11,6 +11,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import Any, Final
 
+from paxos.events._multi.commands import binary_size, lease_text, txn_text
 from paxos.events._multi.slots import slot_name
 from paxos.events._wording import display_text
 from paxos.events.lines import CATALOGUE, LONG_VALUE_BYTES, Line, node_key
@@ -84,11 +85,15 @@ def show(path: str, field: Any) -> str:
     if path.rsplit(".", 1)[-1] in _QUOTED or (path == "expected" and not isinstance(field, int)):
         if isinstance(field, dict) and {"bytes", "sha256"} <= field.keys():
             return f"a value of {field['bytes']} bytes (sha256 {str(field['sha256'])[:8]}…)"
+        if isinstance(field, dict) and "base64" in field:
+            return f"binary data of {binary_size(field)} bytes"
         # Escape quotes so that the value cannot end its quotation. Use `str`, because an
         # untrusted log can hold any type in nested state that the schema does not check.
         return "'" + _printable(str(field).replace("\\", "\\\\").replace("'", "\\'")) + "'"
     if path in {"commands", "results"} and isinstance(field, list):
         return _batch(path, field)
+    if path == "txn" and isinstance(field, dict):
+        return _printable(txn_text(field, _command_value, " = "))
     if field == []:
         return "nobody"
     if isinstance(field, list):
@@ -106,6 +111,10 @@ def _batch(path: str, entries: list[Line]) -> str:
     if path == "results":
         text = f"{show('status', first.get('status'))} at revision {first.get('revision')}"
         text += " (the stored result of an earlier attempt)" if first.get("repeated") else ""
+    elif "txn" in first:
+        text = show("txn", first["txn"])
+    elif on_lease := lease_text(first):
+        text = _printable(on_lease)
     else:
         text = f"{show('op', first.get('op'))} {show('key', first.get('key'))}"
         text += f" = {_command_value(first['value'])}" if "value" in first else ""

@@ -26,6 +26,7 @@ class FileNames(Names):
     doubtful: set[str] = field(default_factory=set)
     requests: set[str] = field(default_factory=set, init=False)
     _writes: set[str] = field(default_factory=set, init=False)
+    _holders: set[str] = field(default_factory=set, init=False)
 
     @classmethod
     def of(cls, names: Names) -> "FileNames":
@@ -60,15 +61,21 @@ class FileNames(Names):
     def _take_client(self, step: DataNode, action: Request | Retry | Workload | Replace) -> None:
         if isinstance(action, Retry):
             self.need(step, self._writes, "earlier put, delete or cas", action.of)
+        if isinstance(action, Request) and action.holder is not None:
+            if action.op == "lock":
+                self._holders.add(action.holder)
+            self.need(step, self._holders, "holder of an earlier lock", action.holder)
         if action.name in self.operations:
             raise step.error(f"duplicate request name {action.name!r}: give each its own `name`")
         if not action.name:
             return
         self.operations.add(action.name)
-        if isinstance(action, Request | Retry):
+        # The reply to a watch is logged only by its node, so `answer` cannot check it.
+        op = action.op if isinstance(action, Request) else None
+        if isinstance(action, Request | Retry) and op != "watch":
             self.requests.add(action.name)
-            if isinstance(action, Retry) or action.op != "get":
-                self._writes.add(action.name)
+        if isinstance(action, Retry) or op in {"put", "delete", "cas"}:
+            self._writes.add(action.name)
 
     def need(
         self, place: DataNode, known: set[str], gives: str, *names: str, words: tuple[str, ...] = ()

@@ -168,7 +168,8 @@ function objects(required, optional = {}) {
 }
 
 const COMMAND_NAME = { session: "text", number: "int" };
-const isEntry = objects({ value: "value", created: "int", modified: "int", version: "int" });
+const isEntry = objects({ value: "value", created: "int", modified: "int", version: "int" }, { lease: "text" });
+const isBinary = objects({ base64: "text" });
 
 /** @type {Record<string, (field: any) => boolean>} */
 const KINDS = {
@@ -207,8 +208,14 @@ const KINDS = {
   slot: (field) => KINDS.int(field) && field >= 0,
   pairs: lists(objects({ slot: "instance", ballot: "ballot", value: "value" })),
   expected: (field) => KINDS.value(field) || KINDS.int(field),
-  commands: lists(objects({ ...COMMAND_NAME, op: "text", key: "text" }, { value: "value", compare: "text", expected: "expected", end: "text", cause: "line" })),
-  results: lists(objects({ ...COMMAND_NAME, status: "text", revision: "int", found: "bool" }, { entry: "entry", key_count: "int", digest: "text", repeated: "bool" })),
+  key: (field) => isText(field) || isBinary(field),
+  data: (field) => KINDS.value(field) || isBinary(field),
+  operand: (field) => Number.isInteger(field) || KINDS.data(field),
+  comparisons: lists(objects({ key: "key", field: "text", relation: "text", expected: "operand" })),
+  operations: lists(objects({ op: "text", key: "key" }, { value: "data", end: "key", lease: "text" })),
+  txn: objects({ comparisons: "comparisons", then: "operations", otherwise: "operations" }),
+  commands: lists(objects({ ...COMMAND_NAME, op: "text", key: "text" }, { value: "value", compare: "text", expected: "expected", end: "text", txn: "txn", lease: "text", ttl_s: "int", cause: "line" })),
+  results: lists(objects({ ...COMMAND_NAME, status: "text", revision: "int", found: "bool" }, { entry: "entry", deleted_count: "int", lease: "text", ttl_s: "int", lease_count: "int", key_count: "int", digest: "text", repeated: "bool" })),
   object: (field) => typeof field === "object" && field !== null,
 };
 

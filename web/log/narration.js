@@ -4,6 +4,7 @@
 /** @import {Line, Catalogue} from "./types.d.ts" */
 
 import { slotName, withSlotNames } from "../multi/slots.js";
+import { binarySize, leaseText, txnText } from "./commands.js";
 import { equal, nodeKey } from "./lines.js";
 import { logWords } from "./words.js";
 
@@ -65,11 +66,13 @@ function choiceFor(catalogue, line) {
 export function show(path, field) {
   const isQuoted = QUOTED.has(path.slice(path.lastIndexOf(".") + 1)) || (path === "expected" && typeof field !== "number");
   if (isQuoted && field !== null) {
+    if (typeof field === "object" && "base64" in field) return logWords.binary(binarySize(field));
     if (typeof field === "object") return logWords.longValue(field.bytes, field.sha256.slice(0, 8));
     // Escape quotes, so that the value cannot end its own quotation.
     return `'${printable(field.replace(/[\\']/g, "\\$&"))}'`;
   }
   if (field === null) return logWords.nothing;
+  if (path === "txn") return printable(txnText(field, commandValue, " = "));
   if (Array.isArray(field)) {
     if (path === "commands" || path === "results") return batch(path, field);
     if (field.length === 0) return logWords.nobody;
@@ -86,13 +89,22 @@ export function show(path, field) {
 function batch(path, entries) {
   if (entries.length === 0) return logWords.nothing;
   const first = entries[0];
-  const size = typeof first.value === "string" ? new TextEncoder().encode(first.value).length : 0;
-  const value = "value" in first ? ` = ${size > LONG_VALUE_BYTES ? logWords.sizedValue(size) : show("value", first.value)}` : "";
-  const text =
-    path === "results"
-      ? logWords.result(show("status", first.status), first.revision, first.repeated === true)
-      : `${show("op", first.op)} ${show("key", first.key)}${value}`;
+  const text = path === "results" ? logWords.result(show("status", first.status), first.revision, first.repeated === true) : commandText(first);
   return entries.length === 1 ? text : logWords.andMore(text, entries.length - 1);
+}
+
+/** @param {any} command */
+function commandText(command) {
+  if ("txn" in command) return show("txn", command.txn);
+  const onLease = leaseText(command);
+  if (onLease !== null) return printable(onLease);
+  return `${show("op", command.op)} ${show("key", command.key)}${"value" in command ? ` = ${commandValue(command.value)}` : ""}`;
+}
+
+/** Quote a command's value, or give only its size if it is long. @param {any} value @returns {string} */
+function commandValue(value) {
+  const size = typeof value === "string" ? new TextEncoder().encode(value).length : 0;
+  return size > LONG_VALUE_BYTES ? logWords.sizedValue(size) : show("value", value);
 }
 
 /**

@@ -47,6 +47,8 @@ export const logWords = {
   longValue: (bytes, digest) => `a value of ${bytes} bytes (sha256 ${digest}…)`,
   /** @param {number} bytes */
   sizedValue: (bytes) => `a value of ${bytes} bytes`,
+  /** @param {number} bytes */
+  binary: (bytes) => `binary data of ${bytes} bytes`,
   /** The result of a Multi-Paxos command. @param {string} status @param {number} revision @param {boolean} isRepeated */
   result: (status, revision, isRepeated) =>
     `${status} at revision ${revision}${isRepeated ? " (the stored result of an earlier attempt)" : ""}`,

@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from orchestrator.console._multi.labels import batch_label, counted, slot_range
+from orchestrator.console._multi.upkeep import is_upkeep
 from paxos.events import Line, line_id
 from paxos.events._multi.slots import slot_name
 from paxos.lab._multi.replace_interface import READ_KEY
@@ -13,6 +14,8 @@ from paxos.lab._multi.workload import CLIENT_PREFIX
 FATES: Final = {"message_held": "held", "message_dropped": "lost"}
 REPLACEMENT: Final = "replacement"
 """The name under which the reads of replacements count as a workload, so that they get no rows."""
+UPKEEP: Final = "upkeep"
+"""The same for pulses and for the renewals of external clients."""
 
 
 def kind_of(event: Line, suffix: str) -> str | None:
@@ -29,6 +32,8 @@ def workload_of(invoked: Line) -> str | None:
 
 
 def _external_workload(command: Line) -> str | None:
+    if is_upkeep(command):
+        return UPKEEP
     return REPLACEMENT if (command["op"], command["key"]) == ("get", READ_KEY) else None
 
 
@@ -79,7 +84,9 @@ class Facts:
     def label(self, value: object) -> str:
         """Return the short name of a logged batch."""
         commands = self.commands(value)
-        return "an earlier batch" if commands is None else batch_label(commands)
+        if commands is None:
+            return "an earlier batch"
+        return batch_label(sorted(commands, key=is_upkeep))
 
     def workload_of_command(self, command: Line) -> str | None:
         """Return the workload that sent a command, if any."""
@@ -90,7 +97,7 @@ class Facts:
         found = [self.workload_of_command(one) for one in self.commands(value) or ()]
         if not found or not all(found):
             return None
-        return next((one for one in found if one != REPLACEMENT), REPLACEMENT)
+        return min(found, key=lambda one: (one == UPKEEP, one == REPLACEMENT))
 
     def workload_summary(self, workload: str) -> str:
         """Describe a workload's calls, their results, and the slots that they filled."""

@@ -13,7 +13,14 @@ from typing import Final
 
 from orchestrator.console._flow import CRASHES, Kind, Row, names
 from orchestrator.console._multi import labels
-from orchestrator.console._multi.facts import FATES, REPLACEMENT, Facts, kind_of, workload_of
+from orchestrator.console._multi.facts import (
+    FATES,
+    REPLACEMENT,
+    UPKEEP,
+    Facts,
+    kind_of,
+    workload_of,
+)
 from orchestrator.console._multi.texts import (
     disk_text,
     failure_text,
@@ -260,6 +267,8 @@ class MultiFlow:
                 return self._invoked(event)
             case "commands_received":
                 self._commands |= {(c["session"], c["number"]): c for c in event["commands"]}
+                if UPKEEP in map(self._facts.workload_of_command, event["commands"]):
+                    self._workloads.add(UPKEEP)
                 for admit in (one for one in event["commands"] if one["op"] == "admit"):
                     row = SlotRow(Kind.MESSAGE, labels.command_label(admit), None, "client")
                     row.peers.add(event["node"])
@@ -267,6 +276,10 @@ class MultiFlow:
             case "commands_answered":
                 rows = [self._answered(event["node"], result) for result in event["results"]]
                 return next(filter(None, rows), None)
+            case "watch_replied":
+                row = SlotRow(Kind.MESSAGE, labels.watch_label(event), None, event["node"])
+                row.peers.add("client")
+                return self._append(row)
             case "command_completed" if event["operation"] in self._open_calls:
                 self._open_calls.remove(event["operation"])
                 if event["outcome"] != "ok":
@@ -330,7 +343,7 @@ class MultiFlow:
                 return self._remark_on_reply(event, f"{event['node']} leads")
             case "node_exited" if event["exit_code"] == REFUSED:
                 return self._note(narrate(event), Kind.FAULT)
-            case "leader_resigned":
+            case "leader_resigned" | "leases_timed_out":
                 return self._note(narrate(event))
             case "replacement_started" | "disk_changed" | "replacement_finished":
                 self._workloads.add(REPLACEMENT)

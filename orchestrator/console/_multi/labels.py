@@ -6,6 +6,13 @@ from typing import Final
 
 from paxos._multi.records import ORIGINAL_DISK
 from paxos.events import Line
+from paxos.events._multi.commands import (
+    binary_size,
+    lease_text,
+    main_operation,
+    range_text,
+    txn_text,
+)
 from paxos.events._multi.slots import slot_name
 from paxos.events.narration import show
 
@@ -15,6 +22,9 @@ _DISK_CHARS: Final = 4
 _REFUSALS: Final = {
     "store_full": "refused, the store is full",
     "too_many_sessions": "refused, the store has no room for another session",
+    "no_lease": "refused, the lease does not exist",
+    "lease_exists": "refused, the lease already exists",
+    "too_many_leases": "refused, the store has no room for another lease",
     "superseded": "outcome unknown, its session has sent a later write",
 }
 
@@ -22,7 +32,9 @@ _REFUSALS: Final = {
 def word(text: object) -> str:
     """Return a key or a value: bare if it is one short word, or else quoted and shortened."""
     if isinstance(text, dict):
-        return f"<{text['bytes']:,} bytes>"
+        return f"<{binary_size(text) if 'base64' in text else text['bytes']:,} bytes>"
+    if isinstance(text, bytes):
+        return f"<{len(text):,} bytes>"
     text = str(text)
     if len(text) > _MAX_CHARS:
         return show("value", text[:_MAX_CHARS]) + "..."
@@ -50,6 +62,10 @@ def command_label(command: Line) -> str:
     """Return a command as a client would write it, such as ``put fruit=apple``."""
     if command["op"] == "admit":
         return f"admit {word(command['key'])} on {disk_name(command['value'])}"
+    if "txn" in command:
+        return txn_text(command["txn"], word, "=")
+    if on_lease := lease_text(command):
+        return on_lease
     label = f"{word(command['op'])} {_operands(command)}"
     if "value" not in command and command["op"] == "cas":
         label += " (delete)"
@@ -71,9 +87,28 @@ def batch_label(commands: Sequence[Line]) -> str:
         return "no-op"
     # An admit ends the epoch, so it matters more than the other commands of its batch.
     shown = next((one for one in commands if one["op"] == "admit"), commands[0])
-    first = {name: field for name, field in shown.items() if name != "compare"}
-    label = _operands(first) if first["op"] == "put" else command_label(first)
+    label = _short_label(shown)
     return label if len(commands) == 1 else f"{label} +{len(commands) - 1}"
+
+
+def _short_label(command: Line) -> str:
+    """Return a command without its condition. A transaction shows only its main operation."""
+    if "txn" not in command:
+        plain = {name: field for name, field in command.items() if name != "compare"}
+        return _operands(plain) if plain["op"] == "put" else command_label(plain)
+    txn = command["txn"]
+    main = main_operation(txn["then"] or txn["otherwise"])
+    if not main:
+        return "txn"
+    text = _operands(main) if main["op"] == "put" else f"{main['op']} {range_text(main, word)}"
+    return f"txn {text}" if txn["comparisons"] or len(txn["then"]) > 1 else text
+
+
+def watch_label(replied: Line) -> str:
+    """Describe a ``watch_replied`` event."""
+    count, first = replied["change_count"], replied["first"]
+    changes = f"{counted(count, 'change')}, {'the first ' * (count > 1)}at revision {first}"
+    return f"watch {range_text(replied, word)} after revision {replied['since']}: {changes}"
 
 
 def result_label(command: Line, result: Line) -> str:
@@ -84,6 +119,8 @@ def result_label(command: Line, result: Line) -> str:
         text = _REFUSALS[status]
     elif op == "admit":
         text = "ok" if status == "ok" else "refused, its epoch is over"
+    elif not command["key"]:
+        return f"{_short_label(command)}: {_keyless_result(op, result)}"
     elif status == "mismatch":
         text = "not swapped" + (f", the value is {held}" if held else "")
         text += "" if result["found"] else ", no such key"
@@ -94,3 +131,16 @@ def result_label(command: Line, result: Line) -> str:
     else:
         text = str(held) if op == "get" else f"ok, revision {result['revision']}"
     return f"{command_label(command)}: {text}"
+
+
+def _keyless_result(op: str, result: Line) -> str:
+    """Describe the result of a transaction or of a command on leases."""
+    if result["status"] == "mismatch":
+        return "the lease was renewed" if op == "expire" else "the comparison failed"
+    texts = {
+        "grant": f"lease {result.get('lease')}",
+        "renew": f"ok, {result.get('ttl_s')} s from now",
+        "query": counted(result.get("key_count", 0), "key"),
+        "leases": counted(result.get("lease_count", 0), "lease"),
+    }
+    return texts.get(op, f"ok, revision {result['revision']}")

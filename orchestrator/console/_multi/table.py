@@ -8,10 +8,11 @@ from typing import Final
 from rich.text import Text
 
 from orchestrator.console._flow import names
-from orchestrator.console._multi.facts import REPLACEMENT, Facts
+from orchestrator.console._multi.facts import REPLACEMENT, UPKEEP, Facts
 from orchestrator.console._multi.labels import counted, word
 from orchestrator.utils.wrapping import wrapped
 from paxos._multi.commands import Command
+from paxos._multi.data import bytes_of
 from paxos._multi.messages import epoch_of
 from paxos._multi.store import Store
 from paxos.events import Line
@@ -86,9 +87,14 @@ def closing_table(
     if not values:
         return
     yield Text("Replicated log at the end", "bold cyan")
-    yield from _aligned(_slot_rows(nodes, values, facts), list(nodes), width)
+    shown = {slot: one for slot, one in values.items() if facts.workload_of_batch(one) != UPKEEP}
+    if shown:
+        yield from _aligned(_slot_rows(nodes, shown, facts), list(nodes), width)
     up = {name: node for name, node in nodes.items() if not node.is_down}
     sentences = list(_stores(up, applied, facts)) if is_safe else []
+    if hidden_count := len(values) - len(shown):
+        slots = counted(hidden_count, "slot")
+        sentences.insert(0, f"Not shown: {slots} with only renewals and pulses (use -v).")
     if down := nodes.keys() - up.keys():
         sentences.append(f"Down, and shown as before the crash: {names(down)}")
     for sentence in sentences:
@@ -145,8 +151,8 @@ def _stores(nodes: dict[str, _Node], applied: dict[int, object], facts: Facts) -
             if commands is None:
                 return
             for command in commands:
-                store.run(Command(**command))
-        keys = sorted(store.entries)
+                store.run(Command.from_fields(command))
+        keys = sorted(store.entries, key=bytes_of)
         shown = [f"{word(key)}={word(store.entries[key].value)}" for key in keys[:_MAX_KEY_COUNT]]
         if more := len(keys) - len(shown):
             shown.append(f"and {more:,} more")

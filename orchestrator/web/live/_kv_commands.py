@@ -3,6 +3,7 @@
 import contextlib
 import time
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import Any, Final
 
 from orchestrator.backends._multi.client import replica_state
@@ -13,7 +14,10 @@ from paxos.lab._multi.kv_interface import KvReply, KvRequest
 from paxos.lab._multi.kv_operations import KvOperation
 from paxos.scenario._multi.actions import Applied
 
-CLIENT_VERBS: Final = frozenset({"put", "get", "delete", "cas", "retry", "workload", "replace"})
+CLIENT_VERBS: Final = frozenset(
+    {"put", "get", "delete", "cas", "retry", "workload", "replace"}
+    | {"lock", "renew", "unlock", "watch"}
+)
 """The commands that have a name, and whose result `await` prints."""
 _EXIT_CODES: Final = {"ok": 0, "failed": 1, "unknown": 3}
 _POLL_EVERY_S: Final = 0.05
@@ -65,6 +69,11 @@ def _describe(request: KvRequest, reply: KvReply, node: str) -> str:
     if reply.outcome == "ok":
         return f"{_effect(request, reply)} (revision {reply.revision}, answered by {node})."
     reason = sentence(_NO_REPLY if reply.error_code == "DEADLINE_EXCEEDED" else reply.reason)
+    if request.op == "watch":
+        has_timed_out = reply.error_code == "DEADLINE_EXCEEDED"
+        return (
+            f"The watch at {node} ended: {'no change came in time.' if has_timed_out else reason}"
+        )
     if request.op == "get":
         return f"The read at {node} failed: {reason}"
     if reply.outcome == "failed":
@@ -73,7 +82,11 @@ def _describe(request: KvRequest, reply: KvReply, node: str) -> str:
 
 
 def _effect(request: KvRequest, reply: KvReply) -> str:
+    if not request.key:
+        return _effect_on_lock(request, reply)
     key = repr(request.key)
+    if request.op == "watch":
+        return f"{key} was set to {reply.value!r}" if reply.found else f"{key} was deleted"
     held = f"{key} is {reply.value!r}" if reply.found else f"{key} does not exist"
     if request.op == "get":
         return held
@@ -86,6 +99,22 @@ def _effect(request: KvRequest, reply: KvReply) -> str:
             return f"Set {key} to a value of {len(request.value.encode()):,} bytes"
         return f"Set {key} to {request.value!r}"
     return f"Deleted {key}" if reply.found else f"Nothing to delete: {held}"
+
+
+def _effect_on_lock(request: KvRequest, reply: KvReply) -> str:
+    """Describe the result of a ``lock``, ``renew``, ``unlock`` or fenced ``put``."""
+    if request.txn is None:
+        lease = request.lease or reply.lease
+        verb = {"grant": "Granted", "renew": "Renewed", "revoke": "Revoked"}[request.op]
+        return f"{verb} lease {lease}" + (f" for {reply.ttl_s} s" if reply.ttl_s else "")
+    (fence,), (put,) = request.txn.comparisons, request.txn.then
+    is_done = reply.status == "ok"
+    if put.lease is not None:
+        taken = f"Locked {put.key!r} with lease {put.lease} and fencing token {reply.revision}"
+        return taken if is_done else f"Not locked: {put.key!r} is held"
+    if not is_done:
+        return f"Not changed: the lock {fence.key!r} no longer has the token {fence.expected}"
+    return _effect(replace(request, key=str(put.key), value=str(put.value)), reply)
 
 
 def await_applied(clients: Clients, up: Sequence[str], wanted: Applied, limit_s: float) -> None:

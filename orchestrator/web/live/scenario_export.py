@@ -128,7 +128,7 @@ def _summarise(step: Mapping[str, Any]) -> str:
         case "propose", {"value": value, "at": at}:
             shown = value if len(value) <= 20 else f"{value[:19]}…"
             return f"propose {shown} at {at}"
-        case (("put" | "get" | "delete" | "cas"), {"key": key}) | ("retry", {"of": key}):
+        case (_, {"key": key} | {"holder": key}) | ("retry", {"of": key}):
             return f"{verb} {key if len(key) <= 20 else f'{key[:19]}…'}"
         case "partition", _:
             return f"partition {' | '.join(' '.join(group) for group in content)}"

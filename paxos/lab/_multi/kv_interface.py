@@ -2,7 +2,9 @@
 
 from collections.abc import Callable
 from dataclasses import asdict, dataclass
-from typing import Any, Protocol
+from typing import Any, Final, Protocol
+
+from paxos._multi.transactions import Txn
 
 
 @dataclass(frozen=True, slots=True)
@@ -10,7 +12,8 @@ class KvRequest:
     """One call to one node.
 
     Attributes:
-        op: ``put``, ``get``, ``delete`` or ``cas``.
+        op: ``put``, ``get``, ``delete``, ``cas``, ``txn``, ``grant``, ``renew``, ``revoke``, or
+            ``watch``, which ends with the key's first change from ``revision`` on.
         compare: the field that ``cas`` compares: ``value``, or ``version`` (0 for a missing key).
         session: together with ``number``, identifies a write, so that a retry is not applied
             twice. If ``session`` is empty, the node uses one of its own for this call only.
@@ -25,6 +28,10 @@ class KvRequest:
     expected: str | int | None = None
     session: str = ""
     number: int = 0
+    txn: Txn | None = None
+    lease: str | None = None
+    ttl_s: int | None = None
+    revision: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,7 +45,10 @@ class KvReply:
         value: what the key held before the command, if the reply says so.
         reason: an explanation, if the outcome is not ``ok``.
         error_code: the gRPC status of a call that failed; a simulated node gives it only for the
-            store's limits. It is not logged.
+            store's limits and for a missing lease. It is not logged.
+        lease, ttl_s: the lease that was granted, and the time to live of one that was renewed.
+
+    For a ``watch``, ``revision``, ``found`` and ``value`` describe the key after the change.
     """
 
     outcome: str
@@ -48,10 +58,23 @@ class KvReply:
     value: str | None = None
     reason: str = ""
     error_code: str = ""
+    lease: str | None = None
+    ttl_s: int | None = None
 
     def as_json(self) -> dict[str, Any]:
         """Return the fields that the event has."""
-        return {name: value for name, value in asdict(self).items() if name != "error_code"}
+        left_out = {"error_code", *(name for name in ("lease", "ttl_s") if not getattr(self, name))}
+        return {name: value for name, value in asdict(self).items() if name not in left_out}
+
+
+NO_LEASE: Final = KvReply("failed", reason="the lease does not exist", error_code="NOT_FOUND")
+
+
+def compacted(revision: int) -> KvReply:
+    """Return the reply to a watch whose node has only the changes from ``revision`` on."""
+    return KvReply(
+        "failed", reason=f"the node has discarded the changes before revision {revision}"
+    )
 
 
 class KvClient(Protocol):

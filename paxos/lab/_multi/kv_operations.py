@@ -6,9 +6,12 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any, Final
 
+from paxos._multi.commands import WRITES
+from paxos._multi.recorder import logged_txn
 from paxos.events import logged_value
 from paxos.lab._multi.backend import MultiBackend
-from paxos.lab._multi.kv_interface import KvReply, KvRequest
+from paxos.lab._multi.kv_interface import NO_LEASE, KvReply, KvRequest
+from paxos.lab._multi.locks import Locks, taking_call
 from paxos.lab._multi.workload import CLIENT_PREFIX, WorkloadClient, clients_of
 from paxos.lab.errors import NotPossible
 from paxos.lab.operations import Operation, Operations
@@ -92,6 +95,7 @@ class KvOperations(Operations):
         self._free_sessions: list[str] = []
         self._reserved_sessions: deque[str] = deque()
         self._open_calls: dict[int, Call] = {}
+        self._locks = Locks()
         self._last_node = ""
         self._is_over = False
         self._due: deque[Callable[[], None]] = deque()
@@ -111,7 +115,7 @@ class KvOperations(Operations):
         """Start a request or a workload without waiting for it.
 
         Raises:
-            NotPossible: a retry names no earlier write.
+            NotPossible: a retry names no earlier write, or a holder has taken no lock.
         """
         world = self._world
         operation = KvOperation(0, action.name, "", 0, "", world.now_ns())
@@ -121,7 +125,9 @@ class KvOperations(Operations):
                 start = partial(self._start_workload, operation, action, nodes)
             else:
                 operation.request = self._request_of(action)
-                start = partial(self._start_request, operation, action, nodes)
+                is_watch = operation.request.op == "watch"
+                begin = self._start_watch if is_watch else self._start_request
+                start = partial(begin, operation, action, nodes)
             self.all.append(operation)
             self._in_turn(start)
         return operation
@@ -167,7 +173,7 @@ class KvOperations(Operations):
 
     def _request_of(self, action: Request | Retry) -> KvRequest:
         if isinstance(action, Request):
-            return as_call(action)
+            return as_call(action) if action.holder is None else self._locks.first_call(action)
         earlier = next((one for one in reversed(self.all) if one.name == action.of), None)
         request = earlier.request if isinstance(earlier, KvOperation) else None
         if request is None or not request.session:
@@ -184,6 +190,26 @@ class KvOperations(Operations):
         if not is_retry:
             request = operation.request = self._numbered(request, session)
 
+        until_ns = self._world.now_ns() + action.timeout_ms * MS
+        own_nodes = deque(nodes)
+
+        def on_granted(lock: Request, reply: KvReply) -> None:
+            if reply.lease is None:
+                on_end(reply)
+                return
+            taking = operation.request = self._numbered(taking_call(lock, reply.lease), session)
+            then = partial(on_locked, lock, reply.lease)
+            # After a pause, so that the log has this call after the node's reply to the grant.
+            attempts = _Attempts(operation, session, taking, own_nodes, until_ns, then)
+            late = KvReply("failed", reason="the time was up after the lease was granted")
+            resume = partial(self._resume, attempts, late)
+            self._replacing.call_later(MS / SECOND, partial(self._in_turn, resume))
+
+        def on_locked(lock: Request, lease: str, reply: KvReply) -> None:
+            if reply.status == "ok":
+                self._locks.note_taken(lock, lease, reply.revision or 0)
+            on_end(reply)
+
         def on_end(reply: KvReply) -> None:
             self._finish(operation, reply)
             if reply.outcome == "ok":
@@ -191,8 +217,25 @@ class KvOperations(Operations):
             if not is_retry:
                 self._return_session(session, is_reserved=bool(action.name and request.session))
 
-        until_ns = self._world.now_ns() + action.timeout_ms * MS
-        self._call(_Attempts(operation, session, request, deque(nodes), until_ns, on_end))
+        then: Callable[[KvReply], None] = on_end
+        if isinstance(action, Request) and action.op == "lock":
+            then = partial(on_granted, action)
+        self._call(_Attempts(operation, session, request, own_nodes, until_ns, then))
+
+    def _start_watch(
+        self, operation: KvOperation, action: Request | Retry, nodes: Sequence[str]
+    ) -> None:
+        """Call one node. A watch is no command of the store, so only that node logs it."""
+        assert operation.request is not None, "a watch must have a request"
+
+        def on_reply(reply: KvReply) -> None:
+            with self._world.answering:
+                if not operation.outcome:
+                    self._finish(operation, reply)
+
+        operation.node = nodes[0]
+        request = replace(operation.request, node=nodes[0], timeout_s=action.timeout_ms / 1000)
+        self._kv.call(request, "", on_reply)
 
     def _start_workload(
         self, operation: KvOperation, workload: Workload, nodes: Sequence[str]
@@ -252,7 +295,7 @@ class KvOperations(Operations):
 
     def _numbered(self, request: KvRequest, session: str) -> KvRequest:
         """Give a write its session and a new number. A read is safe to repeat, so it gets none."""
-        if request.op == "get":
+        if request.op not in WRITES:
             return request
         self._next_number += 1
         return replace(request, session=session, number=self._next_number - 1)
@@ -305,7 +348,9 @@ class KvOperations(Operations):
         attempts.nodes.rotate(-1)
         has_choice = len(attempts.nodes) > max(attempts.refusal_count, 1)
         left_s = (attempts.until_ns - now_ns) / SECOND
-        if has_choice and left_s > 0:
+        if reply.error_code == NO_LEASE.error_code:
+            attempts.on_end(reply)  # The store has decided this, so every node would say the same.
+        elif has_choice and left_s > 0:
             self._call(attempts)
         # A full store is no outage, so waiting would not help.
         elif attempts.pause_s and left_s > 0 and reply.error_code != "RESOURCE_EXHAUSTED":
@@ -346,7 +391,7 @@ class KvOperations(Operations):
 
 def as_call(action: Request) -> KvRequest:
     """Return the call for a step's request, without its node, timeout and session."""
-    request = KvRequest("", action.op, action.key, 0.0, action.value)
+    request = KvRequest("", action.op, action.key, 0.0, action.value, revision=action.revision)
     if action.op != "cas":
         return request
     if action.expected is None:
@@ -369,6 +414,9 @@ def request_fields(request: KvRequest) -> dict[str, Any]:
         expected = request.expected
         fields["compare"] = request.compare
         fields["expected"] = logged_value(expected) if isinstance(expected, str) else expected
+    txn = request.txn and logged_txn(request.txn)
+    optional = {"txn": txn, "lease": request.lease, "ttl_s": request.ttl_s}
+    fields |= {name: one for name, one in optional.items() if one is not None}
     if request.session:
         fields |= {"session": request.session, "number": request.number}
     return fields
@@ -381,6 +429,8 @@ def reply_fields(reply: KvReply) -> dict[str, Any]:
         "revision": reply.revision,
         "found": reply.found,
         "value": None if reply.value is None else logged_value(reply.value),
+        "lease": reply.lease,
+        "ttl_s": reply.ttl_s,
         "reason": reply.reason or None,
     }
     return {name: value for name, value in fields.items() if value is not None}

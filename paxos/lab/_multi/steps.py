@@ -77,7 +77,8 @@ class _Progress:
         self._read_count = 0
         self._applied: dict[str, tuple[int, int]] = {}
         self._replied_revision = self._logged_revision = 0
-        # A read changes no revision, so it is tracked by the ID of its command_invoked event.
+        # A read or a command on a lease may change no revision, so it is tracked by the ID of its
+        # command_invoked event.
         self._reads: dict[int, str] = {}
         self._causes: dict[tuple[str, int], str | None] = {}
         self._replied_reads: set[str] = set()
@@ -105,7 +106,7 @@ class _Progress:
         if event in _ADVANCING:
             self._applied[line["node"]] = line["incarnation"], line["slot"]
             self.last_slot = max(self.last_slot, line["slot"])
-        elif event == "command_invoked" and line["op"] == "get":
+        elif event == "command_invoked" and (line["op"] == "get" or not line["key"]):
             self._reads[line["operation"]] = line_id(line)
         elif event == "commands_received":
             self._causes |= {_name(one): one.get("cause") for one in line["commands"]}

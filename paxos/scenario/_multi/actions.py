@@ -12,6 +12,7 @@ TIMERS: Final = ("election", "resend", "lease")
 MAX_KEY_BYTES: Final = 1024
 MAX_VALUE_BYTES: Final = 32 * 1024
 
+LOCK_TTL_S: Final = 10
 TIMEOUT_MS: Final = 30_000
 REPLACE_TIMEOUT_MS: Final = 60_000
 
@@ -21,20 +22,26 @@ class Request:
     """A client's request to the store.
 
     Attributes:
-        op: ``put``, ``get``, ``delete`` or ``cas``.
+        op: ``put``, ``get``, ``delete``, ``cas``, ``lock``, ``renew``, ``unlock`` or ``watch``.
         expected: for ``cas``, the value that the key must hold; ``None`` if the key must not exist.
         at: the node to call. With ``None`` the client tries one node after another.
         name: how later steps and expectations refer to the request; may be empty.
+        holder: the client that takes, renews or releases a lock, or whose token fences a ``put``.
+        ttl_s: the time to live of a lock's lease.
+        revision: the first revision that a ``watch`` may report.
     """
 
     op: str
-    key: str
+    key: str = ""
     value: str | None = None
     expected: str | None = None
     at: str | None = None
     name: str = ""
     background: bool = False
     timeout_ms: int = TIMEOUT_MS
+    holder: str | None = None
+    ttl_s: int = LOCK_TTL_S
+    revision: int = 0
 
 
 @dataclass(frozen=True, slots=True)

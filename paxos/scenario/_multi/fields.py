@@ -43,6 +43,7 @@ def _exact_text(what: str, max_bytes: int, *, may_be_empty: bool) -> Shape:
 
 KEY: Final = _exact_text("key", actions.MAX_KEY_BYTES, may_be_empty=False)
 VALUE: Final = _exact_text("value", actions.MAX_VALUE_BYTES, may_be_empty=True)
+HOLDER: Final = _exact_text("holder's name", 64, may_be_empty=False)
 VALUE_OR_NULL: Final = replace(
     VALUE,
     schema={**VALUE.schema, "type": ["string", "null"]},

@@ -21,7 +21,7 @@ def _request(node: DataNode, names: Names) -> str:
 
 
 REPLY: Final = shapes.record(
-    Field("of", replace(TEXT, read=_request), "The name of a put, get, delete, cas or retry."),
+    Field("of", replace(TEXT, read=_request), "The name of a request other than a watch."),
     Field(
         "outcome",
         shapes.several(shapes.choice(do.OUTCOMES)),
@@ -31,7 +31,7 @@ REPLY: Final = shapes.record(
     ),
     Field("value", VALUE, "The value that the key had before the request.", None),
     Field("found", TRUTH, "Whether the key existed before the request.", None),
-    Field("swapped", TRUTH, "Whether the comparison of a cas succeeded.", None),
+    Field("swapped", TRUTH, "Whether the comparison of a cas, lock or fenced put succeeded.", None),
     Field("revision", shapes.whole(0, 2**53), "The store's revision in the reply.", None),
     Field("reason", TEXT, "A substring of the reason, if the outcome is not ok.", None),
 )

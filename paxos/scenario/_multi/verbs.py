@@ -1,14 +1,16 @@
 """The steps that only Multi-Paxos has. Their required fields are the CLI's arguments, in order."""
 
+from dataclasses import replace
 from typing import Final
 
 from paxos.scenario._multi import actions
-from paxos.scenario._multi.fields import KEY, SLOT, VALUE, VALUE_OR_NULL, or_only
+from paxos.scenario._multi.fields import HOLDER, KEY, SLOT, VALUE, VALUE_OR_NULL, or_only
 from paxos.scenario.shapes import MS, NODE, NODES, TEXT, TRUTH, Field, Shape, record, whole
 from paxos.scenario.verb import DOWN, UP, Button, Input, Place, Role, Verb
 
 _KEY: Final = Field("key", KEY, "The key.")
 _NODE: Final = Field("node", NODE, "The target node.")
+_HOLDER: Final = Field("holder", HOLDER, "The holder that an earlier lock step named.")
 _NAME: Final = Field("name", TEXT, "A name by which other steps and expectations refer to it.", "")
 _CLIENT: Final = (
     Field(
@@ -36,12 +38,28 @@ def _request(op: str, does: str, content: Shape, template: str) -> Verb:
     return Verb(op, Role.COMMAND, does, content, actions.Request, {"op": op}, template, button)
 
 
+def _lock_or_watch(op: str, does: str, content: Shape, template: str) -> Verb:
+    """Define a request that has no button, and that needs time to pass by itself."""
+    return replace(_request(op, does, content, template), button=None, manual=False)
+
+
 _TABLE: Final = (
     _request(
         "put",
         "Set a key to a value (Multi-Paxos).",
-        record(_KEY, Field("value", VALUE, "The new value."), *_CLIENT),
-        "put {key} = '{value}'",
+        record(
+            _KEY,
+            Field("value", VALUE, "The new value."),
+            Field(
+                "fence",
+                HOLDER,
+                "Write only if this holder still has its lock, by comparing its fencing token.",
+                None,
+                "holder",
+            ),
+            *_CLIENT,
+        ),
+        "put {key} = '{value}'[ with the token of {fence}]",
     ),
     _request("get", "Read a key (Multi-Paxos).", or_only(_KEY, *_CLIENT), "get {key}"),
     _request("delete", "Delete a key (Multi-Paxos).", or_only(_KEY, *_CLIENT), "delete {key}"),
@@ -59,6 +77,40 @@ _TABLE: Final = (
             *_CLIENT,
         ),
         "set {key} to '{value}' if it [is '{expected}'|does not exist]",
+    ),
+    _lock_or_watch(
+        "lock",
+        "Take a lock with a new lease, unless it is held (Multi-Paxos).",
+        record(
+            Field("key", KEY, "The key that exists while the lock is held."),
+            Field("holder", HOLDER, "A name for the client. It becomes the key's value."),
+            Field(
+                "ttl_s",
+                whole(2, 3600),
+                "The lease's time to live. Only a renew step extends it.",
+                actions.LOCK_TTL_S,
+            ),
+            *_CLIENT,
+        ),
+        "lock {key} for {holder}",
+    ),
+    _lock_or_watch(
+        "renew",
+        "Renew the lease of a lock once (Multi-Paxos).",
+        or_only(_HOLDER, *_CLIENT),
+        "renew the lease of {holder}",
+    ),
+    _lock_or_watch(
+        "unlock",
+        "Release a lock by revoking its lease (Multi-Paxos).",
+        or_only(_HOLDER, *_CLIENT),
+        "release the lock of {holder}",
+    ),
+    _lock_or_watch(
+        "watch",
+        "Wait for a key's first change from a revision on (Multi-Paxos).",
+        record(_KEY, Field("revision", whole(1, 2**53), "The revision to start at."), *_CLIENT),
+        "watch {key} from revision {revision}",
     ),
     Verb(
         "retry",

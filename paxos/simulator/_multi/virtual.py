@@ -4,14 +4,15 @@ from collections.abc import Callable, Mapping
 from dataclasses import asdict
 from typing import Any, Final
 
-from paxos._multi.commands import Command, Result, Status
+from paxos._multi.commands import WITHOUT_KEY, Command, Result, Status
 from paxos._multi.effects import Timer
+from paxos._multi.watches import WatchReply
 from paxos.events import node_key
 from paxos.faults.failpoints import armed_at
 from paxos.lab._multi.backend import MultiBackend
-from paxos.lab._multi.kv_interface import KvReply, KvRequest
+from paxos.lab._multi.kv_interface import NO_LEASE, KvReply, KvRequest, compacted
 from paxos.lab.errors import NotPossible
-from paxos.lab.world import ClientAnswer
+from paxos.lab.world import SECOND, ClientAnswer
 from paxos.scenario import model as do
 from paxos.simulator._multi.node import NoResult, Packet
 from paxos.simulator._multi.replace_actions import SimulatedReplacing
@@ -33,6 +34,9 @@ class _SimulatedKv:
 
         ``answer`` is called once, at the latest when the request times out.
         """
+        if request.op == "watch":
+            self._watch(request, answer)
+            return
         command = Command(
             request.session,
             request.number,
@@ -41,14 +45,47 @@ class _SimulatedKv:
             request.value,
             request.compare,
             request.expected,
+            txn=request.txn,
+            lease=request.lease,
+            ttl_s=request.ttl_s,
         )
         self._world.call(
             node_key(request.node),
             command,
-            lambda result: answer(reply_of(result)),
+            lambda result: answer(reply_of(result, request.op)),
             timeout_ms=round(request.timeout_s * 1_000),
             cause=cause,
         )
+
+    def _watch(self, request: KvRequest, answer: Callable[[KvReply], None]) -> None:
+        node = self._world.processes[node_key(request.node)]
+        if not node.up:
+            answer(KvReply("failed", reason=f"{node.name} is down"))
+            return
+        number, is_over = 0, False
+
+        def end(reply: KvReply) -> None:
+            nonlocal is_over
+            if not is_over:
+                is_over = True
+                node.watches.cancel(number)
+                answer(reply)
+
+        def on_reply(reply: WatchReply) -> None:
+            revision, change = reply.changes[0]
+            value = None if change.new is None else str(change.new.value)
+            end(KvReply("ok", "ok", revision, value is not None, value))
+
+        def on_end(first: int | None) -> None:
+            ended = KvReply("unknown", reason=f"{node.name} ended before it answered")
+            end(ended if first is None else compacted(first))
+
+        number = node.watch(request.key, None, request.revision, on_reply, on_end)
+        if is_over:
+            node.watches.cancel(number)
+        else:
+            late = KvReply("unknown", reason="no change came in time")
+            self._world.after(round(request.timeout_s * SECOND), end, late)
 
 
 class MultiVirtualWorld(VirtualWorld):
@@ -101,16 +138,24 @@ class MultiVirtualWorld(VirtualWorld):
         return None
 
 
-def reply_of(result: Result | NoResult) -> KvReply:
-    """Convert the outcome of a call to the reply that the client sees."""
+def reply_of(result: Result | NoResult, op: str = "") -> KvReply:
+    """Convert the outcome of a call with the command ``op`` to the reply that the client sees."""
     if isinstance(result, NoResult):
         return KvReply(result.outcome, reason=result.reason)
     match result.status:
+        case Status.OK | Status.MISMATCH if op in WITHOUT_KEY:
+            lease, ttl_s = result.lease or None, result.ttl_s or None
+            return KvReply("ok", str(result.status), result.revision, lease=lease, ttl_s=ttl_s)
         case Status.OK | Status.MISMATCH:
             value = None if result.entry is None else str(result.entry.value)
             return KvReply("ok", str(result.status), result.revision, result.found, value)
-        case Status.NO_LEASE | Status.LEASE_EXISTS | Status.TOO_MANY_LEASES:
-            return KvReply("failed", reason=str(result.status))
+        case Status.NO_LEASE:
+            return NO_LEASE
+        case Status.LEASE_EXISTS:
+            return KvReply("failed", reason="the lease already exists")
+        case Status.TOO_MANY_LEASES:
+            reason = "the store has reached its limit of leases"
+            return KvReply("failed", reason=reason, error_code="RESOURCE_EXHAUSTED")
         case Status.SUPERSEDED:
             return KvReply("unknown", reason="its session has already sent a later write")
         case Status.STORE_FULL:

@@ -1,0 +1,63 @@
+// Describes transactions and the commands on leases. This is the JavaScript port of
+// paxos/events/_multi/commands.py; tests check that both produce the same sentences.
+
+/** @typedef {(data: any) => string} Format formats a key or a value */
+
+const NO_END = "\0";
+const ON_ONE_LEASE = new Set(["renew", "revoke", "expire"]);
+const NUMBERS = new Set(["created", "modified", "version"]);
+
+/** Return the number of bytes in `{"base64": ...}`. @param {{base64: string}} data */
+export const binarySize = ({ base64 }) => Math.floor((base64.replaceAll("=", "").length * 3) / 4);
+
+/** Describe a command on leases, or return null for any other command. @param {any} command @returns {string | null} */
+export function leaseText({ op, lease, ttl_s = 0 }) {
+  if (op === "grant") return `grant ${lease ? `lease ${lease}` : "a lease"} of ${ttl_s} s`;
+  if (op === "leases") return lease ? `read lease ${lease}` : "list the leases";
+  return ON_ONE_LEASE.has(op) && lease ? `${op} lease ${lease}` : null;
+}
+
+/**
+ * Describe a transaction by the main operation of each branch and by its comparison.
+ * @param {any} txn @param {Format} data @param {string} equals
+ */
+export function txnText({ comparisons, then, otherwise }, data, equals) {
+  const text = branchText(then, data, equals);
+  if (comparisons.length === 0) return text;
+  const condition = comparisonText(comparisons[0], mainOperation(then)?.key, data) + more(comparisons);
+  return `${text} if ${condition}${otherwise.length > 0 ? `, else ${branchText(otherwise, data, equals)}` : ""}`;
+}
+
+/** Return the first write, or else the first read. @param {any[]} operations */
+const mainOperation = (operations) => operations.find((one) => one.op !== "get") ?? operations[0];
+
+/** @param {any[]} items */
+const more = (items) => (items.length > 1 ? ` (+${items.length - 1})` : "");
+
+/** @param {any} operation @param {Format} data */
+function rangeText({ key, end }, data) {
+  if (end === undefined) return data(key);
+  if (end === NO_END) return key === NO_END ? "all keys" : `keys from ${data(key)}`;
+  if (typeof key === "string" && typeof end === "string") {
+    const [first, last] = [[...key], [...end]];
+    const step = Number(last.pop()?.codePointAt(0)) - Number(first.pop()?.codePointAt(0));
+    if (step === 1 && first.join("") === last.join("")) return `prefix ${data(key)}`;
+  }
+  return `keys from ${data(key)} below ${data(end)}`;
+}
+
+/** @param {any[]} operations @param {Format} data @param {string} equals */
+function branchText(operations, data, equals) {
+  if (operations.length === 0) return "do nothing";
+  const one = mainOperation(operations);
+  const value = "value" in one ? equals + data(one.value) : "";
+  return `${one.op} ${rangeText(one, data)}${value}${"lease" in one ? ` with lease ${one.lease}` : ""}${more(operations)}`;
+}
+
+/** @param {any} comparison @param {any} ownKey @param {Format} data */
+function comparisonText({ key, field, relation, expected }, ownKey, data) {
+  if (NUMBERS.has(field) && relation === "=" && expected === 0) {
+    return JSON.stringify(key) === JSON.stringify(ownKey) ? "missing" : `${data(key)} is missing`;
+  }
+  return `${field}(${data(key)}) ${relation} ${typeof expected === "number" ? expected : data(expected)}`;
+}
