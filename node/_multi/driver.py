@@ -17,6 +17,7 @@ step would keep its new state but lose its record.
 
 import asyncio
 import contextlib
+from collections.abc import Callable
 from typing import Final
 
 from node._multi import clock
@@ -63,6 +64,8 @@ class Driver:
     Attributes:
         replica: the protocol state, which may be one batch ahead of the disk.
         queue: the inputs other than client commands.
+        logged_revision: the last revision whose slot is in the event log. Watches end there.
+        on_revision: called when that has changed.
     """
 
     def __init__(
@@ -78,6 +81,8 @@ class Driver:
         self.replica = replica
         self.queue = InputQueue(config.queue_limit_count)
         self.timers = Timers(self.put, transport.reachable, run=not config.unsafe_manual)
+        self.logged_revision = replica.learner.store.revision
+        self.on_revision: Callable[[], None] = lambda: None
         self._config = config
         self._log = log
         self._failpoints = failpoints
@@ -222,6 +227,11 @@ class Driver:
                 await self._run_one_step()
             else:
                 await self._run_batch()
+            revision = self.replica.learner.store.revision
+            # A failpoint may have cut the step's events short.
+            if revision != self.logged_revision and not self._executor.is_dying:
+                self.logged_revision = revision
+                self.on_revision()
             if self._has_input():
                 # Yield, so that a flood of inputs cannot starve other tasks.
                 await asyncio.sleep(0)

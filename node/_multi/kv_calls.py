@@ -4,7 +4,7 @@ The status of an error matters for safety. etcd's clients send no session, so th
 recognise a write that they send again, and the write could take effect twice.
 
 - The Go client, and so ``etcdctl``, repeats a write after ``DEADLINE_EXCEEDED`` or ``CANCELLED``,
-  and after ``UNAVAILABLE`` with the text ``_TRY_ANOTHER_NODE`` or ``_CUT_OFF``.
+  and after ``UNAVAILABLE`` with the text ``_TRY_ANOTHER_NODE``.
 - npm's ``etcd3`` repeats it after these three codes with any text, and after ``UNKNOWN``,
   ``INTERNAL``, ``ABORTED`` and ``RESOURCE_EXHAUSTED``.
 
@@ -41,8 +41,6 @@ _TOO_LARGE: Final = "etcdserver: request is too large"
 _TOO_MANY_REQUESTS: Final = "etcdserver: too many requests"
 _TRY_ANOTHER_NODE: Final = "there is no connection available"
 """The client takes this to mean that its write was not sent, and tries its next endpoint."""
-_CUT_OFF: Final = "etcdserver: rpc not supported for learner"
-"""After this text, etcdctl 3.5 sends any call to its next endpoint."""
 _REFUSALS: Final = {
     # Each status has a code, a text, and possibly an explanation of etcd's text.
     Status.NO_LEASE: (_Code.NOT_FOUND, "etcdserver: requested lease not found", ""),
@@ -81,10 +79,6 @@ class Driver(Protocol):
 
 class Unsupported(Exception):
     """The request uses a part of etcd's API that this store does not have."""
-
-
-class CutOff(CallRefused):
-    """The node refuses a command or ends a read, because it cannot reach a majority."""
 
 
 class CallError(Exception):
@@ -217,8 +211,6 @@ def _call_error(error: Exception) -> CallError:
             return CallError(_Code.INVALID_ARGUMENT, str(error))
         case TooManyCalls():
             return CallError(_Code.RESOURCE_EXHAUSTED, _TOO_MANY_REQUESTS, reason=str(error))
-        case CutOff():
-            return CallError(_Code.UNAVAILABLE, _CUT_OFF, reason=str(error))
         case CallRefused():
             return CallError(_Code.UNAVAILABLE, _TRY_ANOTHER_NODE, reason=str(error))
     return CallError(_Code.UNIMPLEMENTED, str(error))

@@ -7,7 +7,7 @@ import grpc
 from google.protobuf.message import Message
 
 from node._multi import kv_codec, kv_names, kv_responses
-from node._multi.kv_calls import Context, Driver, Submitter, Unsupported, abort, unary_handler
+from node._multi.kv_calls import Context, Submitter, Unsupported, abort, unary_handler
 from node._multi.reply_budget import ReplyBudget
 from node.rpc._etcd_refusal import ETCD_PACKAGES
 from node.wire import _kv_pb2 as wire
@@ -23,33 +23,23 @@ VERSION: Final = "3.4.0-paxos-lab"
 _Request = TypeVar("_Request", bound=kv_codec.Request)
 
 
-def add_kv_services(
-    server: grpc.aio.Server,
-    driver: Driver,
-    addresses: Mapping[NodeId, str],
-    *,
-    default_timeout_s: float = DEFAULT_TIMEOUT_S,
-) -> None:
-    """Serve etcd's API on a server that has not started yet.
+class KvService(grpc.GenericRpcHandler):
+    """The handlers of all of etcd's methods, including those that are refused.
 
     Args:
         addresses: the host and port of each member, as far as this node knows them.
+
+    Attributes:
+        handlers: the handler of each method. The node adds those for leases and watches.
     """
-    server.add_generic_rpc_handlers([_KvService(Submitter(driver, default_timeout_s), addresses)])
-
-
-class _KvService(grpc.GenericRpcHandler):
-    """The handlers of all of etcd's methods, including those that are refused."""
 
     def __init__(self, submitter: Submitter, addresses: Mapping[NodeId, str]) -> None:
         self._addresses = addresses
         self._submitter = submitter
         self._driver = driver = submitter.driver
         self._header = submitter.header
-        self._budget = ReplyBudget(
-            lambda: driver.replica.learner.store, submitter.default_timeout_s
-        )
-        self._handlers = {
+        self.budget = ReplyBudget(lambda: driver.replica.learner.store, submitter.default_timeout_s)
+        self.handlers = {
             kv_names.RANGE: self._through_log(wire.RangeRequest, kv_codec.range_command),
             kv_names.PUT: self._through_log(wire.PutRequest, kv_codec.put_command),
             kv_names.DELETE_RANGE: self._through_log(
@@ -64,7 +54,7 @@ class _KvService(grpc.GenericRpcHandler):
     def service(self, handler_call_details: grpc.HandlerCallDetails) -> Any:
         """Return the handler of a method, or ``None`` if the method is not etcd's."""
         method = handler_call_details.method
-        handler = self._handlers.get(method)
+        handler = self.handlers.get(method)
         if handler is None and method.startswith(ETCD_PACKAGES):
             return _unimplemented(method)
         return handler
@@ -80,7 +70,7 @@ class _KvService(grpc.GenericRpcHandler):
                 header = self._header(result.revision)
                 return result, kv_responses.response(request, command, result, header)
 
-            return await self._budget.run(request, command, context, run)
+            return await self.budget.run(request, command, context, run)
 
         return unary_handler(request_class, respond)
 
@@ -130,8 +120,8 @@ def _known_leader(replica: Replica) -> int:
 def _unimplemented(method: str) -> Any:
     text = (
         f"{method.partition('.')[2]:.80} is not supported; this teaching store has only "
-        "KV/Range, KV/Put, KV/DeleteRange, KV/Txn, Maintenance/Status, Maintenance/Alarm and "
-        "Cluster/MemberList"
+        "KV/Range, KV/Put, KV/DeleteRange, KV/Txn, the services Lease and Watch, "
+        "Maintenance/Status, Maintenance/Alarm and Cluster/MemberList"
     )
 
     async def handle(_requests: object, context: Context) -> None:

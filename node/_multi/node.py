@@ -15,10 +15,14 @@ from grpc_reflection.v1alpha import reflection
 
 from node._base_node import BaseNode
 from node._multi.driver import Driver
-from node._multi.kv_service import add_kv_services
+from node._multi.kv_calls import Submitter
+from node._multi.kv_service import DEFAULT_TIMEOUT_S, KvService
+from node._multi.lease_service import LeaseService
 from node._multi.manual import ManualTransport
 from node._multi.network import Network
+from node._multi.pulse import Pulse
 from node._multi.services import MultiControl, paxos_behaviours
+from node._multi.watch_service import WatchService
 from node.config import Config
 from node.rpc.control_service import CONTROL
 from node.rpc.paxos_service import PAXOS, handlers
@@ -80,8 +84,17 @@ class MultiNode(BaseNode):
         if self._manual is not None:
             self._manual.serve(self._driver)
 
+        known = (*config.peers, (config.node, config.listen[0]))
+        self._pulse = pulse = Pulse(self._driver)
+        submitter = Submitter(pulse, DEFAULT_TIMEOUT_S)
+        self._etcd = etcd = KvService(submitter, {node: str(address) for node, address in known})
+        leases = LeaseService(submitter, etcd.budget, pulse, self._tasks)
+        watches = WatchService(self._driver, submitter, pulse, self._log, self._tasks)
+        etcd.handlers |= leases.handlers | watches.handlers
+
     async def stop(self, reason: str, servers: Iterable[grpc.aio.Server]) -> None:
-        """Let the open calls finish, and then stop."""
+        """End the clients' streams, let the other open calls finish, and then stop."""
+        self._pulse.stop()
         # With manual delivery no message arrives by itself, so waiting would not help.
         if self._manual is None:
             await self._driver.drain(self._config.stop_drain_ms / 1000)
@@ -107,6 +120,9 @@ class MultiNode(BaseNode):
         log.write({"event": "node_ready", "instance_count": len(replica.acceptor.accepted)})
 
     async def _drive(self) -> None:
+        # With manual delivery, a pulse would add messages that nobody has asked for.
+        if self._manual is None:
+            self._tasks.spawn(self._pulse.run())
         await self._driver.run()
 
     def _stop_driver(self) -> None:
@@ -135,8 +151,6 @@ class MultiNode(BaseNode):
             names.append(CONTROL.full_name)
         else:
             served.append(self._network.incoming.handler())
-        known = (*self._config.peers, (self._config.node, self._config.listen[0]))
-        add_kv_services(server, self._driver, {node: str(address) for node, address in known})
-        server.add_generic_rpc_handlers(served)
+        server.add_generic_rpc_handlers([self._etcd, *served])
         add_HealthServicer_to_server(self._health, server)
         reflection.enable_server_reflection(names, server)

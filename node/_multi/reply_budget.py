@@ -71,8 +71,19 @@ class ReplyBudget:
         estimate_bytes = max(sum(_estimate_bytes(one, store) for one in parts) for parts in both)
         if estimate_bytes > MAX_TXN_REPLY_BYTES:
             raise reply_too_large()
-        reserved_bytes = _counted(estimate_bytes)
         range_count = max(sum(bounds(one)[1] is not None for one in parts) for parts in both)
+        return await self.run_estimated(estimate_bytes, range_count, command, context, respond)
+
+    async def run_estimated(
+        self,
+        estimate_bytes: int,
+        range_count: int,
+        command: Command,
+        context: Context,
+        respond: Callable[[], Awaitable[tuple[Result, Message]]],
+    ) -> Message:
+        """Do as :meth:`run`, with the caller's estimate of the reply's size."""
+        reserved_bytes = _counted(estimate_bytes)
         with contextlib.ExitStack() as running:
             await self._admit(reserved_bytes, range_count, running, context)
             result, response = await respond()

@@ -4,6 +4,7 @@ All nodes number the revisions alike, so a client can resume a watch at any node
 each change once and in order. If it cannot, it ends; it never skips a change.
 """
 
+import math
 from typing import Final, NamedTuple
 
 from paxos._multi.data import Data, bytes_of, covers
@@ -51,11 +52,12 @@ class Watch:
         self.next = max(start, _FIRST_REVISION)
         self._reported = self.next - 1
 
-    def take(self, keys: Keys, last: int) -> WatchReply | None:
+    def take(self, keys: Keys, last: int, room_bytes: float = math.inf) -> WatchReply | None:
         """Return the next changes up to revision ``last``, if there are any.
 
         A reply holds whole revisions, and only as many as fit. Call this again while ``next`` is
-        not above ``last``.
+        not above ``last``. A driver that is short of memory passes ``room_bytes``; a revision that
+        needs more then waits for a later call.
 
         Raises:
             Compacted: the next revision is no longer in the history, or is too large for a reply.
@@ -70,10 +72,10 @@ class Watch:
         while self.next <= last:
             own = [one for one in history.changes[self.next] if covers(self.key, self.end, one.key)]
             size += sum(map(self._size, own))
-            if size > keys.limits.watch_reply_bytes:
-                if found:
-                    break
+            if size > keys.limits.watch_reply_bytes and not found:
                 raise Compacted(self.next + 1)
+            if size > min(keys.limits.watch_reply_bytes, room_bytes):
+                break
             found += [(self.next, one) for one in own]
             self.next += 1
         if not found:

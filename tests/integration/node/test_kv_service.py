@@ -271,7 +271,7 @@ class TestRefusals:
             assert (error.code(), words in error.details()) == (Code.UNIMPLEMENTED, True), request
         assert driver.submitted == []
 
-    @pytest.mark.parametrize("method", ["KV/Compact", "Watch/Watch"])
+    @pytest.mark.parametrize("method", ["KV/Compact", "Maintenance/Snapshot"])
     def test_other_methods_are_refused_with_a_message(self, kv, method):
         with pytest.raises(grpc.RpcError) as caught:
             kv.channel.unary_unary(f"/etcdserverpb.{method}")(b"", LIMIT_S)

@@ -6,7 +6,8 @@ import threading
 
 import grpc
 
-from node._multi.kv_service import add_kv_services
+from node._multi.kv_calls import Submitter
+from node._multi.kv_service import DEFAULT_TIMEOUT_S, KvService
 from orchestrator.backends.rpc import CHANNEL_OPTIONS
 from paxos._multi.calls import Calls
 from paxos._multi.context import Context
@@ -44,14 +45,15 @@ class MemoryDriver:
 
 
 @contextlib.contextmanager
-def serving(driver, channel_options=CHANNEL_OPTIONS, **options):
+def serving(driver, channel_options=CHANNEL_OPTIONS, default_timeout_s=DEFAULT_TIMEOUT_S):
     """Serve the driver from another thread, and yield a channel to it."""
 
     async def start():
         server = grpc.aio.server()
         port = server.add_insecure_port("127.0.0.1:0")
         driver.address = f"127.0.0.1:{port}"
-        add_kv_services(server, driver, {2: driver.address}, **options)
+        service = KvService(Submitter(driver, default_timeout_s), {2: driver.address})
+        server.add_generic_rpc_handlers([service])
         await server.start()
         return server, port
 

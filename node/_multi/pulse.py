@@ -1,0 +1,113 @@
+"""The pulse, by which a node with leases or watches notices that it is behind or cut off.
+
+An idle cluster sends no messages. So a node would not learn of a slot that a leader had chosen just
+before it died, and a watch would miss that change until the next call. Nor would a node notice a
+partition, and its clients would wait there while their leases ran out. So while a lease or a watch
+exists, a node that has applied nothing for a second reads a key: the *pulse*.
+
+While a pulse is overdue, the node is *cut off*. It then ends its streams and reads, and refuses new
+calls, so that clients move to another node. A write that it has already taken keeps waiting,
+because it may still take effect.
+"""
+
+import asyncio
+import contextlib
+from collections.abc import AsyncIterator
+from typing import Final
+
+from node._multi.inputs import OutcomeUnknown
+from node._multi.kv_calls import Driver
+from paxos._multi.calls import CallRefused, TooManyCalls
+from paxos._multi.commands import WRITES, Command, Result
+
+PULSE: Final = Command("", 0, "get", "paxos-lab/pulse")
+PULSE_INTERVAL_S: Final = 1.0
+CUT_OFF_S: Final = 3.0
+
+_CUT_OFF: Final = "this node cannot reach a majority of the nodes; try another node"
+_STOPPING: Final = "this node is stopping; try another node"
+
+
+class Pulse:
+    """The client API's way to the driver, which is closed while the node is cut off.
+
+    Attributes:
+        watch_count: the number of watches that the node serves or is about to start.
+    """
+
+    def __init__(self, driver: Driver) -> None:
+        self.replica = driver.replica
+        self.watch_count = 0
+        self._driver = driver
+        self._is_cut_off = False
+        self._is_stopping = False
+        self._reads: set[asyncio.Timeout] = set()
+        self._streams: set[asyncio.Timeout] = set()
+
+    async def run(self) -> None:
+        """Send pulses until the node stops."""
+        learner = self.replica.learner
+        with contextlib.suppress(CallRefused, OutcomeUnknown):
+            while True:
+                before = learner.applied
+                await asyncio.sleep(PULSE_INTERVAL_S)
+                if (self.watch_count or learner.store.leases) and learner.applied == before:
+                    overdue = asyncio.get_running_loop().call_later(CUT_OFF_S, self._cut_off)
+                    await self._read()
+                    overdue.cancel()
+                    self._is_cut_off = False
+
+    def check(self) -> None:
+        """Raise ``CallRefused`` if the node is cut off or stopping."""
+        if self._is_cut_off or self._is_stopping:
+            raise self._refusal()
+
+    async def submit(self, request: Command, cause: str | None) -> Result:
+        """Pass a command to the driver, or raise ``CallRefused``."""
+        self.check()
+        if request.op in WRITES:
+            return await self._driver.submit(request, cause)
+        async with self._interruptible(self._reads):
+            return await self._driver.submit(request, cause)
+
+    def stream(self) -> contextlib.AbstractAsyncContextManager[None]:
+        """Return a block that ends with ``CallRefused`` as soon as the node is cut off or stops."""
+        return self._interruptible(self._streams)
+
+    def stop(self) -> None:
+        """End all streams and refuse new ones, so that none delays the node's shutdown."""
+        self._is_stopping = True
+        _interrupt(self._streams)
+
+    async def _read(self) -> None:
+        # There is no timeout: only the result of this read shows that a partition has ended.
+        while True:
+            with contextlib.suppress(TooManyCalls):
+                await self._driver.submit(PULSE, None)
+                return
+            await asyncio.sleep(PULSE_INTERVAL_S)
+
+    def _cut_off(self) -> None:
+        self._is_cut_off = True
+        _interrupt(self._streams)
+        _interrupt(self._reads)
+
+    @contextlib.asynccontextmanager
+    async def _interruptible(self, blocks: set[asyncio.Timeout]) -> AsyncIterator[None]:
+        block = asyncio.timeout(None)
+        try:
+            async with block:
+                blocks.add(block)
+                yield
+        except TimeoutError:
+            raise self._refusal() from None
+        finally:
+            blocks.discard(block)
+
+    def _refusal(self) -> CallRefused:
+        return CallRefused(_STOPPING if self._is_stopping else _CUT_OFF)
+
+
+def _interrupt(blocks: set[asyncio.Timeout]) -> None:
+    while blocks:
+        blocks.pop().reschedule(0)

@@ -1,0 +1,250 @@
+"""etcd's Watch service. ``paxos/_multi/watches.py`` decides what a watch reports.
+
+A stream takes its next reply from the node's history only when gRPC has sent the previous one. So a
+slow client costs one reply of memory, and if it falls too far behind, its watch ends as compacted.
+"""
+
+import asyncio
+import itertools
+from collections.abc import AsyncIterator
+from dataclasses import dataclass
+from typing import Any, Final
+
+from node._multi import kv_names
+from node._multi.driver import Driver
+from node._multi.kv_calls import Submitter, check_known_fields
+from node._multi.kv_responses import key_value
+from node._multi.kv_streams import Send, Streams
+from node._multi.pulse import PULSE, Pulse
+from node.log import Log
+from node.runtime.shutdown import Tasks
+from node.wire import _kv_pb2 as kv_wire
+from node.wire import _kv_streams_pb2 as wire
+from paxos._multi.data import MAX_KEY_BYTES, bytes_of, data_of
+from paxos._multi.history import Change
+from paxos._multi.recorder import watch_event
+from paxos._multi.watches import Compacted, Watch
+
+MAX_WATCH_COUNT: Final = 1024
+NOTICE_INTERVAL_S: Final = 10.0
+SMALL_REPLY_BYTES: Final = 80 * 1024
+"""A stream can always send a reply of this size."""
+MAX_UNSENT_BYTES: Final = 16 * 1024 * 1024
+"""The total size of the larger replies that wait for their clients."""
+
+_NO_WATCH: Final = -1
+_FILTERED: Final = {
+    wire.WatchCreateRequest.NOPUT: wire.Event.PUT,
+    wire.WatchCreateRequest.NODELETE: wire.Event.DELETE,
+}
+
+
+@dataclass(slots=True)
+class _Served:
+    """A watch with its client's options. ``number`` names it in the event log."""
+
+    number: int
+    watch: Watch
+    filtered_types: set[int]
+    wants_notices: bool
+    is_notice_due: bool = False
+
+
+class WatchService:
+    """What all watch streams of one node share."""
+
+    def __init__(
+        self, driver: Driver, submitter: Submitter, pulse: Pulse, log: Log, tasks: Tasks
+    ) -> None:
+        self.driver, self.pulse, self.log = driver, pulse, log
+        self.header = submitter.header
+        self.numbers = itertools.count(1)
+        self.unsent_bytes = 0
+        self.handlers: dict[str, Any] = {
+            kv_names.WATCH: Streams(pulse, tasks, wire.WatchRequest, self._serve).handler
+        }
+        self._streams: set[_Stream] = set()
+        driver.on_revision = self.wake_streams
+
+    def wake_streams(self) -> None:
+        """Let every stream look for something to send."""
+        for stream in self._streams:
+            stream.wake.set()
+
+    async def _serve(self, requests: AsyncIterator[wire.WatchRequest], send: Send) -> None:
+        stream = _Stream(self, send)
+        self._streams.add(stream)
+        try:
+            # As in etcd, the watches go on after the client's last request.
+            async with asyncio.TaskGroup() as group:
+                group.create_task(stream.send_changes())  # type: ignore[unused-awaitable]
+                group.create_task(stream.time_notices())  # type: ignore[unused-awaitable]
+                async for request in requests:
+                    await stream.handle(request)
+        finally:
+            self._streams.remove(stream)
+            self.pulse.watch_count -= len(stream.watches)
+
+
+class _Stream:
+    """One client's watches, by their IDs."""
+
+    def __init__(self, service: WatchService, send: Send) -> None:
+        self.watches: dict[int, _Served] = {}
+        self.wake = asyncio.Event()
+        self._service = service
+        self._replica = service.driver.replica
+        self._write = send
+        self._writing = asyncio.Lock()
+        self._free_ids = (one for one in itertools.count() if one not in self.watches)
+        self._owes_progress = False
+
+    # --- requests ---------------------------------------------------------------------
+
+    async def handle(self, request: wire.WatchRequest) -> None:
+        """Create or cancel a watch, or note that the client asks for the stream's progress."""
+        if request.HasField("create_request"):
+            await self._create(request.create_request)
+        elif request.HasField("cancel_request"):
+            async with self._writing:
+                await self._cancel(request.cancel_request.watch_id)
+        self._owes_progress |= request.HasField("progress_request")
+        self.wake.set()
+
+    async def _create(self, request: wire.WatchCreateRequest) -> None:
+        check_known_fields(request)
+        service, pulse = self._service, self._service.pulse
+        if reason := self._reason_to_refuse(request):
+            revision = service.driver.logged_revision
+            async with self._writing:
+                await self._send(
+                    revision, _NO_WATCH, created=True, canceled=True, cancel_reason=reason
+                )
+            return
+        pulse.watch_count += 1
+        try:
+            # This node may be behind, so only a read through the log says which revision is "now".
+            now = (await service.driver.submit(PULSE, None)).revision
+            start = request.start_revision or now + 1
+            end = data_of(request.range_end) if request.range_end else None
+            key = data_of(request.key or b"\0")
+            watch = self._replica.watch_class(key, end, start, with_old=request.prev_kv)
+            filtered = {event for one, event in _FILTERED.items() if one in request.filters}
+            served = _Served(next(service.numbers), watch, filtered, request.progress_notify)
+            watch_id = request.watch_id or next(self._free_ids)
+            async with self._writing:
+                await self._send(min(now, watch.next - 1), watch_id, created=True)
+                self.watches[watch_id] = served
+        except BaseException:
+            pulse.watch_count -= 1
+            raise
+
+    def _reason_to_refuse(self, request: wire.WatchCreateRequest) -> str | None:
+        # The first two texts are etcd's.
+        if request.range_end not in (b"", b"\0") and request.range_end <= request.key:
+            return "mvcc: watcher range is empty"
+        if request.watch_id and request.watch_id in self.watches:
+            return "mvcc: duplicate watch ID provided on the WatchStream"
+        if request.watch_id < 0 or request.start_revision < 0:
+            return "a watch's ID and start revision must not be negative"
+        # A client ends a range after a key by appending a zero byte.
+        if max(len(request.key), len(request.range_end) - 1) > MAX_KEY_BYTES:
+            return f"a watch's key is longer than the limit of {MAX_KEY_BYTES:,} bytes"
+        if self._service.pulse.watch_count >= MAX_WATCH_COUNT:
+            return f"this node already serves {MAX_WATCH_COUNT:,} watches; cancel one first"
+        return None
+
+    async def _cancel(self, watch_id: int, compact_revision: int = 0) -> None:
+        if served := self.watches.pop(watch_id, None):
+            self._service.pulse.watch_count -= 1
+            position = min(served.watch.next - 1, self._service.driver.logged_revision)
+            await self._send(position, watch_id, canceled=True, compact_revision=compact_revision)
+
+    # --- replies ----------------------------------------------------------------------
+
+    async def time_notices(self) -> None:
+        """Make progress notices due at intervals."""
+        while True:
+            await asyncio.sleep(NOTICE_INTERVAL_S)
+            for served in self.watches.values():
+                served.is_notice_due = served.wants_notices
+            self.wake.set()
+
+    async def send_changes(self) -> None:
+        """Serve the watches in turn, with one reply each."""
+        while True:
+            await self.wake.wait()
+            self.wake.clear()
+            # The store may be ahead of this, while the driver waits for the disk.
+            last = self._service.driver.logged_revision
+            for watch_id in list(self.watches):
+                async with self._writing:
+                    if watch_id in self.watches:
+                        await self._advance(watch_id, last)
+                # Yield, so that many watches with long histories cannot starve the driver.
+                await asyncio.sleep(0)
+            async with self._writing:
+                # The client may resume all its watches after this revision.
+                watches = self.watches.values()
+                if self._owes_progress and all(one.watch.next == last + 1 for one in watches):
+                    self._owes_progress = False
+                    await self._send(last, _NO_WATCH)
+
+    async def _advance(self, watch_id: int, last: int) -> None:
+        service, served = self._service, self.watches[watch_id]
+        watch = served.watch
+        room_bytes = max(SMALL_REPLY_BYTES, MAX_UNSENT_BYTES - service.unsent_bytes)
+        try:
+            reply = watch.take(self._replica.learner.store, last, room_bytes)
+        except Compacted as error:
+            await self._cancel(watch_id, error.revision)
+            return
+        if reply is None:
+            if served.is_notice_due and watch.next == last + 1:
+                served.is_notice_due = False
+                await self._send(last, watch_id)
+            return
+        if watch.next <= last:
+            self.wake.set()
+        service.log.gather(watch_event(served.number, watch, reply))
+        service.log.flush()
+        data = self._serialised(reply.through, watch_id, reply.changes)
+        # The changes must not stay in memory for a slow client after the history has dropped them.
+        del reply
+        if data:
+            served.is_notice_due = False
+            await self._write_counted(data)
+
+    def _serialised(self, position: int, watch_id: int, changes: list[tuple[int, Change]]) -> bytes:
+        """Return the reply with these changes, or nothing if the client filters all of them out."""
+        served = self.watches[watch_id]
+        events = (_event(*pair, with_old=served.watch.with_old) for pair in changes)
+        kept = [one for one in events if one.type not in served.filtered_types]
+        return self._response(position, watch_id, events=kept) if kept else b""
+
+    async def _write_counted(self, data: bytes) -> None:
+        if len(data) <= SMALL_REPLY_BYTES:
+            await self._write(data)
+            return
+        self._service.unsent_bytes += len(data)
+        try:
+            await self._write(data)
+        finally:
+            self._service.unsent_bytes -= len(data)
+            self._service.wake_streams()
+
+    async def _send(self, position: int, watch_id: int, **fields: Any) -> None:
+        await self._write(self._response(position, watch_id, **fields))
+
+    def _response(self, position: int, watch_id: int, **fields: Any) -> bytes:
+        # Some clients resume after the header's revision, so it must not be the store's.
+        header = self._service.header(position)
+        return wire.WatchResponse(header=header, watch_id=watch_id, **fields).SerializeToString()
+
+
+def _event(revision: int, change: Change, *, with_old: bool) -> wire.Event:
+    old = key_value(change.key, change.old) if with_old and change.old else None
+    if change.new:
+        return wire.Event(kv=key_value(change.key, change.new), prev_kv=old)
+    deleted = kv_wire.KeyValue(key=bytes_of(change.key), mod_revision=revision)
+    return wire.Event(type=wire.Event.DELETE, kv=deleted, prev_kv=old)
