@@ -11,6 +11,7 @@ from pathlib import Path
 from sys import intern
 from typing import Any, Final
 
+from paxos.checker._multi.kinds import is_other_timer
 from paxos.checker._order.writers import Store
 from paxos.checker.log import ORCHESTRATOR, Log, Span
 from paxos.checker.order import key_at, key_of, name_at, named
@@ -125,6 +126,7 @@ class Collector:
                 self.clues.identities.setdefault(node, str(line["identity"]))
             if (
                 event in used
+                and not is_other_timer(line)
                 and ("record" not in line or line["record"] == "acceptor")
                 and (judged is None or line.get("instance") in judged)
             ):

@@ -6,6 +6,7 @@ from typing import Any, Final
 
 from paxos import events
 from paxos._limits import shortened
+from paxos.checker._multi.kinds import is_other_timer
 from paxos.checker.log import ORCHESTRATOR
 from paxos.checker.table import TOO_LARGE
 from paxos.events.lines import KINDS
@@ -34,7 +35,7 @@ def parse_line(raw: bytes, used: Collection[str]) -> events.Line:
         return events.decode(raw)
     if isinstance(line, dict) and isinstance(line.get("event"), str):
         event = line["event"]
-        if event in used:
+        if event in used and not is_other_timer(line):
             line.pop("before", None)
             line.pop("after", None)
         elif event in events.CATALOGUE["events"] and _has_header(line):

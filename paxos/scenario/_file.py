@@ -4,6 +4,7 @@ from dataclasses import replace
 from typing import Final
 
 from paxos._protocols import PROTOCOL_NAMES, SINGLE
+from paxos.events._multi.rules import LOG_RULES
 from paxos.events.rules import RULEBOOK
 from paxos.scenario import contents, shapes
 from paxos.scenario import model as do
@@ -169,7 +170,7 @@ FILE: Final = record(
 )
 """The fields of a scenario file. Only ``title`` and ``steps`` are required."""
 
-_MULTI_RULES: Final = tuple(dict.fromkeys((*RULES, "L1", "L2", "L3", "L4", "linearizable")))
+_MULTI_RULES: Final = tuple(dict.fromkeys((*RULES, *LOG_RULES)))
 _MULTI_EXPECTATION: Final = record(
     Field("answer", REPLY, "The reply that a client must receive."), EXPECTATION.fields[-1]
 )

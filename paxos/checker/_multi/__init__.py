@@ -8,12 +8,14 @@
 ``slot_history``  applies the single-decree rules to such a slot;
 ``one_slot``      returns a slot as a single-decree log, for other tools;
 ``model``         the key-value store, written independently of the nodes' store;
+``commands``, ``data``  the forms of its commands, keys and values;
 ``node_rules``, ``store_rules``, ``client_rules``  the rules L1 to L4, which only Multi-Paxos has;
+``expiry_rule``, ``watch_rule``  L5 and L6, from the model's ``stamps`` and ``changes``;
 ``reruns``        finds the write that a node ran twice;
 ``calls``         the clients' calls, and their order by the clock; ``causal_order`` without one;
 ``history_rule``  the rule ``linearizable``: the ``witness`` first, then a search where it fails;
 ``operations``, ``linearizability``  that search, for one key at a time;
-``start``, ``handover``  the state before a log, and what a part passes on to the next;
+``start``, ``handover``, ``carried``  the state before a log, and what a part passes on;
 ``incremental``   checks a log piece by piece while it is written;
 ``tally``, ``labels``, ``summary``   findings, and their wording.
 """

@@ -9,11 +9,12 @@ writes in a client's own session can be retries of one another.
 from collections import defaultdict
 from collections.abc import Hashable, Iterable
 from dataclasses import dataclass
-from typing import Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
+from paxos.checker._multi.commands import KEY_WRITES, OPERATIONS, TXN_FIELDS, WRITES
+from paxos.checker._multi.data import key_of, shortened
 from paxos.checker._multi.linearizability import Clock
 from paxos.checker._multi.log_facts import Process, process_of
-from paxos.checker._multi.model import OPERATIONS, WRITES
 from paxos.checker._multi.projection import Placed
 from paxos.checker.history import value_key
 from paxos.events import Line, line_id
@@ -22,6 +23,7 @@ from paxos.events._multi.slots import EPOCH_SLOT_COUNT
 Name = tuple[str, int]
 
 _OF_MOMENT: Final = ("node", "incarnation", "seq", "slot", "clock", "clock_ns")
+_BRANCHES: Final = {"ok": "then", "mismatch": "otherwise"}
 
 
 class Content(NamedTuple):
@@ -35,6 +37,9 @@ class Content(NamedTuple):
     compare: str | None
     expected: Hashable
     end: str | None
+    txn: Hashable
+    lease: str | None
+    ttl_s: int | None
 
 
 def name_of(command: Line) -> Name:
@@ -55,6 +60,21 @@ def content_of(command: Line) -> Content:
         get("compare"),
         value_key(expected) if isinstance(expected, str | dict) else expected,
         get("end"),
+        _txn_content(command["txn"]) if "txn" in command else None,
+        get("lease"),
+        get("ttl_s"),
+    )
+
+
+def _txn_content(txn: Line) -> Hashable:
+    def field(name: str, given: Any) -> Hashable:
+        if not isinstance(given, str | dict):
+            return given
+        return key_of(given) if name in {"key", "end"} else value_key(shortened(given))
+
+    return tuple(
+        tuple(tuple(field(name, one.get(name)) for name in names) for one in txn[part])
+        for part, names in TXN_FIELDS.items()
     )
 
 
@@ -81,6 +101,11 @@ class Moment:
         """The event's ID."""
         return line_id(self.header)
 
+    @property
+    def age(self) -> tuple[int, int]:
+        """For an answer, how new a store it shows: its revision and its slot."""
+        return self.revision, self.header["slot"]
+
 
 @dataclass(slots=True, eq=False)
 class Call:
@@ -106,9 +131,13 @@ class Call:
     @property
     def has_changed_store(self) -> bool:
         """Whether the result says that the command created a new revision."""
-        if self.result is None or self.command["op"] not in WRITES:
+        command, result = self.command, self.result
+        if result is None:
             return False
-        return self.result["status"] == "ok" and ("value" in self.command or self.result["found"])
+        if command["op"] in KEY_WRITES:
+            return result["status"] == "ok" and ("value" in command or result["found"])
+        branch = command.get("txn", {}).get(_BRANCHES.get(result["status"]), ())
+        return "deleted_count" in result or any(one["op"] == "put" for one in branch)
 
 
 class CallLog:
@@ -119,6 +148,7 @@ class CallLog:
         proposed: each write that a leader proposed, and the slots in which it did.
         ambiguous: the names that a client used for different writes.
         unknown: for each operation that the checker does not know, the first event that has it.
+        has_unnamed_keys: whether a command may have changed a key other than its ``key``.
     """
 
     def __init__(self) -> None:
@@ -127,6 +157,7 @@ class CallLog:
         self.proposed: dict[Content, tuple[int, ...]] = {}
         self.ambiguous: set[Name] = set()
         self.unknown: dict[str, str] = {}
+        self.has_unnamed_keys = False
         self._waiting: dict[tuple[Process, Name], list[Call]] = defaultdict(list)
         self._answered: dict[tuple[int, Name], list[Call]] = {}
         self._own_writes: dict[Name, Content] = {}
@@ -177,6 +208,7 @@ class CallLog:
 
     def _note_operations(self, line: Line) -> None:
         for command in line["commands"]:
+            self.has_unnamed_keys |= command["op"] in {"txn", "revoke", "expire"}
             if command["op"] not in OPERATIONS:
                 self.unknown.setdefault(command["op"], line_id(line))
 

@@ -7,9 +7,12 @@ from itertools import chain
 from math import inf
 from typing import IO, Final
 
-from paxos.checker._multi import client_rules, store_rules
+from paxos.checker._multi import client_rules, expiry_rule, store_rules, watch_rule
 from paxos.checker._multi.calls import CallLog
+from paxos.checker._multi.carried import Carried
 from paxos.checker._multi.client_rules import ClientRules
+from paxos.checker._multi.commands import TRANSACTIONS
+from paxos.checker._multi.expiry_rule import ExpiryRule
 from paxos.checker._multi.handover import Handover
 from paxos.checker._multi.history_rule import REAL_TIME, RETRIES, HistoryRule
 from paxos.checker._multi.kinds import PHASE_1, SINGLE_DECREE, USED, WHOLE_DISK
@@ -28,6 +31,7 @@ from paxos.checker._multi.start import Start, first_positions, read_start
 from paxos.checker._multi.store_rules import StoreRules
 from paxos.checker._multi.summary import Omission, Summary, counted, headline_of
 from paxos.checker._multi.tally import Tally
+from paxos.checker._multi.watch_rule import WatchRule
 from paxos.checker._shards.choices import PackedChoices
 from paxos.checker.facts import Fact
 from paxos.checker.gaps import ALL_RULES, Doubt, Gaps, doubts_of_other_runs
@@ -65,6 +69,21 @@ _OMISSIONS: Final = {
     ),
     client_rules.REPLIES: ("reply", "replies", "{} for which the log has no node's answer"),
     client_rules.COMMANDS: ("command", "", "the origin of {} whose arrival is not in this log"),
+    expiry_rule.TIMEOUTS: (
+        "expiry",
+        "expiries",
+        "the timing of {}, because this log does not show the lease's whole time",
+    ),
+    watch_rule.CONTENTS: (
+        "watch reply",
+        "watch replies",
+        "the changes in {}, because this log does not show the commands that made them",
+    ),
+    watch_rule.GAPS: (
+        "watch reply",
+        "watch replies",
+        "whether a change from before this log was skipped in {}",
+    ),
 }
 _OF_LATER_SLOTS: Final = PHASE_1 | WHOLE_DISK
 _COVERAGE: Final[Mapping[str, tuple[str, Callable[[Line], bool]]]] = {
@@ -89,6 +108,7 @@ class Checked:
     """The findings for a Multi-Paxos log.
 
     Attributes:
+        rules: the names of the rules that apply to this log.
         counts: the number of checks that each rule made.
         violations: in merged order, with events of the log as evidence, not projected events.
         next_start: what the next part of the run needs, if that was asked for.
@@ -96,6 +116,7 @@ class Checked:
 
     order: Order
     members: tuple[str, ...]
+    rules: tuple[str, ...]
     counts: Mapping[str, int]
     violations: list[Violation]
     doubts: list[Doubt]
@@ -155,6 +176,9 @@ class _Check:
         self._setting = Setting(log, self._tally, gaps, self._log_facts)
         self._calls = CallLog()
         self._store = StoreRules(self._tally, self._log_facts, self._calls, start)
+        self._nodes = NodeRules(self._tally)
+        shared = self._tally, self._log_facts, self._nodes, self._store, start.carried
+        self._expiries, self._watches = ExpiryRule(*shared), WatchRule(*shared)
         # The first slot that an election or a restart in this log may concern.
         self._lowest_shared = inf
         self._labels: dict[int, str] = {}
@@ -172,18 +196,17 @@ class _Check:
         handover = Handover(self._log_facts, self._calls) if hands_over else None
         shards = self._read(file, [clients, *filter(None, [handover])])
         first = handover.first_slot(self._gaps.members, start.first_slot) if handover else 0
-        stores = None if handover else start.stores
+        stores = None if handover else start
         for numbers, events in shards:
             for number, own in self._check_shard(numbers, events):
                 if stores is None and number >= first:
                     stores = store.stores_before(first)
                 store.check_slot(number, own)
+                self._watches.check_up_to(store.slot)
         stores = store.stores_before(first) if stores is None else stores
-        clients.finish(
-            lambda command: (
-                bool(start.ends) and (not start.has_all_writes or store.may_be_old(command))
-            )
-        )
+        self._watches.check_up_to(inf)
+        self._expiries.finish()
+        clients.finish(self._arrived_earlier)
         operation_count = HistoryRule(
             tally,
             self._calls,
@@ -193,7 +216,9 @@ class _Check:
         ).check()
         for operation, name in self._calls.unknown.items():
             reason = f"the checker does not know the operation {show('value', operation)} ({name})"
-            tally.doubt(reason, *(name for name in LOG_RULES if name != "L1"))
+            tally.doubt(
+                reason, *(name for name in self._rules() if name in LOG_RULES and name != "L1")
+            )
         violations = sorted(
             () if self._log.is_mixed else tally.violations,
             key=lambda one: (one.place, RULE_NAMES.index(one.rule)),
@@ -201,6 +226,7 @@ class _Check:
         return Checked(
             self._order,
             self._gaps.members,
+            self._rules(),
             tally.checked,
             violations,
             self._all_doubts(),
@@ -215,14 +241,42 @@ class _Check:
                 self._labels,
                 tuple(tally.wrong_answers) if violations else (),
                 *headline_of(violations, tally.anomalies if violations else ()),
+                self._counts(),
             ),
             None if handover is None else self._next_start(handover, first, stores),
         )
 
+    def _arrived_earlier(self, command: Line) -> bool | None:
+        start = self._start
+        if not start.ends:
+            return False
+        if command["op"] == "expire":
+            return self._expiries.timed_out_earlier(command)
+        return None if not start.has_all_writes or self._store.may_be_old(command) else False
+
+    def _rules(self) -> tuple[str, ...]:
+        used = {expiry_rule.RULE: self._expiries.is_used, watch_rule.RULE: self._watches.is_used}
+        return tuple(name for name in RULE_NAMES if used.get(name, True))
+
+    def _counts(self) -> dict[str, int]:
+        checked = Counter(
+            call.command["op"]
+            for call in self._calls.calls
+            if call.fits is not None and call.result and call.answer and call.answer.place >= 0
+            if call.command["op"] in TRANSACTIONS or "lease" in call.result
+        )
+        return {
+            "transaction_count": sum(checked[op] for op in TRANSACTIONS),
+            "lease_count": checked["grant"],
+            "expiry_count": self._tally.checked[expiry_rule.RULE],
+            "watch_reply_count": self._tally.checked[watch_rule.RULE],
+        }
+
     def _read(self, file: IO[bytes] | None, readers: list[ClientRules | Handover]) -> Shards:
         """Split the merged log into shards, and apply the rules that span slots on the way."""
         shards = Shards(file)
-        adds = [one.add for one in (shards, NodeRules(self._tally), self._calls, *readers)]
+        own = shards, self._nodes, self._calls, self._expiries, self._watches
+        adds = [one.add for one in (*own, *readers)]
         stray: Line | None = None
         for placed in self._merged():
             place, line = placed
@@ -325,11 +379,12 @@ class _Check:
         at = self._tally.event(line_id(violation.at))
         return replace(violation, sentence=sentence, lines=lines, at=at)
 
-    def _next_start(self, handover: Handover, first: int, stores: Mapping[int, str]) -> Start:
+    def _next_start(self, handover: Handover, first: int, stores: Start) -> Start:
+        """Add the events and the rules' state to what ``StoreRules.stores_before`` returned."""
         start = self._start
         if not self._tally.is_whole:
             # The rules would take a missing event for proof that something did not happen.
-            return Start(stores, has_past=True)
+            return replace(stores, has_past=True)
         events, has_all_writes = handover.events(self._merged(), first)
         ends = {
             node: (max(spans), spans[max(spans)].last)
@@ -337,13 +392,15 @@ class _Check:
             if node in self._begins and spans
         }
         return Start(
-            stores,
+            stores.stores,
             dict(start.ends) | ends,
             self._begins,
             events,
             first,
             self._log_facts.has_past or self._store.has_lost_track,
             has_all_writes and start.has_all_writes,
+            stores.changes,
+            self._watches.carry(self._expiries.carry(Carried())),
         )
 
     def _all_doubts(self) -> list[Doubt]:
@@ -354,7 +411,7 @@ class _Check:
         doubts[:0] = doubts_of_other_runs(self._log, doubts)
         # A doubt that affects all single-decree rules affects the Multi-Paxos rules too.
         return [
-            replace(one, rules=RULE_NAMES) if one.rules == ALL_RULES else one
+            replace(one, rules=self._rules()) if one.rules == ALL_RULES else one
             for one in dict.fromkeys(doubts)
         ]
 

@@ -4,9 +4,9 @@ from collections.abc import Callable
 from typing import Final
 
 from paxos.checker._multi.calls import content_of
+from paxos.checker._multi.commands import OPERATIONS, WRITES, batch_text, can_run
 from paxos.checker._multi.labels import command_text, result_text
 from paxos.checker._multi.log_facts import LogFacts, Process, process_of
-from paxos.checker._multi.model import OPERATIONS, batch_text, can_run
 from paxos.checker._multi.projection import Placed
 from paxos.checker._multi.tally import Tally
 from paxos.checker.history import value_key
@@ -15,6 +15,7 @@ from paxos.events import Line, line_id
 COMMANDS: Final = "command"
 REPLIES: Final = "reply"
 """The labels under which L4 and L3 count a check that is skipped because an event is absent."""
+_OPTIONAL: Final = frozenset({"lease", "ttl_s", "deleted_count"})
 
 
 class ClientRules:
@@ -46,9 +47,11 @@ class ClientRules:
         match line["event"]:
             case "slot_opened" if placed[0] >= 0:
                 self._check_batch(placed)
-            case "commands_received":
+            case "commands_received" | "leases_timed_out" as event:
                 for command in line["commands"]:
-                    self._receive(line, command)
+                    # An ``expire`` comes only from a timeout, and nothing else does.
+                    if (command["op"] == "expire") == (event == "leases_timed_out"):
+                        self._receive(line, command)
             case "commands_answered":
                 for result in line["results"]:
                     self._last_results[process_of(line), result["session"]] = result
@@ -64,24 +67,28 @@ class ClientRules:
                 self._completed[line_id(invoked)] = invoked, placed
                 self._compare(line_id(invoked))
 
-    def finish(self, may_be_earlier: Callable[[Line], bool]) -> None:
+    def finish(self, arrived_earlier: Callable[[Line], bool | None]) -> None:
         """Report what is still unmatched at the end of the log.
 
         Args:
-            may_be_earlier: returns whether a command may have arrived in an earlier part of the
-                run, which did not pass its arrival on.
+            arrived_earlier: returns whether an earlier part of the run has a command's source,
+                or ``None`` if it may have, but did not pass the source on.
         """
         tally = self._tally
         for placed, command in self._not_received.values():
             line = placed[1]
-            is_unknown = self._log_facts.joined_late or may_be_earlier(command)
+            if is_earlier := arrived_earlier(command):
+                continue
+            is_unknown = self._log_facts.joined_late or is_earlier is None
             if is_unknown or not tally.shows_all_before(line):
                 tally.checked["L4"] -= 1
                 tally.skipped["L4", COMMANDS] += 1
                 continue
+            is_expiry = command["op"] == "expire"
+            source = "timed out that lease" if is_expiry else "received that command from a client"
             sentence = (
                 f"{line['node']} proposed {command_text(command)} ({line_id(line)}), but no node "
-                "had received that command from a client"
+                f"had {source}"
             )
             tally.broken("L4", "invented", placed, sentence)
         for _, (_, line) in self._completed.values():
@@ -129,17 +136,17 @@ class ClientRules:
         reply, shared = placed[1], self._shared_results.pop(call, result)
         if reply["outcome"] == "ok":
             is_wrong = not (_agrees(reply, result) or _agrees(reply, shared))
-            received = result_text(reply)
+            received = result_text(reply, invoked)
         elif reply["outcome"] == "failed":
             had_effect = result["status"] == "ok" and not result.get("repeated")
-            is_wrong = had_effect and invoked["op"] in {"put", "delete", "cas"}
+            is_wrong = had_effect and invoked["op"] in WRITES
             received = "a failure"
         else:
             return
         self._tally.checked["L3"] += 1
         if is_wrong:
             sentence = (
-                f"{answered['node']} answered {command_text(invoked)} with {result_text(result)} "
+                f"{answered['node']} answered {command_text(invoked)} with {result_text(result, invoked)} "
                 f"({line_id(answered)}), but its client received {received} ({line_id(reply)})"
             )
             self._tally.broken(
@@ -154,6 +161,8 @@ def _command_at(line: Line, named: Line) -> tuple[Process, str, int]:
 def _agrees(reply: Line, result: Line) -> bool:
     """Return whether each field of a client's reply equals that field of the node's result."""
     if any(reply.get(name, result[name]) != result[name] for name in ("revision", "found")):
+        return False
+    if any(reply[name] != result[name] for name in reply.keys() & result.keys() & _OPTIONAL):
         return False
     if "value" in reply and (
         "entry" not in result or value_key(reply["value"]) != value_key(result["entry"]["value"])

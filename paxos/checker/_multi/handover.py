@@ -11,9 +11,9 @@ from collections.abc import Hashable, Iterable, Iterator
 from typing import Final
 
 from paxos.checker._multi.calls import Call, CallLog, name_of
+from paxos.checker._multi.commands import WRITES
 from paxos.checker._multi.kinds import OF_ONE_SLOT, PHASE_1, PHASE_2, WHOLE_DISK, epoch_of
 from paxos.checker._multi.log_facts import LogFacts, Process, process_of
-from paxos.checker._multi.model import WRITES
 from paxos.checker._multi.projection import Placed, slots_named
 from paxos.checker.history import order_of
 from paxos.events import Line, line_id
@@ -153,7 +153,7 @@ class Handover:
         places = {*self._latest.values(), *(call.answer.place for call in calls if call.answer)}
         # Every later call must see what the answer with the highest revision showed.
         answers = (one for one in self._calls.moments if one.header.get("slot", first) < first)
-        places.update(one.place for one in sorted(answers, key=lambda one: one.revision)[-1:])
+        places.update(one.place for one in sorted(answers, key=lambda one: one.age)[-1:])
         ballots = {ballot for ballot, slot in self._last_slots.items() if slot >= first}
         ballots.update(self._ballots.values())
         promised, invoked = {ballot for _, ballot in ballots}, set(self._invoked.values())

@@ -7,7 +7,7 @@ from typing import Final
 from paxos.checker._multi.calls import Call, CallLog, name_of, order_by_clock
 from paxos.checker._multi.causal_order import order_by_messages
 from paxos.checker._multi.labels import command_text, name_text
-from paxos.checker._multi.operations import ANYTHING, Conflict, search
+from paxos.checker._multi.operations import ANYTHING, SEARCHED, Conflict, search
 from paxos.checker._multi.store_rules import ANSWERS, StoreRules
 from paxos.checker._multi.tally import Tally
 from paxos.checker._multi.witness import Late, Witness
@@ -114,7 +114,7 @@ class HistoryRule:
             elif trusts_slots and one.call.fits and one.answer.place >= 0:
                 sentence = (
                     f"{node} answered {command_text(one.call.command)} from slot "
-                    f"{slot_name(one.answer.header['slot'])} ({one.answer.id}), which was chosen "
+                    f"{slot_name(one.slot)} ({one.answer.id}), which was chosen "
                     f"before that command arrived ({one.call.arrival.id})"
                 )
                 events = map(self._tally.event, (one.answer.id, one.call.arrival.id))
@@ -137,10 +137,13 @@ class HistoryRule:
         initial: Callable[[str], Hashable] = store.first_value
         if store.has_lost_track:
             first, initial = self._log.first_listed_slot(), lambda _key: ANYTHING
+        # The search would miss what transactions and leases do to a key, and blame a right result.
+        searched = () if self._log.has_unnamed_keys else SEARCHED
         unchecked = [
             call
             for call in unfit
-            if call.command["op"] == "range" or (call.answer and call.answer.header["slot"] < first)
+            if call.command["op"] not in searched
+            or (call.answer and call.answer.header["slot"] < first)
         ]
         for call in unchecked:
             if call.fits is None:

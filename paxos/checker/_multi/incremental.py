@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final
 
-from paxos.checker._multi.check import Checked
+from paxos.checker._multi.check import RULE_NAMES, Checked
 from paxos.checker._multi.start import Start
 from paxos.checker._multi.summary import ANOMALIES
 from paxos.checker._results.explanations import check_and_explain_slots
@@ -82,6 +82,7 @@ def _joined(old: Checked, new: Checked) -> Checked:
         counts=Counter(old.counts) + Counter(new.counts),
         violations=[*old.violations, *new.violations][:_MAX_LISTED_COUNT],
         doubts=list(dict.fromkeys([*old.doubts, *new.doubts]))[:_MAX_LISTED_COUNT],
+        rules=tuple(one for one in RULE_NAMES if one in old.rules or one in new.rules),
         chosen=chosen,
         coverage={fact: count + old.coverage[fact] for fact, count in new.coverage.items()},
         event_count=old.event_count + new.event_count,
@@ -89,6 +90,7 @@ def _joined(old: Checked, new: Checked) -> Checked:
             main,
             slot_count=len(chosen),
             operation_count=first.operation_count + second.operation_count,
+            counts={key: count + first.counts[key] for key, count in second.counts.items()},
             omissions=(*first.omissions, *second.omissions)[-_MAX_OMISSION_COUNT:],
             conflicts={**first.conflicts, **second.conflicts},
             labels=first.labels or second.labels,

@@ -3,6 +3,7 @@
 from typing import Final
 
 from paxos.checker.log import Log
+from paxos.events import Line
 from paxos.events._multi.slots import EPOCH_SLOT_COUNT
 
 ORIGINAL_DISK: Final = "original"
@@ -37,6 +38,9 @@ USED: Final = frozenset(
         "command_abandoned",
         "command_invoked",
         "command_completed",
+        "multi_timer_set",
+        "leases_timed_out",
+        "watch_replied",
         # These matter only for the happened-before relation.
         *(
             f"multi_{kind}_{way}"
@@ -51,6 +55,11 @@ SINGLE_DECREE: Final = frozenset(
     | {one.removeprefix("multi_") for one in PHASE_1 | PHASE_2}
 )
 """Events that only single-decree Paxos has."""
+
+
+def is_other_timer(line: Line) -> bool:
+    """Return whether an event sets a timer that no rule reads. Most logs have many of these."""
+    return bool(line["event"] == "multi_timer_set" and line.get("timer") != "lease")
 
 
 def epoch_of(slot: int) -> int:

@@ -1,14 +1,16 @@
 """Short descriptions of commands, results and batches, for the sentences of a verdict."""
 
 from collections import Counter
-from collections.abc import Iterable
-from typing import Final
+from collections.abc import Callable, Iterable, Sequence
+from typing import Any, Final
 
+from paxos.checker._multi.commands import OF_LEASES, TRANSACTIONS, TXN_FIELDS
+from paxos.checker._multi.data import Key, key_of
 from paxos.checker.history import quoted
 from paxos.events import Line, line_id, logged_value, show
 
 _LISTED_COUNT: Final = 2
-"""How many commands of a batch are shown."""
+"""How many commands of a batch, or keys of a transaction, are shown."""
 _KEY_LENGTH: Final = 60
 
 
@@ -19,24 +21,44 @@ def name_text(command: Line) -> str:
 
 def command_text(command: Line) -> str:
     """Format a command, for example ``put 'a' = '1'``."""
+    op = f"{show('op', command['op']):.20}"
+    if "txn" in command:
+        keys = dict.fromkeys(
+            key_of(one["key"]) for part in TXN_FIELDS for one in command["txn"][part]
+        )
+        return f"{op} on {_first_few(list(keys), _quoted_key) or 'no key'}"
+    if op in OF_LEASES:
+        if "lease" in command:
+            return f"{'read' if op == 'leases' else op} {lease_text(command['lease'])}"
+        return "list the leases" if op == "leases" else f"{op} a lease"
     value = command.get("value")
     if isinstance(value, str):
         value = logged_value(value)
     value = "" if value is None else f" = {quoted(value)}"
-    return f"{show('op', command['op']):.20} {_quoted_key(command['key'])}{value}"
+    return f"{op} {_quoted_key(command.get('key', ''))}{value}"
 
 
-def key_text(key: str) -> str:
+def lease_text(lease: str) -> str:
+    """Format a lease's ID, for example ``lease 7``."""
+    return f"lease {key_text(lease)}"
+
+
+def key_text(key: Key) -> str:
     """Format a key for a sentence. It is quoted unless it is one short word."""
-    return key if key.isascii() and key.isalnum() and len(key) <= _KEY_LENGTH else _quoted_key(key)
+    if isinstance(key, str) and key.isascii() and key.isalnum() and len(key) <= _KEY_LENGTH:
+        return key
+    return _quoted_key(key)
 
 
-def _quoted_key(key: str) -> str:
+def _quoted_key(key: Key) -> str:
+    if isinstance(key, bytes):
+        return f"0x{key[: _KEY_LENGTH // 2].hex()}{'…' * (2 * len(key) > _KEY_LENGTH)}"
     return show("value", key if len(key) <= _KEY_LENGTH else f"{key[: _KEY_LENGTH - 1]}…")
 
 
-def result_text(result: Line) -> str:
+def result_text(result: Line, command: Line | None = None) -> str:
     """Format a result of the store, or what a client received."""
+    has_key = command is None or command["op"] not in OF_LEASES | TRANSACTIONS
     parts = [f"{result.get('status', 'ok'):.40}"]
     if "revision" in result:
         parts.append(f"revision {result['revision']}")
@@ -49,8 +71,18 @@ def result_text(result: Line) -> str:
         parts.append(f"found {show('value', result['value'])}")
     elif "key_count" in result:
         parts.append(f"{result['key_count']} keys with the digest {result.get('digest', ''):.12}")
-    elif "found" in result:
+    elif "lease_count" in result:
+        parts.append(
+            f"{result['lease_count']} leases with the digest {result.get('digest', ''):.12}"
+        )
+    elif "lease" in result:
+        parts.append(lease_text(result["lease"]))
+    elif "ttl_s" in result:
+        parts.append(f"TTL {result['ttl_s']} s")
+    elif "found" in result and has_key:
         parts.append("key found" if result["found"] else "nothing found")
+    if "deleted_count" in result:
+        parts.append(f"{result['deleted_count']} deleted")
     if result.get("repeated"):
         parts.append("as a repeat")
     return f"[{', '.join(parts)}]"
@@ -76,7 +108,11 @@ def with_batch_labels(sentence: str, opened: Iterable[Line]) -> str:
 
 
 def _label(commands: list[Line]) -> str:
-    listed = [command_text(command) for command in commands[:_LISTED_COUNT]]
-    if len(commands) > _LISTED_COUNT:
-        listed.append(f"and {len(commands) - _LISTED_COUNT} more")
-    return f"[{', '.join(listed) or 'no-op'}]"
+    return f"[{_first_few(commands, command_text) or 'no-op'}]"
+
+
+def _first_few(items: Sequence[Any], text_of: Callable[[Any], str]) -> str:
+    listed = list(map(text_of, items[:_LISTED_COUNT]))
+    if len(items) > _LISTED_COUNT:
+        listed.append(f"and {len(items) - _LISTED_COUNT} more")
+    return ", ".join(listed)

@@ -3,60 +3,65 @@
 Commands and results have the form that they have in the event log.
 """
 
-import hashlib
 import json
-from collections.abc import Mapping
-from typing import Any, Final, Self
+from collections import defaultdict
+from collections.abc import Iterable, Mapping
+from typing import Any, Final, NamedTuple, Self
 
+from paxos.checker._multi.commands import RELATIONS, WRITES
+from paxos.checker._multi.data import (
+    Data,
+    Key,
+    Range,
+    bytes_of,
+    compact,
+    data_of,
+    is_in_full,
+    key_of,
+    sha256,
+    shortened,
+)
 from paxos.checker._multi.kinds import ORIGINAL_DISK
-from paxos.events import Line, logged_value, show
+from paxos.events import Line, show
 
 MAX_STORE_BYTES: Final = 8 * 1024 * 1024
 BYTES_PER_KEY: Final = 100
+BYTES_PER_LEASED_KEY: Final = 132
 MAX_CLIENT_SESSION_COUNT: Final = 4096
+MAX_LEASE_COUNT: Final = 1024
+FIRST_LEASE_ID: Final = 1 << 32
 
-COMMAND_FIELDS: Final = ("session", "number", "op", "key", "value", "compare", "expected", "end")
-_REQUIRED: Final = {
-    "put": ("value",),
-    "delete": (),
-    "cas": ("compare", "expected"),
-    "get": (),
-    "range": (),
-    "admit": ("value", "expected"),
-}
-OPERATIONS: Final = frozenset(_REQUIRED)
-WRITES: Final = frozenset({"put", "delete", "cas"})
-_NO_ENTRY: Final = {"value": None, "created": 0, "modified": 0, "version": 0}
+_NO_ENTRY: Final[Line] = {"value": None, "created": 0, "modified": 0, "version": 0}
 _SESSION_FIELDS: Final = {"number": int, "status": str, "revision": int, "found": bool}
-_ENTRY_FIELDS: Final = {"value": str, "created": int, "modified": int, "version": int}
-_compact: Final = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
+_OPTIONAL_SESSION_FIELDS: Final = {"deleted_count": int, "lease": str}
+_ENTRY_NUMBERS: Final = {"created": int, "modified": int, "version": int}
 
 
-def sha256(text: str) -> str:
-    """Return the digest by which events refer to a store or to the result of a range."""
-    return hashlib.sha256(text.encode()).hexdigest()
+class Change(NamedTuple):
+    """A write or a delete of one key, with its entries before and after."""
+
+    key: Key
+    old: Line | None
+    new: Line | None
 
 
-def batch_text(commands: list[Line]) -> str:
-    """Return the value of a slot that holds these commands."""
-    return _compact([{key: one[key] for key in COMMAND_FIELDS if key in one} for one in commands])
+class Lease(NamedTuple):
+    """A lease's time to live, and the stamp of its grant or last renewal."""
+
+    ttl_s: int
+    stamp: int
 
 
-def can_run(command: Line) -> bool:
-    """Return whether a command is a known operation with its arguments in full."""
-    return (
-        command["op"] in _REQUIRED
-        and all(name in command for name in _REQUIRED[command["op"]])
-        and command.get("compare", "value") in _NO_ENTRY
-        and not any(isinstance(one, dict) for one in command.values())
-    )
+def _size(key: Key, entry: Line) -> int:
+    overhead = BYTES_PER_LEASED_KEY if "lease" in entry else BYTES_PER_KEY
+    return len(compact(data_of(key)).encode()) + len(compact(entry["value"]).encode()) + overhead
 
 
-def _size(key: str, value: str) -> int:
-    return len(_compact(key).encode()) + len(_compact(value).encode()) + BYTES_PER_KEY
-
-
-def _typed(found: Any, fields: dict[str, type]) -> Line:
+def _typed(
+    found: Any, fields: Mapping[str, type], optional: Mapping[str, type] | None = None
+) -> Line:
+    if optional:
+        fields = {**fields, **{name: kind for name, kind in optional.items() if name in found}}
     if any(type(found[name]) is not kind for name, kind in fields.items()):
         raise TypeError("a field has the wrong type")
     return {name: found[name] for name in fields}
@@ -71,7 +76,8 @@ class Model:
     Attributes:
         epoch: how many replacement disks ``admit`` commands have allowed to vote.
         disks: the admitted disk of each node that has one.
-        entries: each key's value, version, and revisions of creation and last change.
+        entries: each key's value, version, revisions of creation and last change, and any lease.
+        changes: what the latest revision changed, if this model made it.
     """
 
     def __init__(self, limits: Mapping[str, int] | None = None) -> None:
@@ -79,7 +85,11 @@ class Model:
         self.epoch = 0
         self.disks: dict[str, str] = {}
         self.revision = 1
-        self.entries: dict[str, Line] = {}
+        self.entries: dict[Key, Line] = {}
+        self.leases: dict[str, Lease] = {}
+        self.changes: list[Change] = []
+        self._stamp = 0
+        self._attached: defaultdict[str, set[Key]] = defaultdict(set)
         self._last_writes: dict[str, Line] = {}
         self._byte_count = 0
         self._client_count = 0
@@ -98,18 +108,88 @@ class Model:
             data = json.loads(text)
             model.revision, model.epoch = _typed(data, {"revision": int, "epoch": int}).values()
             model.disks = _typed(data["disks"], dict.fromkeys(data["disks"], str))
-            for key, entry in data["entries"].items():
-                model.entries[key] = _typed(entry, _ENTRY_FIELDS)
-                model._byte_count += _size(key, entry["value"])
+            model._stamp = int(data.get("stamp", 0))
+            for name, lease in data.get("leases", {}).items():
+                model.leases[name] = Lease(*map(int, lease))
+            for key, entry in (*data["entries"].items(), *data.get("binary", ())):
+                is_binary = type(entry["value"]) is dict and is_in_full(entry["value"])
+                value = _typed(entry, {"value": dict if is_binary else str})
+                model._replace(key_of(key), value | _typed(entry, _ENTRY_NUMBERS, {"lease": str}))
             for session, last in data["sessions"].items():
-                model._last_writes[session] = _typed(last, _SESSION_FIELDS)
+                model._last_writes[session] = _typed(
+                    last, _SESSION_FIELDS, _OPTIONAL_SESSION_FIELDS
+                )
                 model._client_count += "/" not in session
-        except (KeyError, TypeError, AttributeError, RecursionError) as error:
+        except (KeyError, TypeError, AttributeError, OverflowError, RecursionError) as error:
             raise ValueError("a field of a store is missing or has the wrong type") from error
         return model
 
     def run(self, command: Line) -> Line:
         """Run a command, and return its result without the session and the number."""
+        if command["op"] in WRITES:
+            earlier = self.repeated_result(command["session"], command["number"])
+            return earlier or self.write(command)
+        return self._run(command)
+
+    def repeated_result(self, session: str, number: int) -> Line | None:
+        """Return the result of a repeated or superseded write, or ``None`` if the write is new."""
+        last = self._last_writes.get(session)
+        if last is not None and number == last["number"]:
+            return {key: one for key, one in last.items() if key != "number"} | {"repeated": True}
+        node, *lent = session.split("/")
+        is_of_replaced_disk = lent and lent[0] != self._disk(node)
+        if is_of_replaced_disk or (last is not None and number < last["number"]):
+            return self._result("superseded")
+        return None
+
+    def write(self, command: Line) -> Line:
+        """Run a write, even if it is a repeat."""
+        session = command["session"]
+        if "/" not in session and session not in self._last_writes:
+            if self._client_count >= self._limit("client_session_count", MAX_CLIENT_SESSION_COUNT):
+                return self._result("too_many_sessions")
+            self._client_count += 1
+        result = self._run(command)
+        self._last_writes[session] = {"number": command["number"]} | {
+            name: result[name]
+            for name in (*_SESSION_FIELDS, *_OPTIONAL_SESSION_FIELDS)
+            if name in result
+        }
+        return result
+
+    def dump(self, *, with_sessions: bool = True) -> str:
+        """Return the text that a checkpoint of this store has."""
+        sessions = sorted(self._last_writes) if with_sessions else ()
+        texts = sorted(key for key in self.entries if isinstance(key, str))
+        binary = sorted(key for key in self.entries if isinstance(key, bytes))
+        parts: dict[str, Any] = {
+            "revision": self.revision,
+            "entries": {key: self.entries[key] for key in texts},
+            "sessions": {name: self._last_writes[name] for name in sessions},
+            "epoch": self.epoch,
+            "disks": {node: self.disks[node] for node in sorted(self.disks)},
+        }
+        optional = {
+            "binary": [[data_of(key), self.entries[key]] for key in binary],
+            "stamp": self._stamp,
+            "leases": {name: self.leases[name] for name in sorted(self.leases)},
+        }
+        return compact(parts | {name: part for name, part in optional.items() if part})
+
+    def first_difference(self, other: "Model") -> str:
+        """Name the first key, lease or session that differs in another store. "" if none does."""
+        parts: list[tuple[str, Mapping[Any, object], Mapping[Any, object]]] = [
+            ("key", self.entries, other.entries),
+            ("lease", self.leases, other.leases),
+            ("session", self._last_writes, other._last_writes),
+        ]
+        for what, mine, theirs in parts:
+            for name in sorted(mine.keys() | theirs.keys(), key=bytes_of):
+                if mine.get(name) != theirs.get(name):
+                    return f"the {what} {show('value', name) if type(name) is str else name!s}"
+        return ""
+
+    def _run(self, command: Line) -> Line:
         match command["op"]:
             case "get":
                 return self._result("ok", self.entries.get(command["key"]))
@@ -117,43 +197,16 @@ class Model:
                 return self._range(command["key"], command.get("end"))
             case "admit":
                 return self._admit(command["key"], command["value"], command["expected"])
+            case "txn" | "query":
+                return self._transact(command["txn"])
+            case "grant":
+                return self._grant(command.get("lease"), command["ttl_s"])
+            case "renew" | "revoke" | "expire":
+                return self._change_lease(command)
+            case "leases":
+                return self._list_leases(command.get("lease"))
             case _:
-                earlier = self.repeated_result(command["session"], command["number"])
-                return earlier or self.write(command)
-
-    def repeated_result(self, session: str, number: int) -> Line | None:
-        """Return the result of a repeated or superseded write, or ``None`` if the write is new."""
-        last = self._last_writes.get(session)
-        if last is not None and number == last["number"]:
-            return {key: last[key] for key in ("status", "revision", "found")} | {"repeated": True}
-        node, *lent = session.split("/")
-        is_of_replaced_disk = lent and lent[0] != self._disk(node)
-        if is_of_replaced_disk or (last is not None and number < last["number"]):
-            return self._result("superseded")
-        return None
-
-    def dump(self, *, with_sessions: bool = True) -> str:
-        """Return the text that a checkpoint of this store has."""
-        sessions = sorted(self._last_writes) if with_sessions else ()
-        parts: dict[str, Any] = {
-            "revision": self.revision,
-            "entries": {key: self.entries[key] for key in sorted(self.entries)},
-            "sessions": {name: self._last_writes[name] for name in sessions},
-            "epoch": self.epoch,
-            "disks": {node: self.disks[node] for node in sorted(self.disks)},
-        }
-        return _compact(parts)
-
-    def first_difference(self, other: "Model") -> str:
-        """Name the first key, or else session, that differs in another store. "" if none does."""
-        for what, mine, theirs in (
-            ("key", self.entries, other.entries),
-            ("session", self._last_writes, other._last_writes),
-        ):
-            for name in sorted(mine.keys() | theirs.keys()):
-                if mine.get(name) != theirs.get(name):
-                    return f"the {what} {show('value', name)}"
-        return ""
+                return self._write_key(command)
 
     def _limit(self, name: str, usual: int) -> int:
         limit = self._limits.get(name)
@@ -165,17 +218,8 @@ class Model:
     def _result(self, status: str, entry: Line | None = None) -> Line:
         result = {"status": status, "revision": self.revision, "found": entry is not None}
         if entry is not None:
-            result["entry"] = entry | {"value": logged_value(entry["value"])}
+            result["entry"] = entry | {"value": shortened(entry["value"])}
         return result
-
-    def _range(self, first: str, end: str | None) -> Line:
-        rows = [
-            [key, *self.entries[key].values()]
-            for key in sorted(self.entries)
-            if key >= first and (end is None or key < end)
-        ]
-        listed = {"key_count": len(rows), "digest": sha256(_compact(rows))} if rows else {}
-        return self._result("ok") | listed
 
     def _admit(self, node: str, disk: str, epoch: object) -> Line:
         old = self._disk(node)
@@ -187,43 +231,136 @@ class Model:
             self.epoch += 1
         return self._result("ok" if self._disk(node) == disk else "mismatch")
 
-    def write(self, command: Line) -> Line:
-        """Run a write, even if it is a repeat."""
-        session = command["session"]
-        if "/" not in session and session not in self._last_writes:
-            if self._client_count >= self._limit("client_session_count", MAX_CLIENT_SESSION_COUNT):
-                return self._result("too_many_sessions")
-            self._client_count += 1
-        old = self.entries.get(command["key"])
-        if "compare" in command and (old or _NO_ENTRY)[command["compare"]] != command["expected"]:
-            status = "mismatch"
-        else:
-            status = self._set(command["key"], command.get("value"), old)
-        self._last_writes[session] = {
-            "number": command["number"],
-            "status": status,
-            "revision": self.revision,
-            "found": old is not None,
-        }
-        return self._result(status, old)
+    # --- keys -----------------------------------------------------------------------------
 
-    def _set(self, key: str, value: str | None, old: Line | None) -> str:
-        """Store a value, or delete the key if ``value`` is ``None``. Return the status."""
-        if value is None and old is None:
-            return "ok"
-        growth = 0 if value is None else _size(key, value)
-        growth -= 0 if old is None else _size(key, old["value"])
-        if self._byte_count + growth > self._limit("store_bytes", MAX_STORE_BYTES):
-            return "store_full"
-        self._byte_count += growth
-        self.revision += 1
-        if value is None:
-            del self.entries[key]
+    def _find(self, keys: Range) -> list[Key]:
+        if keys.only is not None:
+            return [keys.only] if keys.only in self.entries else []
+        return sorted(filter(keys.__contains__, self.entries), key=bytes_of)
+
+    def _rows(self, keys: Iterable[Key]) -> list[list[object]]:
+        return [[data_of(key), *self.entries[key].values()] for key in keys]
+
+    def _range(self, first: str, end: str | None) -> Line:
+        is_empty = end is not None and end <= first
+        rows = [] if is_empty else self._rows(self._find(Range({"key": first, "end": end or "\0"})))
+        listed = {"key_count": len(rows), "digest": sha256(compact(rows))} if rows else {}
+        return self._result("ok") | listed
+
+    def _write_key(self, command: Line) -> Line:
+        key, old = command["key"], self.entries.get(command["key"])
+        if "compare" in command and (old or _NO_ENTRY)[command["compare"]] != command["expected"]:
+            return self._result("mismatch", old)
+        if "value" in command:
+            changes = [self._put(key, command["value"])]
         else:
-            self.entries[key] = {
-                "value": value,
-                "created": self.revision if old is None else old["created"],
-                "modified": self.revision,
-                "version": 1 if old is None else old["version"] + 1,
-            }
-        return "ok"
+            changes = [self._replace(key, None)] if old else []
+        return self._result("ok" if self._commit(changes) else "store_full", old)
+
+    def _transact(self, txn: Line) -> Line:
+        holds = all(map(self._holds, txn["comparisons"]))
+        operations = txn["then" if holds else "otherwise"]
+        if any(one["lease"] not in self.leases for one in operations if "lease" in one):
+            return self._result("no_lease")
+        changes, parts = [], []
+        for one in operations:
+            keys = self._find(Range(one))
+            parts.append(self._rows(keys))
+            if one["op"] == "put":
+                changes.append(self._put(key_of(one["key"]), one["value"], one.get("lease")))
+            elif one["op"] == "delete":
+                changes += [self._replace(key, None) for key in keys]
+        if not self._commit(changes):
+            return self._result("store_full")
+        result = self._result("ok" if holds else "mismatch")
+        if parts:
+            result |= {"key_count": sum(map(len, parts)), "digest": sha256(compact(parts))}
+        if deleted_count := sum(one.new is None for one in changes):
+            result["deleted_count"] = deleted_count
+        return result
+
+    def _holds(self, comparison: Line) -> bool:
+        entry = self.entries.get(key_of(comparison["key"]), _NO_ENTRY)
+        field, expected = comparison["field"], comparison["expected"]
+        actual = entry.get(field)
+        if field == "lease":
+            actual, expected = (int(one or "0", 16) for one in (actual, expected))
+        elif field == "value":
+            if actual is None:
+                return False
+            actual, expected = (bytes_of(key_of(one)) for one in (actual, expected))
+        return RELATIONS[comparison["relation"]](actual, expected)
+
+    def _put(self, key: Key, value: Data, lease: str | None = None) -> Change:
+        old, revision = self.entries.get(key, _NO_ENTRY), self.revision + 1
+        entry = {
+            "value": value,
+            "created": old["created"] or revision,
+            "modified": revision,
+            "version": old["version"] + 1,
+        }
+        return self._replace(key, entry | {"lease": lease} if lease else entry)
+
+    def _replace(self, key: Key, new: Line | None) -> Change:
+        old = self.entries.pop(key, None)
+        if old is not None:
+            self._byte_count -= _size(key, old)
+            if "lease" in old:
+                self._attached[old["lease"]].remove(key)
+        if new is not None:
+            self.entries[key] = new
+            self._byte_count += _size(key, new)
+            if "lease" in new:
+                self._attached[new["lease"]].add(key)
+        return Change(key, old, new)
+
+    def _commit(self, changes: list[Change]) -> bool:
+        """Make the changes a revision, or undo them if they do not fit. Return whether they fit."""
+        if not changes:
+            return True
+        if self._byte_count > self._limit("store_bytes", MAX_STORE_BYTES):
+            for change in reversed(changes):
+                self._replace(change.key, change.old)
+            return False
+        self.revision += 1
+        self.changes = changes
+        return True
+
+    # --- leases ---------------------------------------------------------------------------
+
+    def _grant(self, chosen: str | None, ttl_s: int) -> Line:
+        if chosen in self.leases:
+            return self._result("lease_exists")
+        if len(self.leases) >= self._limit("lease_count", MAX_LEASE_COUNT):
+            return self._result("too_many_leases")
+        self._stamp += 1
+        while (name := chosen or f"{FIRST_LEASE_ID + self._stamp:x}") in self.leases:
+            self._stamp += 1
+        self.leases[name] = Lease(ttl_s, self._stamp)
+        return self._result("ok") | {"lease": name}
+
+    def _change_lease(self, command: Line) -> Line:
+        name = command["lease"]
+        if (lease := self.leases.get(name)) is None:
+            return self._result("no_lease")
+        if command["op"] == "renew":
+            self._stamp += 1
+            self.leases[name] = Lease(lease.ttl_s, self._stamp)
+            return self._result("ok") | {"ttl_s": lease.ttl_s}
+        # The number of an ``expire`` is the stamp that its node has timed.
+        if command["op"] == "expire" and command["number"] != lease.stamp:
+            return self._result("mismatch")
+        self._commit([self._replace(key, None) for key in self._keys_of(name)])
+        del self.leases[name], self._attached[name]
+        return self._result("ok")
+
+    def _keys_of(self, lease: str) -> list[Key]:
+        return sorted(self._attached[lease], key=bytes_of)
+
+    def _list_leases(self, only: str | None) -> Line:
+        rows = [
+            [name, *self.leases[name], [data_of(key) for key in self._keys_of(name) if only]]
+            for name in (sorted(self.leases) if only is None else self.leases.keys() & {only})
+        ]
+        listed = {"lease_count": len(rows), "digest": sha256(compact(rows))} if rows else {}
+        return self._result("ok") | listed

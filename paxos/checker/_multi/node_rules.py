@@ -42,6 +42,20 @@ class NodeRules:
             case _:
                 pass
 
+    def slot_of(self, line: Line) -> int | None:
+        """Return the slot that the writer of the latest event has reached, if the log shows it."""
+        position = self._positions.get(process_of(line))
+        return None if position is None else position["slot"]
+
+    def is_latest(self, process: Process) -> bool:
+        """Return whether the log has no later process of the same node."""
+        return not any(one[0] == process[0] and one > process for one in self._positions)
+
+    def held_slots(self) -> set[int]:
+        """Return the slots whose stores the nodes now have in memory or on disk."""
+        positions = (line for one, line in self._positions.items() if self.is_latest(one))
+        return {line["slot"] for line in (*positions, *self._checkpoints.values())}
+
     def _disk(self, line: Line) -> tuple[str, object]:
         # A disk whose name the log does not show is not compared with any other.
         return line["node"], self._disks.get(process_of(line), line["incarnation"])

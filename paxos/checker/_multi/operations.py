@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from paxos.checker._multi.calls import Call, CallLog, Content, name_of
+from paxos.checker._multi.commands import KEY_WRITES
 from paxos.checker._multi.labels import key_text
 from paxos.checker._multi.linearizability import (
     ILLEGAL,
@@ -19,10 +20,11 @@ from paxos.checker._multi.linearizability import (
     Outcome,
     linearize,
 )
-from paxos.checker._multi.model import WRITES
 from paxos.checker.history import value_key
 from paxos.events.narration import show
 
+SEARCHED: Final = KEY_WRITES | {"get"}
+"""The operations that the search knows."""
 ANYTHING: Final = ("anything",)
 """The value of a key in a log that starts in the middle, until an operation reveals it."""
 _SPARE_STEP_COUNT: Final = 200_000
@@ -73,7 +75,7 @@ class Step:
         if not self.status:
             return f"{text}, which got no reply"
         text += f" at {self.events[-1].partition('/')[0]}"
-        if self.op == "range":
+        if self.op not in {*SEARCHED, "admit"}:
             return text
         if self.seen is not None:
             return f"{text}, which found {shown(self.seen)}"
@@ -134,7 +136,7 @@ def _by_key(
     # The retries of a write are one operation, from the first arrival to the first answer.
     groups: dict[Hashable, list[Call]] = defaultdict(list)
     for call in log.calls:
-        if call.command["key"] in keys and call.command["op"] in {"get", *WRITES}:
+        if call.command["key"] in keys and call.command["op"] in SEARCHED:
             groups[call.content if call.may_be_retry else call].append(call)
     placed: list[tuple[int, Operation[Step]]] = []
     unanswered = {one: max(slots) for one, slots in log.proposed.items() if one.key in keys}

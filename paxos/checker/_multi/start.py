@@ -11,6 +11,8 @@ from pathlib import Path
 from typing import Any, Final
 
 from paxos._limits import check_json, read_bytes
+from paxos.checker._multi.carried import Carried
+from paxos.checker._multi.changes import SavedChanges
 from paxos.checker._multi.model import Model
 from paxos.checker.log import ORCHESTRATOR, Log
 from paxos.checker.parsing import checked_line
@@ -35,6 +37,8 @@ class Start:
         first_slot: ``events`` has all events of this slot and the later ones.
         has_past: whether the run itself began in the middle of the cluster's history.
         has_all_writes: whether ``events`` has the arrival of every write that may yet run.
+        changes: the latest changes up to the first of ``stores``.
+        carried: the state of the rules for leases and watches.
     """
 
     stores: Mapping[int, str] = field(default_factory=dict)
@@ -44,6 +48,8 @@ class Start:
     first_slot: int = 0
     has_past: bool = False
     has_all_writes: bool = True
+    changes: SavedChanges = field(default_factory=SavedChanges)
+    carried: Carried = field(default_factory=Carried)
 
     def leads_to(self, log: Log) -> bool:
         """Return whether each node's log continues exactly where the earlier parts ended."""
@@ -86,7 +92,14 @@ def read_start(folder: Path, run: str) -> Start | None:
         check_json(text)
         data = json.loads(text)
         return _parsed(data) if data["run"] == run else None
-    except (ValueError, KeyError, TypeError, AttributeError, RecursionError) as error:
+    except (
+        ValueError,
+        KeyError,
+        TypeError,
+        AttributeError,
+        OverflowError,
+        RecursionError,
+    ) as error:
         raise LogFormatError(
             f"{path} is damaged ({error!s:.200}): delete it to check the log without the state "
             "that it began with"
@@ -103,4 +116,7 @@ def _parsed(data: Any) -> Start:
     )
     events = list(map(checked_line, data["events"]))
     flags = bool(data["has_past"]), bool(data["has_all_writes"])
-    return Start(stores, ends, begins, events, int(data["first_slot"]), *flags)
+    # Release 0.3.0 wrote neither of these two.
+    changes = SavedChanges.parsed(data.get("changes", SavedChanges()))
+    carried = Carried.parsed(data.get("carried", ()))
+    return Start(stores, ends, begins, events, int(data["first_slot"]), *flags, changes, carried)

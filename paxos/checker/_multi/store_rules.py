@@ -6,12 +6,16 @@ from functools import cached_property
 from typing import Final
 
 from paxos.checker._multi.calls import Call, CallLog, Content, Name, content_of, name_of
+from paxos.checker._multi.changes import Changes, SavedChanges
+from paxos.checker._multi.commands import OF_LEASES, WRITES, can_run
+from paxos.checker._multi.data import Range, sha256, shortened
 from paxos.checker._multi.labels import command_text, name_text, result_text, with_batch_labels
 from paxos.checker._multi.log_facts import LogFacts, process_of
-from paxos.checker._multi.model import WRITES, Model, can_run, sha256
+from paxos.checker._multi.model import Model
 from paxos.checker._multi.operations import ANYTHING
 from paxos.checker._multi.projection import Placed
 from paxos.checker._multi.reruns import Repeat, Reruns
+from paxos.checker._multi.stamps import Stamps
 from paxos.checker._multi.start import Start
 from paxos.checker._multi.tally import Tally
 from paxos.checker.history import quoted, value_key
@@ -42,6 +46,8 @@ class StoreRules:
 
     Attributes:
         has_lost_track: whether a slot was applied that the model could not run.
+        changes: the model's recent changes.
+        stamps: the model's grants and renewals.
     """
 
     def __init__(self, tally: Tally, log_facts: LogFacts, calls: CallLog, start: Start) -> None:
@@ -49,26 +55,42 @@ class StoreRules:
         self._epoch_end: Line | None = None
         self._opened: list[Line] = []
         self.has_lost_track = False
+        self.changes = Changes(SavedChanges())
+        self.stamps = Stamps({one.number: one for one in start.carried.stamps})
+        self._at = 0
         self._begin_at(0, "")
 
     def _begin_at(self, slot: int, store: str) -> None:
-        self._model, self._at = Model.load(store, self._log_facts.limits), slot
+        self._model = Model.load(store, self._log_facts.limits)
+        self.stamps.skip(self._at, slot, self._model.leases)
+        self._at, revision = slot, self._model.revision
+        if revision != self.changes.last:
+            saved = self._start.changes
+            self.changes = Changes(
+                saved if saved.last == revision else SavedChanges(revision, revision)
+            )
         self._first = slot, store, self._model.revision
         self.__dict__.pop("_first_model", None)
         self._reruns = Reruns(slot, store, self._log_facts.limits)
-        # Each write that the model has run: its content, and its revision if it changed the store.
-        self._writes: dict[Name, tuple[Content, int]] = {}
+        # Each write that the model has run: its content, its revision if it changed the store,
+        # and its slot.
+        self._writes: dict[Name, tuple[Content, int, int]] = {}
 
     def _skip_to(self, slot: int) -> None:
         """Continue from a store that the run began with, if one is ahead of the model."""
         if known := [one for one in self._start.stores if self._at < one <= slot]:
             self._begin_at(max(known), self._start.stores[max(known)])
 
-    def stores_before(self, slot: int) -> dict[int, str]:
-        """Return the stores from which the model can run ``slot``, before it is checked."""
+    def stores_before(self, slot: int) -> Start:
+        """Return the stores and changes from which the model can run ``slot``, before it does."""
         self._skip_to(slot - 1)
         later = {one: text for one, text in self._start.stores.items() if one > self._at}
-        return {self._at: self._model.dump()} | later
+        return Start({self._at: self._model.dump()} | later, changes=self.changes.saved())
+
+    @property
+    def slot(self) -> int:
+        """The slot after which the store is the model's."""
+        return self._at
 
     # --- what the model knows, once it has run all slots ----------------------------------
 
@@ -77,6 +99,11 @@ class StoreRules:
         """The first slot that the model ran, or 0 if it began with an empty store."""
         return self._first[0] and self._first[0] + 1
 
+    @property
+    def has_run_all(self) -> bool:
+        """Whether the model began with an empty store, and has run every applied slot."""
+        return not (self._first[0] or self.has_lost_track or self._log_facts.has_past)
+
     @cached_property
     def _first_model(self) -> Model:
         return Model.load(self._first[1])
@@ -84,13 +111,17 @@ class StoreRules:
     def first_value(self, key: str) -> Hashable:
         """Return a key's value before :attr:`first_slot`, or ``None`` if it had none."""
         entry = self._first_model.entries.get(key)
-        return None if entry is None else value_key(entry["value"])
+        return None if entry is None else value_key(shortened(entry["value"]))
 
     def value_at(self, key: str, revision: int) -> Hashable:
         """Return a key's value at a revision, ``None`` if it had none, or else ``ANYTHING``."""
         if not self._first[2] <= revision <= self._model.revision:
             return ANYTHING
-        for content, changed in reversed(self._writes.values()):
+        if self._calls.has_unnamed_keys:
+            rows = list(self.changes.rows(Range({"key": key}), 0, revision))
+            entry = rows[-1].fields[2:] if rows else None
+            return ANYTHING if entry is None else value_key(shortened(entry[0])) if entry else None
+        for content, changed, _ in reversed(self._writes.values()):
             if 0 < changed <= revision and content.key == key:
                 return content.value
         return self.first_value(key)
@@ -98,6 +129,10 @@ class StoreRules:
     def has_run(self, content: Content) -> bool:
         """Return whether the model has run a write."""
         return self._writes.get((content.session, content.number), (None,))[0] == content
+
+    def slot_of(self, content: Content) -> int | None:
+        """Return the slot in which the model has run a write, if it has."""
+        return self._writes[content[:2]][2] if self.has_run(content) else None
 
     def may_be_old(self, command: Line) -> bool:
         """Return whether a command may have run before the model's first slot."""
@@ -170,14 +205,26 @@ class StoreRules:
         results: _Results = defaultdict(list)
         for command in opened["commands"]:
             before = self._model.revision
-            result = self._model.run(command)
+            result = self._run_command(slot, command)
             results[name_of(command)].append((command, result))
             if _is_saved(result):
                 self._reruns.repeats.append(Repeat(opened, command))
             elif command["op"] in WRITES:
                 changed = result["revision"] if result["revision"] > before else 0
-                self._writes[name_of(command)] = content_of(command), changed
+                self._writes[name_of(command)] = content_of(command), changed, slot
         return results
+
+    def _run_command(self, slot: int, command: Line) -> Line:
+        """Run a command, and record its changes and stamps."""
+        model = self._model
+        old = model.leases.get(command.get("lease", ""))
+        result = model.run(command)
+        if model.revision > self.changes.last:
+            self.changes.add(model.changes)
+        if command["op"] in OF_LEASES and not _is_saved(result):
+            name = result.get("lease") or command.get("lease", "")
+            self.stamps.note(slot, name, old, model.leases.get(name))
+        return result
 
     def _is_unreached(self, line: Line) -> bool:
         """Return whether the log proves that no node has reached the slot of this event."""
@@ -257,7 +304,13 @@ class StoreRules:
             )
             for command, result in (results or {}).get(name, ())
         ]
-        if line["slot"] == self._at and (saved := self._model.repeated_result(*name)) is not None:
+        # An ``expire`` has no arrival, and no session that could answer it.
+        is_expiry = any(one["op"] == "expire" for one, _ in (results or {}).get(name, ()))
+        if (
+            not is_expiry
+            and line["slot"] == self._at
+            and (saved := self._model.repeated_result(*name)) is not None
+        ):
             allowed.append((self._writes.get(name, (None,))[0], saved))
         matching = [content for content, result in allowed if result == given]
         for call in calls:
@@ -307,11 +360,13 @@ class StoreRules:
             return
         command = call.command if call else listed
         what = f"a request ({name_text(answer)})" if command is None else command_text(command)
-        subject = f"{line['node']} answered {what} with {result_text(answer)} ({line_id(line)})"
+        subject = (
+            f"{line['node']} answered {what} with {result_text(answer, command)} ({line_id(line)})"
+        )
         evidence, anomaly = [] if opened is None else [opened], ""
         slot = f"slot {slot_name(line['slot'])}"
         if expected is not None and not is_other:
-            sentence = f"{subject}, but the applied commands give {result_text(expected)}"
+            sentence = f"{subject}, but the applied commands give {result_text(expected, command)}"
             if listed and expected.get("repeated") and not answer.get("repeated") and opened:
                 sentence, anomaly = f"{_ran_again(line, Repeat(opened, listed))}; {sentence}", TWICE
             elif found := self._reruns.find(lambda _, results: answer in results):

@@ -18,6 +18,14 @@ ANOMALIES: Final = (
 )
 """The kinds of violation that have a name. One that can cause another comes before it."""
 
+COUNTED: Final = {
+    "transaction_count": ("transaction",),
+    "lease_count": ("lease",),
+    "expiry_count": ("expiry", "expiries"),
+    "watch_reply_count": ("watch reply", "watch replies"),
+}
+"""The keys of ``verdict.json`` that count the checks of these features, with their nouns."""
+
 
 def heading_of(violation: Violation) -> str:
     """Return a phrase such as ``R1 (promise kept) was violated in slot 3``."""
@@ -68,6 +76,7 @@ class Summary:
         labels: the chosen batch of each of the first slots, in its short form.
         wrong_answers: the entries of the key of that name in ``verdict.json``.
         anomaly, headline: see :func:`headline_of`; both are empty if there is no violation.
+        counts: for each key of :data:`COUNTED`, how many were checked.
     """
 
     slot_count: int
@@ -78,6 +87,12 @@ class Summary:
     wrong_answers: tuple[dict[str, Any], ...]
     anomaly: str
     headline: str
+    counts: Mapping[str, int]
+
+    def counts_text(self) -> str:
+        """Return a phrase such as `` (3 transactions, 1 lease)``, or "" if all counts are 0."""
+        parts = [counted(self.counts[key], *COUNTED[key]) for key in COUNTED if self.counts[key]]
+        return f" ({', '.join(parts)})" if parts else ""
 
     def scope(self) -> str:
         """Return a phrase such as ``12 slots, 30 operations``."""
@@ -94,6 +109,7 @@ class Summary:
             **({"headline": self.headline, "anomaly": self.anomaly} if self.headline else {}),
             "slot_count": self.slot_count,
             "operation_count": self.operation_count,
+            **(self.counts if any(self.counts.values()) else {}),
             "not_checked": self.not_checked(),
             "conflicts": [
                 {

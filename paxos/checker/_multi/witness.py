@@ -12,11 +12,16 @@ from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property
+from operator import attrgetter
+from typing import Final
 
 from paxos.checker._multi.calls import Call, CallLog, Content, Moment
-from paxos.checker._multi.labels import command_text, key_text
+from paxos.checker._multi.commands import KEY_WRITES
+from paxos.checker._multi.labels import command_text, key_text, lease_text
 from paxos.checker._multi.operations import ANYTHING, Conflict, Step, shown
 from paxos.checker._multi.store_rules import StoreRules
+
+_AGE: Final = attrgetter("age")
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,6 +30,7 @@ class Late:
 
     Attributes:
         earlier: that answer.
+        slot: the slot in which the log places the call.
         arrivals: the arrivals of the call's command, of which a retried write has several.
         is_visible: whether the result shows it. Otherwise only the slot is too old.
     """
@@ -32,6 +38,7 @@ class Late:
     call: Call
     answer: Moment
     earlier: Moment
+    slot: int
     arrivals: list[Moment]
     is_visible: bool
 
@@ -46,7 +53,7 @@ class Witness:
         answers = (one for one in log.moments if "slot" in one.header)
         for answer in sorted(answers, key=lambda one: one.end):
             own = self._newest[answer.end[0]]
-            own.append(max([*own[-1:], answer], key=_age))
+            own.append(max([*own[-1:], answer], key=_AGE))
 
     def late_calls(self) -> Iterator[Late]:
         """Yield the calls that the log places before a call that had been answered earlier.
@@ -57,19 +64,51 @@ class Witness:
             if call.answer is None or call.result is None or call.result["status"] == "superseded":
                 continue
             earlier = self._newest_before(call.arrival)
-            if earlier is None or not _is_late(call, earlier):
+            if earlier is None or not self._is_late(call, earlier):
                 continue
             arrivals = self._arrivals[call.content] if call.may_be_retry else [call.arrival]
             bounds = list(map(self._newest_before, arrivals))
-            if all(one is not None and _is_late(call, one) for one in bounds):
-                is_visible = all(one is not None and _is_older(call, one) for one in bounds)
-                yield Late(call, call.answer, earlier, arrivals, is_visible)
+            if all(one is not None and self._is_late(call, one) for one in bounds):
+                is_visible = all(one is not None and self._is_visible(call, one) for one in bounds)
+                slot = self._slot_of(call) or call.answer.header["slot"]
+                yield Late(call, call.answer, earlier, slot, arrivals, is_visible)
+
+    def _slot_of(self, call: Call) -> int | None:
+        """Return the slot in which a call took effect, unless only its revision places it."""
+        if call.answer and call.result and not call.result.get("repeated"):
+            return int(call.answer.header["slot"])
+        # A grant makes no revision, and a revoke's result does not say whether it made one.
+        return None if call.command["op"] in KEY_WRITES else self._store.slot_of(call.content)
+
+    def _is_late(self, call: Call, earlier: Moment) -> bool:
+        slot = self._slot_of(call)
+        is_in_old_slot = slot is not None and slot <= earlier.header["slot"]
+        return is_in_old_slot or self._is_visible(call, earlier)
+
+    def _is_visible(self, call: Call, earlier: Moment) -> bool:
+        return _is_older(call, earlier) or self._renews_ended_lease(call, earlier)
+
+    def _renews_ended_lease(self, call: Call, earlier: Moment) -> bool:
+        if call.command["op"] != "renew" or not call.result or call.result["status"] != "ok":
+            return False
+        return 0 < self._end_slots.get(call.content.lease or "", 0) <= int(earlier.header["slot"])
+
+    @cached_property
+    def _end_slots(self) -> dict[str, int]:
+        # A slot that the model could not run may have granted the lease again.
+        return {} if self._store.has_lost_track else self._store.stamps.end_slots()
 
     def conflict(self, late: Late) -> Conflict:
         """Explain a late call whose result shows that it is late."""
         call, step, key = late.call, Step.answered(late.call), late.call.command["key"]
         assert call.result is not None, "a late call must have a result"
         node, other = late.answer.header["node"], late.earlier.header["node"]
+        if self._renews_ended_lease(call, late.earlier):
+            sentence = (
+                f"{node} renewed {lease_text(call.command['lease'])}, after that lease had ended "
+                f"and {other} had answered as of its end or later"
+            )
+            return Conflict(key, sentence, (step,), also=(late.earlier.id,))
         if step.op == "get":
             stale = f"{node} returned {_value_text(step.seen)} for {key_text(key)}"
             writes = [one for one in self._writes[key] if _precedes(one.answer, call.arrival)]
@@ -95,12 +134,12 @@ class Witness:
         )
         # A write that fits got the result of an equal command from an earlier slot, and never ran.
         anomaly = "lost write" if call.has_changed_store and call.fits else ""
-        anomaly = "stale read" if step.op == "range" and call.fits is False else anomaly
+        anomaly = "stale read" if step.op in {"range", "query"} and call.fits is False else anomaly
         return Conflict(key, sentence, (step,), anomaly, (late.earlier.id,))
 
     def _newest_before(self, arrival: Moment) -> Moment | None:
         known = (self._newest[one][count - 1] for one, count in enumerate(arrival.start) if count)
-        return max(known, key=_age, default=None)
+        return max(known, key=_AGE, default=None)
 
     @cached_property
     def _arrivals(self) -> dict[Content, list[Moment]]:
@@ -120,10 +159,6 @@ class Witness:
         return found
 
 
-def _age(answer: Moment) -> tuple[int, int]:
-    return answer.revision, answer.header["slot"]
-
-
 def _revision(call: Call) -> int:
     return int(call.result["revision"]) if call.result else 0
 
@@ -131,12 +166,6 @@ def _revision(call: Call) -> int:
 def _is_older(call: Call, earlier: Moment) -> bool:
     """Return whether a call found the store at an older revision than an answer showed."""
     return _revision(call) - call.has_changed_store < earlier.revision
-
-
-def _is_late(call: Call, earlier: Moment) -> bool:
-    if call.answer is None or call.result is None or call.result.get("repeated"):
-        return _is_older(call, earlier)
-    return _is_older(call, earlier) or call.answer.header["slot"] <= earlier.header["slot"]
 
 
 def _precedes(answer: Moment | None, arrival: Moment) -> bool:

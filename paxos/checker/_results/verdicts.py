@@ -8,7 +8,7 @@ from itertools import islice
 from pathlib import Path
 from typing import Any, Final
 
-from paxos.checker._multi.check import RULE_NAMES, Checked
+from paxos.checker._multi.check import Checked
 from paxos.checker._multi.summary import Summary, heading_of
 from paxos.checker._results.coverage import COVERAGE_TEXT, SOMETIMES
 from paxos.checker.gaps import ALL_RULES, Doubt, doubts_of_other_runs
@@ -245,7 +245,7 @@ class Verdict:
         events, skipped = _counted(self.event_count, "event"), self._not_judged_text()
         unseen = [name for name, rule in self.rules.items() if rule.verdict == NOT_JUDGED]
         if self._multi is not None:
-            events = f"{self._multi.scope()} and {events}"
+            events = f"{self._multi.scope()} and {events}{self._multi.counts_text()}"
         if self.verdict == OK and self._multi is not None and self._multi.omissions:
             held = _counted(len(self.rules) - len(unseen), "rule")
             omitted = {rule for one in self._multi.omissions for rule in one.rules}
@@ -450,7 +450,7 @@ def multi_verdict(log: Log, checked: Checked) -> Verdict:
     doubted = {rule for doubt in checked.doubts for rule in doubt.rules}
     omitted = {rule: one.reason for one in checked.summary.omissions for rule in one.rules}
     rules = {}
-    for name in RULE_NAMES:
+    for name in checked.rules:
         title, count = LOG_RULES.get(name) or RULES[name][0], checked.counts.get(name, 0)
         result = VIOLATED if name in broken else UNKNOWN if name in doubted else OK
         if result == OK and name in omitted and not count:

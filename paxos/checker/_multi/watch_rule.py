@@ -1,0 +1,134 @@
+"""L6: a watch reports each change of its keys exactly once, in order, and as the model made it."""
+
+import heapq
+from math import inf
+from typing import Final
+
+from paxos.checker._multi.carried import Carried
+from paxos.checker._multi.changes import Row
+from paxos.checker._multi.data import Key, Range, compact, key_of, sha256
+from paxos.checker._multi.labels import key_text
+from paxos.checker._multi.log_facts import LogFacts, process_of
+from paxos.checker._multi.node_rules import NodeRules
+from paxos.checker._multi.projection import Placed
+from paxos.checker._multi.store_rules import StoreRules
+from paxos.checker._multi.summary import counted
+from paxos.checker._multi.tally import Tally
+from paxos.events import Line, line_id
+
+RULE: Final = "L6"
+CONTENTS: Final = "watch content"
+GAPS: Final = "watch gap"
+"""The labels under which the rule counts the replies that it cannot check, or only in part."""
+MAX_WATCH_COUNT: Final = 8192
+"""For how many watches the position is passed on. The log does not show when a watch ends."""
+
+
+class WatchRule:
+    """A reader of the merged log that checks each reply when the model reaches its node's slot.
+
+    Attributes:
+        is_used: whether the log has a reply.
+    """
+
+    def __init__(
+        self, tally: Tally, facts: LogFacts, nodes: NodeRules, store: StoreRules, carried: Carried
+    ) -> None:
+        self._tally, self._facts, self._nodes, self._store = tally, facts, nodes, store
+        self.is_used = False
+        # The revision that each watch has reached. The watch with the latest reply comes last.
+        self._reached = {one[:3]: one[3] for one in carried.watches}
+        self._forgotten = {one[:2]: one[2] for one in carried.forgotten_watches}
+        # A heap: the node's slot, the event, and whether the watch's previous reply is unknown.
+        self._waiting: list[tuple[float, Placed, bool]] = []
+
+    def add(self, placed: Placed) -> None:
+        """Take the next event, after ``nodes`` has taken it."""
+        line = placed[1]
+        if line["event"] != "watch_replied":
+            return
+        self.is_used, process = True, process_of(line)
+        reached = self._reached.pop((*process, line["watch"]), None)
+        self._reached[*process, line["watch"]] = line["through"]
+        is_unknown = False
+        if reached is None:
+            is_forgotten = line["watch"] <= self._forgotten.get(process, -1)
+            is_unknown = is_forgotten or process in self._facts.joined_late
+        elif line["since"] < reached:
+            self._broken(placed, "repeat", f"went back from revision {reached} to {line['since']}")
+        elif line["since"] > reached and self._tally.is_whole_until(line):
+            self._broken(placed, "jump", f"jumped from revision {reached} to {line['since']}")
+        slot = self._nodes.slot_of(line)
+        heapq.heappush(self._waiting, (inf if slot is None else slot, placed, is_unknown))
+
+    def check_up_to(self, slot: float) -> None:
+        """Check the replies that nodes sent when they had applied at most this slot."""
+        while self._waiting and self._waiting[0][0] <= slot:
+            own_slot, placed, is_unknown = heapq.heappop(self._waiting)
+            omission = self._check(placed, is_reached=own_slot <= self._store.slot)
+            self._tally.checked[RULE] += omission != CONTENTS
+            if omission or is_unknown:
+                self._tally.skipped[RULE, omission or GAPS] += 1
+
+    def _check(self, placed: Placed, *, is_reached: bool) -> str:
+        """Compare a reply with the model's changes. Return the label of what stays unchecked."""
+        line, changes, keys = placed[1], self._store.changes, Range(placed[1])
+        since, first, through = line["since"], line["first"], line["through"]
+        if through > changes.last and is_reached and self._tally.is_whole_until(line):
+            deed = f"reported revision {through}, which the applied commands had not reached"
+            self._broken(placed, "content", deed)
+            return ""
+        if through > changes.last or first < changes.first:
+            return CONTENTS
+        rows = list(changes.rows(keys, since, through))
+        if first <= since:
+            self._broken(placed, "repeat", f"reported revision {first} after revision {since}")
+        elif missed := self._missed(keys, rows, since, first):
+            deed = f"skipped the change of {key_text(missed[1])} in revision {missed[0]}"
+            self._broken(placed, "gap", deed)
+        elif len(rows) != line["change_count"]:
+            deed = (
+                f"reported {counted(line['change_count'], 'change')} in {_span(line)}, but the "
+                f"applied commands made {len(rows):,}"
+            )
+            self._broken(placed, "content", deed)
+        elif sha256(compact([one.fields for one in rows])) != line["digest"]:
+            deed = f"reported other changes in {_span(line)} than the applied commands made"
+            self._broken(placed, "content", deed)
+        # The entry that a change replaced shows when its key last changed before.
+        elif since < changes.known_after and not (keys.only and rows and rows[0].previous):
+            return GAPS
+        return ""
+
+    def _missed(
+        self, keys: Range, rows: list[Row], since: int, first: int
+    ) -> tuple[int, Key] | None:
+        """Return the revision and key of a change above ``since`` and below ``first``."""
+        for row in rows:
+            for revision in row.previous, row.fields[0]:
+                if since < revision < first:
+                    return revision, key_of(row.fields[1])
+        return self._store.changes.older_change(keys, since)
+
+    def _broken(self, placed: Placed, case: str, deed: str) -> None:
+        line = placed[1]
+        keys = f"{'the keys from ' * ('end' in line)}{key_text(key_of(line['key']))}"
+        sentence = f"{line['node']}'s watch {line['watch']} on {keys} {deed} ({line_id(line)})"
+        self._tally.broken(RULE, case, placed, sentence)
+
+    def carry(self, carried: Carried) -> Carried:
+        """Add this rule's state to what the next part gets."""
+        is_latest = self._nodes.is_latest
+        watches = [(*name, at) for name, at in self._reached.items() if is_latest(name[:2])]
+        forgotten = {one: watch for one, watch in self._forgotten.items() if is_latest(one)}
+        for node, incarnation, watch, _ in watches[:-MAX_WATCH_COUNT]:
+            forgotten[node, incarnation] = max(watch, forgotten.get((node, incarnation), 0))
+        return carried._replace(
+            watches=watches[-MAX_WATCH_COUNT:],
+            forgotten_watches=[(*process, watch) for process, watch in forgotten.items()],
+        )
+
+
+def _span(line: Line) -> str:
+    first, through = line["first"], line["through"]
+    return f"revision {first}" if first == through else f"revisions {first} to {through}"
