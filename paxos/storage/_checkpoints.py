@@ -23,7 +23,7 @@ from paxos.storage._fields import (
     read_text,
     unsupported_at,
 )
-from paxos.storage._format import decode_format, format_fields
+from paxos.storage._format import NEWEST_VERSION, decode_format, format_fields
 from paxos.storage.files import Files
 from paxos.storage.records import BadRecord, FormatRecord, UnknownRecord
 
@@ -51,6 +51,7 @@ class CheckpointRecord:
         segment: the name of the segment that begins with this checkpoint. If segment 3 is copied
             to the name of segment 9, this field still names segment 3, and recovery reports damage.
             Without the field, recovery would take the old checkpoint for the node's latest state.
+        is_version_4: whether release 0.3.0 must refuse this checkpoint.
     """
 
     number: int
@@ -58,6 +59,7 @@ class CheckpointRecord:
     format: FormatRecord
     incarnation: int
     checkpoint: Checkpoint
+    is_version_4: bool = False
 
 
 def need_removal(files: Files) -> RemovingFiles:
@@ -162,12 +164,13 @@ def _decode(line: bytes) -> CheckpointRecord:
 def _encode_head(record: CheckpointRecord) -> bytes:
     """Encode all fields before the store, without the closing brace."""
     state = record.checkpoint
+    version = {"version": NEWEST_VERSION} if record.is_version_4 else {}
     fields = {
         "kind": "checkpoint",
         "slot": state.slot,
         "promised": str(state.promised),
         "round": state.round,
-        "format": format_fields(record.format),
+        "format": format_fields(record.format) | version,
         "segment": record.segment,
         "accepted": [
             {"slot": slot, "ballot": str(proposal.ballot), "value": proposal.value}
@@ -196,8 +199,9 @@ def _decode_head(head: bytes, number: int, store: str) -> CheckpointRecord:
         read_ballot(fields, "promised"),
         tuple(_decode_accepted(_object(one, "accepted proposal")) for one in accepted),
     )
-    segment = read_text(fields, "segment")
-    return CheckpointRecord(number, segment, first, read_integer(fields, "incarnation", 0), state)
+    segment, incarnation = read_text(fields, "segment"), read_integer(fields, "incarnation", 0)
+    is_version_4 = fields["format"]["version"] == NEWEST_VERSION
+    return CheckpointRecord(number, segment, first, incarnation, state, is_version_4)
 
 
 def _decode_accepted(fields: dict[str, Any]) -> tuple[int, Proposal]:

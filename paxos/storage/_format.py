@@ -21,6 +21,8 @@ VERSION: Final = 2
 """The newest format version of a single-decree disk. This program also reads version 1."""
 _MULTI_VERSION: Final = 3
 """The format version of a Multi-Paxos disk, whose promise holds for all slots."""
+NEWEST_VERSION: Final = 4
+"""The version of a checkpoint with transactions, leases or binary data (see ``_version4``)."""
 
 IDENTITY_DIGIT_COUNT: Final = 16
 """The number of hexadecimal digits in a cluster identity."""
@@ -79,9 +81,9 @@ def format_fields(entry: FormatRecord) -> dict[str, Any]:
 def decode_format(fields: dict[str, Any]) -> FormatRecord:
     """Build a format record from its fields."""
     # Check the version first, because another version may have other fields.
-    if (version := read_integer(fields, "version", 1)) > _MULTI_VERSION:
+    if (version := read_integer(fields, "version", 1)) > NEWEST_VERSION:
         raise UnknownRecord(
-            f"it is of version {version}, this program reads up to {_MULTI_VERSION}"
+            f"it is of version {version}, this program reads up to {NEWEST_VERSION}"
         )
     node_id, members = parse_node(read_text(fields, "node")), read_nodes(fields, "members")
     if node_id not in members or members != tuple(sorted(set(members))):
@@ -94,7 +96,7 @@ def decode_format(fields: dict[str, Any]) -> FormatRecord:
     if version == VERSION:
         return FormatRecord(*common)
     if read_text(fields, "protocol") != "multi" or not (disk := read_text(fields, "disk")):
-        raise BadRecord("version 3 needs the protocol 'multi' and a disk name")
+        raise BadRecord(f"version {version} needs the protocol 'multi' and a disk name")
     return FormatRecord(*common, "multi", disk, read_integer(fields, "epoch", 0))
 
 

@@ -38,6 +38,7 @@ from paxos.storage._format import VERSION as VERSION  # noqa: PLC0414
 from paxos.storage._format import FormatRecord as FormatRecord  # noqa: PLC0414
 from paxos.storage._format import decode_format, format_fields
 from paxos.storage._format import derived_identity as derived_identity  # noqa: PLC0414
+from paxos.storage._version4 import AcceptorRecordV4
 
 _LONG_BYTES: Final = 1024
 
@@ -194,7 +195,7 @@ def _encode(entry: Entry) -> bytes:
             fields = {"kind": "sealed", "next": entry.next}
         case AcceptorRecord():
             fields = {
-                "kind": "acceptor",
+                "kind": "acceptor_v4" if isinstance(entry, AcceptorRecordV4) else "acceptor",
                 "instance": entry.instance,
                 "promised": str(entry.promised),
                 "accepted": None,
@@ -231,15 +232,17 @@ def _decode(body: bytes) -> Entry:
     return _DECODERS[kind](fields)
 
 
-def _decode_acceptor(fields: dict[str, Any]) -> AcceptorRecord:
+def _decode_acceptor(
+    fields: dict[str, Any], kind: type[AcceptorRecord] = AcceptorRecord
+) -> AcceptorRecord:
     instance, promised = read_integer(fields, "instance", 1), read_ballot(fields, "promised")
     accepted = read_field(fields, "accepted")
     if accepted is None:
-        return AcceptorRecord(instance, promised, None)
+        return kind(instance, promised, None)
     if not isinstance(accepted, dict):
         raise BadRecord("its accepted is no proposal")
     proposal = Proposal(read_ballot(accepted, "ballot"), read_text(accepted, "value"))
-    return AcceptorRecord(instance, promised, proposal)
+    return kind(instance, promised, proposal)
 
 
 def _decode_learned(fields: dict[str, Any]) -> LearnedRecord:
@@ -255,6 +258,7 @@ _DECODERS: Final[dict[str, Callable[[dict[str, Any]], Entry]]] = {
     "format": decode_format,
     "incarnation": lambda fields: IncarnationRecord(read_integer(fields, "incarnation", 1)),
     "acceptor": _decode_acceptor,
+    "acceptor_v4": lambda fields: _decode_acceptor(fields, AcceptorRecordV4),
     "round": lambda fields: RoundRecord(
         read_integer(fields, "instance", 1), read_integer(fields, "round", 0)
     ),

@@ -14,6 +14,7 @@ from paxos.storage._checkpoints import (
     remove_segments,
 )
 from paxos.storage._segment_names import segment_indexes
+from paxos.storage._version4 import needs_version_4, versioned
 from paxos.storage.errors import SEE_TO_IT, ForeignDirectory, StorageError, StorageFailed
 from paxos.storage.files import Files
 from paxos.storage.formatting import format_directory as format_directory  # noqa: PLC0414 - programs find it here, too
@@ -70,6 +71,8 @@ class Storage:
                 contains a lone surrogate. Nothing was written.
             StorageFailed: this write or an earlier operation failed. The process must exit.
         """
+        if self._format is not None and self._format.protocol == "multi":
+            records = [versioned(record) for record in records]
         return self._once(self._append, records, self._encode(records))
 
     def _append(self, records: Sequence[Record], lines: list[bytes]) -> list[int]:
@@ -112,7 +115,9 @@ class Storage:
         if self._format is None or self._format.protocol != "multi":
             raise ValueError(f"{self._files}: only a Multi-Paxos disk can hold a checkpoint")
         number, name = self._record_count + 1, segment_name(self._index + 1)
-        entry = CheckpointRecord(number, name, self._format, self._incarnation, record)
+        entry = CheckpointRecord(
+            number, name, self._format, self._incarnation, record, needs_version_4(record)
+        )
         self._once(self._compact, name, encode_checkpoint(entry))
         return number
 

@@ -1,12 +1,15 @@
 """Multi-Paxos disks for storage tests, and a compaction that can be interrupted."""
 
 from contextlib import suppress
+from copy import deepcopy
 from dataclasses import replace
+from itertools import compress, product
 
 from paxos._multi.records import Checkpoint, recover
 from paxos.protocol import AcceptorRecord, Ballot, Proposal, RoundRecord
 from paxos.storage import format_directory, open_storage
 from paxos.storage.virtual import Killed, VirtualFiles
+from tests.support.core.disks import contents
 
 MEMBERS = (1, 2, 3)
 LOW, HIGH = Ballot(1, 1), Ballot(2, 3)
@@ -74,3 +77,32 @@ def assert_recovers(files, allowed):
     if found.checkpoint is not None:
         assert b'"kind":"checkpoint","slot":%d,' % found.checkpoint.slot in first
     return storage, found
+
+
+def power_losses(files):
+    """Yield each distinct disk that a power loss can leave.
+
+    Any subset of the unsynced directory changes survives, not only a prefix. Independently,
+    each file keeps none, half or all of its unsynced bytes.
+    """
+    changes = files._unsynced_names
+    every_file = {*files._durable_names.values(), *(file for _, _, file in changes)}
+    dirty_count = sum(bool(file.unsynced) for file in every_file)
+    seen = []
+    for kept in product((False, True), repeat=len(changes)):
+        for halves in product((0, 1, 2), repeat=dirty_count):
+            disk = deepcopy(files)
+            disk._unsynced_names = list(compress(disk._unsynced_names, kept))
+            disk._keep_names(len(changes))
+            shares = iter(halves)
+            disk.power_loss(lambda size, shares=shares: size * next(shares) // 2)
+            if contents(disk) not in seen:
+                seen.append(contents(disk))
+                yield disk
+
+
+def crashes(files):
+    """Yield the disk after a kill, and after each possible power loss."""
+    files.kill()
+    yield deepcopy(files)
+    yield from power_losses(files)

@@ -2,7 +2,7 @@
 
 from contextlib import suppress
 from copy import deepcopy
-from itertools import compress, count, product
+from itertools import count
 
 import pytest
 
@@ -17,6 +17,7 @@ from tests.support.core.multi_disks import (
     CONTINUED,
     assert_recovers,
     compact,
+    crashes,
     fill,
     formatted,
     start,
@@ -24,35 +25,6 @@ from tests.support.core.multi_disks import (
 )
 
 PART_BYTES = 70
-
-
-def power_losses(files):
-    """Yield each distinct disk that a power loss can leave.
-
-    Any subset of the unsynced directory changes survives, not only a prefix. Independently,
-    each file keeps none, half or all of its unsynced bytes.
-    """
-    changes = files._unsynced_names
-    every_file = {*files._durable_names.values(), *(file for _, _, file in changes)}
-    dirty_count = sum(bool(file.unsynced) for file in every_file)
-    seen = []
-    for kept in product((False, True), repeat=len(changes)):
-        for halves in product((0, 1, 2), repeat=dirty_count):
-            disk = deepcopy(files)
-            disk._unsynced_names = list(compress(disk._unsynced_names, kept))
-            disk._keep_names(len(changes))
-            shares = iter(halves)
-            disk.power_loss(lambda size, shares=shares: size * next(shares) // 2)
-            if contents(disk) not in seen:
-                seen.append(contents(disk))
-                yield disk
-
-
-def crashes(files):
-    """Yield the disk after a kill, and after each possible power loss."""
-    files.kill()
-    yield deepcopy(files)
-    yield from power_losses(files)
 
 
 def interrupted_compactions(*, checkpoint=True):
