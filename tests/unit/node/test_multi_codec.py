@@ -12,17 +12,32 @@ from node.codec import WireError
 from node.rpc.outbox import BATCH_LIMIT_BYTES, OUTBOX_LIMIT_BYTES
 from paxos._multi import data, effects, keys, recorder, store
 from paxos._multi import messages as m
-from paxos._multi.commands import MAX_BATCH_BYTES, Command, Entry, Result, Status, encode_batch
+from paxos._multi.commands import (
+    MAX_BATCH_BYTES,
+    MAX_TTL_S,
+    Command,
+    Entry,
+    Result,
+    Status,
+    encode_batch,
+)
 from paxos._multi.context import Context, Settings
-from paxos._multi.limits import MAX_CLIENT_SESSION_COUNT, MAX_OPEN_CALL_COUNT, MAX_STORE_BYTES
+from paxos._multi.limits import (
+    MAX_CLIENT_SESSION_COUNT,
+    MAX_LEASE_COUNT,
+    MAX_OPEN_CALL_COUNT,
+    MAX_STORE_BYTES,
+)
 from paxos._multi.records import Checkpoint
 from paxos._multi.replica import Replica
+from paxos._multi.transactions import Operation, Txn
 from paxos.protocol import Ballot, Proposal
 
 MEMBERS = (1, 2, 3)
 OURS, THEIRS = Ballot(1, 1), Ballot(2, 2)
 PUT = Command("s", 1, "put", "k\n", 'é"\n\u2028')
 BATCH = encode_batch([PUT])
+NEW_WRITES = Operation("put", b"\xff", b"\xfe", lease="7"), Operation("delete", "k", end="l")
 
 
 def store_text(**changes):
@@ -30,6 +45,15 @@ def store_text(**changes):
     made = store.Store()
     made.run(PUT)
     return data.to_json(json.loads(made.dump()) | changes)
+
+
+def leased_text():
+    """Return a store with a lease, binary data and the new fields of sessions, as JSON."""
+    made = store.Store()
+    made.run(Command("a", 1, "grant", "", lease="7", ttl_s=5))
+    for command in (PUT, Command("b", 1, "txn", "", txn=Txn(then=NEW_WRITES))):
+        made.run(command)
+    return made.dump()
 
 
 def decode(data):
@@ -50,6 +74,7 @@ VALID = [
     m.Entries(1, (BATCH, "[]"), more=True),
     m.Entries(1, (encode_batch([Command("s", 2, "admit", "n3", "new", expected=0)]),)),
     m.Snapshot(2, store_text()),
+    m.Snapshot(3, leased_text()),
     m.Forward(0, (PUT,), relayed=True),
 ]
 
@@ -90,6 +115,19 @@ INVALID = [
     (m.Snapshot(1, store_text().replace('"ok"', "[]")), "bad snapshot"),
     (m.Snapshot(1, store_text().replace("é", "\\ud800")), "bad snapshot"),
     (m.Snapshot(1, store_text(disks={"n1": None})), "bad snapshot"),
+    *(
+        (m.Snapshot(1, leased_text().replace(*change)), "bad snapshot")
+        for change in [
+            ('"version":1,"lease":"7"', '"version":1,"lease":"8"'),
+            ('"/w=="', '"YQ=="'),
+            ('"/g=="', '"/g"'),
+            ('"stamp":1', '"stamp":0'),
+            ('"stamp"', '"stamps"'),
+            ("[5,1]", "[1,1]"),
+            ("[5,1]", '[5,1],"8":[5,1]'),
+            ('"7"', '"07"'),
+        ]
+    ),
 ]
 
 
@@ -98,6 +136,38 @@ def test_invalid_message_is_rejected(message, rule):
     with pytest.raises(WireError) as refused:
         decode(message if isinstance(message, bytes) else encode(message))
     assert refused.value.rule == rule
+
+
+def with_one_part_replaced(item):
+    """Yield copies of JSON data in which one part, at any depth, is wrong, repeated or missing."""
+    yield from (None, True, -1, 2**70, 1.5, "", "é", "\ud800", [], [[]], {}, {"base64": 1})
+    if isinstance(item, dict):
+        for name, part in item.items():
+            yield {other: one for other, one in item.items() if other != name}
+            yield from (item | {name: wrong} for wrong in with_one_part_replaced(part))
+    elif isinstance(item, list):
+        yield item * 2
+        for index, part in enumerate(item):
+            for wrong in with_one_part_replaced(part):
+                yield [*item[:index], wrong, *item[index + 1 :]]
+
+
+def test_changed_snapshot_is_rejected_or_gives_a_working_store():
+    everything = Txn(then=(Operation("delete", "\0", end=data.NO_END),))
+    accepted = []
+    for changed in with_one_part_replaced(json.loads(leased_text())):
+        try:
+            loaded = store.Store.load(decode(encode(m.Snapshot(1, json.dumps(changed)))).store)
+        except WireError:
+            accepted.append(False)
+            continue
+        accepted.append(True)
+        decode(encode(m.Snapshot(1, loaded.dump())))
+        for op in ("renew", "leases", "expire", "revoke"):
+            loaded.run(Command("new", 1, op, "", lease="7"))
+        loaded.run(Command("new", 2, "txn", "", txn=everything))
+        assert loaded.byte_count == 0
+    assert 10 < sum(accepted) < len(accepted) / 5
 
 
 def largest(kind, extra):
@@ -128,18 +198,35 @@ def test_largest_message_is_valid_and_one_more_byte_is_not(kind):
 
 
 def test_fullest_store_fits_a_snapshot_and_a_snapshot_fits_the_outbox():
-    """A store's size grows linearly, so one key and one session of the worst size decide."""
-    full, big = store.Store(), 10**15
-    empty_bytes = len(full.dump())
-    full.entries["k"] = Entry("", big, big, big)
-    entry_bytes = len(full.dump()) - empty_bytes + len(",")
-    assert entry_bytes <= keys.entry_bytes("k", "")
-    full.sessions["s" * 64] = data.MAX_NUMBER, Result(Status.TOO_MANY_SESSIONS, big)
-    session_bytes = len(full.dump()) - empty_bytes - entry_bytes + len(",,")
+    """A store's size grows linearly, so one key, session and lease of the worst size decide."""
+    big, lease = 10**15, "7" * 16
+
+    def added_bytes(table, names, item):
+        full = store.Store()
+        sizes = []
+        for name in names:
+            getattr(full, table)[name] = item
+            sizes.append(len(full.dump()))
+        return sizes[1] - sizes[0]
+
+    for names in (["k", "l"], [b"\xfe", b"\xff"]):
+        for entry in (Entry("", big, big, big), Entry(b"\xff", big, big, big, lease)):
+            counted_bytes = keys.entry_bytes(names[1], entry.value, entry.lease)
+            assert added_bytes("entries", names, entry) <= counted_bytes
+    session_bytes = max(
+        added_bytes("sessions", ["s" * 64, "t" * 64], (data.MAX_NUMBER, result))
+        for result in (
+            Result(Status.TOO_MANY_SESSIONS, big),
+            Result(Status.OK, big, lease=lease),
+            Result(Status.MISMATCH, big, deleted_count=MAX_STORE_BYTES),
+        )
+    )
+    lease_bytes = added_bytes("leases", ["6" * 16, lease], keys.Lease(MAX_TTL_S, big))
     for count in (1, 3, 9):
         # Each member also has one entry in the table of disks.
         session_count = MAX_CLIENT_SESSION_COUNT + count * (MAX_OPEN_CALL_COUNT + 1)
-        most = empty_bytes + MAX_STORE_BYTES + session_count * session_bytes
+        most = len(leased_text()) + MAX_STORE_BYTES + session_count * session_bytes
+        most += MAX_LEASE_COUNT * lease_bytes
         assert most < snapshot_limit_bytes(count) < OUTBOX_LIMIT_BYTES
 
 
