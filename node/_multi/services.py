@@ -28,7 +28,7 @@ from node.wire import control_pb2 as wire
 from node.wire import paxos_pb2
 from paxos._multi.calls import CallRefused
 from paxos._multi.commands import Command, Status
-from paxos._multi.data import InvalidCommand
+from paxos._multi.data import InvalidCommand, bytes_of
 from paxos._multi.keys import entry_bytes
 from paxos._multi.messages import KINDS, epoch_of
 from paxos._multi.store import Store
@@ -98,6 +98,7 @@ class MultiControl(BaseControl):
             key_count=len(store.entries),
             store_bytes=store.byte_count,
             session_count=len(store.sessions),
+            lease_count=len(store.leases),
             entries=_first_entries(store, request.key_limit),
             settings=asdict(replica.context.settings),
             durable_voting_disk=voting_disk_in(self._driver.durable_store, self._log.node),
@@ -175,10 +176,14 @@ def _ballot(ballot: Ballot) -> paxos_pb2.Ballot:
 def _first_entries(store: Store, count: int) -> list[wire.StoreEntry]:
     entries = []
     size_bytes = 0
-    for key in heapq.nsmallest(count, (one for one in store.entries if isinstance(one, str))):
+    for key in heapq.nsmallest(count, store.entries, key=bytes_of):
         entry = store.entries[key]
         size_bytes += entry_bytes(key, entry.value)
         if size_bytes > ENTRIES_LIMIT_BYTES:
             break
-        entries.append(wire.StoreEntry(key=key, **entry.fields()))
+        fields: dict[str, Any] = {
+            f"binary_{name}" if isinstance(one, bytes) else name: one
+            for name, one in {"key": key, **entry.fields()}.items()
+        }
+        entries.append(wire.StoreEntry(**fields))
     return entries

@@ -752,6 +752,7 @@ class ReplicaStateReply(_message.Message):
     SETTINGS_FIELD_NUMBER: _builtins.int
     DURABLE_VOTING_DISK_FIELD_NUMBER: _builtins.int
     STORE_FIELD_NUMBER: _builtins.int
+    LEASE_COUNT_FIELD_NUMBER: _builtins.int
     role: _builtins.str
     """leader, candidate or follower"""
     applied_slot: _builtins.int
@@ -771,6 +772,7 @@ class ReplicaStateReply(_message.Message):
     """
     store: _builtins.str
     """If requested: the store after applied_slot, in the form of a checkpoint."""
+    lease_count: _builtins.int
     @_builtins.property
     def highest(self) -> _paxos_pb2.Ballot:
         """The highest ballot that the node has heard of. The node treats the owner of
@@ -814,10 +816,11 @@ class ReplicaStateReply(_message.Message):
         settings: _abc.Mapping[_builtins.str, _builtins.int] | None = ...,
         durable_voting_disk: _builtins.str = ...,
         store: _builtins.str = ...,
+        lease_count: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["highest", b"highest", "promised", b"promised"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["accepted_slots", b"accepted_slots", "applied_slot", b"applied_slot", "checkpoint_slot", b"checkpoint_slot", "disk", b"disk", "durable_voting_disk", b"durable_voting_disk", "entries", b"entries", "epoch", b"epoch", "highest", b"highest", "key_count", b"key_count", "promised", b"promised", "revision", b"revision", "role", b"role", "session_count", b"session_count", "settings", b"settings", "store", b"store", "store_bytes", b"store_bytes", "votes", b"votes", "voting_disks", b"voting_disks"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["accepted_slots", b"accepted_slots", "applied_slot", b"applied_slot", "checkpoint_slot", b"checkpoint_slot", "disk", b"disk", "durable_voting_disk", b"durable_voting_disk", "entries", b"entries", "epoch", b"epoch", "highest", b"highest", "key_count", b"key_count", "lease_count", b"lease_count", "promised", b"promised", "revision", b"revision", "role", b"role", "session_count", b"session_count", "settings", b"settings", "store", b"store", "store_bytes", b"store_bytes", "votes", b"votes", "voting_disks", b"voting_disks"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -832,6 +835,9 @@ class StoreEntry(_message.Message):
     CREATED_FIELD_NUMBER: _builtins.int
     MODIFIED_FIELD_NUMBER: _builtins.int
     VERSION_FIELD_NUMBER: _builtins.int
+    LEASE_FIELD_NUMBER: _builtins.int
+    BINARY_KEY_FIELD_NUMBER: _builtins.int
+    BINARY_VALUE_FIELD_NUMBER: _builtins.int
     key: _builtins.str
     value: _builtins.str
     created: _builtins.int
@@ -840,6 +846,11 @@ class StoreEntry(_message.Message):
     """the revision of its last change"""
     version: _builtins.int
     """the number of writes since its creation"""
+    lease: _builtins.str
+    """the ID of its lease in hexadecimal, if it has one"""
+    binary_key: _builtins.bytes
+    """A key or a value that is not valid UTF-8 is here, and the field above is empty."""
+    binary_value: _builtins.bytes
     def __init__(
         self,
         *,
@@ -848,10 +859,13 @@ class StoreEntry(_message.Message):
         created: _builtins.int = ...,
         modified: _builtins.int = ...,
         version: _builtins.int = ...,
+        lease: _builtins.str = ...,
+        binary_key: _builtins.bytes = ...,
+        binary_value: _builtins.bytes = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["created", b"created", "key", b"key", "modified", b"modified", "value", b"value", "version", b"version"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["binary_key", b"binary_key", "binary_value", b"binary_value", "created", b"created", "key", b"key", "lease", b"lease", "modified", b"modified", "value", b"value", "version", b"version"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -267,8 +267,7 @@ def show_status(console: Console, status: dict[str, Any], *, _brief: bool = Fals
         paragraph(console, replicas.leader_sentence(memories))
         paragraph(
             console,
-            f"Store in memory: revision {newest['revision']}, {newest['key_count']:,} "
-            f"key{'s' * (newest['key_count'] != 1)}, "
+            f"Store in memory: revision {newest['revision']}, {replicas.contents_text(newest)}, "
             f"after slot {slot_name(newest['applied_slot'])}.",
         )
     if disks := {node: one["disk"] for node, one in latest_reports(status["nodes"]).items()}:

@@ -6,9 +6,9 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import Any, Final
 
 from node.wire import control_pb2
-from orchestrator.backends._multi.reports import Data, leader_of
-from paxos._multi.commands import decode_batch
-from paxos._multi.data import InvalidCommand
+from orchestrator.backends._multi.reports import Data, leader_of, lease_fields
+from paxos._multi.commands import Entry, decode_batch
+from paxos._multi.data import InvalidCommand, bytes_of, packed
 from paxos._multi.records import ORIGINAL_DISK
 from paxos._multi.store import Store
 from paxos.protocol import majority
@@ -53,16 +53,37 @@ def leader_sentence(memories: Mapping[str, Data]) -> str:
     return text
 
 
+def contents_text(store: Data) -> str:
+    """Count a store's keys, and its leases if it has any."""
+    counts = {noun: store.get(f"{noun}_count") for noun in ("key", "lease")}
+    return ", ".join(
+        f"{count:,} {noun}{'s' * (count != 1)}"
+        for noun, count in counts.items()
+        if count is not None
+    )
+
+
 def store_in_memory(node: str, reply: control_pb2.ReplicaStateReply) -> Data:
     """Describe a running node's store, with the entries that its reply includes."""
-    names = "key", "value", "created", "modified", "version"
+    entries = [
+        _entry(
+            one.binary_key or one.key,
+            Entry(one.binary_value or one.value, one.created, one.modified, one.version, one.lease),
+        )
+        for one in reply.entries
+    ]
     return {
         "from": node,
         "slot": reply.applied_slot,
         "revision": reply.revision,
         "key_count": reply.key_count,
-        "entries": [{name: getattr(one, name) for name in names} for one in reply.entries],
+        "entries": entries,
+        **lease_fields(reply.lease_count),
     }
+
+
+def _entry(key: str | bytes, entry: Entry) -> Data:
+    return {name: packed(one) for name, one in {"key": key, **entry.fields()}.items()}
 
 
 def slots_on_disks(disks: Mapping[str, Mapping[str, Any]], member_count: int) -> list[Data]:
@@ -103,11 +124,12 @@ def store_on_disks(
             # A command that replaces a node's disk ends the epoch. No later command is applied.
             if store.epoch == epoch:
                 store.run(command)
-    first = sorted(store.entries.items())[:key_limit]
+    first = sorted(store.entries, key=bytes_of)[:key_limit]
     return {
         "from": "disks",
         "slot": last,
         "revision": store.revision,
         "key_count": len(store.entries),
-        "entries": [{"key": key, **entry._asdict()} for key, entry in first],
+        "entries": [_entry(key, store.entries[key]) for key in first],
+        **lease_fields(len(store.leases)),
     }

@@ -14,9 +14,10 @@ from orchestrator.backends._multi import reports
 from orchestrator.backends._multi.reports import Data
 from orchestrator.console.report import new_table, paragraph, show_table
 from orchestrator.utils.command_hints import typed
-from paxos._multi.commands import decode_batch
-from paxos._multi.data import InvalidCommand
+from paxos._multi.commands import Command, decode_batch
+from paxos._multi.data import InvalidCommand, unpacked
 from paxos._protocols import MULTI
+from paxos.events._multi.commands import lease_text, txn_text
 from paxos.events._multi.slots import slot_name
 
 _SHOWN_KEY_COUNT: Final = 20
@@ -123,13 +124,17 @@ def _show_store(console: Console, store: Data) -> None:
     paragraph(
         console,
         f"Store after slot {slot_name(store['slot'])}, {source}: revision {store['revision']}, "
-        f"{count:,} key{'s' * (count != 1)}.{more}",
+        f"{replicas.contents_text(store)}.{more}",
     )
     if shown:
-        table = new_table("key", "value", "modified at revision")
+        has_leases = any("lease" in one for one in shown)
+        table = new_table("key", "value", "modified at revision", *["lease"] * has_leases)
         for one in shown:
             table.add_row(
-                Text(_quoted(one["key"])), Text(_quoted(one["value"])), str(one["modified"])
+                Text(_quoted(one["key"])),
+                Text(_quoted(one["value"])),
+                str(one["modified"]),
+                *[one.get("lease", "-")] * has_leases,
             )
         show_table(console, table)
 
@@ -142,20 +147,34 @@ def _batch(value: str) -> str:
         return _quoted(value)
     if not commands:
         return "no-op"
-    first = commands[0]
-    parts = [first.op, *(_quoted(text) for text in (first.key, first.value) if text is not None)]
-    if first.compare == "value":
-        parts.append(f"if {_quoted(str(first.expected))}")
-    elif first.compare is not None:
-        parts.append(f"if {first.compare} {first.expected}" if first.expected else "if absent")
-    return " ".join(parts) + (f" and {len(commands) - 1} more" if commands[1:] else "")
+    return _command(commands[0]) + (f" and {len(commands) - 1} more" if commands[1:] else "")
 
 
-def _quoted(text: str) -> str:
-    """Quote a text, shortened so that it fits its column even with escape sequences."""
-    kept = text[:_TEXT_WIDTH]
-    while len(shown := repr(kept if kept == text else f"{kept}…")) > _TEXT_WIDTH + len("''"):
-        kept = kept[:-1]
+def _command(command: Command) -> str:
+    if command.txn is not None:
+        return txn_text(command.txn.fields(), _quoted, " ")
+    if on_lease := lease_text(command.fields()):
+        return on_lease
+    texts = (_quoted(text) for text in (command.key, command.value) if text is not None)
+    parts = [command.op, *texts]
+    if command.compare == "value":
+        parts.append(f"if {_quoted(str(command.expected))}")
+    elif command.compare is not None:
+        parts.append(
+            f"if {command.compare} {command.expected}" if command.expected else "if absent"
+        )
+    return " ".join(parts)
+
+
+def _quoted(data: str | Data) -> str:
+    """Quote a text or binary data, shortened so that it fits its column even with escapes."""
+    text = unpacked(data)
+    for length in range(_TEXT_WIDTH, 0, -1):
+        shown = repr(text[:length])
+        if length < len(text):
+            shown = f"{shown[:-1]}…{shown[-1]}"
+        if len(shown) <= _TEXT_WIDTH + len("''"):
+            break
     return shown
 
 

@@ -8,6 +8,7 @@ from google.protobuf.message import DecodeError, Message
 
 from node._multi import kv_names
 from node.wire import _kv_pb2 as wire
+from paxos._multi.data import data_of
 from paxos.lab._multi.kv_interface import KvReply, KvRequest
 
 _MAX_REASON_LENGTH: Final = 240
@@ -108,7 +109,9 @@ def _decode(op: str, data: bytes) -> KvReply:
         before = [branch.prev_kv] if branch.HasField("prev_kv") else []
     else:
         before = branch.kvs if isinstance(branch, wire.RangeResponse) else branch.prev_kvs
-    value = before[0].value.decode() if before else None
+    data = data_of(before[0].value) if before else None
+    # The lab's own steps handle only text. Another client may have written binary data.
+    value = data if isinstance(data, str) else None
     return KvReply("ok", status, response.header.revision, bool(before), value)
 
 

@@ -25,6 +25,7 @@ def in_memory(reply: control_pb2.ReplicaStateReply) -> Data:
         "voting_disks": dict(sorted(reply.voting_disks.items())),
         "revision": reply.revision,
         "key_count": reply.key_count,
+        **lease_fields(reply.lease_count),
         "store_bytes": reply.store_bytes,
         "session_count": reply.session_count,
     }
@@ -66,3 +67,8 @@ def leader_of(memories: Mapping[str, Data]) -> str | None:
 def _rank(ballot: str) -> tuple[int, int]:
     round_, _, node = ballot.partition(".n")
     return int(round_), int(node)
+
+
+def lease_fields(lease_count: int) -> Data:
+    """Return the field that counts a store's leases. A store without leases has no such field."""
+    return {"lease_count": lease_count} if lease_count else {}

@@ -85,9 +85,10 @@ def _effect(request: KvRequest, reply: KvReply) -> str:
     if not request.key:
         return _effect_on_lock(request, reply)
     key = repr(request.key)
+    value = "binary data, which etcdctl can show" if reply.value is None else repr(reply.value)
     if request.op == "watch":
-        return f"{key} was set to {reply.value!r}" if reply.found else f"{key} was deleted"
-    held = f"{key} is {reply.value!r}" if reply.found else f"{key} does not exist"
+        return f"{key} was set to {value}" if reply.found else f"{key} was deleted"
+    held = f"{key} is {value}" if reply.found else f"{key} does not exist"
     if request.op == "get":
         return held
     if reply.status == "mismatch":

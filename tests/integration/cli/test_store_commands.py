@@ -4,8 +4,11 @@ import shlex
 
 import click
 import pytest
+from rich.console import Console
 
-from orchestrator.admin._multi import state_report
+from node._multi import services
+from node.wire.control_pb2 import ReplicaStateReply
+from orchestrator.admin._multi import replicas, state_report
 from orchestrator.admin.live_client import LiveClient, noted
 from orchestrator.backends import selection
 from orchestrator.backends.docker import teardown
@@ -14,6 +17,8 @@ from orchestrator.cli.main import app
 from orchestrator.utils.paths import HOME_VARIABLE, Places
 from orchestrator.web.live._kv_commands import _describe
 from paxos._multi.commands import Command, encode_batch
+from paxos._multi.store import Store
+from paxos._multi.transactions import Operation, Txn
 from paxos.checker._multi.labels import command_text
 from paxos.lab._multi.kv_interface import KvReply, KvRequest
 from paxos.scenario._multi.verbs import OWN_VERBS
@@ -69,6 +74,35 @@ def test_state_shows_the_comparison_of_a_cas(compare, expected, shown):
     """Otherwise a cas would look like a put."""
     command = Command("s", 1, "cas", "k", "b", compare=compare, expected=expected)
     assert state_report._batch(encode_batch([command])) == f"cas 'k' 'b' {shown}"
+
+
+def test_state_shows_leases_and_binary_data_from_memory_and_from_disks():
+    store, put = Store(), Txn(then=(Operation("put", b"a\xff", b"\xfe", lease="7"),))
+    commands = [
+        Command("s", 1, "grant", "", lease="7", ttl_s=5),
+        Command("s", 2, "txn", "", txn=put),
+        Command("s", 3, "put", "b", ""),
+    ]
+    for command in commands:
+        store.run(command)
+    reply = ReplicaStateReply(applied_slot=1, revision=3, key_count=2, lease_count=1)
+    reply.entries.extend(services._first_entries(store, 9))
+    on_disks = replicas.store_on_disks({}, [{"slot": 1, "chosen": encode_batch(commands)}], 9)
+    assert replicas.store_in_memory("disks", reply) == on_disks
+    binary, text = on_disks["entries"]
+    assert (binary["key"], binary["lease"], "lease" in text) == ({"base64": "Yf8="}, "7", False)
+    console = Console(record=True, width=80)
+    state_report._show_store(console, on_disks)
+    assert r"1 lease. key value modified at revision lease b'a\xff' b'\xfe' 2 7" in " ".join(
+        console.export_text().replace("─", "").split()
+    )
+    assert state_report._batch(encode_batch(commands[1:2])) == r"put b'a\xff' b'\xfe' with lease 7"
+
+
+def test_get_says_that_a_value_is_binary():
+    assert "binary data" in _describe(
+        KvRequest("n1", "get", "k", 1), KvReply("ok", "ok", 2, True), "n1"
+    )
 
 
 @pytest.mark.parametrize("text", ["x" * 40, "x" * 41, "\x01" * 20, "\x1b" * 4000])
