@@ -2,29 +2,26 @@
 
 import itertools
 import json
-import os
 import re
 import shlex
 import shutil
 import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
 import pytest
 
 from orchestrator.benchmarks._etcd_cluster import etcd_cluster
 from orchestrator.benchmarks._multi import servers
 from paxos._multi.data import MAX_KEY_BYTES
+from tests.support.multi.etcdctl import folder, need_etcd
 from tests.support.multi.kv_server import MemoryDriver, serving
 from tests.support.terminal import UP, terminal
 
-__all__ = ["terminal"]
+__all__ = ["folder", "terminal"]
 
 pytestmark = pytest.mark.slow
 
-# `bash .ci/etcd-3.5` unpacks etcd and etcdctl here.
-NEWER = Path(__file__).parents[3] / ".etcd-3.5"
 LONGEST_KEY = "k" * MAX_KEY_BYTES
 
 
@@ -75,6 +72,13 @@ COMMANDS = [
     ("txn -w json", _txn('mod("lock") = "15"', "del lock --prev-kv")),
     ("txn -w json", _txn('version("lock") = "0"', "del lock")),
     ("txn -w json", _txn('mod("fruit") = "-1"', "put fruit kiwi", "get fruit")),
+    (
+        "txn -w json",
+        'version("fruit") > "1"\nvalue("empty") != "x"\n\nput a 1\nput b 2\nget a\n\n\n',
+    ),
+    "get a --consistency=s -w json",
+    "del dir/ --prefix --prev-kv -w json",
+    "del a c",
     f"put {LONGEST_KEY} last",
     f"get k {LONGEST_KEY}x --print-value-only",
     f"get {LONGEST_KEY}x --from-key",
@@ -84,25 +88,6 @@ COMMANDS = [
     "del ''",
     "get '' --prefix -w json",
 ]
-
-
-@pytest.fixture(scope="module", params=["installed", *["3.5"] * NEWER.is_dir()])
-def folder(request, tmp_path_factory):
-    """Put one version of etcd on the PATH, and yield a directory for the clusters.
-
-    Without the tools, skip, or fail if CI=true.
-    """
-    with pytest.MonkeyPatch.context() as patch:
-        if request.param == "3.5":
-            patch.setenv("PATH", str(NEWER), prepend=os.pathsep)
-        _need_etcd()
-        yield tmp_path_factory.mktemp("etcdctl")
-
-
-def _need_etcd():
-    if not (shutil.which("etcd") and shutil.which("etcdctl")):
-        stop = pytest.fail if os.environ.get("CI") == "true" else pytest.skip
-        stop("needs Debian's etcd-server and etcd-client")
 
 
 @pytest.fixture(scope="module")
@@ -175,7 +160,7 @@ def test_member_list_leads_to_every_node(endpoints):
 
 
 def test_restart_and_replacement_cause_no_error_and_no_second_write(terminal):
-    _need_etcd()
+    need_etcd()
     terminal.done(f"{UP} --protocol multi")
     everywhere = ",".join(f"127.0.0.1:{terminal.port_base + node}" for node in (1, 2, 3))
     assert _etcdctl(everywhere.partition(",")[0], "put leader n1")[0] == 0

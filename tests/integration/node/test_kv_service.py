@@ -1,5 +1,6 @@
 """The etcd API of a Multi-Paxos node and the lab's client of it, against a store in memory."""
 
+import itertools
 import queue
 
 import grpc
@@ -11,7 +12,7 @@ from hypothesis import strategies as st
 from node._multi import kv_codec, kv_names
 from node.wire import _kv_pb2 as wire
 from orchestrator.backends._multi import kv_client
-from paxos._multi.commands import Command, Status
+from paxos._multi.commands import Command, Status, decode_batch, encode_batch
 from paxos._multi.data import MAX_KEY_BYTES, MAX_NUMBER, MAX_VALUE_BYTES
 from paxos._multi.effects import LinkChanged, Received, Requested
 from paxos._multi.keys import entry_bytes
@@ -34,6 +35,7 @@ METHODS = {
 }
 OPS = {Range: "request_range", Put: "request_put", Delete: "request_delete_range"}
 PUT_K, GET_K = Put(key=b"k", value=b"new"), Range(key=b"k")
+ALL, DELETE_ALL = Range(key=b"\0", range_end=b"\0"), Delete(key=b"\0", range_end=b"\0")
 LIMIT_S = 60
 
 
@@ -82,6 +84,12 @@ def txn(then=(PUT_K,), otherwise=(), **compare):
         success=[wire.RequestOp(**{OPS[type(op)]: op}) for op in then],
         failure=[wire.RequestOp(**{OPS[type(op)]: op}) for op in otherwise],
     )
+
+
+def puts_of(size_bytes):
+    """Return 128 puts whose keys and values have this total size, and need escapes in JSON."""
+    sizes = [(size_bytes + number) // 128 for number in range(128)]
+    return [Put(key=bytes([key]), value=b"\1" * (size - 1)) for key, size in enumerate(sizes)]
 
 
 def with_field_99(message):
@@ -245,6 +253,90 @@ class TestOperations:
         for name in ("etcdserverpb.PutRequest", "mvccpb.KeyValue"):
             with pytest.raises(KeyError):
                 descriptor_pool.Default().FindMessageTypeByName(name)
+
+
+class TestTransactions:
+    """`test_etcd_replies.py` compares many more requests with real etcd."""
+
+    def test_request_that_fits_an_old_command_uses_it(self, kv, driver):
+        """Any other command makes the disks unreadable for release 0.3.0."""
+        for request, op in [
+            (PUT_K, "put"),
+            (Range(key=b"k", serializable=True), "get"),
+            (Range(key=b"\xc3", range_end=b"\xc3\xc0", max_create_revision=9), "range"),
+            (txn(otherwise=[GET_K], version=-1), "cas"),
+            (Delete(key=b"k"), "delete"),
+            (Put(key=b"k", value=b"\xff"), "txn"),
+            (txn(result="LESS"), "txn"),
+            (Range(key=b"\xff"), "query"),
+            (txn(then=[GET_K]), "query"),
+        ]:
+            kv(request)
+            assert driver.submitted[-1][0].op == op, request
+
+    def test_binary_bounds_select_exactly_their_keys(self, kv):
+        names = [b"a", b"\xc3", b"\xc3\xbf", b"\xc3\xc0", b"\xc4\x80", b"\xff"]
+        for name in names:
+            kv(Put(key=name, value=name))
+        for first, end in itertools.product(range(len(names)), repeat=2):
+            found = kv(Range(key=names[first], range_end=names[end]))
+            assert [one.value for one in found.kvs] == names[first:end]
+            assert found.count == len(found.kvs)
+        assert kv(Delete(key=b"\xc3", range_end=b"\xc4")).deleted == 3
+
+    def test_lock_takes_a_leased_key_and_finds_its_predecessor(self, kv, driver):
+        driver.store.run(Command("s", 1, "grant", "", lease="7" * 16, ttl_s=5))
+        kv(Put(key=b"k0"))
+        put, prefix = Put(key=b"k", lease=int("7" * 16, 16)), {"key": b"k", "range_end": b"l"}
+        reply = kv(txn(then=[Range(**prefix), put, Range(**prefix, sort_target="CREATE")]))
+        before, after = (reply.responses[index].response_range for index in (0, 2))
+        assert (before.header.revision, keys(before)) == (2, "k0")
+        assert (after.header.revision, keys(after), after.kvs[1].lease) == (3, "k0 k", put.lease)
+        older = kv(Range(**prefix, max_create_revision=2, limit=1))
+        assert (keys(older), older.count, older.more) == ("k0", 2, False)
+        assert kv(txn(then=[], target="LEASE", lease=put.lease)).succeeded
+        error = kv.error(Put(key=b"k", lease=1))
+        assert error.code() == Code.NOT_FOUND
+        assert error.details() == "etcdserver: requested lease not found"
+
+    def test_only_the_current_revision_can_be_read(self, kv):
+        kv(PUT_K)
+        assert keys(kv(Range(key=b"k", revision=2))) == "k"
+        assert "no old revisions" in kv.error(Range(key=b"k", revision=1)).details()
+        assert kv.error(Range(key=b"k", revision=3)).code() == Code.OUT_OF_RANGE
+
+    @pytest.mark.parametrize(
+        ("build", "limit", "words"),
+        [
+            (lambda n: wire.TxnRequest(compare=[*txn().compare] * n), 128, "too many operations"),
+            (lambda n: txn(then=[GET_K] * n), 128, "too many operations"),
+            (lambda n: txn(otherwise=[GET_K] * n), 128, "too many operations"),
+            (lambda n: txn(then=[ALL] * 4, otherwise=[DELETE_ALL] * n), 4, "may have 4 ranges"),
+            (lambda n: txn(then=[ALL] * n), 4, "may have 4 ranges"),
+            (lambda n: Put(key=b"\xff" * n), MAX_KEY_BYTES, "too large"),
+            (lambda n: Put(key=b"k", value=b"\xff" * n), MAX_VALUE_BYTES, "too large"),
+            (lambda n: txn(then=puts_of(n - len("k"))), 72 * 1024, "too large"),
+        ],
+        ids=["compare", "then", "otherwise", "deletes", "ranges", "key", "value", "total"],
+    )
+    def test_limit_is_reached_but_not_passed(self, kv, driver, build, limit, words):
+        kv(build(limit))
+        error = kv.error(build(limit + 1))
+        assert (error.code(), words in error.details()) == (Code.INVALID_ARGUMENT, True)
+        [(command, _)] = driver.submitted
+        assert decode_batch(encode_batch([command])) == (command,)
+
+    def test_repeat_returns_the_count_of_one_delete_only(self, kv):
+        for key in (b"a", b"b", b"c", b"d"):
+            kv(Put(key=key))
+        write = txn(then=[Delete(key=b"a", range_end=b"c"), Put(key=b"z")])
+        first, second = (kv(write, session="s", number=1) for _ in "12")
+        assert (first, first.responses[0].response_delete_range.deleted) == (second, 2)
+        for number, then in enumerate([[Delete(key=b"c"), Delete(key=b"d")], [PUT_K, ALL]], 2):
+            revision = kv(txn(then), session="s", number=number).header.revision
+            error = kv.error(txn(then), session="s", number=number)
+            assert error.code() == Code.DATA_LOSS
+            assert dict(error.trailing_metadata())[kv_names.REVISION_KEY] == str(revision)
 
 
 class TestRefusals:
@@ -451,6 +543,10 @@ class TestLabClient:
         assert kv.lab("get") == KvReply("ok", "ok", 1, found=False)
         kv.lab("cas", compare="version", expected=0, value="")
         assert kv.lab("get", cause=None) == KvReply("ok", "ok", 2, found=True, value="")
+
+    def test_binary_value_is_found_but_not_returned(self, kv):
+        kv(Put(key=b"k", value=b"\xff"))
+        assert kv.lab("put", value="v") == KvReply("ok", "ok", 3, found=True)
 
     def test_invalid_request_has_failed(self, kv):
         assert kv.lab("put", value="\ud800").outcome == "failed"

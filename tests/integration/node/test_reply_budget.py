@@ -1,11 +1,13 @@
 """The limit on replies in progress, against a full store in memory."""
 
 import contextlib
+import functools
 
 import grpc
 import pytest
 
 from node._multi import kv_names
+from node._multi.kv_responses import MAX_TXN_REPLY_BYTES
 from node._multi.reply_budget import MAX_REPLY_BYTES, MAX_RUNNING_RANGE_COUNT, SMALL_REPLY_BYTES
 from node.wire import _kv_pb2 as wire
 from paxos._multi.commands import Command
@@ -15,6 +17,7 @@ from tests.support.multi.full_store import EVERYTHING, FULL_KEY_COUNT, OPTIONS, 
 from tests.support.multi.kv_server import MemoryDriver, serving
 
 LIMIT_S = 60
+READ_ALL = wire.RequestOp(request_range=EVERYTHING)
 FITTING_COUNT = MAX_REPLY_BYTES // MAX_STORE_BYTES
 # Without this option, gRPC reads ahead by as much as the connection can carry.
 SLOW = [*OPTIONS, ("grpc.http2.bdp_probe", 0)]
@@ -92,6 +95,75 @@ def test_reply_that_outgrows_its_estimate_counts_and_is_refused_without_space():
         unread = [start_without_reading(channel) for _ in range(FITTING_COUNT + 1)]
         assert_refused(lambda: ranger(channel)(EVERYTHING, timeout=LIMIT_S))
         assert len(next(unread[-1]).kvs) == FULL_KEY_COUNT
+
+
+def transact(channel, *operations):
+    """Send a transaction without a deadline or comparisons."""
+    method = channel.unary_unary(
+        kv_names.TXN, wire.TxnRequest.SerializeToString, wire.TxnResponse.FromString
+    )
+    return method(wire.TxnRequest(success=operations))
+
+
+def test_transactions_and_range_deletes_wait_for_space_before_they_run():
+    fill(driver := MemoryDriver())
+    with impatient_server(driver) as channel:
+        unread = [start_without_reading(channel) for _ in range(FITTING_COUNT)]
+        names = [b"k%03d" % number for number in range(1, 101)]
+        for operations in (
+            [READ_ALL],
+            [{"request_range": {"key": names[0]}}] * 100,
+            [{"request_put": {"key": name, "prev_kv": True}} for name in names],
+            [{"request_delete_range": {"key": b"k", "range_end": b"l", "prev_kv": True}}],
+        ):
+            assert_refused(functools.partial(transact, channel, *operations))
+        delete = wire.DeleteRangeRequest(key=b"k", range_end=b"l", prev_kv=True)
+        send = channel.unary_unary(kv_names.DELETE_RANGE, type(delete).SerializeToString)
+        assert_refused(lambda: send(delete))
+        assert len(driver.submitted) == len(unread)
+        delete.prev_kv = False
+        assert wire.DeleteRangeResponse.FromString(send(delete)).deleted == FULL_KEY_COUNT
+
+
+def test_each_range_of_a_transaction_counts_as_running():
+    driver = MemoryDriver()
+    driver.has_quorum = False
+    with impatient_server(driver) as channel:
+        waiting = ranger(channel).future(EVERYTHING, timeout=LIMIT_S)
+        assert driver.waits.wait(LIMIT_S)
+        driver.has_quorum = True
+        assert_refused(lambda: transact(channel, *[READ_ALL] * MAX_RUNNING_RANGE_COUNT))
+        assert transact(channel, *[READ_ALL] * (MAX_RUNNING_RANGE_COUNT - 1)).succeeded
+        waiting.cancel()
+
+
+@pytest.mark.parametrize(
+    ("is_behind", "code", "outcome"),
+    [(False, "RESOURCE_EXHAUSTED", "failed"), (True, "DATA_LOSS", "ok")],
+)
+def test_one_reply_holds_the_store_twice_but_not_three_times(is_behind, code, outcome):
+    """A node that is behind notices the size only after the write, and must say that it ran."""
+    fill(driver := MemoryDriver())
+    if is_behind:
+        driver.replica = MemoryDriver().replica
+    with serving(driver, channel_options=OPTIONS) as channel:
+        assert transact(channel, READ_ALL, READ_ALL).ByteSize() > MAX_TXN_REPLY_BYTES * 0.99
+        with pytest.raises(grpc.RpcError) as caught:
+            transact(channel, {"request_put": {"key": b"a"}}, *[READ_ALL] * 3)
+    assert caught.value.code().name == code
+    assert dict(caught.value.trailing_metadata())[kv_names.OUTCOME_KEY] == outcome
+    assert ("a" in driver.store.entries) == is_behind
+
+
+def test_write_whose_reply_finds_no_space_is_not_reported_as_failed():
+    fill(driver := MemoryDriver())
+    driver.replica = MemoryDriver().replica
+    with impatient_server(driver) as channel:
+        unread = [start_without_reading(channel) for _ in range(FITTING_COUNT + 1)]
+        with pytest.raises(grpc.RpcError, match="the write took effect") as caught:
+            transact(channel, {"request_put": {"key": b"a"}}, READ_ALL)
+        assert caught.value.code() is grpc.StatusCode.DATA_LOSS
+        assert len(driver.submitted) == len(unread) + 1
 
 
 def test_largest_entry_makes_a_small_reply():

@@ -3,10 +3,33 @@
 import os
 import shutil
 import subprocess
+from pathlib import Path
 
 import pytest
 
+# `bash .ci/etcd-3.5` unpacks etcd and etcdctl here.
+NEWER = Path(__file__).parents[3] / ".etcd-3.5"
 needs_etcdctl = pytest.mark.skipif(not shutil.which("etcdctl"), reason="etcdctl is not installed")
+
+
+@pytest.fixture(scope="module", params=["installed", *["3.5"] * NEWER.is_dir()])
+def folder(request, tmp_path_factory):
+    """Put one version of etcd on the PATH, and yield a directory for the clusters.
+
+    Without the tools, skip, or fail if CI=true.
+    """
+    with pytest.MonkeyPatch.context() as patch:
+        if request.param == "3.5":
+            patch.setenv("PATH", str(NEWER), prepend=os.pathsep)
+        need_etcd()
+        yield tmp_path_factory.mktemp("etcdctl")
+
+
+def need_etcd():
+    """Skip or fail the test unless etcd and etcdctl are installed."""
+    if not (shutil.which("etcd") and shutil.which("etcdctl")):
+        stop = pytest.fail if os.environ.get("CI") == "true" else pytest.skip
+        stop("needs Debian's etcd-server and etcd-client")
 
 
 def etcdctl(port: int, *words: str, code: int = 0) -> list[str]:
