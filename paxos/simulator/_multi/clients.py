@@ -61,7 +61,7 @@ class Clients:
             return
         session, number = self._next_name() if request.has_session else ("", 0)
         command = Command(session, number, request.op, request.key, request.value, end=request.end)
-        command = command._replace(**dict(request.malformed))
+        command = command._replace(**dict(request.arguments))
         if request.compare is not None:
             seen = self._seen.get(request.key, Entry("", 0, 0, 0))
             expected = getattr(seen, request.compare)
@@ -118,7 +118,7 @@ class Clients:
         self, operation: Operation, node: NodeId, result: Result | NoResult
     ) -> None:
         """Assert that a node refuses exactly the malformed commands as invalid."""
-        is_malformed, name = bool(operation.request.malformed), node_name(node)
+        is_malformed, name = operation.request.is_malformed, node_name(node)
         if isinstance(result, Result):
             assert not is_malformed, f"{name} ran a malformed command"
         elif isinstance(result.refusal, InvalidCommand):
@@ -143,7 +143,7 @@ class Clients:
         if command.value is not None and result.status == "ok":
             created, version = (before.created, before.version) if before else (result.revision, 0)
             self._seen[command.key] = Entry(command.value, created, result.revision, version + 1)
-        elif before is not None and command.op != "delete":
+        elif before is not None and isinstance(before.value, str) and command.op != "delete":
             self._seen[command.key] = before
         elif command.op != "range":
             self._seen.pop(command.key, None)

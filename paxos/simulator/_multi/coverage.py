@@ -5,6 +5,7 @@ from collections.abc import Iterable, Iterator
 from typing import Final
 
 from paxos._multi.commands import WRITES
+from paxos._multi.lease_clock import EXPIRY_SESSION
 from paxos.events import Line
 
 COUNTED: Final = {
@@ -36,6 +37,14 @@ COUNTED: Final = {
     "superseded": "superseded writes",
     "store_full": "writes refused by a full store",
     "too_many_sessions": "writes refused for lack of sessions",
+    "transactions": "transactions received",
+    "renewals": "leases renewed",
+    "expiries": "leases expired",
+    "outdated_expiries": "expiries that a renewal overtook",
+    "too_many_leases": "leases refused at their limit",
+    "watch_replies": "replies to watches",
+    "resumed_watches": "replies to resumed watches",
+    "compacted_watches": "watches cancelled as compacted",
     "refused_calls": "calls refused by their node",
     "malformed_calls": "malformed commands refused",
     "external_calls": "calls of external clients",
@@ -62,6 +71,7 @@ _EVENT_COUNTS: Final = {
     "checkpoint_persisted": "checkpoints",
     "snapshot_installed": "snapshots",
     "failpoint_hit": "failpoints",
+    "watch_replied": "watch_replies",
 }
 _REASON_COUNTS: Final = {
     # The texts of logged reasons never change, because stored scenarios match them.
@@ -118,7 +128,8 @@ def _names(line: Line) -> list[str]:
             reasons = _REASON_COUNTS.items() if reason else ()
             return [name for start, name in reasons if str(reason).startswith(start)]
         case "commands_received":
-            return ["external_calls" for one in line["commands"] if "cause" not in one]
+            external = ["external_calls" for one in line["commands"] if "cause" not in one]
+            return external + ["transactions" for one in line["commands"] if "txn" in one]
         case "commands_answered":
             return list(_result_names(line["results"]))
         case "node_started":
@@ -139,3 +150,7 @@ def _result_names(results: Iterable[Line]) -> Iterator[str]:
             yield result["status"]
         if "repeated" in result:
             yield "repeated_results"
+        if "ttl_s" in result:
+            yield "renewals"
+        if result["session"] == EXPIRY_SESSION and result["status"] != "no_lease":
+            yield "expiries" if result["status"] == "ok" else "outdated_expiries"

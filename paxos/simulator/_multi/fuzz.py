@@ -128,7 +128,7 @@ def run_plan(plan: MultiPlan, parts: Parts = CORRECT) -> MultiOutcome:
         steps = [step for step in steps if step[0] <= at_ns]
     elif rule is None and plan.checks_liveness and not verdict.ok:
         rule, problem = NOT_CHECKED, verdict.as_text()
-    counts = count_events(lines) + run.stalls.counts + run.clients.counts
+    counts = count_events(lines) + run.stalls.counts + run.clients.counts + run.watchers.counts
     counts["lasting_answers"] = liveness.lasting_answer_count
     counts["operations"] = verdict.rules["linearizable"].judged
     sentences = [f"{at_ns / 1e6:7.1f} ms  {sentence}" for at_ns, sentence in steps]

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Any
 
+from paxos._multi.data import Data
 from paxos._multi.limits import LIMITS, Limits
 from paxos.scenario import model as do
 from paxos.simulator.conditions import CALM, Conditions
@@ -47,7 +48,8 @@ class Request:
         is_external: the client logs no events, like ``etcdctl``. Only the nodes log its calls.
         may_repeat: if a write with a session is still unanswered, resend that write instead of
             this request, as an impatient client would.
-        malformed: changes to the command's fields, after which the node must refuse it.
+        arguments: further fields of the command, or changes to those above.
+        is_malformed: the node must refuse the command.
     """
 
     at: Target
@@ -61,7 +63,18 @@ class Request:
     timeout_ms: int = 2_000
     may_repeat: bool = False
     end: str | None = None
-    malformed: tuple[tuple[str, Any], ...] = ()
+    arguments: tuple[tuple[str, Any], ...] = ()
+    is_malformed: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class OpenWatch:
+    """A client that watches a key or a range, starting some revisions before its node's next one."""
+
+    at: Target
+    key: Data
+    end: Data | None
+    revisions_ago: int
 
 
 @dataclass(frozen=True, slots=True)
@@ -181,7 +194,7 @@ class ArmFailpoint:
 
 DiskMove = ChangeDisk | BeginReplacement | AwaitReplacements | InterruptReplacements | ArmFailpoint
 StallMove = Stall | Suspend | Deliver
-Action = Request | EarlyTimeout | Crash | StartAll | StallMove | DiskMove | do.Action
+Action = Request | OpenWatch | EarlyTimeout | Crash | StartAll | StallMove | DiskMove | do.Action
 
 
 @dataclass(frozen=True, slots=True)

@@ -15,6 +15,7 @@ split       the leader and perhaps a second node are cut off silently, and both 
 scramble    single moves in random order: stalls of any messages, elections, ties between
             candidates, crashes of nodes by role, and long waits
 burst       many requests at once
+lock        a client takes a lock and renews its lease, while some node is cut off
 blackout    all nodes go down, and start again
 disk        a node's disk is replaced, often after it was lost. The attempt meets crashes,
             stalls and interruptions, and is repeated. Old disks return.
@@ -36,6 +37,7 @@ from paxos._multi.messages import KINDS
 from paxos.chance import Chance
 from paxos.scenario import model as do
 from paxos.simulator._fault_generator import FaultGenerator
+from paxos.simulator._multi.lock_workload import LockWorkload
 from paxos.simulator._multi.moves import (
     Action,
     ArmFailpoint,
@@ -74,14 +76,17 @@ def make_plan(
 ) -> MultiPlan:
     """Generate the plan for a seed, on a cluster of one of these sizes.
 
-    With ``replaces`` the plan replaces disks, and otherwise the seed decides.
+    With ``replaces`` the plan replaces disks, and otherwise the seed decides. Every third seed
+    also uses transactions, leases and watches.
     """
     # Use a separate random stream (`~seed`), because the simulation draws from `seed`.
     chance = Chance(~seed)
     node_count = chance.among(node_counts)
     replaces |= chance.percent(_REPLACING_PERCENT)
-    settings, limits = tuple(draw_settings(chance).items()), draw_limits(chance)
-    moves = _Generator(chance, node_count, limits).plan(replaces=replaces)
+    uses_locks = seed % 3 == 0
+    settings = tuple(draw_settings(chance).items())
+    limits = draw_limits(chance, uses_locks=uses_locks)
+    moves = _Generator(chance, node_count, limits, uses_locks=uses_locks).plan(replaces=replaces)
     lasting = tuple(_lasting_faults(chance) for _ in range(chance.between(0, 3)))
     conditions = draw_conditions(chance)
     return MultiPlan(
@@ -103,11 +108,14 @@ def _lasting_faults(chance: Chance) -> LastingFaults:
 class _Generator:
     """A generator of one plan's moves."""
 
-    def __init__(self, chance: Chance, node_count: int, limits: Limits) -> None:
+    def __init__(
+        self, chance: Chance, node_count: int, limits: Limits, *, uses_locks: bool
+    ) -> None:
         self._chance = chance
         self._node_count = node_count
         self._faults = FaultGenerator(chance, node_count, ("",))
-        self._request = Workload(chance, limits).request
+        workload = Workload(chance, limits, uses_locks=uses_locks)
+        self._request, self._locks = workload.request, workload.locks
         self._moves: list[Move] = []
         self._name_count = self._waited_us = 0
         self._crash_verbs = subset(chance, ("kill", "power_loss", "power_loss", "stop"))
@@ -137,7 +145,11 @@ class _Generator:
         )
         for _ in range(chance.between(3, 5)):
             self._requests(1, 2, within_ms=10)
-            if replaces and chance.percent(60):
+            if self._locks is not None:
+                self._add(self._locks.watch(self._target(Role.ANY)))
+            if self._locks is not None and chance.percent(30):
+                self._lock(self._locks)
+            elif replaces and chance.percent(60):
                 chance.among((*[self._replacement] * 4, self._amnesia))()
             else:
                 chance.among(episodes)()
@@ -318,6 +330,24 @@ class _Generator:
     def _burst(self) -> None:
         self._requests(5, 14, within_ms=self._chance.among((0, 1, 8)))
         self._wait(60, 0)
+
+    def _lock(self, locks: LockWorkload) -> None:
+        chance, lease, holder = self._chance, locks.lease(), self._target(Role.ANY)
+        self._add(StartAll())
+        self._add(self._request(holder, "grant", lease=lease), 20)
+        self._add(self._request(holder, "txn", txn=locks.locking(lease)), 100, 30)
+        side = (self._target(chance.among(_ROLES)),)
+        name = self._stall(Stall(self._name("absence"), side=side, drops=chance.percent(60)), 200)
+        for _ in range(chance.between(2, 7)):
+            # The longest of these pauses let the lease expire, or race with its expiry.
+            self._wait(chance.among((900, 900, 900, 3_500)), 500)
+            self._add(
+                self._request(
+                    chance.among((holder, self._target(Role.LEADER))), "renew", lease=lease
+                )
+            )
+            self._requests(0, 1, within_ms=10)
+        self._end_stall(name, 300)
 
     def _blackout(self) -> None:
         chance = self._chance

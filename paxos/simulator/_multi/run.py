@@ -18,6 +18,7 @@ from paxos.simulator._multi.moves import MultiPlan, Role, Target
 from paxos.simulator._multi.sentences import describe_fault, describe_stall
 from paxos.simulator._multi.stalls import Stalls
 from paxos.simulator._multi.virtual import MultiVirtualWorld
+from paxos.simulator._multi.watchers import Watchers
 from paxos.simulator._multi.world import MultiWorld
 from paxos.simulator.parts import Parts
 
@@ -48,6 +49,7 @@ class PlanRun:
         )
         self.stalls = Stalls(world)
         self.clients = Clients(world, self.note)
+        self.watchers = Watchers(world, self.note)
         self.steps: list[tuple[int, str]] = []
         self.longest_checkpoint_interval = world.replica_settings.checkpoint_slot_count
         self._virtual = MultiVirtualWorld(world)
@@ -101,6 +103,8 @@ class PlanRun:
             case moves.Request():
                 node = self._last_node = self._select(action.at)
                 self.clients.send(action, node)
+            case moves.OpenWatch(at):
+                self.watchers.open(action, self._select(at))
             case moves.EarlyTimeout(at, timer):
                 node = self._last_node = self._select(at)
                 if self.world.processes[node].fire_timer(Timer(timer)):
@@ -112,6 +116,17 @@ class PlanRun:
             case moves.StartAll():
                 for name in self._virtual.members:
                     self.fault(do.Command("start", (name,)))
+            case moves.Stall() | moves.Suspend() | moves.Deliver():
+                self._perform_stall_move(action)
+            case _ if isinstance(action, moves.DiskMove):
+                self._perform_disk_move(action)
+            case do.DiskFault(name, "lose" | "corrupt") if self.plan.replaces:
+                self._change_disk(name, action)
+            case _:
+                self.fault(action)
+
+    def _perform_stall_move(self, action: moves.StallMove) -> None:
+        match action:
             case moves.Stall():
                 ends = action.source, action.to
                 source, to = (None if end is None else self._select(end) for end in ends)
@@ -124,12 +139,6 @@ class PlanRun:
             case moves.Deliver(name, pick):
                 if self.stalls.deliver(name, pick):
                     self.note(f"end {name}" if pick is None else f"deliver one message of {name}")
-            case _ if isinstance(action, moves.DiskMove):
-                self._perform_disk_move(action)
-            case do.DiskFault(name, "lose" | "corrupt") if self.plan.replaces:
-                self._change_disk(name, action)
-            case _:
-                self.fault(action)
 
     def _perform_disk_move(self, action: moves.DiskMove) -> None:
         match action:

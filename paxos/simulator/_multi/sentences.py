@@ -4,11 +4,13 @@ import json
 from dataclasses import fields
 from typing import Final
 
-from paxos._multi.commands import Command
+from paxos._multi.commands import WITHOUT_KEY, Command
+from paxos._multi.data import NO_END, Data
+from paxos._multi.transactions import Operation, Txn
 from paxos.protocol import NodeId, node_name
 from paxos.scenario import model as do
 from paxos.scenario._multi.actions import NewDisk, RestoreDisk
-from paxos.simulator._multi.moves import Stall
+from paxos.simulator._multi.moves import OpenWatch, Stall
 
 _SHOWN_CHARACTER_COUNT: Final = 12
 
@@ -16,7 +18,12 @@ _SHOWN_CHARACTER_COUNT: Final = 12
 def describe_request(command: Command, node: str) -> str:
     """Describe a client's call."""
     text = f"{command.op} {_shown(command.key)}"
-    if command.op == "cas":
+    if command.txn is not None:
+        text = f"{command.op}: {_describe_txn(command.txn)}"
+    elif command.op in WITHOUT_KEY:
+        ttl = f"for {command.ttl_s} s" if command.ttl_s else ""
+        text = " ".join(filter(None, (command.op, command.lease, ttl)))
+    elif command.op == "cas":
         change = "delete it" if command.value is None else f"write {_shown(command.value)}"
         text += f": if its {command.compare} is {_shown(command.expected)}, {change}"
     elif command.value is not None:
@@ -25,6 +32,34 @@ def describe_request(command: Command, node: str) -> str:
         text += f" up to {_shown(command.end)}"
     session = f" (session {command.session}, number {command.number})" if command.session else ""
     return f"client to {node}: {text}{session}"
+
+
+def describe_watch(watch: OpenWatch, node: str, start: int) -> str:
+    """Describe the start of a watch."""
+    return f"client to {node}: watch {_range(watch.key, watch.end)} from revision {start}"
+
+
+def _describe_txn(txn: Txn) -> str:
+    then, otherwise = (
+        ", ".join(map(_operation, one)) or "nothing" for one in (txn.then, txn.otherwise)
+    )
+    conditions = " and ".join(
+        f"{field}({_shown(key)}) {relation} {_shown(expected)}"
+        for key, field, relation, expected in txn.comparisons
+    )
+    return f"if {conditions} then {then} else {otherwise}" if conditions else then
+
+
+def _operation(operation: Operation) -> str:
+    op, key, value, end, lease = operation
+    text = f"{op} {_range(key, end)}" + ("" if value is None else f" = {_shown(value)}")
+    return f"{text} with lease {lease}" if lease else text
+
+
+def _range(key: Data, end: Data | None) -> str:
+    if end is None:
+        return _shown(key)
+    return f"{_shown(key)} and above" if end == NO_END else f"{_shown(key)} up to {_shown(end)}"
 
 
 def _shown(text: object) -> str:

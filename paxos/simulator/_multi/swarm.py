@@ -22,7 +22,7 @@ _SETTINGS: Final = {
     "checkpoint_slot_count": (1, 2, 3, 5, 12, 500, 500),
     "checkpoint_bytes": (300, 1 << 20, 1 << 20, 1 << 20),
 }
-_LOWERED_LIMITS: Final = {
+_LOWERED_LIMITS: Final[dict[str, tuple[int, ...]]] = {
     # A short key with a short value counts 107 or 108 bytes, so these fit exactly or just do not.
     "store_bytes": (107, 108, 214, 215, 216, 323, 324, 800),
     "client_session_count": (1, 2, 3),
@@ -33,6 +33,12 @@ _LOWERED_LIMITS: Final = {
     "unapplied_vote_count": (1, 2, 4),
     "detour_command_count": (2, 5),
     "snapshot_bytes_per_request": (200, 500),
+}
+_LOWERED_LOCK_LIMITS: Final[dict[str, tuple[int, ...]]] = {
+    "lease_count": (1, 2),
+    "history_revision_count": (1, 3),
+    "history_bytes": (250, 700),
+    "watch_reply_bytes": (230, 500),
 }
 _CONDITIONS: Final = {
     # With the shortest election timeout, the slowest of these still let an election finish.
@@ -53,11 +59,12 @@ def draw_settings(chance: Chance) -> dict[str, Any]:
     return {name: chance.among(values) for name, values in _SETTINGS.items()}
 
 
-def draw_limits(chance: Chance) -> Limits:
+def draw_limits(chance: Chance, *, uses_locks: bool) -> Limits:
     """Draw the cluster's limits. Some are so low that a few commands reach them."""
     percent = chance.among((0, 20, 50))
-    names = [name for name in _LOWERED_LIMITS if chance.percent(percent)]
-    return Limits(**{name: chance.among(_LOWERED_LIMITS[name]) for name in names})
+    choices = _LOWERED_LIMITS | (_LOWERED_LOCK_LIMITS if uses_locks else {})
+    names = [name for name in choices if chance.percent(percent)]
+    return Limits(**{name: chance.among(choices[name]) for name in names})
 
 
 def draw_conditions(chance: Chance) -> Conditions:

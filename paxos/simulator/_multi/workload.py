@@ -6,6 +6,8 @@ from typing import Any, Final
 from paxos._multi.commands import COMPARED, WRITES
 from paxos._multi.limits import LIMITS, Limits
 from paxos.chance import Chance
+from paxos.simulator._multi.lock_workload import OPS as LOCK_OPS
+from paxos.simulator._multi.lock_workload import LockWorkload
 from paxos.simulator._multi.moves import Request, Target
 from paxos.simulator._multi.swarm import subset
 
@@ -19,6 +21,7 @@ _KEYS: Final = ("abc", "abc", ("é", "z", "\U0001f600", "\uffee"), ("a", "a\x00"
 _FILLERS: Final = ("x", "é", "\U0001f600", '"', "\x01", "\u2028")
 """Characters that take 1 to 6 bytes in a batch."""
 _COMMAND_OVERHEAD_BYTES: Final = 220
+_TXN_OVERHEAD_BYTES: Final = 130
 
 _MALFORMED: Final[tuple[dict[str, Any], ...]] = (
     {"op": "append"},
@@ -47,9 +50,13 @@ _MALFORMED: Final[tuple[dict[str, Any], ...]] = (
 
 
 class Workload:
-    """A source of requests, with one seed's own mix of operations, keys and values."""
+    """A source of requests, with one seed's own mix of operations, keys and values.
 
-    def __init__(self, chance: Chance, limits: Limits) -> None:
+    Attributes:
+        locks: the source of transactions, leases and watches, if this seed uses them.
+    """
+
+    def __init__(self, chance: Chance, limits: Limits, *, uses_locks: bool) -> None:
         self._chance = chance
         self._ops = ("put", *subset(chance, _OPS, 65))
         self._keys = list(subset(chance, chance.among(_KEYS), 65))
@@ -64,13 +71,20 @@ class Workload:
         self._has_largest = limits.message_bytes == LIMITS.message_bytes and chance.percent(6)
         if self._has_largest:
             self._keys.append("é" * (_KEY_BYTES // 2))
+        self.locks = None
+        if uses_locks:
+            txn_bytes = limits.message_bytes - _TXN_OVERHEAD_BYTES
+            self.locks = LockWorkload(chance, self._keys, self._value, txn_bytes)
+            self._ops += subset(chance, LOCK_OPS, 75)
 
-    def request(self, at: Target, op: str = "") -> Request:
-        """Draw a request, with any operation unless ``op`` is given."""
+    def request(self, at: Target, op: str = "", **arguments: Any) -> Request:
+        """Draw a request. Whatever ``op`` and ``arguments`` leave open is random."""
         chance = self._chance
         if not op and chance.percent(self._malformed_percent):
             changes = tuple(chance.among(_MALFORMED).items())
-            return Request(at, "put", "a", "v", is_external=True, malformed=changes)
+            return Request(
+                at, "put", "a", "v", is_external=True, arguments=changes, is_malformed=True
+            )
         op = op or chance.among(self._ops)
         writes_value = op == "put" or (op == "cas" and chance.percent(85))
         has_session = op in WRITES and chance.percent(self._session_percent)
@@ -85,6 +99,9 @@ class Workload:
             is_external=chance.percent(self._external_percent),
             timeout_ms=chance.among(self._timeouts_ms),
         )
+        if self.locks is not None and op in LOCK_OPS:
+            fields = tuple((self.locks.arguments(op) | arguments).items())
+            return replace(request, key="", arguments=fields, is_external=True)
         if op == "range":
             # A `command_invoked` event cannot describe a range, so only external clients send one.
             return replace(request, end=chance.among((None, *self._keys)), is_external=True)

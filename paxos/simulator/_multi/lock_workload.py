@@ -1,0 +1,106 @@
+"""The random transactions, lease commands and watches of a fuzz plan."""
+
+from collections.abc import Callable, Sequence
+from typing import Any, Final
+
+from paxos._multi.data import NO_END, Data, byte_count, covers, to_json
+from paxos._multi.transactions import FIELDS, RELATIONS, Comparison, Operation, Txn
+from paxos.chance import Chance
+from paxos.simulator._multi.moves import OpenWatch, Target
+from paxos.simulator._multi.swarm import subset
+
+OPS: Final = ("txn", "txn", "txn", "query", "grant", "grant", "renew", "revoke", "leases")
+_LEASES: Final = ("1", "2", "7fffffffffffffff")
+_BINARY_KEYS: Final = (b"\x80", b"a\xff")
+
+
+class LockWorkload:
+    """A source of the arguments of these requests, on the keys of the plan's other requests.
+
+    Args:
+        value: draws a value.
+        max_bytes: the size that a transaction may have as JSON.
+    """
+
+    def __init__(
+        self, chance: Chance, keys: Sequence[str], value: Callable[[], str], max_bytes: int
+    ) -> None:
+        self._chance, self._text, self._max_bytes = chance, value, max_bytes
+        self._binary_percent = chance.among((0, 30))
+        self._keys: tuple[Data, ...] = (*keys, *(_BINARY_KEYS if self._binary_percent else ()))
+        self._leases = subset(chance, _LEASES)
+
+    def lease(self) -> str:
+        """Draw one of the few IDs that this plan uses again and again."""
+        return self._chance.among(self._leases)
+
+    def arguments(self, op: str) -> dict[str, Any]:
+        """Draw the fields of a command."""
+        chance = self._chance
+        if op in ("txn", "query"):
+            return {
+                "txn": self._txn(("get",) if op == "query" else ("put", "put", "delete", "get"))
+            }
+        lease = None if op in ("grant", "leases") and chance.percent(25) else self.lease()
+        return {"lease": lease, "ttl_s": chance.between(2, 3) if op == "grant" else None}
+
+    def locking(self, lease: str) -> Txn:
+        """Draw the transaction with which a client takes a lock."""
+        key = self._chance.among(self._keys[:1] + self._keys[-1:])
+        take = Operation("put", key, "held", lease=lease)
+        return self._fitting(Txn((Comparison(key, "lease", "!=", lease),), (take,)))
+
+    def watch(self, at: Target) -> OpenWatch:
+        """Draw a watch."""
+        chance = self._chance
+        key, end = ("\0", NO_END) if chance.percent(40) else self._range()
+        return OpenWatch(at, key, end, revisions_ago=chance.among((0, 0, 1, 5)))
+
+    def _txn(self, ops: Sequence[str]) -> Txn:
+        comparisons = tuple(self._comparison() for _ in range(self._chance.between(0, 2)))
+        return self._fitting(Txn(comparisons, self._branch(ops, 3), self._branch(ops, 2)))
+
+    def _fitting(self, txn: Txn) -> Txn:
+        """Leave out parts of a transaction until it fits in a batch."""
+        while byte_count(to_json(txn.fields())) > self._max_bytes:
+            txn = Txn(*(part[1:] for part in txn))  # type: ignore[arg-type]
+        return txn
+
+    def _comparison(self) -> Comparison:
+        chance = self._chance
+        field, relation = chance.among(FIELDS), chance.among(tuple(RELATIONS))
+        choices: dict[str, Sequence[Data | int]] = {
+            "value": ("", "held", "v5", b"\xff"),
+            "lease": ("", *self._leases),
+        }
+        expected = chance.among(choices.get(field, (0, 0, 1, 2, 6, -1)))
+        return Comparison(chance.among(self._keys), field, relation, expected)
+
+    def _branch(self, ops: Sequence[str], max_count: int) -> tuple[Operation, ...]:
+        branch: list[Operation] = []
+        for _ in range(self._chance.between(0, max_count)):
+            new = self._operation(self._chance.among(ops))
+            if not any(_conflict(new, one) or _conflict(one, new) for one in branch):
+                branch.append(new)
+        return tuple(branch)
+
+    def _operation(self, op: str) -> Operation:
+        chance = self._chance
+        key, end = self._range()
+        if op != "put":
+            return Operation(op, key, end=end)
+        value: Data = self._text()
+        if chance.percent(self._binary_percent):
+            value = b"\xff" + str(value)[:8].encode()
+        return Operation(op, key, value, lease=self.lease() if chance.percent(30) else None)
+
+    def _range(self) -> tuple[Data, Data | None]:
+        chance = self._chance
+        return chance.among(self._keys), chance.among(
+            (None, None, NO_END, chance.among(self._keys))
+        )
+
+
+def _conflict(put: Operation, other: Operation) -> bool:
+    """Return whether the first operation is a put of a key that the second one changes too."""
+    return put.op == "put" and other.op != "get" and covers(other.key, other.end, put.key)
