@@ -5,6 +5,7 @@ a client requests (``kv_workload`` for Multi-Paxos), and ``clients`` runs the cl
 combines them into one run, and ``command`` starts the cluster, has the log checked and prints
 the ``summary``.
 
-For Multi-Paxos, ``draw`` varies the faults, settings and requests (``kv_texts``, ``fill``), and
-``lasting`` chooses faults that stay. ``wire_audit`` and ``rare_events`` read the events.
+For Multi-Paxos, ``draw`` varies the faults, settings and requests (``kv_texts``, ``fill``,
+``lock_requests``), and ``lasting`` chooses faults that stay.
+``wire_audit`` and ``rare_events`` read the events.
 """

@@ -12,7 +12,7 @@ from orchestrator.verification._real_fuzz.plan import MULTI_KINDS, shuffled
 from paxos.chance import Chance
 
 ROUND_MS: Final = 10_000
-OPERATIONS: Final = ("put", "get", "delete", "cas", "range")
+OPERATIONS: Final = ("put", "get", "delete", "cas", "range", "txn", "lease", "watch")
 
 _FILL_PERCENT: Final = 15
 _LOWERED_PERCENT: Final = 30
@@ -20,13 +20,15 @@ _LOWERED_LIMITS: Final = {
     "store_bytes": (300, 2_000),
     "client_session_count": (1, 4),
     # Any command fits in the smaller size, unless the texts are large.
-    "message_bytes": (400, 2_000),
+    "message_bytes": (600, 2_000),
     "open_call_count": (2, 4),
     "queued_command_count": (2, 4),
     "recovery_window_slot_count": (1, 2),
     "unapplied_vote_count": (4, 16),
     "detour_command_count": (1, 10),
     "snapshot_bytes_per_request": (200, 2_000),
+    "lease_count": (2, 8),
+    "history_revision_count": (2, 20),
 }
 _SETTINGS: Final = {
     "election_timeout_ms": (50, 200, 200, 500),

@@ -4,6 +4,7 @@ import itertools
 import threading
 from collections.abc import Sequence
 from dataclasses import replace
+from functools import partial
 from queue import SimpleQueue
 from typing import Any, Final
 
@@ -14,11 +15,12 @@ from node.wire import _kv_pb2 as wire
 from orchestrator.backends._multi.client import call_store, replica_state
 from orchestrator.backends.rpc import Clients, at_once
 from orchestrator.results.journal import Journal
+from orchestrator.verification._real_fuzz import lock_requests
 from orchestrator.verification._real_fuzz.draw import Mix
 from orchestrator.verification._real_fuzz.kv_texts import draw_key, draw_value
 from orchestrator.verification._real_fuzz.wire_audit import WireAudit
 from paxos._multi.commands import COMPARED
-from paxos._multi.data import to_json
+from paxos._multi.data import data_of, to_json
 from paxos._multi.recorder import digest
 from paxos.chance import Chance
 from paxos.events import line_id
@@ -26,7 +28,16 @@ from paxos.events._multi.slots import slot_name
 from paxos.lab._multi.kv_interface import KvReply, KvRequest
 from paxos.lab._multi.kv_operations import reply_fields, request_fields
 
-_WEIGHTS: Final = {"put": 4, "get": 3, "cas": 2, "delete": 1, "range": 1}
+_WEIGHTS: Final = {
+    "put": 4,
+    "get": 3,
+    "cas": 2,
+    "delete": 1,
+    "range": 1,
+    "txn": 2,
+    "lease": 1,
+    "watch": 1,
+}
 _CAS_DELETE_PERCENT: Final = 20
 _ATTEMPT_COUNT: Final = 3
 _TIMEOUTS_MS: Final = (100, 1_000)
@@ -72,6 +83,10 @@ class KvRequests:
         attempts = [(one, chance.between(*_TIMEOUTS_MS) / 1000) for one in nodes]
         mix = self.mix
         op = chance.among([one for one in mix.operations for _ in range(_WEIGHTS[one])])
+        if op in lock_requests.OPERATIONS:
+            channel, report = self._rpc.channel(node), partial(self.audit.add_problem, node)
+            lock_request = lock_requests.LockRequest(channel, attempts[0][1], chance, report)
+            return _outcome_of([lock_request.send(op)])
         key = draw_key(chance, mix)
         if op == "range":
             end = chance.among((None, draw_key(chance, mix)))
@@ -166,8 +181,9 @@ class KvRequests:
             return reply
         rows = [
             [
-                *(text.decode(errors="replace") for text in (one.key, one.value)),
+                *map(data_of, (one.key, one.value)),
                 *(one.create_revision, one.mod_revision, one.version),
+                *([f"{one.lease:x}"] if one.lease else ()),
             ]
             for one in response.kvs
         ]

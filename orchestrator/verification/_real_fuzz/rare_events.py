@@ -18,6 +18,8 @@ RARE_EVENTS: Final = {
     "superseded": "superseded writes",
     "store_full": "a full store",
     "too_many_sessions": "a full session table",
+    "lease_timeout": "leases that timed out",
+    "watch_reply": "replies to watches",
 }
 """The key of each event in ``summary.json``, and its text."""
 
@@ -37,6 +39,10 @@ def rare_events_in(line: Line) -> Iterator[str]:
             yield "no_op"
         case {"event": "multi_forward_received", "relayed": True}:
             yield "detour"
+        case {"event": "leases_timed_out"}:
+            yield "lease_timeout"
+        case {"event": "watch_replied"}:
+            yield "watch_reply"
         case {"event": "message_released"}:
             yield "released_message"
         case {"event": "commands_answered", "results": results}:

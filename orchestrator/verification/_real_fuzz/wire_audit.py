@@ -74,6 +74,11 @@ class WireAudit:
             elif reply.outcome == "unknown" and not reply.error_code:
                 self._note(f"a {call} failed: {reply.reason}")
 
+    def add_problem(self, node: str, problem: str) -> None:
+        """Take a client's complaint about a node."""
+        with self._lock:
+            self._note(f"{node} {problem}")
+
     def add_range(self, node: str, read: RangeRead) -> None:
         """Take the reply to a range, which no event of the orchestrator describes."""
         with self._lock:
