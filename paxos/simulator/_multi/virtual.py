@@ -147,7 +147,9 @@ def reply_of(result: Result | NoResult, op: str = "") -> KvReply:
             lease, ttl_s = result.lease or None, result.ttl_s or None
             return KvReply("ok", str(result.status), result.revision, lease=lease, ttl_s=ttl_s)
         case Status.OK | Status.MISMATCH:
-            value = None if result.entry is None else str(result.entry.value)
+            # The lab's own steps handle only text. Another client may have written binary data.
+            data = result.entry and result.entry.value
+            value = data if isinstance(data, str) else None
             return KvReply("ok", str(result.status), result.revision, result.found, value)
         case Status.NO_LEASE:
             return NO_LEASE
