@@ -83,7 +83,7 @@ def test_phone_shows_the_grid_and_the_buttons_of_a_lesson(visit, step):
     expect(page.locator(".guide[data-arrived]")).to_be_visible()
     expect(page.locator(".slot-grid table")).to_be_in_viewport(ratio=1)
     expect(page.locator(".guide > .guide-ways")).to_be_in_viewport(ratio=1)
-    page.evaluate("location.hash = '#exhibit=reads.3'")
+    page.evaluate("location.hash = '#exhibit=reads.4'")
     expect(page.locator(".bars")).to_be_visible()
     expect(page.locator(".guide > .guide-ways")).to_be_in_viewport(ratio=0.9)
 
