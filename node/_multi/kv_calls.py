@@ -220,13 +220,19 @@ def _unknown(code: _Code, reason: str) -> CallError:
     return CallError(code, f"the outcome is unknown: {reason}", "unknown")
 
 
+def cause_of(context: Context) -> str | None:
+    """Return the ID of the event that logged a call, if its client sent one."""
+    cause: Any = dict(context.invocation_metadata() or ()).get(kv_names.CAUSE_KEY)
+    if cause is not None and not _CAUSE.fullmatch(cause):
+        raise InvalidCommand(f"{kv_names.CAUSE_KEY} must be an event ID (got {cause!r:.40})")
+    return None if cause is None else str(cause)
+
+
 def _with_metadata(command: Command, context: Context) -> tuple[Command, str | None]:
     """Return the command with any session that the client sent, and the call's event ID if any."""
     metadata: dict[str, Any] = dict(context.invocation_metadata() or ())
     session, number = metadata.get(kv_names.SESSION_KEY), metadata.get(kv_names.NUMBER_KEY)
-    cause = metadata.get(kv_names.CAUSE_KEY)
-    if cause is not None and not _CAUSE.fullmatch(cause):
-        raise InvalidCommand(f"{kv_names.CAUSE_KEY} must be an event ID (got {cause!r:.40})")
+    cause = cause_of(context)
     if session is None and number is None:
         return command, cause
     if not session or number is None:

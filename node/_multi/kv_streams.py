@@ -40,7 +40,7 @@ class Streams(Generic[_Request]):
         pulse: Pulse,
         tasks: Tasks,
         request_class: type[_Request],
-        serve: Callable[[AsyncIterator[_Request], Send], Awaitable[None]],
+        serve: Callable[[AsyncIterator[_Request], Context], Awaitable[None]],
     ) -> None:
         self.handler: Any = grpc.stream_stream_rpc_method_handler(self._handle)
         self._pulse = pulse
@@ -72,7 +72,7 @@ class Streams(Generic[_Request]):
             await asyncio.sleep(REFUSAL_DELAY_S)
             raise
         async with self._pulse.stream():
-            await self._serve(self._requests(context), context.write)
+            await self._serve(self._requests(context), context)
 
     def _count_stream(self) -> None:
         if self._count >= MAX_STREAM_COUNT:

@@ -12,8 +12,15 @@ from google.protobuf.message import Message
 
 from node._multi import kv_names
 from node._multi.inputs import OutcomeUnknown
-from node._multi.kv_calls import CallError, Context, Submitter, check_known_fields, unary_handler
-from node._multi.kv_streams import Send, Streams
+from node._multi.kv_calls import (
+    CallError,
+    Context,
+    Submitter,
+    cause_of,
+    check_known_fields,
+    unary_handler,
+)
+from node._multi.kv_streams import Streams
 from node._multi.pulse import Pulse
 from node._multi.reply_budget import ReplyBudget
 from node.runtime.shutdown import Tasks
@@ -105,17 +112,20 @@ class LeaseService:
 
         return await self._budget.run_estimated(0, 1, command, context, respond)
 
-    async def _renew(self, requests: AsyncIterator[wire.LeaseId], send: Send) -> None:
+    async def _renew(self, requests: AsyncIterator[wire.LeaseId], context: Context) -> None:
         """Renew the lease that each request names, and reply in the order of the requests."""
         room = asyncio.Semaphore(MAX_RENEWAL_COUNT)
+        first_cause = cause_of(context)
 
         async def renew(lease_id: int, previous: asyncio.Task[None] | None) -> None:
-            result = self._missing(lease_id) or await self._submit_renewal(lease_id)
+            # A `command_invoked` event describes one command, so only the first can have it.
+            cause = first_cause if previous is None else None
+            result = self._missing(lease_id) or await self._submit_renewal(lease_id, cause)
             if previous is not None:
                 await previous
             header = self._submitter.header(result.revision)
             response = wire.LeaseResponse(header=header, id=lease_id, ttl=result.ttl_s)
-            await send(response.SerializeToString())
+            await context.write(response.SerializeToString())
             room.release()
 
         async with asyncio.TaskGroup() as group:
@@ -124,10 +134,10 @@ class LeaseService:
                 await room.acquire()
                 latest = group.create_task(renew(request.id, latest))
 
-    async def _submit_renewal(self, lease_id: int) -> Result:
+    async def _submit_renewal(self, lease_id: int, cause: str | None) -> Result:
         try:
             async with asyncio.timeout(RENEWAL_TIMEOUT_S):
-                return await self._submitter.driver.submit(_command("renew", lease_id), None)
+                return await self._submitter.driver.submit(_command("renew", lease_id), cause)
         except TimeoutError:
             raise OutcomeUnknown(
                 f"a renewal had no result within {RENEWAL_TIMEOUT_S:g} s; try another node"

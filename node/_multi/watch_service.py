@@ -12,7 +12,7 @@ from typing import Any, Final
 
 from node._multi import kv_names
 from node._multi.driver import Driver
-from node._multi.kv_calls import Submitter, check_known_fields
+from node._multi.kv_calls import Context, Submitter, check_known_fields
 from node._multi.kv_responses import key_value
 from node._multi.kv_streams import Send, Streams
 from node._multi.pulse import PULSE, Pulse
@@ -71,8 +71,8 @@ class WatchService:
         for stream in self._streams:
             stream.wake.set()
 
-    async def _serve(self, requests: AsyncIterator[wire.WatchRequest], send: Send) -> None:
-        stream = _Stream(self, send)
+    async def _serve(self, requests: AsyncIterator[wire.WatchRequest], context: Context) -> None:
+        stream = _Stream(self, context.write)
         self._streams.add(stream)
         try:
             # As in etcd, the watches go on after the client's last request.

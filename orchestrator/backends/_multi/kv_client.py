@@ -1,6 +1,8 @@
 """The lab's own client of a Multi-Paxos node. It uses the same etcd API as any other client."""
 
+import threading
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from typing import Any, Final
 
 import grpc
@@ -8,8 +10,10 @@ from google.protobuf.message import DecodeError, Message
 
 from node._multi import kv_names
 from node.wire import _kv_pb2 as wire
-from paxos._multi.data import data_of
-from paxos.lab._multi.kv_interface import KvReply, KvRequest
+from node.wire import _kv_streams_pb2 as stream_wire
+from paxos._multi.data import bytes_of, data_of
+from paxos._multi.transactions import Txn
+from paxos.lab._multi.kv_interface import NO_LEASE, KvReply, KvRequest, compacted
 
 _MAX_REASON_LENGTH: Final = 240
 _REJECTED: Final = frozenset(
@@ -41,6 +45,10 @@ def call(
         answer: called exactly once, at the latest when the request times out. It may run in one of
             gRPC's threads, or before this function returns, so it must not block.
     """
+    if request.op == "watch":
+        # Reading from a stream blocks. The thread ends with the timeout or with the channel.
+        threading.Thread(target=lambda: answer(_watch(channel, request)), daemon=True).start()
+        return
     metadata = [(kv_names.CAUSE_KEY, cause)] if cause else []
     if request.session:
         metadata.append((kv_names.SESSION_KEY, request.session))
@@ -58,6 +66,14 @@ def call(
 
 
 def _encode(request: KvRequest) -> tuple[str, Message]:
+    if request.txn is not None:
+        return kv_names.TXN, _encode_txn(request.txn)
+    if request.op == "grant":
+        return kv_names.LEASE_GRANT, stream_wire.LeaseGrantRequest(ttl=request.ttl_s)
+    if request.lease is not None:
+        # On the wire, a stream with one renewal and one reply is the same as a unary call.
+        method = kv_names.LEASE_KEEP_ALIVE if request.op == "renew" else kv_names.LEASE_REVOKE
+        return method, stream_wire.LeaseId(id=int(request.lease, 16))
     key = request.key.encode()
     get = wire.RangeRequest(key=key)
     put = wire.PutRequest(key=key, value=(request.value or "").encode(), prev_kv=True)
@@ -82,6 +98,45 @@ def _encode(request: KvRequest) -> tuple[str, Message]:
     )
 
 
+def _encode_txn(txn: Txn) -> Message:
+    """Encode the transaction of a lock or a fence: a put, if a key has a given create revision."""
+    (fence,), (put,) = txn.comparisons, txn.then
+    assert isinstance(fence.expected, int), "the lab's transactions compare only a revision"
+    compare = wire.Compare(
+        key=bytes_of(fence.key), target=wire.Compare.CREATE, create_revision=fence.expected
+    )
+    then = wire.PutRequest(
+        key=bytes_of(put.key), value=bytes_of(put.value or ""), lease=int(put.lease or "0", 16)
+    )
+    return wire.TxnRequest(compare=[compare], success=[wire.RequestOp(request_put=then)])
+
+
+def _watch(channel: grpc.Channel, request: KvRequest) -> KvReply:
+    """Wait for the first change that a watch reports, and cancel the watch."""
+    create = stream_wire.WatchCreateRequest(
+        key=request.key.encode(), start_revision=request.revision
+    )
+    data = stream_wire.WatchRequest(create_request=create).SerializeToString()
+    try:
+        send: Any = channel.unary_stream(kv_names.WATCH)
+        stream = send(data, timeout=request.timeout_s)
+        replies = map(stream_wire.WatchResponse.FromString, stream)
+        reply = next(one for one in replies if one.events or one.canceled)
+    except grpc.RpcError as error:
+        return _from_error(error)
+    except (ValueError, DecodeError, StopIteration):
+        return KvReply("unknown", reason=f"the stream from {request.node} ended without a change")
+    stream.cancel()
+    if reply.compact_revision:
+        return compacted(reply.compact_revision)
+    if reply.canceled:
+        return KvReply("failed", reason=reply.cancel_reason[:_MAX_REASON_LENGTH])
+    event = reply.events[0]
+    is_put, value = event.type == stream_wire.Event.PUT, data_of(event.kv.value)
+    text = value if is_put and isinstance(value, str) else None
+    return KvReply("ok", "ok", event.kv.mod_revision, is_put, text)
+
+
 def _reply(request: KvRequest, future: Any) -> KvReply:
     if future.code() is not grpc.StatusCode.OK:
         return _from_error(future)
@@ -94,6 +149,11 @@ def _reply(request: KvRequest, future: Any) -> KvReply:
 def _decode(op: str, data: bytes) -> KvReply:
     response: Any
     status = "ok"
+    if op in {"grant", "renew", "revoke"}:
+        return _decode_lease(op, stream_wire.LeaseResponse.FromString(data))
+    if op == "txn":
+        response = wire.TxnResponse.FromString(data)
+        return KvReply("ok", "ok" if response.succeeded else "mismatch", response.header.revision)
     if op == "cas":
         response = wire.TxnResponse.FromString(data)
         status = "ok" if response.succeeded else "mismatch"
@@ -115,7 +175,16 @@ def _decode(op: str, data: bytes) -> KvReply:
     return KvReply("ok", status, response.header.revision, bool(before), value)
 
 
+def _decode_lease(op: str, response: stream_wire.LeaseResponse) -> KvReply:
+    reply = KvReply("ok", "ok", response.header.revision)
+    if op == "renew":
+        return replace(reply, ttl_s=response.ttl) if response.ttl else NO_LEASE
+    return replace(reply, lease=f"{response.id:x}") if op == "grant" else reply
+
+
 def _from_error(error: Any) -> KvReply:
+    if error.code() is grpc.StatusCode.NOT_FOUND:
+        return NO_LEASE
     metadata = dict(error.trailing_metadata() or ())
     outcome, revision = metadata.get(kv_names.OUTCOME_KEY), metadata.get(kv_names.REVISION_KEY, "")
     if outcome in ("ok", "mismatch") and revision.isdecimal():

@@ -35,6 +35,7 @@ SESSIONS = {
     ("multi", "--disk-faults"): f"""
         put k apple --name first --background; await first; retry first; get k
         cas k apple pear; delete k; workload --operations 8; applied; wait slot_applied
+        lock l A --ttl-s 600; renew A; put k fig --fence A; watch l 1; unlock A
         configure --checkpoint-slot-count 50
         {FAULTS}
         new-disk n3; kill n3; restore-disk n3; start n3; replace n3; new-disk n3; replace n3
