@@ -44,6 +44,7 @@ from paxos.explorer._multi.search import Explored, Search
 from paxos.scenario import parse
 from paxos.simulator.player import play
 from paxos.variants._multi import VARIANTS
+from paxos.variants._multi.locks import LOCK_VARIANTS
 
 _UNTIL: Final = {"nothing": (), "broken": tuple(ALWAYS), "agreement": ("agreement",)}
 _SEED: Final = 1
@@ -81,6 +82,11 @@ def run_multi_explore(names: Sequence[str], options: Options) -> int:
         LabError: there is no such model or variant, or a bound is out of range.
     """
     parts_of(options.variant, protocol="multi")
+    if options.variant and VARIANTS[options.variant] in LOCK_VARIANTS:
+        raise LabError(
+            f"no model has leases or watches, so none can expose {options.variant}; "
+            + _other_tools(options.variant)
+        )
     is_default = not names and options.variant is None
     models = [_model(name, options) for name in names or _default_names(options.variant)]
     console, codes = make_console(quiet=options.as_json), []
@@ -120,10 +126,13 @@ def _default_names(variant: str | None) -> Sequence[str]:
         return DEFAULT_MODELS
     if variant not in EXPOSED_BY:
         raise LabError(
-            f"no model is large enough to expose {variant}; run `paxos-lab variant {variant}` or "
-            f"`paxos-lab fuzz --protocol multi --variant {variant}`, or name a model"
+            f"no model is large enough to expose {variant}; {_other_tools(variant)}, or name a model"
         )
     return [EXPOSED_BY[variant]]
+
+
+def _other_tools(variant: str) -> str:
+    return f"run `paxos-lab variant {variant}` or `paxos-lab fuzz --protocol multi --variant {variant}`"
 
 
 def _model(name: str, options: Options) -> Model:

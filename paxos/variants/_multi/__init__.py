@@ -2,7 +2,7 @@
 
 from typing import Final
 
-from paxos.variants._multi import disks, store, voting
+from paxos.variants._multi import disks, locks, store, voting
 from paxos.variants._multi.variant import MultiVariant
 
 VARIANTS: Final[dict[str, MultiVariant]] = {
@@ -18,5 +18,6 @@ VARIANTS: Final[dict[str, MultiVariant]] = {
         disks.CHECKPOINT_DROPS_TAIL,
         disks.NEW_DISK_VOTES,
         disks.PAST_THE_STOP,
+        *locks.LOCK_VARIANTS,
     )
 }

@@ -72,3 +72,5 @@ WATCH_SKIPS_GAP: Final = MultiVariant(
     "some, and keeps an outdated copy.",
     _WatchSkipsGap,
 )
+
+LOCK_VARIANTS: Final = (EXPIRE_IGNORES_RENEWAL, EXPIRE_WITHOUT_LOG, WATCH_SKIPS_GAP)

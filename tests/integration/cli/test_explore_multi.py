@@ -116,6 +116,7 @@ def test_list_names_every_model(explore):
         ("--crashes 9", "crashes must be from 0 to 8, not 9"),
         ("--variant small-quorum", "has no variant 'small-quorum'"),
         ("--variant applied-slot-reused", "no model is large enough"),
+        ("read --variant watch-skips-gap", "no model has leases or watches"),
     ],
 )
 def test_bad_arguments_exit_2(explore, words, error):
