@@ -1,7 +1,11 @@
 """The tutorials' commands run as written, and print what the tutorials show."""
 
+import os
 import re
+import select
+import signal
 import subprocess
+import sys
 
 import pytest
 
@@ -49,3 +53,47 @@ def test_multi_paxos_tutorial_prints_the_output_that_is_shown(tmp_path):
             else:
                 printed = ended(terminal.begin(words, stderr=subprocess.STDOUT), code)
             assert is_shown(printed, shown), f"{words}\n{printed}"
+
+
+@pytest.mark.slow
+@needs_etcdctl
+def test_lock_tutorial_prints_the_output_that_is_shown(tmp_path):
+    """All commands run in one shell. Output may also come from a job in the background."""
+    page = (ROOT / "docs/tutorial/locks.md").read_text(encoding="utf-8")
+    session = "".join(re.findall(r"```console\n(.*?)```", page, re.DOTALL))
+    commands = re.findall(r"^\$ (.*)\n((?:[^$].*\n)*)", session, re.MULTILINE)
+    assert len(commands) > 10
+    with terminal_in(tmp_path) as terminal:
+        environment = {
+            "PATH": os.environ["PATH"],
+            "PAXOS_LAB_HOME": str(terminal.home),
+            "PAXOS_LAB_PORT_BASE": str(terminal.port_base),
+            "DOCKER_HOST": "unix:///nowhere/docker.sock",
+            "ETCDCTL_COMMAND_TIMEOUT": "60s",
+            "ETCDCTL_DIAL_TIMEOUT": "60s",
+        }
+        pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "bufsize": 0}
+        with subprocess.Popen(
+            ["bash"], env=environment, cwd=ROOT, start_new_session=True, **pipes
+        ) as shell:
+            try:
+                type_into(shell, f'paxos-lab() {{ "{sys.executable}" -m orchestrator "$@"; }}', "")
+                for words, shown in commands:
+                    own = re.sub(r":700(\d)", lambda n: f":{terminal.port_base + int(n[1])}", words)
+                    type_into(shell, own, shown)
+            finally:
+                os.killpg(shell.pid, signal.SIGKILL)
+
+
+def type_into(shell, words, shown):
+    """Run a command, and read until it has succeeded and the expected output has appeared."""
+    shell.stdin.write(f'{words}\necho "<exit $?>"\n'.encode())
+    printed = ""
+    while "<exit 0>" not in printed or not is_shown(
+        " ".join(printed.replace("<exit 0>", "").split()), shown
+    ):
+        assert not re.search(r"<exit [1-9]", printed), f"{words}\n{printed}"
+        assert select.select([shell.stdout], [], [], 120)[0], f"{words}\n{printed}"
+        data = shell.stdout.read(4096)
+        assert data, "the shell has ended"
+        printed += data.decode()

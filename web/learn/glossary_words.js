@@ -53,4 +53,11 @@ export const multiGlossary = [
   {"term": "epoch", "meaning": "A range of slots in which each node has one voting disk. Admitting a new disk starts the next epoch."},
   {"term": "session", "meaning": "A client's name. With a sequence number, it lets the store recognise a repeated write."},
   {"term": "linearizable", "meaning": "Each operation appears to take effect at one instant between its call and its reply."},
+  {"term": "revision", "meaning": "The store's version number. Each command that changes a key adds one."},
+  {"term": "transaction", "meaning": "Comparisons and operations on several keys, which the store runs as one step."},
+  {"term": "lease", "meaning": "A time limit that a client must keep renewing. When it expires, the store deletes the keys attached to it."},
+  {"term": "lock", "meaning": "A key with a lease, which marks one client as the holder."},
+  {"term": "fencing token", "meaning": "The revision that created a lock's key. A write that compares it fails once the lock is lost."},
+  {"term": "watch", "meaning": "A request for every change of some keys from a given revision on."},
+  {"term": "pulse", "meaning": "A read by which a node with leases or watches checks that it still reaches a majority."},
 ];
