@@ -32,9 +32,9 @@ _REFUSALS: Final = {
 def word(text: object) -> str:
     """Return a key or a value: bare if it is one short word, or else quoted and shortened."""
     if isinstance(text, dict):
-        return f"<{binary_size(text) if 'base64' in text else text['bytes']:,} bytes>"
+        return f"<{counted(binary_size(text) if 'base64' in text else text['bytes'], 'byte')}>"
     if isinstance(text, bytes):
-        return f"<{len(text):,} bytes>"
+        return f"<{counted(len(text), 'byte')}>"
     text = str(text)
     if len(text) > _MAX_CHARS:
         return show("value", text[:_MAX_CHARS]) + "..."
@@ -100,7 +100,10 @@ def _short_label(command: Line) -> str:
     main = main_operation(txn["then"] or txn["otherwise"])
     if not main:
         return "txn"
-    text = _operands(main) if main["op"] == "put" else f"{main['op']} {range_text(main, word)}"
+    keys = range_text(main, word)
+    # A range with two ends would be too wide for the table.
+    keys = "a range" if keys.startswith("keys from") else keys
+    text = _operands(main) if main["op"] == "put" else f"{main['op']} {keys}"
     return f"txn {text}" if txn["comparisons"] or len(txn["then"]) > 1 else text
 
 

@@ -111,10 +111,10 @@ def _effect_on_lock(request: KvRequest, reply: KvReply) -> str:
     (fence,), (put,) = request.txn.comparisons, request.txn.then
     is_done = reply.status == "ok"
     if put.lease is not None:
-        taken = f"Locked {put.key!r} with lease {put.lease} and fencing token {reply.revision}"
+        taken = f"Locked {put.key!r} with the fencing token {reply.revision}"
         return taken if is_done else f"Not locked: {put.key!r} is held"
     if not is_done:
-        return f"Not changed: the lock {fence.key!r} no longer has the token {fence.expected}"
+        return f"Not changed: {fence.key!r} no longer has the token {fence.expected}"
     return _effect(replace(request, key=str(put.key), value=str(put.value)), reply)
 
 

@@ -111,6 +111,15 @@ def test_store_answers_after_a_fault(faults):
     assert_export_gives_the_same_log(result)
 
 
+def test_fenced_write_fails_once_the_cluster_has_rested_and_the_lease_has_expired():
+    lock = {"lock": {"key": "l", "holder": "A", "ttl_s": 2}}
+    fenced = {"put": {"key": "x", "value": "1", "fence": "A"}}
+    result = checked(recipe(lock, fenced, {"renew": "A"}))
+    ends = [one.get("status", one["outcome"]) for one in events(result, "command_completed")]
+    assert ends == ["ok", "ok", "mismatch", "failed"]
+    assert_export_gives_the_same_log(result)
+
+
 def test_replacement_without_a_quorum_is_refused():
     result = run(recipe(put("x"), {"kill": "n2"}, {"replace": "n3"}, {"get": "x"}), STORIES)
     (refused,) = result["refused"]

@@ -11,6 +11,7 @@ from paxos.checker._multi.log_facts import LogFacts
 from paxos.checker._multi.projection import project
 from paxos.events import line_id, logged_value, narrate, problems
 from tests.support.multi.cluster import random_run
+from tests.support.multi.lock_traffic import lock_traffic
 from tests.support.web.multi_runs import (
     broken_scenario,
     steady,
@@ -211,6 +212,7 @@ def test_validation_and_narration_of_the_new_events_agree_with_python():
         compared = {"value": "v", "compare": "value", "expected": expected}
         header = {"v": 1, "node": "orchestrator", "incarnation": 1, "seq": 1, "at_ns": 0}
         samples.append(header | {"event": "command_invoked"} | invoked | compared)
+    samples += [one for one in lock_traffic() if {"commands", "results", "watch"} & one.keys()]
     samples += [one | {"slot": 10**9 + 15} for one in samples if "slot" in one]
     assert [text for _, text in page("narrate", samples)] == [narrate(one) for one in samples]
     pair = {"slot": 1, "ballot": "1.n1", "value": "v"}
