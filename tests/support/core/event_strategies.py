@@ -5,6 +5,7 @@ from typing import Any
 
 from hypothesis import strategies as st
 
+from paxos.checker._multi.commands import OPERATIONS
 from paxos.events import CATALOGUE, SCHEMA_VERSION, Line
 
 EVENTS: tuple[str, ...] = tuple(CATALOGUE["events"])
@@ -66,7 +67,26 @@ _ints = st.integers(-1, 3) | st.just(2**53)
 _line_ids = st.sampled_from(("n1/1/1", "g2/3/417", "orchestrator/1/9"))
 _pairs = st.fixed_dictionaries({"slot": st.integers(1, 3), "ballot": _ballots, "value": _values})
 _name = {"session": _texts, "number": _ints}
-_ops = st.sampled_from(("put", "get", "delete", "cas", "range", "admit")) | _texts
+_ops = st.sampled_from(sorted(OPERATIONS)) | _texts
+_binary = st.fixed_dictionaries({"base64": st.sampled_from(("/w==", "YQ==", "?"))})
+_keys = _texts | _binary
+_leases = st.just("7") | _texts
+_comparisons = st.fixed_dictionaries(
+    {
+        "key": _keys,
+        "field": st.sampled_from(("value", "created", "lease")) | _texts,
+        "relation": st.just("=") | _texts,
+        "expected": _values | _ints | _binary,
+    }
+)
+_operations = st.fixed_dictionaries(
+    {"op": st.sampled_from(("put", "get", "delete")) | _texts, "key": _keys},
+    optional={"value": _values | _binary, "end": _keys, "lease": _leases},
+)
+_txns = st.fixed_dictionaries(
+    {"comparisons": st.lists(_comparisons, max_size=2)}
+    | dict.fromkeys(("then", "otherwise"), st.lists(_operations, max_size=2))
+)
 _commands = st.fixed_dictionaries(
     _name | {"op": _ops, "key": _texts},
     optional={
@@ -74,6 +94,9 @@ _commands = st.fixed_dictionaries(
         "compare": st.just("value") | _texts,
         "expected": _values | _ints,
         "end": _texts,
+        "txn": _txns,
+        "lease": _leases,
+        "ttl_s": _ints,
         "cause": _line_ids,
     },
 )
@@ -89,6 +112,7 @@ KINDS: dict[str, st.SearchStrategy[Any]] = {
     "int": _ints,
     "instance": st.integers(1, 3),
     "key": _texts | st.just({"base64": "/w=="}),
+    "txn": _txns,
     "bool": st.booleans(),
     "text": _texts,
     "node": _nodes | st.just("orchestrator"),

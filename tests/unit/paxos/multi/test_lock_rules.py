@@ -69,7 +69,7 @@ def test_the_model_and_the_store_agree_on_random_commands():
     assert limits.LIMITS.lease_count == model.MAX_LEASE_COUNT
     assert limits.LIMITS.history_revision_count == changes.MAX_REVISION_COUNT
     assert limits.LIMITS.history_bytes == changes.MAX_BYTES
-    lowered = {"store_bytes": 1200, "lease_count": 3, "client_session_count": 2}
+    lowered = {"store_bytes": 700, "lease_count": 3, "client_session_count": 2}
     real, own = Store(limits.Limits(**lowered)), model.Model(lowered)
     rng, statuses = random.Random(1), set()
     for step in range(20_000 if THOROUGH else 2000):
@@ -109,7 +109,7 @@ def test_correct_run_is_fully_checked_whole_and_in_parts(seed, monkeypatch):
 
 
 class TestVerdict:
-    @pytest.fixture(scope="class")
+    @pytest.fixture
     def lines(self):
         cluster = locked()
         cluster.watch(2, "lock", start=2)
