@@ -82,10 +82,10 @@ def test_phone_shows_the_grid_and_the_buttons_of_a_lesson(visit, step):
     page = visit(f"#exhibit={step}", viewport=SIZES["phone"], **CALM)
     expect(page.locator(".guide[data-arrived]")).to_be_visible()
     expect(page.locator(".slot-grid table")).to_be_in_viewport(ratio=1)
-    expect(page.locator(".guide > .guide-ways")).to_be_in_viewport(ratio=1)
+    expect(page.locator(".guide > .guide-ways button").last).to_be_in_viewport(ratio=1)
     page.evaluate("location.hash = '#exhibit=reads.4'")
     expect(page.locator(".bars")).to_be_visible()
-    expect(page.locator(".guide > .guide-ways")).to_be_in_viewport(ratio=0.9)
+    expect(page.locator(".guide > .guide-ways button").last).to_be_in_viewport(ratio=1)
 
 
 def test_challenge_offers_its_key_and_value_and_announces_success(visit):
