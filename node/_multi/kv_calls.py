@@ -213,7 +213,8 @@ def _call_error(error: Exception) -> CallError:
             return CallError(_Code.RESOURCE_EXHAUSTED, _TOO_MANY_REQUESTS, reason=str(error))
         case CallRefused():
             return CallError(_Code.UNAVAILABLE, _TRY_ANOTHER_NODE, reason=str(error))
-    return CallError(_Code.UNIMPLEMENTED, str(error))
+        case _:
+            return CallError(_Code.UNIMPLEMENTED, str(error))
 
 
 def _unknown(code: _Code, reason: str) -> CallError:

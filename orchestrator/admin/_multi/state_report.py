@@ -169,13 +169,11 @@ def _command(command: Command) -> str:
 def _quoted(data: str | Data) -> str:
     """Quote a text or binary data, shortened so that it fits its column even with escapes."""
     text = unpacked(data)
-    for length in range(_TEXT_WIDTH, 0, -1):
-        shown = repr(text[:length])
-        if length < len(text):
-            shown = f"{shown[:-1]}…{shown[-1]}"
-        if len(shown) <= _TEXT_WIDTH + len("''"):
-            break
-    return shown
+    kept = text[:_TEXT_WIDTH]
+    while len(repr(kept)) + (kept != text) > _TEXT_WIDTH + len("''"):
+        kept = kept[:-1]
+    shown = repr(kept)
+    return shown if kept == text else f"{shown[:-1]}…{shown[-1]}"
 
 
 def _ranges(slots: Sequence[int]) -> str:

@@ -169,9 +169,9 @@ def _decode(op: str, data: bytes) -> KvReply:
         before = [branch.prev_kv] if branch.HasField("prev_kv") else []
     else:
         before = branch.kvs if isinstance(branch, wire.RangeResponse) else branch.prev_kvs
-    data = data_of(before[0].value) if before else None
+    held = data_of(before[0].value) if before else None
     # The lab's own steps handle only text. Another client may have written binary data.
-    value = data if isinstance(data, str) else None
+    value = held if isinstance(held, str) else None
     return KvReply("ok", status, response.header.revision, bool(before), value)
 
 
