@@ -9,10 +9,10 @@ writes in a client's own session can be retries of one another.
 from collections import defaultdict
 from collections.abc import Hashable, Iterable
 from dataclasses import dataclass
-from typing import Any, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from paxos.checker._multi.commands import KEY_WRITES, OPERATIONS, TXN_FIELDS, WRITES
-from paxos.checker._multi.data import key_of, shortened
+from paxos.checker._multi.data import Data, key_of, shortened
 from paxos.checker._multi.linearizability import Clock
 from paxos.checker._multi.log_facts import Process, process_of
 from paxos.checker._multi.projection import Placed
@@ -67,7 +67,7 @@ def content_of(command: Line) -> Content:
 
 
 def _txn_content(txn: Line) -> Hashable:
-    def field(name: str, given: Any) -> Hashable:
+    def field(name: str, given: Data | int | None) -> Hashable:
         if not isinstance(given, str | dict):
             return given
         return key_of(given) if name in {"key", "end"} else value_key(shortened(given))
