@@ -20,6 +20,8 @@ class Carried(NamedTuple):
         forgotten_stamp: the highest stamp that was dropped from ``timeouts``.
         watches: node, incarnation, watch, and the revision that the watch has reached.
         forgotten_watches: node, incarnation, and the highest watch dropped from ``watches``.
+        first_slots: node, incarnation, and the first slot that the process reached in the run, if
+            it started before the run.
     """
 
     stamps: Sequence[Stamp] = ()
@@ -28,6 +30,7 @@ class Carried(NamedTuple):
     forgotten_stamp: int = 0
     watches: Sequence[tuple[str, int, int, int]] = ()
     forgotten_watches: Sequence[tuple[str, int, int]] = ()
+    first_slots: Sequence[tuple[str, int, int]] = ()
 
     @classmethod
     def parsed(cls, data: Any) -> Self:
@@ -40,6 +43,7 @@ class Carried(NamedTuple):
             int(given.forgotten_stamp),
             _rows(given.watches, str, int, int, int),
             _rows(given.forgotten_watches, str, int, int),
+            _rows(given.first_slots, str, int, int),
         )
 
 

@@ -176,8 +176,8 @@ class _Check:
         self._setting = Setting(log, self._tally, gaps, self._log_facts)
         self._calls = CallLog()
         self._store = StoreRules(self._tally, self._log_facts, self._calls, start)
-        self._nodes = NodeRules(self._tally)
-        shared = self._tally, self._log_facts, self._nodes, self._store, start.carried
+        self._nodes = NodeRules(self._tally, self._log_facts, start.carried)
+        shared = self._tally, self._nodes, self._store, start.carried
         self._expiries, self._watches = ExpiryRule(*shared), WatchRule(*shared)
         # The first slot that an election or a restart in this log may concern.
         self._lowest_shared = inf
@@ -400,7 +400,7 @@ class _Check:
             self._log_facts.has_past or self._store.has_lost_track,
             has_all_writes and start.has_all_writes,
             stores.changes,
-            self._watches.carry(self._expiries.carry(Carried())),
+            self._watches.carry(self._expiries.carry(self._nodes.carry(Carried()))),
         )
 
     def _all_doubts(self) -> list[Doubt]:

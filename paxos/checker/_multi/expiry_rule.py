@@ -11,7 +11,7 @@ from typing import Final
 
 from paxos.checker._multi.carried import Carried
 from paxos.checker._multi.labels import lease_text
-from paxos.checker._multi.log_facts import LogFacts, Process, process_of
+from paxos.checker._multi.log_facts import Process, process_of
 from paxos.checker._multi.node_rules import NodeRules
 from paxos.checker._multi.projection import Placed
 from paxos.checker._multi.store_rules import StoreRules
@@ -48,10 +48,8 @@ class _Ticks:
 class ExpiryRule:
     """A reader of the merged log that checks the timeouts once the model has run all slots."""
 
-    def __init__(
-        self, tally: Tally, facts: LogFacts, nodes: NodeRules, store: StoreRules, carried: Carried
-    ) -> None:
-        self._tally, self._facts, self._nodes, self._store = tally, facts, nodes, store
+    def __init__(self, tally: Tally, nodes: NodeRules, store: StoreRules, carried: Carried) -> None:
+        self._tally, self._nodes, self._store = tally, nodes, store
         self._carried = carried
         self._earlier = set(carried.timeouts)
         self._ticks: defaultdict[Process, _Ticks] = defaultdict(_Ticks)
@@ -103,7 +101,8 @@ class ExpiryRule:
             return True
         waited_ms = max(0, total_ms - self._ticks[process_of(line)].before(stamp.first_slot))
         if waited_ms < stamp.ttl_s * 1000:
-            if process_of(line) in self._facts.joined_late or not tally.is_whole_until(line):
+            has_start = self._nodes.shows_arrival_at(process_of(line), stamp.first_slot)
+            if not (has_start and tally.is_whole_until(line)):
                 return False
             sentence = (
                 f"{subject} after waiting for {waited_ms / 1000:g} s ({line_id(line)}), but its "

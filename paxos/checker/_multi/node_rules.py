@@ -1,6 +1,9 @@
 """The checks of one node across slots: it applies them in order (L1) and recovers state (R6)."""
 
-from paxos.checker._multi.log_facts import Process, process_of
+from math import inf
+
+from paxos.checker._multi.carried import Carried
+from paxos.checker._multi.log_facts import LogFacts, Process, process_of
 from paxos.checker._multi.projection import Placed
 from paxos.checker._multi.tally import Tally
 from paxos.checker.history import order_of
@@ -11,8 +14,10 @@ from paxos.events._multi.slots import EPOCH_SLOT_COUNT, slot_name
 class NodeRules:
     """A reader of the merged log that knows how far each process has applied the slots."""
 
-    def __init__(self, tally: Tally) -> None:
-        self._tally = tally
+    def __init__(self, tally: Tally, facts: LogFacts, carried: Carried) -> None:
+        self._tally, self._joined_late = tally, facts.joined_late
+        # For each process that is older than the log: the first slot that it reached in the log.
+        self._first_slots = {one[:2]: one[2] for one in carried.first_slots}
         self._disks: dict[Process, object] = {}
         # The event that brought each process to its current slot.
         self._positions: dict[Process, Line] = {}
@@ -47,6 +52,14 @@ class NodeRules:
         position = self._positions.get(process_of(line))
         return None if position is None else position["slot"]
 
+    def shows_arrival_at(self, process: Process, slot: int) -> bool:
+        """Return whether the log began before a process reached a slot."""
+        return process not in self._joined_late or self._first_slots.get(process, inf) <= slot
+
+    def carry(self, carried: Carried) -> Carried:
+        """Add this reader's state to what the next part gets."""
+        return carried._replace(first_slots=[(*one, at) for one, at in self._first_slots.items()])
+
     def is_latest(self, process: Process) -> bool:
         """Return whether the log has no later process of the same node."""
         return not any(one[0] == process[0] and one > process for one in self._positions)
@@ -66,6 +79,10 @@ class NodeRules:
         self._positions[process_of(line)] = line
         tally.checked["L1"] += 1
         if before is None:
+            if process_of(line) in self._joined_late:
+                # A jump does not show which slots the process had already reached.
+                is_jump = line["event"] != "slot_applied"
+                self._first_slots.setdefault(process_of(line), line["slot"] + is_jump)
             return
         slot, event = line["slot"], line["event"]
         if slot < before["slot"] or (slot == before["slot"] and event != "snapshot_installed"):

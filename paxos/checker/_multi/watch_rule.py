@@ -8,7 +8,7 @@ from paxos.checker._multi.carried import Carried
 from paxos.checker._multi.changes import Row
 from paxos.checker._multi.data import Key, Range, compact, key_of, sha256
 from paxos.checker._multi.labels import key_text
-from paxos.checker._multi.log_facts import LogFacts, process_of
+from paxos.checker._multi.log_facts import process_of
 from paxos.checker._multi.node_rules import NodeRules
 from paxos.checker._multi.projection import Placed
 from paxos.checker._multi.store_rules import StoreRules
@@ -31,24 +31,18 @@ class WatchRule:
         is_used: whether the log has a reply.
     """
 
-    def __init__(
-        self, tally: Tally, facts: LogFacts, nodes: NodeRules, store: StoreRules, carried: Carried
-    ) -> None:
+    def __init__(self, tally: Tally, nodes: NodeRules, store: StoreRules, carried: Carried) -> None:
         self._tally, self._nodes, self._store = tally, nodes, store
         self.is_used = False
         # The revision that each watch has reached. The watch with the latest reply comes last.
         self._reached = {one[:3]: one[3] for one in carried.watches}
         self._forgotten = {one[:2]: one[2] for one in carried.forgotten_watches}
-        # A process that applies slot 1 in this log had no change to report before the log began.
-        self._joined_late = set(facts.joined_late)
         # A heap: the node's slot, the event, and whether the watch's previous reply is unknown.
         self._waiting: list[tuple[float, Placed, bool]] = []
 
     def add(self, placed: Placed) -> None:
         """Take the next event, after ``nodes`` has taken it."""
         line = placed[1]
-        if line["event"] == "slot_applied" and line["slot"] == 1:
-            self._joined_late.discard(process_of(line))
         if line["event"] != "watch_replied":
             return
         self.is_used, process = True, process_of(line)
@@ -57,7 +51,8 @@ class WatchRule:
         is_unknown = False
         if reached is None:
             is_forgotten = line["watch"] <= self._forgotten.get(process, -1)
-            is_unknown = is_forgotten or process in self._joined_late
+            # Before slot 1, a process has no change to report.
+            is_unknown = is_forgotten or not self._nodes.shows_arrival_at(process, 1)
         elif line["since"] < reached:
             self._broken(placed, "repeat", f"went back from revision {reached} to {line['since']}")
         elif line["since"] > reached and self._tally.is_whole_until(line):

@@ -234,6 +234,12 @@ class TestExpiries:
             assert found.rule == "L5"
             assert found.sentence.startswith("n1 timed out lease 7 after waiting for 11 s")
 
+    @pytest.mark.usefixtures("short_memory")
+    def test_early_expiry_is_found_if_the_log_begins_after_the_nodes_started(self):
+        """The log of a scenario does."""
+        lines = self.expired_after_renewal(with_roles(lease_clock_class=_CountsThePartialTick), 6)
+        assert set().union(*map(violated, in_parts(lines[9:]))) == {"L5"}
+
     def test_ticks_must_be_as_long_as_the_node_counts_them(self):
         lines = self.expired_after_renewal(Replica, 2)
         hurried = [one | {"after_ms": 900} if "after_ms" in one else one for one in lines]
@@ -360,6 +366,7 @@ class TestWatches:
             return sorted(one["reason"].split()[0] for one in found)
 
         assert reasons() == []
+        assert "L6" not in unchecked_rules(in_parts(cluster.lines[9:]))
         with monkeypatch.context() as patch:
             patch.setattr(watch_rule, "MAX_WATCH_COUNT", 1)
             assert reasons() == ["whether"]
