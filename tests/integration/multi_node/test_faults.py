@@ -8,6 +8,7 @@ import grpc
 import pytest
 from grpc_health.v1 import health_pb2, health_pb2_grpc
 
+from node.wire import _kv_streams_pb2 as streams
 from node.wire import control_pb2 as control
 from tests.support.multi.nodes import (
     assert_safe,
@@ -19,6 +20,7 @@ from tests.support.multi.nodes import (
     start_put,
     state,
 )
+from tests.support.multi.streams import Client
 from tests.support.node_cluster import PATIENCE_S
 
 Rule = control.GateRule
@@ -247,4 +249,27 @@ def test_manual_delivery_moves_each_message_and_fires_each_timer(tmp_path):
         accepts[2].multi = b"{}"
         with pytest.raises(grpc.RpcError, match="no message of the kind"):
             network.deliver(accepts[2:])
+        assert_safe(nodes)
+
+
+def test_manual_delivery_expires_a_lease_only_when_its_timer_is_fired(tmp_path):
+    def settle(messages):
+        while messages:
+            messages = network.deliver(messages)
+
+    with multi_cluster(tmp_path, 1, PAXOS_UNSAFE_MANUAL="yes") as nodes:
+        node, network = nodes["n1"].start(), Orchestrator(nodes)
+        with Client(node.address) as client:
+            call = client.start(streams.LeaseGrantRequest(ttl=2))
+            node.wait_for("commands_received")
+            settle(network.collect())
+            lease = f"{call.result().id:x}"
+        # The first tick does not count, because the lease was granted during it.
+        for _ in range(2):
+            assert network.fire(1, network.timers[1]["lease"]) == []
+        settle(network.fire(1, network.timers[1]["lease"]))
+        assert node.wait_for("leases_timed_out")["commands"][0]["lease"] == lease
+        assert state(node).applied_slot == 2
+        assert network.fire(1, network.timers[1]["lease"]) == []
+        assert "lease" not in network.timers[1]
         assert_safe(nodes)

@@ -1,0 +1,166 @@
+"""Each limit on leases, streams, watches and slow readers, at and past its value."""
+
+import grpc
+import pytest
+
+from node._multi.kv_streams import MAX_STREAM_COUNT
+from node._multi.lease_service import MAX_RENEWAL_COUNT
+from node._multi.watch_service import MAX_UNSENT_BYTES, MAX_WATCH_COUNT
+from node.wire import _kv_pb2 as kv
+from node.wire import _kv_streams_pb2 as wire
+from node.wire import control_pb2 as control
+from paxos._multi.data import MAX_VALUE_BYTES
+from paxos._multi.keys import entry_bytes
+from paxos._multi.limits import LIMITS
+from tests.support.multi.nodes import multi_cluster
+from tests.support.multi.streams import STALLING, Client
+
+pytestmark = pytest.mark.slow
+
+Code = grpc.StatusCode
+LARGEST = b"v" * MAX_VALUE_BYTES
+PROGRESS = wire.WatchRequest(progress_request={})
+ALL = {"key": b"\0", "range_end": b"\0"}
+
+
+@pytest.fixture
+def node(tmp_path):
+    with multi_cluster(tmp_path, 1) as made:
+        yield made["n1"].start()
+        made["n1"].close()
+        assert made["n1"].errors == ""
+
+
+@pytest.fixture
+def client(node):
+    with Client(node.address) as found:
+        yield found
+
+
+@pytest.fixture
+def stalled(node):
+    """A client whose streams take no data until the test reads them."""
+    with Client(node.address, STALLING) as found:
+        yield found
+
+
+def run_all(client, requests):
+    for first in range(0, len(requests), 256):
+        for call in [client.start(one) for one in requests[first : first + 256]]:
+            call.result()
+
+
+def test_lease_count(client):
+    run_all(client, [wire.LeaseGrantRequest(ttl=600)] * LIMITS.lease_count)
+    error = client.start(wire.LeaseGrantRequest(ttl=600)).exception()
+    assert (error.code(), "1,024 leases" in error.details()) == (Code.RESOURCE_EXHAUSTED, True)
+    leases = client.start(wire.LeaseLeasesRequest()).result().leases
+    renewals = client.renewals()
+    for lease in leases:
+        renewals.send(lease)
+    replies = [renewals.read() for _ in range(LIMITS.lease_count)]
+    assert [(one.id, one.ttl) for one in replies] == [(one.id, 600) for one in leases]
+    client.start(leases[0]).result()
+    assert client.grant(600)
+
+
+def test_renewals_in_progress_on_one_stream(client, node):
+    lease = wire.LeaseId(id=client.grant(600))
+    node.gate(control.GateRule(name="r", action=control.GateRule.HOLD, kinds=["accept"]))
+    renewals = client.renewals()
+    for _ in range(MAX_RENEWAL_COUNT + 1):
+        renewals.send(lease)
+    assert renewals.error()[0] is Code.UNAVAILABLE
+    received = [one["op"] for line in node.events("commands_received") for one in line["commands"]]
+    assert received.count("renew") == MAX_RENEWAL_COUNT
+
+
+def test_stream_count_of_each_kind(client):
+    for open_stream, request in ((client.watches, PROGRESS), (client.renewals, wire.LeaseId())):
+        streams = [open_stream() for _ in range(MAX_STREAM_COUNT)]
+        assert {one.ask(request).header.revision for one in streams} == {1}
+        code, text = open_stream().error()
+        assert (code, "128 streams" in text) == (Code.UNAVAILABLE, True)
+        streams[0].send(b"\xff")
+        streams[0].error()
+        # A slot's round trip lets the node finish that call.
+        client.start(kv.RangeRequest(key=b"k")).result()
+        assert open_stream().ask(request).header.revision == 1
+
+
+def test_watch_count(client):
+    streams = [client.watches() for _ in range(32)]
+    each_count = MAX_WATCH_COUNT // len(streams)
+    for stream in streams * each_count:
+        stream.send(wire.WatchRequest(create_request={"key": b"k"}))
+    assert not any(stream.read().canceled for stream in streams * each_count)
+    assert "1,024 watches" in streams[0].create(b"k").cancel_reason
+    client.put(b"k")
+    assert all(stream.events(each_count) == [(2, b"k", b"v")] * each_count for stream in streams)
+    assert streams[0].ask(wire.WatchRequest(cancel_request={})).canceled
+    assert [streams[0].create(b"k").canceled for _ in "ab"] == [False, True]
+    streams[1].send(b"\xff")
+    streams[1].error()
+    assert not any(streams[0].create(b"k").canceled for _ in range(each_count))
+
+
+def test_revisions_in_the_history(client):
+    count = LIMITS.history_revision_count
+    run_all(client, [kv.PutRequest(key=b"k")] * count)
+    stream = client.watch(b"k", start_revision=2)
+    assert [revision for revision, _, _ in stream.events(count)] == list(range(2, count + 2))
+    client.put(b"k")
+    assert client.watch(b"k", start_revision=2).read().compact_revision == 3
+
+
+def test_slow_reader_gets_no_gap_and_is_cancelled_when_the_history_has_moved_on(client, stalled):
+    slow, prompt = stalled.watch(**ALL), client.watch(**ALL)
+    # An overwrite counts both entries, and the first write has no old entry.
+    fitting_count = (LIMITS.history_bytes // entry_bytes("k", LARGEST.decode()) + 1) // 2
+    for count in range(1, 2 * fitting_count):
+        revision = client.put(b"k", LARGEST)
+        assert prompt.events(1) == [(revision, b"k", LARGEST)]
+        if count in (fitting_count, fitting_count + 1):
+            late = client.watch(b"k", start_revision=2)
+            assert late.read().canceled == (count > fitting_count)
+            late.close()
+    revisions = []
+    while not (reply := slow.read()).canceled:
+        revisions += [one.kv.mod_revision for one in reply.events]
+    assert revisions == list(range(2, reply.header.revision + 1))
+    assert reply.compact_revision > reply.header.revision + 1 > 2
+
+
+def delete_in_one_revision(client, key_count):
+    """Return the revision of a delete of so many of the largest values."""
+    run_all(client, [kv.PutRequest(key=b"%03d" % one, value=LARGEST) for one in range(key_count)])
+    return client.delete(b"\0", b"\0")
+
+
+FITTING_KEY_COUNT = LIMITS.watch_reply_bytes // entry_bytes("000", LARGEST.decode())
+
+
+def test_size_of_one_revision(client):
+    revision = delete_in_one_revision(client, FITTING_KEY_COUNT)
+    stream = client.watch(**ALL, start_revision=revision, prev_kv=True)
+    assert len(stream.read().events) == FITTING_KEY_COUNT
+    revision = delete_in_one_revision(client, FITTING_KEY_COUNT + 1)
+    stream = client.watch(**ALL, start_revision=revision, prev_kv=True)
+    assert stream.read().compact_revision == revision + 1
+    assert len(client.watch(**ALL, start_revision=revision).read().events) == FITTING_KEY_COUNT + 1
+
+
+def test_stalled_readers_delay_only_large_replies(client, stalled, node):
+    revision = delete_in_one_revision(client, FITTING_KEY_COUNT)
+    fitting_count = MAX_UNSENT_BYTES // LIMITS.watch_reply_bytes
+    streams = [
+        stalled.watch(**ALL, start_revision=revision, prev_kv=True)
+        for _ in range(fitting_count + 1)
+    ]
+    small = client.watch(b"k")
+    client.put(b"k", LARGEST)
+    assert small.events(1) == [(revision + 1, b"k", LARGEST)]
+    assert len(node.events("watch_replied", first=revision)) == fitting_count
+    assert len(streams[0].read().events) == FITTING_KEY_COUNT
+    assert len(streams[-1].read().events) >= FITTING_KEY_COUNT
+    assert node.terminate() == 0
