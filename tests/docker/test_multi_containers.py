@@ -8,8 +8,9 @@ from orchestrator.backends.docker.engine import layouts_of, volumes_of
 from orchestrator.scenarios._multi_catalog import multi_paths
 from orchestrator.scenarios.files import read_scenario
 from tests.support.docker_lab import lab_of
-from tests.support.multi.etcdctl import etcdctl, needs_etcdctl
+from tests.support.multi.etcdctl import ETCDCTLS, etcdctl, needs_etcdctl
 from tests.support.multi.full_store import FULL_KEY_COUNT, fill_and_list
+from tests.support.multi.locks import Etcdctl, show_locks_under_faults
 from tests.support.terminal import latest_verdict
 from tests.support.thorough import THOROUGH
 
@@ -74,6 +75,18 @@ def test_running_node_and_removed_volume_are_replaced(lab):
     assert (status["epoch"], status["voters"]) == (2, ["n1", "n2", "n3"])
     lab.done("kill", "n1")
     assert etcdctl(port(2), "get", "fruit") == ["fruit", "apple"]
+    lab.done("down", "--nodes", "3")
+    assert latest_verdict(lab.home)["verdict"] == "ok"
+
+
+@needs_etcdctl
+def test_locks_and_watches_outlast_a_killed_an_isolated_and_a_replaced_leader(lab):
+    lab.done(*UP)
+    ports = [lab.layout.paxos_port(number) for number in (1, 2, 3)]
+    with Etcdctl([*ETCDCTLS.values()][-1], ports, lab.home) as newest:
+        show_locks_under_faults(
+            newest, lambda words: lab.done(*words.split()), lambda: lab.json("status")["leader"]
+        )
     lab.done("down", "--nodes", "3")
     assert latest_verdict(lab.home)["verdict"] == "ok"
 

@@ -39,7 +39,9 @@ class TestLeases:
         assert (read.granted_ttl, list(read.keys)) == (60, [b"leased\xff"])
         assert 0 < read.ttl <= 60
         assert not client.start(wire.LeaseTimeToLiveRequest(id=lease)).result().keys
-        assert [one.id for one in client.start(wire.LeaseLeasesRequest()).result().leases] == [lease]
+        assert [one.id for one in client.start(wire.LeaseLeasesRequest()).result().leases] == [
+            lease
+        ]
         renewals = client.renewals()
         assert renewals.ask(wire.LeaseId(id=lease)).ttl == 60
         assert client.start(wire.LeaseId(id=lease)).result().header.revision == revision + 1
@@ -214,7 +216,9 @@ def test_cut_off_node_ends_streams_and_reads_and_refuses_calls_until_it_has_a_ma
 
 @pytest.mark.parametrize("variant", ["", pytest.param("watch-skips-gap", marks=pytest.mark.slow)])
 def test_watch_that_would_skip_changes_after_a_restart_ends_as_compacted(tmp_path, variant):
-    settings = {"PAXOS_CHECKPOINT_SLOT_COUNT": "1", "PAXOS_UNSAFE_VARIANT": variant}
+    settings = {"PAXOS_CHECKPOINT_SLOT_COUNT": "1"}
+    if variant:
+        settings["PAXOS_UNSAFE_VARIANT"] = variant
     with multi_cluster(tmp_path, 1, **settings) as made:
         with Client(made["n1"].start().address) as client:
             assert [client.put(key) for key in (b"lock", b"a", b"b")] == [2, 3, 4]

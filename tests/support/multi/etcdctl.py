@@ -9,6 +9,7 @@ import pytest
 
 # `bash .ci/etcd-3.5` unpacks etcd and etcdctl here.
 NEWER = Path(__file__).parents[3] / ".etcd-3.5"
+ETCDCTLS = {"installed": "etcdctl"} | ({"3.5": str(NEWER / "etcdctl")} if NEWER.is_dir() else {})
 needs_etcdctl = pytest.mark.skipif(not shutil.which("etcdctl"), reason="etcdctl is not installed")
 
 
