@@ -31,11 +31,11 @@ def response(
     request: Request, command: Command, result: Result, header: wire.ResponseHeader
 ) -> Message:
     """Return the response to a request whose command the store has run."""
+    if not isinstance(request, wire.TxnRequest):
+        return _part_response(request, _found([request], command, result)[0], result, header)
     succeeded = result.status is Status.OK
     parts = branches(request)[0 if succeeded else 1]
     found = _found(parts, command, result)
-    if not isinstance(request, wire.TxnRequest):
-        return _part_response(request, found[0], result, header)
     changes = [_has_changed(*pair, result) for pair in zip(parts, found, strict=True)]
     whole, size_bytes = wire.TxnResponse(header=header, succeeded=succeeded), 0
     for index, part in enumerate(parts):

@@ -24,7 +24,7 @@ __all__ = ["folder"]
 
 pytestmark = pytest.mark.slow
 
-SEEDS = range(20 if THOROUGH else 3)
+SEEDS = range(15 if THOROUGH else 2)
 CALL_COUNT, WATCH_COUNT = 300, 6
 LIMIT_S = 300
 

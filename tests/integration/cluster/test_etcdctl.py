@@ -133,9 +133,9 @@ def test_output_and_exit_codes_equal_those_of_etcd(folder, endpoints):
     ("command", "words"),
     [
         ("get fruit --rev 2", "RangeRequest.revision is not supported"),
-        ("lease grant 60", "Lease/LeaseGrant is not supported"),
+        ("user list", "Auth/UserList is not supported"),
         ("member remove 1", "Cluster/MemberRemove is not supported"),
-        ("watch fruit", ""),
+        ("compact 2", "KV/Compact is not supported"),
     ],
 )
 def test_unsupported_command_fails(endpoints, command, words):

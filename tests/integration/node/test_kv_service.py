@@ -476,6 +476,11 @@ class TestSessions:
         assert [reply.header.revision for reply in replies] == [2, 2]
         assert driver.submitted[0] == (Command("s" * 64, MAX_NUMBER, "put", "k", "new"), "lab/1/7")
 
+    def test_repeated_number_gets_the_earlier_result_whatever_it_requests(self, kv):
+        assert not kv(txn(version=9), session="s", number=1).succeeded
+        for write in (PUT_K, DELETE_ALL):
+            assert kv(write, session="s", number=1).header.revision == 1
+
     def test_superseded_write_has_an_unknown_outcome(self, kv):
         """The write may have taken effect before the session moved on."""
         kv(PUT_K, session="s", number=2)

@@ -5,6 +5,7 @@ import random
 from node._multi import kv_names
 from node.wire import _kv_pb2 as wire
 from node.wire import _kv_streams_pb2 as streams
+from paxos._multi.data import MAX_KEY_BYTES
 
 # Beyond 12 keys, etcd's sort no longer keeps equal entries in the order of their keys.
 KEYS = [b"\0", b"a", b"a\0", b"a/1", b"a\xff", b"b", b"\xc3", b"\xc3\xbf", b"\xc3\xc0", b"\xff"]
@@ -46,9 +47,10 @@ class Requests:
     def watch(self):
         """Return the request for a watch that covers at least one of `KEYS`."""
         key = self._pick(KEYS)
+        ends = [one for one in BOUNDS if one > key and len(one) <= MAX_KEY_BYTES]
         return streams.WatchCreateRequest(
             key=key,
-            range_end=self._pick([b"", NO_END, self._pick([one for one in BOUNDS if one > key])]),
+            range_end=self._pick([b"", NO_END, self._pick(ends)]),
             start_revision=self._pick([0, self._recent(), self.revision + 2]),
             filters=self._pick([[], [], ["NOPUT"], ["NODELETE"]]),
             prev_kv=self._chance(0.5),
