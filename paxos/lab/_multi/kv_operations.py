@@ -11,7 +11,7 @@ from paxos._multi.recorder import logged_txn
 from paxos.events import logged_value
 from paxos.lab._multi.backend import MultiBackend
 from paxos.lab._multi.kv_interface import NO_LEASE, KvReply, KvRequest
-from paxos.lab._multi.locks import Locks, taking_call
+from paxos.lab._multi.locks import Locks, is_locking, taking_call
 from paxos.lab._multi.workload import CLIENT_PREFIX, WorkloadClient, clients_of
 from paxos.lab.errors import NotPossible
 from paxos.lab.operations import Operation, Operations
@@ -178,6 +178,10 @@ class KvOperations(Operations):
         request = earlier.request if isinstance(earlier, KvOperation) else None
         if request is None or not request.session:
             raise NotPossible(f"there is no earlier write named {action.of!r} to retry")
+        if is_locking(request):
+            raise NotPossible(
+                f"{action.of!r} is no put, delete or cas; run that step again instead"
+            )
         return request
 
     def _start_request(

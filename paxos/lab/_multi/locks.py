@@ -57,5 +57,10 @@ def taking_call(lock: Request, lease: str) -> KvRequest:
     return KvRequest("", "txn", "", 0.0, txn=_if_created(lock.key, 0, put))
 
 
+def is_locking(call: KvRequest) -> bool:
+    """Return whether a call belongs to a ``lock`` or an ``unlock``."""
+    return call.op in {"grant", "revoke"} or bool(call.txn and call.txn.then[0].lease)
+
+
 def _if_created(key: str, revision: int, put: Operation) -> Txn:
     return Txn((Comparison(key, "created", "=", revision),), (put,))
