@@ -1,0 +1,151 @@
+"""Whether the operations on one key are linearizable, and which few of them show a violation.
+
+Every unanswered write can double the work of the search. The rules here remove most of that work,
+and none of them changes the result.
+"""
+
+from collections import Counter, defaultdict
+from collections.abc import Hashable, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Final
+
+from paxos.checker._multi import linearizability
+from paxos.checker._multi.linearizability import ILLEGAL, Outcome, linearize
+from paxos.checker._registers.history import Operation, Status, Value
+
+MAX_STEP_COUNT: Final = 200_000
+"""How many steps the search of one key may take, besides one for each operation."""
+
+_SHRINK_STEP_COUNT: Final = 2_000
+_SHRINK_WORK: Final = 500_000
+"""The limit on shrinking: the sum of the operations and steps of all its searches."""
+
+_UNSEEN: Final = object()
+"""Stands for every value that no operation returned or expected."""
+
+
+def check_key(operations: Sequence[Operation], max_step_count: int = MAX_STEP_COUNT) -> Outcome:
+    """Check the operations on one key. The outcome is ``UNKNOWN`` if the search reaches its limit."""
+    return _search(_Register(operations), max_step_count)
+
+
+def shrink(operations: Sequence[Operation]) -> list[Operation]:
+    """Return a few operations whose answers are a violation, whatever the other answers were.
+
+    This forgets answers. It never deletes a write, because a correct read of that write's value
+    would then look like a violation.
+    """
+    kept = [one for one in operations if one.status is not Status.UNKNOWN]
+    kept.sort(key=lambda one: one.end or 0)
+    forgotten = {one: replace(one, status=Status.UNKNOWN) for one in operations if one.f != "read"}
+    work, size = 0, len(kept)
+    while size > 1:
+        size = (size + 1) // 2
+        # Late answers are forgotten first, so that the earliest violation remains.
+        for stop in range(len(kept), 0, -size):
+            fewer = kept[: max(0, stop - size)] + kept[stop:]
+            answered = set(fewer)
+            register = _Register(fewer + [forgotten[x] for x in forgotten if x not in answered])
+            if _search(register, _SHRINK_STEP_COUNT) is Outcome.VIOLATED:
+                kept = fewer
+            work += len(operations) + register.step_count // 10
+            if work > _SHRINK_WORK:
+                return kept
+    return kept
+
+
+def _search(register: "_Register", max_step_count: int) -> Outcome:
+    history = [
+        linearizability.Operation(
+            one,
+            (one.start,),
+            None if one.end is None or one.status is Status.UNKNOWN else (0, one.end + 1),
+            is_read=not one.may_write,
+        )
+        for one in register.operations
+    ]
+    return linearize(
+        history, register.initial, register.step, len(history) + max_step_count
+    ).outcome
+
+
+@dataclass(frozen=True, slots=True)
+class _State:
+    """A register during the search.
+
+    Attributes:
+        spare_count: how many spare writes have taken effect.
+        waiting_count: how many operations must still see this value before it is overwritten.
+            It follows from the operations that are placed, so it is not compared.
+    """
+
+    value: Hashable
+    spare_count: int
+    waiting_count: int = field(compare=False)
+
+
+class _Register:
+    """The model of one key, and the operations that matter to the search.
+
+    An unanswered write whose value nobody saw is a *spare*: all that it can explain is a cas that
+    did not find its expected value. Spares are interchangeable, so the search uses them in the
+    order of their starts, and does not try every subset.
+    """
+
+    def __init__(self, operations: Sequence[Operation]) -> None:
+        answered = [
+            one
+            for one in operations
+            if one.has_seen or one.is_mismatch or one.status is Status.OK  # Failures say nothing.
+        ]
+        unanswered = [one for one in operations if one.status is Status.UNKNOWN and one.may_write]
+        unanswered.sort(key=lambda one: one.start)
+        mismatches = [one for one in answered if one.is_mismatch]
+        self._mismatched = {one.expected for one in mismatches}
+        seen_counts = Counter(one.seen for one in answered if one.has_seen)
+        self._relevant = self._mismatched | set(seen_counts)
+        needed = self._needed(unanswered)
+        spares = [one for one in unanswered if one.f == "write" and one not in needed]
+        self._spares = {one: index for index, one in enumerate(spares[: len(mismatches)])}
+        # The order of the answers is usually close to a linearization, so it is tried first.
+        self.operations = sorted(answered, key=lambda one: one.end or 0)
+        self.operations += [one for one in unanswered if one in needed or one in self._spares]
+        written = Counter([None, *(one.value for one in self.operations if one.may_write)])
+        # A value that is written only once cannot return, so its readers precede the next write.
+        self._reader_counts = {one: n for one, n in seen_counts.items() if written[one] == 1}
+        self.initial = _State(None, 0, self._reader_counts.get(None, 0))
+        self.step_count = 0
+
+    def _needed(self, unanswered: list[Operation]) -> set[Operation]:
+        """Return the unanswered operations, other than spares, that may explain an answer."""
+        writers: defaultdict[Value, list[Operation]] = defaultdict(list)
+        for one in unanswered:
+            writers[one.value].append(one)
+        needed = {one for one in unanswered if one.f == "cas" and one.expected in self._mismatched}
+        values = list(self._relevant)
+        while values:
+            for one in writers.pop(values.pop(), ()):
+                needed.add(one)
+                if one.f == "cas":
+                    self._relevant.add(one.expected)
+                    values.append(one.expected)
+        return needed
+
+    def step(self, state: Hashable, one: Operation) -> Hashable:
+        """Return the state after an operation, or ``ILLEGAL`` if it cannot come next."""
+        assert isinstance(state, _State), "the search passes on only the states that it was given"
+        self.step_count += 1
+        if one.is_mismatch:
+            return ILLEGAL if state.value == one.expected else state
+        if one.f != "write" and state.value != one.seen:
+            return ILLEGAL
+        waiting_count = state.waiting_count - one.has_seen
+        if not one.may_write:
+            return _State(state.value, state.spare_count, waiting_count)
+        if waiting_count > 0:
+            return ILLEGAL
+        if one in self._spares:
+            is_useful = self._spares[one] == state.spare_count and state.value in self._mismatched
+            return _State(_UNSEEN, state.spare_count + 1, 0) if is_useful else ILLEGAL
+        value = one.value if one.value in self._relevant else _UNSEEN
+        return _State(value, state.spare_count, self._reader_counts.get(one.value, 0))
