@@ -75,7 +75,7 @@ def range_command(request: wire.RangeRequest) -> Command:
 
 def put_command(request: wire.PutRequest) -> Command:
     """Return the command for a put."""
-    put = _operation(request)
+    put = _put(request)
     return _simple_command(put) or _txn_command(Txn(then=(put,)))
 
 
@@ -120,7 +120,7 @@ def bounds(request: Part) -> tuple[Data, Data | None]:
     return _key(request.key[: MAX_KEY_BYTES + 1]), data_of(request.range_end[: MAX_KEY_BYTES + 1])
 
 
-def lease_name(lease_id: int) -> str:
+def _lease_name(lease_id: int) -> str:
     """Return the store's form of a lease's ID, which is "" for no lease."""
     return f"{lease_id:x}" if lease_id else ""
 
@@ -137,12 +137,17 @@ def _parts(operations: Iterable[wire.RequestOp]) -> list[Part]:
     return parts
 
 
+def _put(request: wire.PutRequest) -> Operation:
+    check_fields(request)
+    lease = _lease_name(request.lease) or None
+    return Operation("put", _key(request.key), data_of(request.value), None, lease)
+
+
 def _operation(request: Part) -> Operation:
+    if isinstance(request, wire.PutRequest):
+        return _put(request)
     check_fields(request)
     key, end = bounds(request)
-    if isinstance(request, wire.PutRequest):
-        lease = lease_name(request.lease) or None
-        return Operation("put", key, data_of(request.value), lease=lease)
     if isinstance(request, wire.DeleteRangeRequest):
         return Operation("delete", key, end=end)
     if request.sort_order not in wire.RangeRequest.SortOrder.values():
@@ -166,7 +171,7 @@ def _comparison(compare: wire.Compare) -> Comparison:
     if field == "value":
         expected = data_of(expected)
     elif field == "lease":
-        expected = lease_name(expected)
+        expected = _lease_name(expected)
     else:
         # A command cannot hold every 64-bit number. A key's numbers lie between these two.
         expected = max(-1, min(expected, MAX_NUMBER))

@@ -31,6 +31,9 @@ def response(
     request: Request, command: Command, result: Result, header: wire.ResponseHeader
 ) -> Message:
     """Return the response to a request whose command the store has run."""
+    if isinstance(request, wire.PutRequest) and not request.prev_kv:
+        # This shortcut is for speed only.
+        return wire.PutResponse(header=header)
     if not isinstance(request, wire.TxnRequest):
         return _part_response(request, _found([request], command, result)[0], result, header)
     succeeded = result.status is Status.OK

@@ -4,13 +4,23 @@ from collections.abc import Sequence
 from typing import Final, NamedTuple
 
 from paxos._multi.commands import Entry, Found, Result, Status
-from paxos._multi.data import Data, byte_count, bytes_of, covers, to_json
+from paxos._multi.data import (
+    MAX_KEY_BYTES,
+    MAX_VALUE_BYTES,
+    Data,
+    byte_count,
+    bytes_of,
+    covers,
+    to_json,
+)
 from paxos._multi.history import Change, History
 from paxos._multi.limits import Limits
 from paxos._multi.transactions import RELATIONS, Comparison, Operation, Txn
 
 ENTRY_OVERHEAD_BYTES: Final = 100
 LEASE_OVERHEAD_BYTES: Final = 32
+_ENTRY_BOUND_BYTES: Final = 7 * (MAX_KEY_BYTES + MAX_VALUE_BYTES)
+"""More than any entry counts, because JSON needs at most 6 bytes for each byte."""
 
 
 def entry_bytes(key: Data, value: Data, lease: str | None = None) -> int:
@@ -114,6 +124,9 @@ class Keys:
 
     def has_room(self, operations: Sequence[Operation]) -> bool:
         """Return whether the store is within its limit after these operations."""
+        # Usually there is so much room that the entries need not be encoded.
+        if self.byte_count + len(operations) * _ENTRY_BOUND_BYTES <= self.limits.store_bytes:
+            return True
         puts = [one for one in operations if one.value is not None]
         size = self.byte_count + sum(
             entry_bytes(one.key, one.value or "", one.lease) for one in puts

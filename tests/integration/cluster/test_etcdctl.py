@@ -132,13 +132,14 @@ def test_output_and_exit_codes_equal_those_of_etcd(folder, endpoints):
 @pytest.mark.parametrize(
     ("command", "words"),
     [
-        ("get fruit --rev 2", "RangeRequest.revision is not supported"),
+        ("get fruit --rev 1", "RangeRequest.revision is not supported"),
         ("user list", "Auth/UserList is not supported"),
         ("member remove 1", "Cluster/MemberRemove is not supported"),
         ("compact 2", "KV/Compact is not supported"),
     ],
 )
 def test_unsupported_command_fails(endpoints, command, words):
+    assert _etcdctl(endpoints[0], "put fruit apple")[0] == 0
     code, output, error = _etcdctl(endpoints[0], command)
     assert (code != 0, output) == (True, "")
     assert words in error
