@@ -11,9 +11,8 @@ from google.protobuf.message import DecodeError, Message
 from node._multi import kv_names
 from node.wire import _kv_pb2 as wire
 from node.wire import _kv_streams_pb2 as stream_wire
-from paxos._multi.data import bytes_of, data_of
-from paxos._multi.transactions import Txn
-from paxos.lab._multi.kv_interface import NO_LEASE, KvReply, KvRequest, compacted
+from paxos._multi.data import data_of
+from paxos.lab._multi.kv_interface import NO_LEASE, GuardedPut, KvReply, KvRequest, compacted
 
 _MAX_REASON_LENGTH: Final = 240
 _REJECTED: Final = frozenset(
@@ -69,7 +68,7 @@ def _encode(request: KvRequest) -> tuple[str, Message]:
     if request.txn is not None:
         return kv_names.TXN, _encode_txn(request.txn)
     if request.op == "grant":
-        return kv_names.LEASE_GRANT, stream_wire.LeaseGrantRequest(ttl=request.ttl_s)
+        return kv_names.LEASE_GRANT, stream_wire.LeaseGrantRequest(ttl=request.ttl_s or 0)
     if request.lease is not None:
         # On the wire, a stream with one renewal and one reply is the same as a unary call.
         method = kv_names.LEASE_KEEP_ALIVE if request.op == "renew" else kv_names.LEASE_REVOKE
@@ -98,16 +97,10 @@ def _encode(request: KvRequest) -> tuple[str, Message]:
     )
 
 
-def _encode_txn(txn: Txn) -> Message:
-    """Encode the transaction of a lock or a fence: a put, if a key has a given create revision."""
-    (fence,), (put,) = txn.comparisons, txn.then
-    assert isinstance(fence.expected, int), "the lab's transactions compare only a revision"
-    compare = wire.Compare(
-        key=bytes_of(fence.key), target=wire.Compare.CREATE, create_revision=fence.expected
-    )
-    then = wire.PutRequest(
-        key=bytes_of(put.key), value=bytes_of(put.value or ""), lease=int(put.lease or "0", 16)
-    )
+def _encode_txn(put: GuardedPut) -> Message:
+    guard, lease = put.guard.encode(), int(put.lease or "0", 16)
+    compare = wire.Compare(key=guard, target=wire.Compare.CREATE, create_revision=put.created)
+    then = wire.PutRequest(key=put.key.encode(), value=put.value.encode(), lease=lease)
     return wire.TxnRequest(compare=[compare], success=[wire.RequestOp(request_put=then)])
 
 

@@ -108,14 +108,13 @@ def _effect_on_lock(request: KvRequest, reply: KvReply) -> str:
         lease = request.lease or reply.lease
         verb = {"grant": "Granted", "renew": "Renewed", "revoke": "Revoked"}[request.op]
         return f"{verb} lease {lease}" + (f" for {reply.ttl_s} s" if reply.ttl_s else "")
-    (fence,), (put,) = request.txn.comparisons, request.txn.then
-    is_done = reply.status == "ok"
+    put, is_done = request.txn, reply.status == "ok"
     if put.lease is not None:
         taken = f"Locked {put.key!r} with the fencing token {reply.revision}"
         return taken if is_done else f"Not locked: {put.key!r} is held"
     if not is_done:
-        return f"Not changed: {fence.key!r} no longer has the token {fence.expected}"
-    return _effect(replace(request, key=str(put.key), value=str(put.value)), reply)
+        return f"Not changed: {put.guard!r} no longer has the token {put.created}"
+    return _effect(replace(request, key=put.key, value=put.value), reply)
 
 
 def await_applied(clients: Clients, up: Sequence[str], wanted: Applied, limit_s: float) -> None:

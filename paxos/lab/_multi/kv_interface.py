@@ -4,7 +4,33 @@ from collections.abc import Callable
 from dataclasses import asdict, dataclass
 from typing import Any, Final, Protocol
 
-from paxos._multi.transactions import Txn
+from paxos.events import Line, logged_value
+
+
+@dataclass(frozen=True, slots=True)
+class GuardedPut:
+    """The transaction of a lock or a fence: a put, if the key ``guard`` has this create revision.
+
+    A missing key has the revision 0.
+    """
+
+    guard: str
+    created: int
+    key: str
+    value: str
+    lease: str | None = None
+
+    def fields(self) -> Line:
+        """Return the transaction as its events have it."""
+        comparison = {
+            "key": self.guard,
+            "field": "created",
+            "relation": "=",
+            "expected": self.created,
+        }
+        put = {"op": "put", "key": self.key, "value": logged_value(self.value)}
+        lease = {} if self.lease is None else {"lease": self.lease}
+        return {"comparisons": [comparison], "then": [put | lease], "otherwise": []}
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,7 +54,7 @@ class KvRequest:
     expected: str | int | None = None
     session: str = ""
     number: int = 0
-    txn: Txn | None = None
+    txn: GuardedPut | None = None
     lease: str | None = None
     ttl_s: int | None = None
     revision: int = 0

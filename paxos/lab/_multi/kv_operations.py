@@ -6,8 +6,6 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any, Final
 
-from paxos._multi.commands import WRITES
-from paxos._multi.recorder import logged_txn
 from paxos.events import logged_value
 from paxos.lab._multi.backend import MultiBackend
 from paxos.lab._multi.kv_interface import NO_LEASE, KvReply, KvRequest
@@ -298,8 +296,8 @@ class KvOperations(Operations):
             self._free_sessions.append(self._reserved_sessions.popleft())
 
     def _numbered(self, request: KvRequest, session: str) -> KvRequest:
-        """Give a write its session and a new number. A read is safe to repeat, so it gets none."""
-        if request.op not in WRITES:
+        """Give a write its session and a new number. A read or a renewal is safe to repeat."""
+        if request.op in {"get", "renew"}:
             return request
         self._next_number += 1
         return replace(request, session=session, number=self._next_number - 1)
@@ -418,7 +416,7 @@ def request_fields(request: KvRequest) -> dict[str, Any]:
         expected = request.expected
         fields["compare"] = request.compare
         fields["expected"] = logged_value(expected) if isinstance(expected, str) else expected
-    txn = request.txn and logged_txn(request.txn)
+    txn = request.txn and request.txn.fields()
     optional = {"txn": txn, "lease": request.lease, "ttl_s": request.ttl_s}
     fields |= {name: one for name, one in optional.items() if one is not None}
     if request.session:

@@ -3,8 +3,7 @@
 from dataclasses import dataclass, replace
 from typing import Final
 
-from paxos._multi.transactions import Comparison, Operation, Txn
-from paxos.lab._multi.kv_interface import KvRequest
+from paxos.lab._multi.kv_interface import GuardedPut, KvRequest
 from paxos.lab.errors import NotPossible
 from paxos.scenario._multi.actions import Request
 
@@ -46,21 +45,18 @@ class Locks:
         if lock is None:
             raise NotPossible(f"{action.holder!r} has not taken a lock in this run; use lock first")
         if action.op == "put":
-            put = Operation("put", action.key, action.value)
-            return replace(call, txn=_if_created(lock.key, lock.token, put))
+            return replace(
+                call, txn=GuardedPut(lock.key, lock.token, action.key, str(action.value))
+            )
         return replace(call, op="renew" if action.op == "renew" else "revoke", lease=lock.lease)
 
 
 def taking_call(lock: Request, lease: str) -> KvRequest:
     """Return the second call of a ``lock``: it creates the key, unless the key exists."""
-    put = Operation("put", lock.key, lock.holder, lease=lease)
-    return KvRequest("", "txn", "", 0.0, txn=_if_created(lock.key, 0, put))
+    put = GuardedPut(lock.key, 0, lock.key, str(lock.holder), lease)
+    return KvRequest("", "txn", "", 0.0, txn=put)
 
 
 def is_locking(call: KvRequest) -> bool:
     """Return whether a call belongs to a ``lock`` or an ``unlock``."""
-    return call.op in {"grant", "revoke"} or bool(call.txn and call.txn.then[0].lease)
-
-
-def _if_created(key: str, revision: int, put: Operation) -> Txn:
-    return Txn((Comparison(key, "created", "=", revision),), (put,))
+    return call.op in {"grant", "revoke"} or bool(call.txn and call.txn.lease)

@@ -6,11 +6,12 @@ from typing import Any, Final
 
 from paxos._multi.commands import WITHOUT_KEY, Command, Result, Status
 from paxos._multi.effects import Timer
+from paxos._multi.transactions import Comparison, Operation, Txn
 from paxos._multi.watches import WatchReply
 from paxos.events import node_key
 from paxos.faults.failpoints import armed_at
 from paxos.lab._multi.backend import MultiBackend
-from paxos.lab._multi.kv_interface import NO_LEASE, KvReply, KvRequest, compacted
+from paxos.lab._multi.kv_interface import NO_LEASE, GuardedPut, KvReply, KvRequest, compacted
 from paxos.lab.errors import NotPossible
 from paxos.lab.world import SECOND, ClientAnswer
 from paxos.scenario import model as do
@@ -45,7 +46,7 @@ class _SimulatedKv:
             request.value,
             request.compare,
             request.expected,
-            txn=request.txn,
+            txn=None if request.txn is None else _txn_of(request.txn),
             lease=request.lease,
             ttl_s=request.ttl_s,
         )
@@ -136,6 +137,11 @@ class MultiVirtualWorld(VirtualWorld):
                     return sent
                 skip_count -= 1
         return None
+
+
+def _txn_of(put: GuardedPut) -> Txn:
+    comparison = Comparison(put.guard, "created", "=", put.created)
+    return Txn((comparison,), (Operation("put", put.key, put.value, lease=put.lease),))
 
 
 def reply_of(result: Result | NoResult, op: str = "") -> KvReply:

@@ -43,6 +43,15 @@ def test_lock_excludes_others_until_it_is_released():
     assert_transcript("multi-flow/lock-answers", "".join(f"{a['sentence']}\n" for a in answers))
 
 
+def test_client_and_node_log_a_transaction_alike():
+    long = {"put": {"key": "k", "value": "x" * 300, "fence": "A"}}
+    events = events_of(run_of(scenario_of(lock("A"), long)))
+    received = (one["commands"][0] for one in events if one["event"] == "commands_received")
+    sent = [one["txn"] for one in events if "txn" in one]
+    assert len(sent) == 2
+    assert sent == [one["txn"] for one in received if "txn" in one]
+
+
 def test_expired_lease_cannot_be_renewed_and_only_one_node_is_asked():
     run = run_of(scenario_of(lock("A"), EXPIRY, {"renew": "A"}))
     _, watch, renewal = run.operations.all
