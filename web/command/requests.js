@@ -7,6 +7,7 @@
 
 import { typed } from "../field.js";
 import { shownChallenge } from "../learn/challenges.js";
+import { briefText, shortData } from "../log/commands.js";
 import { valueText } from "../log/values.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { command as texts } from "./words.js";
@@ -66,7 +67,8 @@ export function latestRequest({ timeline, cursor, mode, live }) {
     if (line?.event === "replacement_started") return texts.replacing(line.of);
     if (line?.event === "replacement_finished") return texts.replaced(line.of, line.outcome === "ok");
     if (line?.event !== "command_invoked") continue;
-    const request = texts.request(line.op, shortened(line.key), line.value === undefined ? null : shortened(line.value), line.to);
+    const brief = briefText(line, shortData(SHOWN_CHARS));
+    const request = brief !== null ? texts.requestAt(brief, line.to) : texts.request(line.op, shortened(line.key), line.value === undefined ? null : shortened(line.value), line.to);
     return `${request}: ${replyText(line.op, replies.get(line.operation))}`;
   }
   return "";
@@ -76,7 +78,7 @@ export function latestRequest({ timeline, cursor, mode, live }) {
 function replyText(op, reply) {
   if (reply === undefined) return texts.replies.waiting;
   if (reply.outcome !== "ok") return reply.outcome === "failed" ? texts.failed(reply.reason) : texts.replies.unknown;
-  if (reply.status === "mismatch") return texts.replies.mismatch;
+  if (reply.status === "mismatch") return op === "cas" ? texts.replies.mismatch : texts.replies.comparison;
   if ((op === "get" || op === "delete") && !reply.found) return texts.replies.missing;
   return op === "get" ? texts.valueRead(shortened(reply.value)) : texts.replies.ok;
 }

@@ -53,6 +53,8 @@ export const command = {
   requestSent: "The request was sent.",
   /** @param {string} op @param {string} key @param {string | null} value @param {string} node */
   request: (op, key, value, node) => `${op} ${key}${value === null ? "" : `=${value}`} at ${node}`,
+  /** @param {string} request @param {string} node */
+  requestAt: (request, node) => `${request} at ${node}`,
   /** @param {string} node */
   replacing: (node) => `replace ${node}: in progress`,
   /** @param {string} node @param {boolean} isDone */
@@ -62,6 +64,7 @@ export const command = {
     ok: "done",
     missing: "the key does not exist",
     mismatch: "not changed, because the key does not have the expected value",
+    comparison: "the comparison failed",
     unknown: "no reply, so the outcome is unknown",
   },
   /** @param {string} reason */

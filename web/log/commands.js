@@ -1,10 +1,13 @@
 // Describes transactions and the commands on leases. This is the JavaScript port of
 // paxos/events/_multi/commands.py; tests check that both produce the same sentences.
 
+import { shortText } from "./values.js";
+
 /** @typedef {(data: any) => string} Format formats a key or a value */
 
 const NO_END = "\0";
 const ON_ONE_LEASE = new Set(["renew", "revoke", "expire"]);
+export const READS = new Set(["get", "range", "query", "leases"]);
 const NUMBERS = new Set(["created", "modified", "version"]);
 
 /** Return the number of bytes in `{"base64": ...}`. @param {{base64: string}} data */
@@ -27,6 +30,35 @@ export function txnText({ comparisons, then, otherwise }, data, equals) {
   const condition = comparisonText(comparisons[0], mainOperation(then)?.key, data) + more(comparisons);
   return `${text} if ${condition}${otherwise.length > 0 ? `, else ${branchText(otherwise, data, equals)}` : ""}`;
 }
+
+/**
+ * Name a transaction by its main operation, or describe a command on leases. Return null for any other command.
+ * This is the port of `_short_label` in orchestrator/console/_multi/labels.py.
+ * @param {any} command @param {Format} data
+ */
+export function briefText(command, data) {
+  if (command.txn === undefined) return leaseText(command);
+  const { comparisons, then, otherwise } = command.txn;
+  const main = mainOperation(then.length > 0 ? then : otherwise);
+  if (main === undefined) return "txn";
+  const keys = rangeText(main, data);
+  const isWide = main.end !== undefined && keys.startsWith("keys from");
+  const text = main.op === "put" && "value" in main ? `${keys}=${data(main.value)}` : `${main.op} ${isWide ? "a range" : keys}`;
+  return comparisons.length > 0 || then.length > 1 ? `txn ${text}` : text;
+}
+
+/** Return a format that shortens text, and gives only the size of other data. @param {number} most characters @returns {Format} */
+export const shortData = (most) => (data) => {
+  if (typeof data === "string") return data === "" ? '""' : shortText(data, most);
+  const size = "base64" in data ? binarySize(data) : data.bytes;
+  return `<${size.toLocaleString("en")} ${size === 1 ? "byte" : "bytes"}>`;
+};
+
+/** Whether a command is the read with which a node checks that it reaches a majority. @param {any} command */
+export const isPulse = ({ op, key }) => op === "get" && key === "paxos-lab/pulse";
+
+/** Whether a command repeats for as long as a lease or a watch exists, and would bury all others. @param {any} command */
+export const isUpkeep = (command) => command.op === "renew" || isPulse(command);
 
 /** Return the first write, or else the first read. @param {any[]} operations */
 const mainOperation = (operations) => operations.find((one) => one.op !== "get") ?? operations[0];

@@ -3,6 +3,7 @@
 /** @import {Value} from "../log/types.d.ts" */
 /** @import {ValueStyles} from "../log/values.js" */
 
+import { briefText, isPulse, isUpkeep, shortData } from "../log/commands.js";
 import { parsed } from "../log/files.js";
 import { isOfKind, valueKey } from "../log/lines.js";
 import { VALUE_COLOURS, ValueColours, shortText, valueText } from "../log/values.js";
@@ -10,20 +11,30 @@ import { multiWords as words } from "./words.js";
 
 const MAX_KEY_CHARS = 16;
 const MAX_VALUE_CHARS = 16;
+const MAX_BRIEF_CHARS = 40;
 
 /** Whether a command is the read with which a replacement tests the cluster: `READ_KEY` in paxos/lab/_multi/replace_interface.py. @param {{op: string, key: string}} command */
 const isInternal = ({ op, key }) => op === "get" && key === "paxos-lab/replace";
 
+/** @param {{op: string, key: string, value?: Value}} command */
+function commandName(command) {
+  const { op, key, value } = command;
+  if (isInternal(command)) return words.internalRead;
+  if (isPulse(command)) return words.pulse;
+  const brief = briefText(command, shortData(MAX_KEY_CHARS));
+  if (brief !== null) return shortText(brief, MAX_BRIEF_CHARS);
+  const subject = shortText(key, MAX_KEY_CHARS) + (value === undefined || op === "admit" ? "" : `=${shortText(value, MAX_VALUE_CHARS)}`);
+  return op === "put" ? subject : `${shortText(op)} ${subject}`;
+}
+
 /** Name a batch after its first command from a client, and count the others. @param {{op: string, key: string, value?: Value}[]} commands */
 export function batchName(commands) {
   if (commands.length === 0) return words.noOp;
-  const { op, key, value } = commands.find((command) => !isInternal(command)) ?? commands[0];
-  const subject = shortText(key, MAX_KEY_CHARS) + (value === undefined || op === "admit" ? "" : `=${shortText(value, MAX_VALUE_CHARS)}`);
-  const first = isInternal({ op, key }) ? words.internalRead : op === "put" ? subject : `${shortText(op)} ${subject}`;
+  const first = commandName(commands.find((command) => !isInternal(command) && !isUpkeep(command)) ?? commands[0]);
   return commands.length === 1 ? first : `${first} +${commands.length - 1}`;
 }
 
-/** @typedef {{key: string, name: string, isDecoded: boolean}} Batch `isDecoded`: whether its commands are known */
+/** @typedef {{key: string, name: string, isDecoded: boolean, isUpkeep: boolean}} Batch `isDecoded`: whether its commands are known; `isUpkeep`: whether all are renewals or pulses */
 
 /**
  * Return the index of a value among the batches of one slot, and add the value if it is new.
@@ -42,7 +53,7 @@ export function batchIndex(batches, value, listed) {
   // The number comes first, because the grid cuts a long name off at the end.
   for (let number = 2; batches.some((batch) => batch.name === name && batch.key !== key); number += 1) name = `(${number}) ${base}`;
   const index = known >= 0 ? known : batches.length;
-  batches[index] = { key, name, isDecoded };
+  batches[index] = { key, name, isDecoded, isUpkeep: isDecoded && commands.length > 0 && commands.every(isUpkeep) };
   return index;
 }
 

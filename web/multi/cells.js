@@ -4,6 +4,7 @@
 /** @import {MultiLog} from "./log.js" */
 
 import { NO_BALLOT } from "../log/lines.js";
+import { countWhile } from "../log/lists.js";
 import { styleOf } from "../log/values.js";
 import { batchStyles } from "./batches.js";
 import { epochOf, firstSlotOf, slotName } from "./slots.js";
@@ -15,36 +16,51 @@ import { epochOf, firstSlotOf, slotName } from "./slots.js";
  * @property {number} slot for folded slots, the last one
  * @property {string} name
  * @property {boolean} isFolded whether it stands for all the slots that every node has compacted
+ * @property {boolean} followsUpkeep whether slots with only renewals and pulses are left out before it
  * @property {boolean} endsEpoch whether the next column belongs to a later epoch
  * @property {boolean} isSkipped whether it lies behind the end of its epoch, and so is never applied
  */
 
 /**
+ * Return the slots that get a column. Of consecutive slots with only renewals and pulses, that is the latest one at a position.
+ * @param {MultiLog} log @param {number} at @param {number} selected
+ */
+function slotsWithColumns({ replicas, slots, bySlot }, at, selected) {
+  if (!replicas.hasUpkeep) return slots;
+  const isOpened = (/** @type {number} */ slot) => (bySlot.get(slot)?.[0] ?? Infinity) <= at;
+  const isReplaced = (/** @type {number} */ slot) => (isOpened(slot) ? replicas.isUpkeep(slot + 1) && isOpened(slot + 1) : replicas.isUpkeep(slot - 1));
+  return slots.filter((slot) => slot === selected || !replicas.isUpkeep(slot) || !isReplaced(slot));
+}
+
+/**
  * Return the columns of a window that includes the selected slot.
  * @param {MultiLog} log @param {string[]} members @param {number} at
- * @param {{selected: number, count: number, start: number}} view `start`: the index in `log.slots` at which the last window began
+ * @param {{selected: number, count: number, start: number}} view `start`: the index among all columns at which the last window began
  * @returns {{columns: Column[], start: number}}
  */
 export function columnsAt(log, members, at, { selected, count, start }) {
-  const { replicas, slots } = log;
+  const { replicas } = log;
+  const slots = slotsWithColumns(log, at, selected);
+  const rankOf = (/** @type {number} */ slot) => countWhile(slots.length, (index) => slots[index] < slot);
   const compacted = Math.min(...members.map((node) => replicas.nodeAt(node, at).compacted));
-  const foldedCount = selected > compacted ? log.rankOf(compacted + 1) : 0;
+  const foldedCount = selected > compacted ? rankOf(compacted + 1) : 0;
   // The folded block takes the place of its last slot.
   const least = Math.max(foldedCount - 1, 0);
-  const rank = log.rankOf(selected);
+  const rank = rankOf(selected);
   // The window moves only as far as needed to show both neighbours of the selected slot.
   const first = Math.max(Math.min(Math.max(start, rank + 2 - count), rank - 1, slots.length + 1 - count), least);
   const shown = slots.slice(first, first + count);
   if (!shown.includes(selected)) shown.splice(rank - first, 0, selected);
   // Empty slots follow the last one, in the epoch that the log has reached.
   const base = replicas.epochs.at(-1)?.epoch ?? 0;
-  while (shown.length < count) shown.push(Math.max(shown[shown.length - 1], firstSlotOf(base) - 1) + 1);
+  while (shown.length < count) shown.push(Math.max(shown[shown.length - 1], log.slots.at(-1) ?? 0, firstSlotOf(base) - 1) + 1);
   const columns = shown.slice(0, count).map((slot, index) => {
     const isFolded = index === 0 && first === least && foldedCount > 1;
     const end = replicas.epochEndAt(slot, at);
-    const name = isFolded ? `${slotName(slots[0])}–${slotName(slot)}` : slotName(slot);
+    const name = isFolded ? `${slotName(log.slots[0])}–${slotName(slot)}` : slotName(slot);
+    const followsUpkeep = !isFolded && replicas.isUpkeep(slot - 1) && slots[rankOf(slot - 1)] !== slot - 1;
     const next = shown[index + 1] ?? slots[first + count] ?? slot;
-    return { slot, name, isFolded, endsEpoch: end !== null && epochOf(next) > epochOf(slot), isSkipped: !isFolded && end !== null && slot > end };
+    return { slot, name, isFolded, followsUpkeep, endsEpoch: end !== null && epochOf(next) > epochOf(slot), isSkipped: !isFolded && end !== null && slot > end };
   });
   return { columns, start: first };
 }

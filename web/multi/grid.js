@@ -19,15 +19,16 @@ const words = multiWords.grid;
 const [MIN_COLUMNS, MAX_COLUMNS, MAX_PHONE_COLUMNS] = [3, 24, 8];
 /** The least width of a slot's column, and the width of the two outer columns together, as in multi.css. */
 const [COLUMN_EM, OUTER_EM] = [5.6, 7.6];
+const WIDE_COLUMN_EM = 8.2;
 
 /** Where each run's window began when it was last drawn. @type {WeakMap<MultiRun, number>} */
 const starts = new WeakMap();
 
-/** Return how many columns fit. The first drawing guesses, and the stage draws again once it has a size. */
-function columnCount() {
+/** Return how many columns fit. The first drawing guesses, and the stage draws again once it has a size. @param {number} columnEm */
+function columnCount(columnEm) {
   const grid = document.querySelector(".slot-grid");
   if (grid === null) return MIN_COLUMNS;
-  const count = Math.floor((grid.clientWidth / Number.parseFloat(getComputedStyle(grid).fontSize) - OUTER_EM) / COLUMN_EM);
+  const count = Math.floor((grid.clientWidth / Number.parseFloat(getComputedStyle(grid).fontSize) - OUTER_EM) / columnEm);
   return Math.min(Math.max(count, MIN_COLUMNS), matchMedia("(max-width: 760px)").matches ? MAX_PHONE_COLUMNS : MAX_COLUMNS);
 }
 
@@ -49,7 +50,8 @@ export function slotGrid(app, acts) {
   const view = /** @type {SlotView} */ (timeline.multi);
   const { run, slot: selected } = view;
   const at = view.momentAt(app.cursor);
-  const { columns, start } = columnsAt(run.log, timeline.members, at, { selected, count: columnCount(), start: starts.get(run) ?? 0 });
+  const count = columnCount(run.log.replicas.hasLongNames ? WIDE_COLUMN_EM : COLUMN_EM);
+  const { columns, start } = columnsAt(run.log, timeline.members, at, { selected, count, start: starts.get(run) ?? 0 });
   // The first drawing has too few columns, so its window must not be kept.
   if (document.querySelector(".slot-grid") !== null) starts.set(run, start);
   const { chosen, rows } = rowsAt(run.log, timeline.members, at, columns);
@@ -84,9 +86,9 @@ export function slotGrid(app, acts) {
           <tr>
             <th scope="col" class="muted">${words.slot}</th>
             ${columns.map(
-              (column) => html`<th scope="col" class=${look(column)} data-slot=${column.slot} title=${column.endsEpoch ? words.epochEnd : nothing}>
+              (column) => html`<th scope="col" class=${look(column)} data-slot=${column.slot} title=${column.endsEpoch ? words.epochEnd : column.followsUpkeep ? words.upkeepBefore : nothing}>
                 <button aria-label=${column.isFolded ? words.folded(column.name) : multiWords.slotTitle(column.name)} aria-pressed=${column.slot === selected} aria-disabled=${!run.log.hasSlot(column.slot)}
-                  tabindex=${column.slot === selected ? 0 : -1} @click=${() => void select(column.slot)}>${column.name}</button>
+                  tabindex=${column.slot === selected ? 0 : -1} @click=${() => void select(column.slot)}>${column.followsUpkeep ? "… " : ""}${column.name}</button>
               </th>`,
             )}
             <th scope="col"><span class="visually-hidden">${words.promised}</span></th>
@@ -109,7 +111,7 @@ export function slotGrid(app, acts) {
           })}
         </tbody>
       </table>
-      <p class="slot-legend muted">${words.legend.map((part) => html`<span>${part}</span> `)}</p>
+      <p class="slot-legend muted">${[...words.legend, ...(columns.some((one) => one.followsUpkeep) ? [words.upkeepLegend] : [])].map((part) => html`<span>${part}</span> `)}</p>
     </div>
   `;
 }

@@ -75,7 +75,8 @@ export class MultiLog {
     if (this.file !== null) this.offsets.push(end);
     if (this.file === null || isShared || PHASE_ONE.test(line.event)) this.kept.set(at, line);
     this.#index(line, at);
-    this.route.add(line, at, this.replicas.add(line, at));
+    const isDecisive = this.replicas.add(line, at);
+    this.route.add(line, at, isDecisive, this.replicas.hasUpkeep && this.replicas.isUpkeep(line.slot));
   }
 
   /** @param {Line} line @param {number} at */

@@ -37,6 +37,9 @@ const lastAt = (entries, at) => entries[countWhile(entries.length, (index) => en
 export class Replicas {
   constructor() {
     this.quorum = Infinity;
+    this.hasUpkeep = false;
+    /** Whether a batch has a transaction or a command on leases, which have longer names. */
+    this.hasLongNames = false;
     /** @type {Map<number, SlotHistory>} */
     this.slots = new Map();
     /** @type {Map<string, NodeState[]>} */
@@ -79,6 +82,8 @@ export class Replicas {
         break;
       case "slot_opened":
         batchIndex(this.#slot(slot).batches, line.value, line.commands);
+        this.hasUpkeep ||= this.isUpkeep(slot);
+        this.hasLongNames ||= line.commands.some((/** @type {{key: string}} */ { key }) => key === "");
         break;
       case "slot_learned": {
         const isFirst = line.ballot !== undefined && this.marksOf(slot, at).every(({ state }) => state === "accepted");
@@ -182,6 +187,12 @@ export class Replicas {
   /** @param {number} slot */
   batchesOf(slot) {
     return this.slots.get(slot)?.batches ?? [];
+  }
+
+  /** Return whether a slot's only batch has nothing but renewals and pulses. @param {number} slot */
+  isUpkeep(slot) {
+    const batches = this.batchesOf(slot);
+    return batches.length === 1 && batches[0].isUpkeep;
   }
 
   /** Return the name of a batch in a slot. @param {number} slot @param {Value} value */

@@ -1,5 +1,6 @@
 // The route that playback takes through the slots of a run. It goes to a slot when a Prepare starts
-// there, when the leader proposes in it, when it is chosen, and when the leader learns that.
+// there, when the leader proposes in it, when it is chosen, and when the leader learns that. It passes
+// over the slots of renewals and pulses, unless a scenario's step has announced one.
 
 /** @import {Line} from "../log/types.d.ts" */
 
@@ -15,7 +16,7 @@ export class Route {
     this.prepared = new Set();
     /** The positions of the scenario's steps. @type {number[]} */
     this.steps = [];
-    /** The positions of the key moments that belong to no single slot: snapshots, new epochs and resignations. @type {number[]} */
+    /** The positions of the key moments that belong to no single slot: snapshots, new epochs, resignations and timeouts of leases. @type {number[]} */
     this.notes = [];
     /** The highest epoch so far, and the nodes that lead. */
     this.epoch = 0;
@@ -26,14 +27,20 @@ export class Route {
     this.prepares = new Map();
   }
 
-  /** Add the next event. @param {Line} line @param {number} at @param {boolean} isDecisive whether the event makes a batch chosen, or known for the first time */
-  add(line, at, isDecisive) {
+  /**
+   * Add the next event.
+   * @param {Line} line @param {number} at @param {boolean} isDecisive whether the event makes a batch chosen, or known for the first time
+   * @param {boolean} isUpkeep whether its slot has only renewals and pulses
+   */
+  add(line, at, isDecisive, isUpkeep) {
     const { event, slot } = line;
     if (this.#isNote(line)) this.notes.push(at);
     if (event === "step_started") {
       this.steps.push(at);
       if (line.say) this.openStep = at;
     } else if (isDecisive || this.#leadsToSlot(line)) {
+      const isOfPhaseTwo = isDecisive || event === "slot_opened";
+      if (isUpkeep && isOfPhaseTwo && this.openStep < 0) return;
       // A step's caption announces what follows, so it is shown in the slot that comes next.
       if (this.stops.at(-1)?.slot !== slot) this.stops.push({ at: this.openStep >= 0 ? this.openStep : at, slot });
       this.openStep = -1;
@@ -47,7 +54,7 @@ export class Route {
     const hasEpochEnded = reason === "the epoch ended";
     if (event === "leader_resigned") return this.leaders.delete(node) && !hasEpochEnded;
     if (event === "node_started" || event === "epoch_started") this.leaders.delete(node);
-    if (event !== "epoch_started" || epoch <= this.epoch) return event === "snapshot_installed";
+    if (event !== "epoch_started" || epoch <= this.epoch) return event === "snapshot_installed" || event === "leases_timed_out";
     this.epoch = epoch;
     return true;
   }

@@ -328,7 +328,11 @@ export class SlotView {
   scope() {
     const { slot_count: slots, operation_count: operations, not_checked } = this.run.verdict ?? {};
     const size = Number.isInteger(slots) && Number.isInteger(operations) ? [words.checked(slots, operations)] : [];
-    return [...size, ...list(not_checked).map((one) => words.notChecked(list(one?.rules).join(", "), String(one?.reason)))];
+    const counts = Object.entries(words.counts).flatMap(([key, name]) => {
+      const count = this.run.verdict?.[key];
+      return Number.isInteger(count) ? [`${name}: ${count.toLocaleString("en")}.`] : [];
+    });
+    return [...size.map((text) => [text, ...counts].join(" ")), ...list(not_checked).map((one) => words.notChecked(list(one?.rules).join(", "), String(one?.reason)))];
   }
 
   /** Return the state of a node's disk if the node has just started without a vote, or else null. @param {string} node @param {number} position */

@@ -5,6 +5,7 @@
 export const multiWords = {
   noOp: "no-op",
   internalRead: "health check",
+  pulse: "pulse",
   slot: "Slot",
   /** @param {string} name */
   slotTitle: (name) => `Slot ${name}`,
@@ -20,6 +21,8 @@ export const multiWords = {
   noSuchSlot: (name) => `This run has no slot ${name}.`,
   /** @param {number} slots @param {number} operations */
   checked: (slots, operations) => `The verdict covers the whole run. Slots: ${slots.toLocaleString("en")}. Operations checked for linearizability: ${operations.toLocaleString("en")}.`,
+  /** The verdict's counts for transactions, leases and watches, by their keys. */
+  counts: { transaction_count: "Transactions", lease_count: "Leases", expiry_count: "Expiries", watch_reply_count: "Watch replies" },
   /** @param {string} rules @param {string} reason */
   notChecked: (rules, reason) => `Not fully checked (${rules}): ${reason}`,
   unreadable: "The log can no longer be read. Open it again.",
@@ -48,6 +51,8 @@ export const multiWords = {
     /** @param {string} name */
     folded: (name) => `Slots ${name}, which every node has compacted into a snapshot`,
     disks: { new: "new disk", waiting: "no vote", old: "old disk" },
+    upkeepLegend: "… renewals and pulses left out",
+    upkeepBefore: "The slots before this one hold only renewals and pulses, and are left out",
     epochEnd: "A new disk was admitted, so a new epoch starts here",
   },
   /** The rules of the algorithm panel, as they apply to a slot. */
@@ -171,6 +176,13 @@ export const CAPTIONS = {
       text: "{node} applies the admit command. A new epoch starts at slot {first}.",
       label: "new epoch",
       why: "The remaining slots of the old epoch are skipped. The new disk votes from here on, and the leader must run phase 1 again.",
+    },
+  ],
+  leases_timed_out: [
+    {
+      text: "{node} has seen no renewal of a lease in time, and decides to expire it.",
+      label: "lease timed out",
+      why: "Each node times every lease. The expiry must go through the log, so that all nodes delete the lease's keys in the same slot.",
     },
   ],
   leader_resigned: [

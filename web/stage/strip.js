@@ -15,7 +15,7 @@ import { stage as texts } from "./words.js";
 /** How many key moments are visible at once. */
 const IN_SIGHT = 11;
 /** The key moments that only a Multi-Paxos slot has, and whose signs they borrow. @type {Record<string, string>} */
-const SLOT_SIGNS = { prepare: "propose", snapshot_installed: "learned", epoch_started: "start", leader_resigned: "yield" };
+const SLOT_SIGNS = { prepare: "propose", snapshot_installed: "learned", epoch_started: "start", leader_resigned: "yield", leases_timed_out: "yield" };
 
 /** @param {App} app @param {{turn: (turn: Turn) => void}} act */
 export function strip(app, act) {

@@ -107,6 +107,7 @@ const ANSWERS = {
     for (const [at, line] of request.events.entries()) replicas.add({ ...line, slot: 1 }, at);
     return request.values.map((value) => replicas.nameOf(1, value));
   },
+  scope: async () => (await inMemory()).timeline.multi.scope(),
   slotNames: () => request.names.map(parseSlot).map((slot) => (slot === null ? null : [slot, slotName(slot)])),
 };
 process.stdout.write(JSON.stringify(await ANSWERS[request.ask]()));

@@ -10,6 +10,7 @@ const { MultiRun } = await import("../../../web/multi/run.js");
 const { conflictAt } = await import("../../../web/multi/operations/conflicts.js");
 const { operationsAround, placed } = await import("../../../web/multi/operations/layout.js");
 const { callLabel, clientLabel, described, resultLabel } = await import("../../../web/multi/operations/labels.js");
+const { lockAt } = await import("../../../web/multi/operations/lock.js");
 
 const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));
 const request = JSON.parse(readFileSync(0, "utf-8"));
@@ -25,8 +26,15 @@ const ANSWERS = {
   stores: () =>
     request.moments.map(([node, position]) => {
       const model = stores.at(node, position)?.model;
-      return model && { isPartial: model.isPartial, entries: Object.fromEntries([...model.entries].map(([key, { value }]) => [key, value])) };
+      return model && { isPartial: model.isPartial, entries: Object.fromEntries([...model.entries.values()].map(({ name, value }) => [name, value])) };
     }),
+  models: () =>
+    request.moments.map(([node, position]) => {
+      const { isLost, revision, entries, leases } = stores.at(node, position).model;
+      const rows = [...entries.values()].map(({ name, value, created, version, lease }) => [name, [value.slice(0, 39), created, version, lease]]);
+      return isLost ? null : { revision, entries: Object.fromEntries(rows), leases: Object.fromEntries([...leases].map(([id, { ttlS, stamp }]) => [id, [ttlS, stamp]])) };
+    }),
+  locks: () => request.scenes.map(([position, scene]) => lockAt(run.log, position, scene)),
   conflicts: () =>
     request.positions.map((position) => {
       const conflict = conflictAt(run, position);

@@ -23,6 +23,8 @@ const list = (value) => (Array.isArray(value) ? value : []);
 const sentenceOf = ({ entry }) => `${String(entry.sentence).replace(/^[a-z](?!\d)/, (letter) => letter.toUpperCase())}.`;
 /** @param {Operation} one @param {any} other */
 const isSameCommand = (one, other) => one.number === other?.number && one.session === compactText(String(other.session));
+/** @param {MultiRun["log"]} log */
+const allOf = ({ history }) => history.operations.concat(history.upkeep);
 /** @param {Finding} finding */
 const concernsClients = ({ entry, at }) => at >= 0 && (entry?.rule === "linearizable" || entry?.rule === "L3");
 
@@ -61,7 +63,7 @@ function notLinearizable(run, finding) {
   if (run.headline === "") return guessConflict(log, key, cited, sentence);
   const found = cited.flatMap((one) => {
     const positions = list(one?.lines).map((id) => log.positionOf(id)).filter((at) => at >= 0);
-    const named = log.history.operations.filter((operation) => isSameCommand(operation, one));
+    const named = allOf(log).filter((operation) => isSameCommand(operation, one));
     // A command that was retried has several operations.
     return named.findLast(({ answered }) => positions.includes(answered)) ?? named.find(({ arrived }) => positions.includes(arrived)) ?? [];
   });
@@ -71,7 +73,7 @@ function notLinearizable(run, finding) {
 /** @param {MultiRun} run @param {Finding} finding */
 function wrongAnswer({ log, verdict, headline }, finding) {
   const { entry, at, evidence } = finding;
-  const all = log.history.operations;
+  const all = allOf(log);
   const candidates = all.filter(({ answered, end }) => answered === at || end === at);
   const withEarlierCalls = (/** @type {Operation} */ wrong) => [
     ...all.filter((one) => one.start < wrong.start && one.arrived >= 0 && one.number === wrong.number && one.session === wrong.session).slice(1 - MAX_MARKED_COUNT),

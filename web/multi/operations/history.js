@@ -5,6 +5,7 @@
 
 /** @import {Line, Value} from "../../log/types.d.ts" */
 
+import { briefText, isUpkeep, shortData, txnText } from "../../log/commands.js";
 import { addTo, countWhile } from "../../log/lists.js";
 import { compactText } from "./text.js";
 
@@ -16,6 +17,8 @@ import { compactText } from "./text.js";
  * @property {string} op @property {string} key
  * @property {string | null} value the value to write
  * @property {string | null} condition of a compare-and-swap
+ * @property {{brief: string, full: string} | null} texts of a transaction or of a command on leases, which have no key
+ * @property {boolean} isUpkeep whether it is a pulse, or an external client's renewal
  * @property {string} session @property {number} number with `session`, the command's name in the replicated log
  * @property {number} start the position of the call
  * @property {number} end the position of the reply or of the loss of the call; `NEVER` while it is pending
@@ -25,8 +28,8 @@ import { compactText } from "./text.js";
  * @property {"pending" | "ok" | "failed" | "unknown"} outcome
  * @property {string} status the store's status, or the reason for another outcome than ok
  * @property {boolean} found whether the key existed
- * @property {string | null} seen the value that the reply reported
- * @property {number} keyCount the number of keys in the reply to a range
+ * @property {string | null} seen the value that the reply reported, or the lease that it granted
+ * @property {number} keyCount the number of keys or leases that the reply listed
  */
 /** @typedef {{client: string, isAnonymous: boolean, index: number, operations: Operation[]}} Row operations of one client that do not overlap; an anonymous client is named after its node */
 
@@ -40,12 +43,22 @@ const isLent = (session) => session.includes("/");
 /** @param {Value | undefined} value */
 const optionalText = (value) => (value === undefined ? null : compactText(value));
 
+const [briefData, fullData] = [shortData(14), shortData(40)];
+
+/** @param {Record<string, any>} command */
+function textsOf(command) {
+  const brief = briefText(command, briefData);
+  return brief === null ? null : { brief: compactText(brief), full: command.txn === undefined ? compactText(brief) : txnText(command.txn, fullData, "=") };
+}
+
 export class History {
   /** @param {(id: string) => number} positionOf returns the position of an event, or -1 */
   constructor(positionOf) {
     this.positionOf = positionOf;
     /** In the order of their calls. @type {Operation[]} */
     this.operations = [];
+    /** The pulses and the external clients' renewals. They are not in `operations`, and are shown only in a conflict. @type {Operation[]} */
+    this.upkeep = [];
     /** The rows of each client. It has several if its calls overlap. @type {Map<string, Row[]>} */
     this.rows = new Map();
     this.rowCount = 0;
@@ -96,13 +109,15 @@ export class History {
   inProgressAt(position) {
     return [...this.rows.values()].flat().flatMap(({ operations }) => {
       const last = operations[countWhile(operations.length, (index) => operations[index].start < position) - 1];
-      return last !== undefined && last.end > position ? [last] : [];
+      return last !== undefined && last.end > position && !last.isUpkeep ? [last] : [];
     });
   }
 
   /** @param {Record<string, any>} command @param {string} client @param {boolean} isAnonymous @param {string} node @param {number} at */
-  #begin({ op, key, value, compare, expected }, client, isAnonymous, node, at) {
-    const rowKey = `${isAnonymous} ${client}`;
+  #begin(command, client, isAnonymous, node, at) {
+    const { op, key, value, compare, expected } = command;
+    const isHidden = isAnonymous && isUpkeep(command);
+    const rowKey = `${isHidden} ${isAnonymous} ${client}`;
     let row = this.rows.get(rowKey)?.find(({ operations }) => operations[operations.length - 1].end < at);
     if (row === undefined) {
       row = { client, isAnonymous, index: this.rowCount++, operations: [] };
@@ -113,16 +128,17 @@ export class History {
     /** @type {Operation} */
     const operation = {
       row, node, incarnation: 0, op: compactText(op), key: compactText(key), value: optionalText(value), condition, session: "", number: 0,
+      texts: textsOf(command), isUpkeep: isHidden,
       start: at, end: NEVER, arrived: -1, answered: -1, slot: 0, isProposed: false,
       outcome: "pending", status: "", found: false, seen: null, keyCount: 0,
     };
     row.operations.push(operation);
-    this.operations.push(operation);
+    (isHidden ? this.upkeep : this.operations).push(operation);
     return operation;
   }
 
   /** @param {Line} line @param {number} at */
-  #complete({ incarnation, operation: number, outcome, status, reason, found, value }, at) {
+  #complete({ incarnation, operation: number, outcome, status, reason, found, value, lease }, at) {
     const operation = this.pending.get(`${incarnation} ${number}`);
     if (operation === undefined) return;
     this.pending.delete(`${incarnation} ${number}`);
@@ -130,7 +146,7 @@ export class History {
     operation.outcome = outcome === "ok" || outcome === "failed" ? outcome : "unknown";
     operation.status = compactText(status ?? reason ?? "");
     operation.found = found === true;
-    operation.seen = optionalText(value);
+    operation.seen = optionalText(value ?? lease);
   }
 
   /** @param {Record<string, any>} command @param {Line} line @param {number} at */
@@ -163,11 +179,11 @@ export class History {
     for (const operation of waiting.filter((one) => one.node === node && one.incarnation === incarnation)) {
       // A call that was lost does not get the answer to its retry.
       if (operation.outcome === "unknown" && operation !== waiting.findLast((one) => one.node === node)) continue;
-      Object.assign(operation, { answered: at, slot });
+      Object.assign(operation, { answered: at, slot, keyCount: result.key_count ?? result.lease_count ?? 0 });
       if (!this.external.delete(operation)) continue;
-      const { status, found, entry, key_count: keyCount = 0 } = result;
+      const { status, found, entry, lease } = result;
       const outcome = status === "ok" || status === "mismatch" ? "ok" : status === "superseded" ? "unknown" : "failed";
-      Object.assign(operation, { end: at, outcome, status: compactText(status), found, seen: optionalText(entry?.value), keyCount });
+      Object.assign(operation, { end: at, outcome, status: compactText(status), found, seen: optionalText(entry?.value ?? lease) });
     }
   }
 

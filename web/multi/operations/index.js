@@ -11,6 +11,7 @@ import { bars, explanation, goToOperation, selectedIn } from "./bars.js";
 import { conflictAt } from "./conflicts.js";
 import { described } from "./labels.js";
 import { operationsAround } from "./layout.js";
+import { lockFigure } from "./lock.js";
 import { momentOf, viewOf } from "./moment.js";
 import { storeLine, storeTable } from "./store.js";
 import { operationWords as words } from "./words.js";
@@ -23,8 +24,9 @@ function card(app, acts) {
   const { run } = viewOf(app);
   const { history } = run.log;
   const moment = momentOf(app);
-  const around = operationsAround(history, moment);
   const latest = conflictAt(run, moment);
+  const upkeep = latest?.at === moment ? latest.operations.filter((one) => one.isUpkeep) : [];
+  const around = [...operationsAround(history, moment), ...upkeep].sort((one, other) => one.start - other.start);
   const conflict = latest?.operations.some((one) => around.includes(one)) ? latest : null;
   const canNarrow = conflict !== null && conflict.operations.length > 1 && history.operations.length > FEW_COUNT;
   // Conflicting operations can be far apart, so they are shown by themselves while the cursor is at one of them.
@@ -48,6 +50,7 @@ function card(app, acts) {
       </div>
       ${bars(app, acts, { operations, showsFuture: app.future })} ${explanation(conflict)} ${limits(run.verdict)}
       <p class="small operation-text ${selected === null ? "muted" : ""}">${selected === null ? words.legend : described(selected, selected.end <= moment)}</p>
+      ${history.upkeep.length === 0 ? nothing : html`<p class="small muted">${words.upkeep(history.upkeep.length - upkeep.length)}</p>`}
       ${storeTable(app, acts)}
     </section>
   `;
@@ -97,4 +100,4 @@ function summary(app, acts) {
   return link === nothing ? storeLine(app) : link;
 }
 
-export const clientViews = { card, figure, conflictLink, storeLine, summary };
+export const clientViews = { card, figure, lockFigure, conflictLink, storeLine, summary };

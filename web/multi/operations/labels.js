@@ -2,6 +2,7 @@
 
 /** @import {Operation, Row} from "./history.js" */
 
+import { READS } from "../../log/commands.js";
 import { shortText } from "../../log/values.js";
 import { slotName } from "../slots.js";
 import { operationWords as words } from "./words.js";
@@ -15,7 +16,8 @@ export const shown = (text, most = LABEL_CHARS) => (text === "" ? '""' : shortTe
 export const clientLabel = ({ client, isAnonymous }) => (isAnonymous ? words.externalRow(client) : client);
 
 /** @param {Operation} operation @param {number} [most] characters of each key and value */
-export function callLabel({ op, key, value }, most) {
+export function callLabel({ op, key, value, texts }, most) {
+  if (texts !== null) return most === Infinity ? texts.full : texts.brief;
   // etcd's clients send a zero byte for the lowest key.
   if (op === "range") return key === "\0" ? words.wholeRange : words.rangeFrom(shown(key, most));
   if (op === "admit") return words.admit(shown(key, most));
@@ -36,8 +38,12 @@ export function described(operation, hasEnded) {
 export const answerText = (operation) => words.answers(operation.node, callLabel(operation), reply(operation));
 
 /** @param {Operation} operation @param {number} [most] characters of a value */
-function reply({ op, status, found, seen, keyCount }, most) {
-  if (status === "mismatch") return words.replies.mismatch;
+function reply({ op, status, found, seen, keyCount, texts, answered }, most) {
+  if (status === "mismatch") return texts === null ? words.replies.mismatch : words.replies.comparison;
+  if (op === "grant" && seen !== null) return words.granted(seen);
+  // Only the node's event has the counts.
+  if (op === "query" && answered >= 0) return words.keys(keyCount);
+  if (op === "leases" && answered >= 0) return words.leases(keyCount);
   if (op === "range") return words.keys(keyCount);
   if (op !== "get") return words.replies.ok;
   if (seen !== null) return shown(seen, most);
@@ -49,7 +55,7 @@ function ending(operation) {
   const { op, outcome, status } = operation;
   const reason = status === "" ? "" : ` (${status.replaceAll("_", " ")})`;
   if (outcome === "pending") return words.waits;
-  if (outcome === "unknown") return words.unknown(reason, op !== "get" && op !== "range");
+  if (outcome === "unknown") return words.unknown(reason, !READS.has(op));
   return outcome === "failed" ? words.failed(reason) : words.replied(reply(operation, Infinity));
 }
 

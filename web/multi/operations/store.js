@@ -3,7 +3,6 @@
 /** @import {App} from "../../state.js" */
 /** @import {Acts} from "../../shell/actions.js" */
 /** @import {Timeline} from "../../log/timeline.js" */
-/** @import {Entry} from "./model.js" */
 
 import { typed } from "../../field.js";
 import { html, nothing } from "../../vendor/lit-html/lit-html.js";
@@ -28,14 +27,14 @@ function nodeOf(app) {
 export function storeLine(app) {
   const node = nodeOf(app);
   const model = viewOf(app).run.log.stores.at(node, momentOf(app))?.model;
-  if (model === undefined || (model.isPartial && model.entries.size === 0)) return nothing;
+  if (model === undefined || model.isLost || (model.isPartial && model.entries.size === 0)) return nothing;
   const { entries, lastKey } = model;
   const keys = new Set(entries.size > MAX_PAIR_COUNT && lastKey !== null && entries.has(lastKey) ? [lastKey] : []);
   for (const key of entries.keys()) {
     if (keys.size === MAX_PAIR_COUNT) break;
     keys.add(key);
   }
-  const pairs = [...keys].map((key) => `${shown(key)} = ${shown(entries.get(key)?.value ?? "?")}`).join(", ");
+  const pairs = [...keys].map((key) => `${shown(entries.get(key)?.name ?? "")} = ${shown(entries.get(key)?.value ?? "?")}`).join(", ");
   return html`<span class="store-line"><span>${words.storeLine(node, pairs, entries.size - keys.size)}</span></span>`;
 }
 
@@ -47,8 +46,10 @@ export function storeTable(app, acts) {
   const size = store?.model.entries.size ?? 0;
   const isSearchable = size > MAX_ROW_COUNT;
   const filter = isSearchable ? app.operations.keyFilter : "";
-  const matches = [...(store?.model.entries.keys() ?? [])].filter((key) => key.includes(filter));
-  const rows = matches.slice(-MAX_ROW_COUNT).reverse().map((key) => ({ key, .../** @type {Entry} */ (store?.model.entries.get(key)) }));
+  const matches = [...(store?.model.entries.values() ?? [])].filter(({ name }) => name.includes(filter));
+  const rows = matches.slice(-MAX_ROW_COUNT).reverse();
+  const hasLeases = rows.some(({ lease }) => lease !== "");
+  const leaseOf = (/** @type {string} */ id) => (id === "" ? "" : words.leaseOf(shown(id, 16), store?.model.leases.get(id)?.ttlS ?? 0));
   const mayDiffer = run.findings.some(({ at, entry }) => at <= moment && (entry?.rule === "L2" || entry?.rule === "L3"));
   /** @param {Partial<App["operations"]>} part */
   const set = (part) => acts.update((now) => ({ ...now, operations: { ...now.operations, ...part } }));
@@ -64,19 +65,20 @@ export function storeTable(app, acts) {
         <select id="store-node" @change=${choose}>
           ${app.timeline?.members.map((one) => html`<option .selected=${one === node}>${one}</option>`)}
         </select>
-        <span class="muted">${store === null ? words.nothingApplied(node) : store.slot === 0 ? words.emptyStore : words.storeSize(slotName(store.slot), size)}</span>
+        <span class="muted">${store === null ? words.nothingApplied(node) : store.model.isLost ? words.lost : store.slot === 0 ? words.emptyStore : words.storeSize(slotName(store.slot), size)}</span>
         ${isSearchable ? html`<input type="search" maxlength="80" placeholder=${words.findKey} aria-label=${words.findKey} .value=${filter} @input=${(/** @type {Event} */ event) => set({ keyFilter: typed(event) })} />` : nothing}
       </div>
       ${rows.length === 0
         ? nothing
         : html`<table aria-label="${words.store} ${node}">
-            <thead><tr><th scope="col">${words.key}</th><th scope="col">${words.value}</th><th scope="col">${words.writtenIn}</th></tr></thead>
+            <thead><tr><th scope="col">${words.key}</th><th scope="col">${words.value}</th><th scope="col">${words.writtenIn}</th>${hasLeases ? html`<th scope="col">${words.lease}</th>` : nothing}</tr></thead>
             <tbody>
               ${rows.map(
-                ({ key, value, slot }) => html`<tr>
-                  <th scope="row">${shown(key, Infinity)}</th>
+                ({ name, value, slot, lease }) => html`<tr>
+                  <th scope="row">${shown(name, Infinity)}</th>
                   <td>${value === null ? html`<i class="muted">${words.unknownValue}</i>` : shown(value, Infinity)}</td>
                   <td><button class="link" @click=${() => void selectSlot(acts, slot)}>${slotName(slot)}</button></td>
+                  ${hasLeases ? html`<td>${leaseOf(lease)}</td>` : nothing}
                 </tr>`,
               )}
             </tbody>
@@ -85,7 +87,7 @@ export function storeTable(app, acts) {
         isSearchable && rows.length === 0 && words.noMatch,
         matches.length > rows.length && words.moreKeys(matches.length - rows.length),
         store?.model.isPartial && words.partial,
-        mayDiffer && store !== null && words.computed,
+        mayDiffer && store?.model.isLost === false && words.computed,
       ].map((note) => (note ? html`<p class="small muted">${note}</p>` : nothing))}
     </div>
   `;

@@ -4,14 +4,15 @@
 // same batches share their versions. The contents are computed only for the version that is shown.
 
 /** @import {Line} from "../../log/types.d.ts" */
-/** @import {Write} from "./model.js" */
+/** @import {Write} from "./writes.js" */
 
 import { parsed } from "../../log/files.js";
 import { isOfKind, valueKey } from "../../log/lines.js";
 import { countWhile } from "../../log/lists.js";
 import { instanceOfSlot } from "../slots.js";
-import { Model, writesOf } from "./model.js";
+import { LIMITS, Model } from "./model.js";
 import { hashOf } from "./text.js";
+import { writesOf } from "./writes.js";
 
 /**
  * @typedef {object} Version
@@ -23,6 +24,8 @@ import { hashOf } from "./text.js";
  */
 
 const SAVED_SLOTS_BACK = 256;
+/** The broken variants whose stores do not follow from their slots once a lease has timed out. */
+const WRONG_EXPIRIES = new Set(["expire-ignores-renewal", "expire-without-log"]);
 /** @type {Write[]} */
 const NO_WRITES = [];
 /** @param {number} slot @returns {Version} */
@@ -40,6 +43,10 @@ export class Stores {
     this.computed = null;
     /** Somewhat older contents, so that a step back does not run the whole log again. @type {{version: Version, model: Model} | null} */
     this.saved = null;
+    this.limits = LIMITS;
+    this.expiresWrongly = false;
+    /** The position from which the stores cannot be computed. */
+    this.lostAt = Infinity;
   }
 
   /** Take the next event. @param {Line} line @param {number} at its position */
@@ -49,7 +56,11 @@ export class Stores {
     else if (event === "slot_applied") this.#reach(node, at, this.#applied(line));
     else if (event === "multi_recovered") this.#reach(node, at, this.#versionAt(slot, node));
     else if (event === "snapshot_installed") this.#reach(node, at, this.#versionAt(slot, String(line.learned_from).split("/")[0]));
-    else if (event === "epoch_started" && !this.bySlot.has(slot)) {
+    else if (event === "leases_timed_out" && this.expiresWrongly) this.lostAt = Math.min(this.lostAt, at);
+    else if (event === "node_started" || event === "run_started") {
+      this.limits = { ...this.limits, ...line.limits };
+      this.expiresWrongly ||= WRONG_EXPIRIES.has(line.variant);
+    } else if (event === "epoch_started" && !this.bySlot.has(slot)) {
       // A new epoch skips slots, and keeps the store.
       this.bySlot.set(slot, { ...rootAt(slot), parent: this.#latest(node) ?? null });
     }
@@ -64,7 +75,8 @@ export class Stores {
   /** Return a node's store at a position, or null if the log shows none yet. The model is valid until the next call. @param {string} node @param {number} position */
   at(node, position) {
     const version = this.#reached(node, position)?.version;
-    return version === undefined ? null : { slot: version.slot, model: this.#contents(version) };
+    if (version === undefined) return null;
+    return { slot: version.slot, model: position < this.lostAt ? this.#contents(version) : new Model(false).lose() };
   }
 
   /** Return the version that a node had at a position, and where it reached that version. @param {string} node @param {number} position */
@@ -80,7 +92,7 @@ export class Stores {
     let base = version;
     const { computed, saved } = this;
     for (; base !== computed?.version && base !== saved?.version && base.parent !== null; base = base.parent) path.push(base);
-    const model = base === computed?.version ? computed.model : base === saved?.version ? saved.model.copy() : new Model(base.slot > 0);
+    const model = base === computed?.version ? computed.model : base === saved?.version ? saved.model.copy() : new Model(base.slot > 0, this.limits);
     for (let index = path.length - 1; index >= 0; index -= 1) {
       for (const write of path[index].writes) model.run(write, path[index].slot);
       if (index === SAVED_SLOTS_BACK) this.saved = { version: path[index], model: model.copy() };

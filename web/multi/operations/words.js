@@ -26,8 +26,14 @@ export const operationWords = {
   /** @param {string} node */
   admit: (node) => `admit a disk of ${node}`,
   outcomes: { pending: "pending", unknown: "? unknown", failed: "failed" },
-  replies: { ok: "OK", mismatch: "mismatch", found: "found", missing: "not found" },
+  replies: { ok: "OK", mismatch: "mismatch", found: "found", missing: "not found", comparison: "comparison failed" },
   keys,
+  /** @param {number} number */
+  leases: (number) => `${count(number)} ${number === 1 ? "lease" : "leases"}`,
+  /** @param {string} id */
+  granted: (id) => `lease ${id}`,
+  /** @param {number} number */
+  upkeep: (number) => `Renewals and pulses, which are not shown: ${count(number)}.`,
 
   /** @param {string} client @param {string} call @param {string | null} condition @param {string} node */
   calls: (client, call, condition, node) => `${client} calls ${call}${condition === null ? "" : ` if ${condition}`} at ${node}.`,
@@ -69,6 +75,10 @@ export const operationWords = {
   key: "Key",
   value: "Value",
   writtenIn: "Written in slot",
+  lease: "Lease",
+  /** @param {string} id @param {number} ttlS */
+  leaseOf: (id, ttlS) => `${id} (${count(ttlS)} s)`,
+  lost: "The store cannot be shown from here on, because the web UI cannot compute it from this log.",
   unknownValue: "unknown",
   findKey: "Find a key",
   noMatch: "No key contains this text.",
@@ -83,4 +93,20 @@ export const operationWords = {
   computed: "Computed from the applied commands. L2 or L3 is violated, so the node's real store may differ.",
   /** @param {string} node @param {string} pairs @param {number} more */
   storeLine: (node, pairs, more) => `store at ${node}: ${pairs || "empty"}${more > 0 ? ` +${count(more)}` : ""}`,
+
+  lock: {
+    label: "What the clients believe, and what the store holds",
+    client: "Client",
+    believes: "Believes it holds the lock",
+    holdsNothing: "Has no lock",
+    expired: "Its lease has expired",
+    store: "The store",
+    free: "Lock is free",
+    heldBy: "Lock held by",
+    noLease: "No lease",
+    /** @param {number} ttlS */
+    lease: (ttlS) => `Lease of ${ttlS} s`,
+    /** @param {number} token */
+    token: (token) => `Token ${token}`,
+  },
 };
