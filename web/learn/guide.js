@@ -30,6 +30,7 @@ export function guide(app, acts) {
   const [headline, caption] = splitHeadline(answered === undefined ? text.beats[here.beatNumber - 1] : (asked?.then ?? ""));
   // A term that occurs in both is marked in the body, where an underline is less intrusive.
   const marked = skippedTerms(here.beat.slot !== undefined);
+  const hasClients = here.beat.operations || here.beat.lock !== undefined;
   const body = withDefinitions(caption, marked);
   return html`
     <section class="stage guide" aria-labelledby="guide-title" data-place=${here.key} ?data-simplified=${here.beat.simplified} ?data-arrived=${app.learn.arrived === sceneOf(app)?.key}>
@@ -42,12 +43,12 @@ export function guide(app, acts) {
       <h2 id="guide-title" class="say" tabindex="-1" aria-live="polite">${withDefinitions(headline, marked)}</h2>
       <div class="guide-text" id="guide-text">
         ${caption === "" ? nothing : html`<p class="caption" aria-live="polite">${body}</p>`} ${here.beat.figure === "durable" ? durable() : nothing}
-        ${operationsInGuide(app, acts)} ${here.beat.operations ? nothing : gridInGuide(app, acts)}
+        ${operationsInGuide(app, acts)} ${hasClients ? nothing : gridInGuide(app, acts)}
         ${here.beat.question === undefined || asked === undefined ? nothing : question(app, acts, here, asked)}
         <div role="status">
           ${answered === undefined || asked === undefined ? nothing : revealed(here, asked, answered)} ${trouble(app)} ${here.beat.simplified ? nothing : brokenSoFar(app)}
         </div>
-        ${here.beat.operations ? gridInGuide(app, acts) : nothing}
+        ${hasClients ? gridInGuide(app, acts) : nothing}
         ${here.beat.open === undefined ? nothing : opening(acts, here, text, guideId)}
       </div>
       ${buttons(app, acts, here)}

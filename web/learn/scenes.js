@@ -14,6 +14,7 @@ import { find, findInLog, numberOf } from "./moments.js";
  * @property {string} [instance] by name; all of them when not given
  * @property {number} [slot] for a Multi-Paxos story, the slot that the ring shows
  * @property {boolean} [operations] true shows the clients' operations of a Multi-Paxos story
+ * @property {import("../multi/operations/lock.js").LockScene} [lock] shows the clients of a lock, and the store
  * @property {Moment} at the cursor; with `slot`, one pattern for an event of the real log
  * @property {boolean} [algorithm] false hides the algorithm panel: before Paxos is introduced, or while it would give away an answer
  * @property {boolean} [timeouts] false hides the proposers' phase timeouts, for a guide that does not explain them

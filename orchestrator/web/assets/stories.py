@@ -77,6 +77,7 @@ _MULTI_LESSONS: Final = {
     "commit-any-ballot": "gaps",
     "applied-slot-reused": "gaps",
     "leader-reads-alone": "reads",
+    "expire-without-log": "lock",
 }
 """The lesson in ``web/learn/multi/lessons.js`` for each Multi-Paxos variant that has one."""
 

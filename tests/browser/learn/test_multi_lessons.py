@@ -12,7 +12,8 @@ from tests.support.web.lessons import expect_caption, lesson_words, stage
 from tests.support.web.page import Visit, text_from
 from tests.support.web.stage import CALM, SIZES, flaws, guided
 
-WALKS = [("log", "projector"), ("gaps", "small"), ("reads", "phone"), ("reads", "laptop")]
+WALKS = [("gaps", "small"), ("reads", "phone"), ("lock", "laptop")]
+MORE_WALKS = [("log", "projector"), ("reads", "laptop"), ("lock", "small")]
 
 
 def cell(page: Page, row: str, slot: int):
@@ -20,7 +21,7 @@ def cell(page: Page, row: str, slot: int):
     return page.locator(f'.slot-grid [data-row="{row}"] [data-slot="{slot}"] .cell')
 
 
-@pytest.mark.parametrize(("lesson", "size"), WALKS if THOROUGH else WALKS[1:3])
+@pytest.mark.parametrize(("lesson", "size"), WALKS + MORE_WALKS if THOROUGH else WALKS)
 def test_every_screen_shows_its_caption_and_slot(visit: Visit, lesson: str, size: str) -> None:
     page = visit(f"#exhibit={lesson}", viewport=SIZES[size], **CALM)
     expect(page.locator(".guide[data-arrived]")).to_be_visible()
@@ -30,6 +31,7 @@ def test_every_screen_shows_its_caption_and_slot(visit: Visit, lesson: str, size
             "data-slot", str(screen["slot"])
         )
         expect(page.locator(".bars")).to_have_count(int(lesson == "reads"))
+        expect(page.locator(".lock-figure")).to_have_count(int(lesson == "lock"))
         expect(stage(page).locator(".warn")).to_have_count(0)
         assert flaws(page) == []
 
@@ -58,6 +60,17 @@ def test_bars_mark_the_stale_read_only_after_the_prediction(visit: Visit) -> Non
     expect(page.locator(".operation.conflicting")).to_have_count(0)
     page.keyboard.press("Shift+B")
     expect(page.locator(".operation.conflicting").last).to_contain_text("apple")
+
+
+def test_update_is_lost_only_after_the_prediction_while_two_clients_believe(visit: Visit) -> None:
+    page = visit("#exhibit=lock.5", **CALM)
+    expect(page.locator(".lock-client[data-believes]")).to_have_count(2)
+    expect(page.locator(".lock-client[data-expired]")).to_have_attribute("data-client", "A")
+    expect(page.locator(".lock-holder .lock-name")).to_have_text("B")
+    expect(page.locator(".lock-data b")).to_have_text("150")
+    page.keyboard.press("Shift+C")
+    expect(page.locator(".lock-data b")).to_have_text("110")
+    assert_accessible(page)
 
 
 @pytest.mark.parametrize("lesson", MULTI_LESSONS if THOROUGH else MULTI_LESSONS[1:2])

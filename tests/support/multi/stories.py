@@ -6,11 +6,12 @@ from functools import cache
 from orchestrator.web.assets.stories import list_stories, story_files
 from tests.support.web.nodejs import ask_node
 
-MULTI_LESSONS = ("log", "gaps", "reads")
+MULTI_LESSONS = ("log", "gaps", "reads", "lock")
 LESSON_STORIES = (
     "multi-log",
     "multi-leader-crash",
     "multi-old-leader",
+    "multi-lock",
     "broken-multi--promise-one-slot",
     "broken-multi--leader-reads-alone",
 )

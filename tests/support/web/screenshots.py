@@ -88,6 +88,7 @@ _SCENES: Final[dict[str, tuple[str, Callable[[Page], None]]]] = {
     "lesson-log": ("#exhibit=log.6", lesson),
     "lesson-gaps": ("#exhibit=gaps.4", lesson),
     "lesson-reads": ("#exhibit=reads.4", lesson),
+    "lesson-lock": ("#exhibit=lock.5", lesson),
 }
 
 

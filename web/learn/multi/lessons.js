@@ -5,9 +5,12 @@
 /** @import {Scene} from "../scenes.js" */
 /** @import {Step} from "../tour.js" */
 
+import { activities } from "./words.js";
+
 const LOG = "multi-log";
 const CRASH = "multi-leader-crash";
 const OLD_LEADER = "multi-old-leader";
+const LOCK = "multi-lock";
 const SHORT_PROMISE = "broken-multi--promise-one-slot";
 const LOCAL_READS = "broken-multi--leader-reads-alone";
 
@@ -37,6 +40,20 @@ const asking = (right, then) => ({ algorithm: false, question: { answers: 3, rig
 
 /** The lesson on reads shows the clients' operations in place of the algorithm panel, whose rules do not cover reads. */
 const CLIENTS = { operations: true, algorithm: false, focus: ALL };
+
+/** A scene of the lesson on locks, with what A and B are doing. @param {number} slot @param {Scene["at"]} at @param {string} A @param {string} B @returns {Scene} */
+const locking = (slot, at, A, B, showsTokens = false) => ({ story: LOCK, slot, at, algorithm: false, focus: ALL, lock: { key: "account", data: "balance", clients: { A, B }, showsTokens } });
+
+/** @param {number} operation */
+const called = (operation) => ({ event: "command_invoked", operation });
+
+/** @param {number} slot */
+const answered = (slot) => ({ event: "commands_answered", slot });
+
+/** @param {string} holder */
+const lockAtN1 = (holder) => ({ lock: { key: "account", holder, ttl_s: 2, at: "n1" } });
+
+const { idle, adds, paused, wrote150, writes110, wrote110, refused } = activities;
 
 /** @type {Step[]} */
 export const MULTI_LESSONS = [
@@ -145,6 +162,28 @@ export const MULTI_LESSONS = [
           story: LOCAL_READS,
           inputs: { key: "fruit", value: "pear" },
           isSolved: ({ findings }, at) => findings.some((one) => one.entry?.rule === "linearizable" && one.at <= at),
+        },
+      },
+    ],
+  },
+  {
+    id: "lock",
+    beats: [
+      locking(3, answered(3), adds, idle),
+      locking(4, answered(4), paused, idle),
+      locking(5, applied("n1", 5), paused, idle),
+      locking(9, answered(9), paused, wrote150),
+      { ...locking(9, called(9), writes110, wrote150), ...asking(2, locking(10, answered(10), wrote110, wrote150)) },
+      locking(16, answered(16), paused, idle, true),
+      locking(21, answered(21), paused, wrote150, true),
+      { ...locking(21, called(20), writes110, wrote150, true), ...asking(1, locking(22, answered(22), refused, wrote150, true)) },
+      {
+        ...locking(23, answered(23), refused, wrote150, true),
+        open: {
+          recipe: recipe([putAtN1("balance", "100"), lockAtN1("A"), lockAtN1("B"), putAtN1("balance", "150")], { limits: { lines: 20_000, ms: 10_000 } }),
+          story: LOCK,
+          inputs: { key: "balance", value: "110" },
+          isSolved: ({ log }, at) => log.history.operations.some(({ op, key, condition, value, status, end }) => op === "cas" && key === "balance" && condition === "value = 150" && value === "160" && status === "ok" && end <= at),
         },
       },
     ],

@@ -5,6 +5,17 @@
 
 const SECTION = "§3, Implementing a state machine";
 
+/** What a client is doing in the lesson on locks. */
+export const activities = {
+  idle: "Idle",
+  adds: "Wants to add 10",
+  paused: "Read 100, paused",
+  wrote150: "Wrote 150",
+  writes110: "Writing 110",
+  wrote110: "Wrote 110",
+  refused: "Its write failed",
+};
+
 /** @type {Record<string, StepWords>} */
 export const multiLessons = {
   log: {
@@ -132,5 +143,44 @@ export const multiLessons = {
     section: SECTION,
     challenge: "In a new run, leaders answer reads alone, and n1 has written fruit=apple. Partition n1 from the others, put fruit=pear at n2, then get fruit at n1.",
     solved: "A read returned an old value after a newer write had finished. That is not linearizable.",
+  },
+  lock: {
+    title: "A lock is not enough",
+    insight: "A paused client can lose its lock, so each write needs a fencing token.",
+    beats: [
+      "Client A takes a *lock* before it changes a balance. The lock is the key account, which a *transaction* creates only if it is missing. The key has a *lease* of 5 seconds, so that a crashed holder cannot keep it for ever.",
+      "A reads a balance of 100, and then pauses. A long garbage collection could cause that. While A is paused, it cannot renew its lease.",
+      "The lease expires, and the lock is free. The expiry is a command in slot 5, so every node deletes the key at the same point of the log. A is still paused, and does not notice.",
+      "B takes the lock, reads 100 and writes 150. The store has only one holder, B. But two clients are now inside the lock, because A still believes that it holds it.",
+      "A wakes up and writes 110. It adds 10 to the 100 that it read before the pause.",
+      "Now the same again, with a *fencing token*. The balance is 100 again, and A has taken the lock, read and paused. Its token is 10, the *revision* of the store that created the lock's key.",
+      "A's lease expires, and B gets the token 12. B writes 150 in a transaction, which first compares its token with that of the lock. They are equal, so the write succeeds.",
+      "A wakes up and writes 110 with the token 10. As before, it believes that it holds the lock.",
+      "Paxos was safe both times, and only A was wrong about the lock. It would not help if A checked the lock first, because A could pause after the check. The store must compare the token in the same step as the write.",
+    ],
+    questions: {
+      5: {
+        ask: "What does A's write do?",
+        answers: ["It fails, because B holds the lock", "It waits until B releases the lock", "It sets the balance to 110"],
+        why: [
+          "The store does not know that the lock protects the balance.",
+          "A lock stops only the clients that ask for it.",
+          "It is an ordinary put, and nothing checks the lock.",
+        ],
+        then: "The balance is 110, and B's update is lost. After adding 50 and 10, it should be 160. Paxos did nothing wrong: both writes were chosen, and are applied in order.",
+      },
+      8: {
+        ask: "What does A's write do now?",
+        answers: ["It is not chosen in any slot", "It is chosen, but changes nothing", "It sets the balance to 110"],
+        why: [
+          "Acceptors compare ballots, and know nothing of tokens.",
+          "The store compares the token when it applies the slot.",
+          "The write happens only if the lock's token is still 10.",
+        ],
+        then: "The comparison fails, and the balance stays 150. The write is chosen in slot 22, but the lock's token is now 12. A learns that it must take the lock and read again.",
+      },
+    },
+    challenge: "A compare-and-swap (CAS) also stops a late write. In a new run, A's lease has expired and B has written 150. Click a node, and try CAS from 100 to 110. Then use CAS to add A's 10 correctly.",
+    solved: "The balance is 160, so both updates count. Like a token, CAS checks and writes in one step.",
   },
 };

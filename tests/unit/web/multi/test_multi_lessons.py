@@ -10,13 +10,19 @@ from orchestrator.web.assets.core_archive import scenario_data
 from orchestrator.web.assets.stories import story_files, variants_json
 from paxos.sandbox import run
 from tests.support.multi.stories import MULTI_LESSONS, events_of, multi_lessons
+from tests.support.web.nodejs import ask_node
+from tests.support.web.server import text_of
 
 ALL = ("n1", "n2", "n3")
 
 
 def command_name(command):
     """Return a command as the captions write it."""
-    key = command["key"]
+    if "txn" in command:
+        (fence,), (write,) = command["txn"]["comparisons"], command["txn"]["then"]
+        return f"{command_name(write)} if {fence['expected']}"
+    if not (key := command["key"]):
+        return command["op"]
     return f"get {key}" if command["op"] == "get" else f"{key}={command['value']}"
 
 
@@ -88,13 +94,16 @@ class Facts:
             one["operation"]: one.get("value", "none") if one["outcome"] == "ok" else "unknown"
             for one in self.all("command_completed")
         }
+        refused = {
+            one["operation"] for one in self.all("command_completed") if "mismatch" in one.values()
+        }
         self.operations = []
         for call in self.all("command_invoked"):
             result = results.get(call["operation"], "waiting")
             is_done_write = call["op"] != "get" and result not in {"waiting", "unknown"}
-            self.operations.append(
-                (command_name(call), call["to"], "ok" if is_done_write else result)
-            )
+            if is_done_write:
+                result = "mismatch" if call["operation"] in refused else "ok"
+            self.operations.append((command_name(call), call["to"], result))
         self.last_operation = self.operations[-1]
 
 
@@ -199,6 +208,20 @@ FACTS = {
         "forwards": [("n1", "n2")],
         "applied": logs([APPLE, PEAR, "get fruit"], None, [APPLE, PEAR]),
     },
+    "lock.1": {"last_operation": ("account=A if 0", "n1", "ok")},
+    "lock.2": {"last_operation": ("get balance", "n1", "100")},
+    "lock.3": {"last_proposed": ("1.n1", 5, "expire")},
+    "lock.4": {"last_operation": ("balance=150", "n1", "ok")},
+    "lock.5": {"last_operation": ("balance=110", "n1", "waiting")},
+    "lock.5!": {"last_operation": ("balance=110", "n1", "ok")},
+    "lock.6": {"last_operation": ("get balance", "n1", "100")},
+    "lock.7": {"last_operation": ("balance=150 if 12", "n1", "ok")},
+    "lock.8": {"last_operation": ("balance=110 if 10", "n1", "waiting")},
+    "lock.8!": {
+        "last_operation": ("balance=110 if 10", "n1", "mismatch"),
+        "last_proposed": ("1.n1", 22, "balance=110 if 10"),
+    },
+    "lock.9": {"last_operation": ("get balance", "n1", "150")},
 }
 """What each caption states. The key of the caption after a question ends in ``!``."""
 
@@ -210,13 +233,15 @@ RIGHT_ANSWERS = {
     "gaps.7": "The no-op",
     "reads.3": "apple",
     "reads.5": "It waits",
+    "lock.5": "It sets the balance to 110",
+    "lock.8": "It is chosen, but changes nothing",
 }
 """The answers that the facts after each question confirm."""
 
 
 @pytest.fixture(scope="module")
 def screens():
-    """Every screen of the three lessons, by its key."""
+    """Every screen of the lessons, by its key."""
     return {one["key"]: one for lesson in multi_lessons().values() for one in lesson["screens"]}
 
 
@@ -265,7 +290,12 @@ def test_captions_are_a_headline_and_at_most_two_sentences(screens):
 
 @pytest.mark.parametrize(
     ("key", "rules"),
-    [("log.8", {"agreement", "R1"}), ("reads.4", {"L3", "linearizable"}), ("reads.7", set())],
+    [
+        ("log.8", {"agreement", "R1"}),
+        ("reads.4", {"L3", "linearizable"}),
+        ("reads.7", set()),
+        ("lock.9", set()),
+    ],
 )
 def test_checker_agrees_with_the_caption(screens, key, rules):
     verdict = json.loads(story_files(screens[key]["story"])["verdict.json"])
@@ -280,6 +310,30 @@ def test_stale_read_sends_no_message(screens):
     between = events_of(call["story"])[call["at"] : reply["at"] + 1]
     at_n1 = [one["event"] for one in between if one["node"] == "n1"]
     assert at_n1 == ["commands_received", "commands_answered"]
+
+
+def test_lock_figure_shows_the_holder_the_balance_and_each_clients_belief(screens):
+    """A belief is a token, with whether its lease has expired."""
+    shown = [one for one in screens.values() if "lock" in one]
+    request = {"ask": "locks", "scenes": [(one["at"], one["lock"]) for one in shown]}
+    figures = ask_node("multi_operations.mjs", request | {"text": text_of(events_of("multi-lock"))})
+    found = {
+        screen["key"]: (
+            (one["holder"], one["token"], one["ttlS"], one["value"]),
+            {c["name"]: (c["token"], c["hasExpired"]) for c in one["clients"] if c["token"]},
+        )
+        for screen, one in zip(shown, figures, strict=True)
+    }
+    both, both_fenced = {"A": (3, True), "B": (5, False)}, {"A": (10, True), "B": (12, False)}
+    assert found == {
+        **dict.fromkeys(["lock.1", "lock.2"], (("A", 3, 5, "100"), {"A": (3, False)})),
+        "lock.3": ((None, None, None, "100"), {"A": (3, True)}),
+        **dict.fromkeys(["lock.4", "lock.5"], (("B", 5, 60, "150"), both)),
+        "lock.5!": (("B", 5, 60, "110"), both),
+        "lock.6": (("A", 10, 5, "100"), {"A": (10, False)}),
+        **dict.fromkeys(["lock.7", "lock.8"], (("B", 12, 60, "150"), both_fenced)),
+        **dict.fromkeys(["lock.8!", "lock.9"], (("B", 12, 60, "150"), {"B": (12, False)})),
+    }
 
 
 def test_known_bugs_link_to_lessons_that_exist():
@@ -327,3 +381,20 @@ def test_challenge_on_reads_gives_a_stale_value_only_with_the_bug(variant, resul
     steps = {"isolate": "n1"}, put("fruit", "pear", "n2"), {"get": {"key": "fruit", "at": "n1"}}
     facts = solve("reads", *steps, variant=variant)
     assert facts.operations == [*WRITES, ("get fruit", "n1", result)]
+
+
+def test_challenge_on_locks_refuses_the_late_write_and_ends_at_160():
+    """B got the lock because A's lease had expired."""
+    swaps = [
+        {"cas": {"key": "balance", "expected": old, "value": new, "at": "n1"}}
+        for old, new in (("100", "110"), ("150", "160"))
+    ]
+    results = [(name, result) for name, _, result in solve("lock", *swaps).operations]
+    assert [one for one in results if one[0] != "grant"] == [
+        ("balance=100", "ok"),
+        ("account=A if 0", "ok"),
+        ("account=B if 0", "ok"),
+        ("balance=150", "ok"),
+        ("balance=110", "mismatch"),
+        ("balance=160", "ok"),
+    ]
