@@ -246,9 +246,11 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool, verbose: bo
     """Check a run directory or log files against the safety rules.
 
     PATH defaults to the latest run. Use '-' to read standard input. The log may come from any
-    implementation.
+    implementation. PATH may also be the history.edn of 'try --kv', Maelstrom or Jepsen, which is
+    checked for linearizability.
     """
     with Loading():
+        from orchestrator.cli.commands._history import check_history_file, history_file
         from orchestrator.console.spinner import waiting
         from orchestrator.results._truncated import as_truncated, is_truncated
         from orchestrator.utils.json_io import indented
@@ -262,6 +264,12 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool, verbose: bo
         # Print the run's real name, because the `latest` symlink changes with every new run.
         print(f"Run: {given[0].resolve().name}")
     with kept(given) as paths:
+        if history := history_file(paths):
+            if why is not None:
+                raise LabError(
+                    "--why explains the events of a log, and a history has none; omit it"
+                )
+            sys.exit(check_history_file(history, as_json=as_json))
         try:
             with waiting("Checking the log ..."):
                 verdict = judge_path(*paths)

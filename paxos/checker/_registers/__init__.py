@@ -4,7 +4,7 @@
 ``check``     ``check_history`` checks all keys; start here;
 ``search``    whether one key's operations are linearizable, and the few that show a violation;
 ``story``     the name of a violation, and the numbered lines that describe it;
-``jepsen``    Jepsen's ``history.edn``.
+``jepsen``    reads and writes Jepsen's ``history.edn``; ``edn`` has that file's syntax.
 """
 
 from paxos.checker._multi.linearizability import Outcome

@@ -3,13 +3,27 @@
 import json
 from collections.abc import Iterator
 from itertools import count
-from typing import Final
+from typing import Any, Final, TypeGuard
 
-from paxos.checker._registers.history import History, Operation, Status, Value
+from paxos.checker._registers import edn
+from paxos.checker._registers.edn import FormatError
+from paxos.checker._registers.history import (
+    Fault,
+    Function,
+    History,
+    Operation,
+    Status,
+    Value,
+    as_value,
+)
+from paxos.checker._registers.story import value_text
 
 _TYPES: Final = {Status.OK: "ok", Status.UNKNOWN: "info"}
 _OBSERVED_ERRORS: Final = (Status.NO_KEY, Status.MISMATCH)
 """The failures that say something about the key. Their values are Maelstrom's error names."""
+_STATUSES: Final = {":ok": Status.OK, ":fail": Status.FAILED, ":info": Status.UNKNOWN}
+_FUNCTIONS: Final[dict[Value, Function]] = {":read": "read", ":write": "write", ":cas": "cas"}
+_REPAIRS: Final = frozenset({":stop", ":stop-partition", ":heal"})
 
 
 def to_edn(history: History) -> str:
@@ -57,3 +71,98 @@ def _argument(one: Operation, read: Value) -> str:
 
 def _edn(value: Value) -> str:
     return "nil" if value is None else json.dumps(value)
+
+
+def from_edn(text: str) -> History:
+    """Read a history. As in Jepsen, the order of the entries counts, and their times do not.
+
+    Raises:
+        FormatError: the text is not a history of registers.
+    """
+    reader = _Reader()
+    for position, (line, entry) in enumerate(edn.entries(text)):
+        try:
+            reader.add(position, entry)
+        except ValueError as error:
+            raise FormatError(line, str(error)) from None
+    return reader.history
+
+
+class _Reader:
+    """Pairs each invocation with the next entry of its process."""
+
+    def __init__(self) -> None:
+        self.history = History()
+        self._open: dict[int, Operation] = {}
+        self._has_keys: bool | None = None
+
+    def add(self, position: int, entry: Any) -> None:
+        if not isinstance(entry, dict):
+            raise ValueError("expected a map such as {:process 0, :type :invoke, :f :read}")  # noqa: TRY004 - bad input
+        for name in (":process", ":type", ":f"):
+            if entry.get(name) is None:
+                raise ValueError(f"this entry has no {name}")
+        process, kind, f = (as_value(entry[name]) for name in (":process", ":type", ":f"))
+        if process == ":nemesis":
+            self.history.faults.append(_fault(position, str(f), entry.get(":value")))
+        elif not isinstance(process, int):
+            raise ValueError(f":process must be a number or :nemesis, not {value_text(process)}")
+        elif f not in _FUNCTIONS:
+            raise ValueError(f"only :read, :write and :cas can be checked, not {value_text(f)}")
+        elif kind == ":invoke":
+            self._invoke(position, process, _FUNCTIONS[f], entry)
+        elif kind in _STATUSES:
+            self._complete(position, process, _FUNCTIONS[f], entry)
+        else:
+            raise ValueError(f":type must be :invoke, :ok, :fail or :info, not {value_text(kind)}")
+
+    def _invoke(self, position: int, process: int, f: Function, entry: dict[str, Any]) -> None:
+        if process in self._open:
+            raise ValueError(f"process {process} starts an operation before its last one has ended")
+        value, expected, node = entry.get(":value"), None, entry.get(":node")
+        has_key = _is_pair(value) and (f != "cas" or _is_pair(value[1]))
+        if self._has_keys not in {None, has_key}:
+            raise ValueError("either every operation's :value must be [key value], or none")
+        self._has_keys = has_key
+        key, value = value if has_key else (entry.get(":key"), value)
+        if f == "cas":
+            if not _is_pair(value):
+                raise ValueError("the :value of a cas must be [old new] or [key [old new]]")
+            expected, value = value
+        self._open[process] = Operation(
+            process=process,
+            node=node if isinstance(node, str) else "",
+            f=f,
+            key=as_value(key),
+            value=None if f == "read" else as_value(value),
+            expected=as_value(expected),
+            start=position,
+        )
+        self.history.operations.append(self._open[process])
+
+    def _complete(self, position: int, process: int, f: Function, entry: dict[str, Any]) -> None:
+        one = self._open.pop(process, None)
+        if one is None or one.f != f:
+            raise ValueError(f"process {process} ends a {f} that it has not invoked")
+        one.status, one.end = _STATUSES[entry[":type"]], position
+        if one.status is Status.FAILED:
+            error = entry.get(":error")
+            name = error[0] if isinstance(error, list) and error else error
+            one.status = next((x for x in _OBSERVED_ERRORS if name == f":{x}"), Status.FAILED)
+        elif one.status is Status.OK and f == "read":
+            value = entry.get(":value")
+            if self._has_keys:
+                if not _is_pair(value) or as_value(value[0]) != one.key:
+                    raise ValueError(f"this read's :value must be [{value_text(one.key)} value]")
+                value = value[1]
+            one.value = as_value(value)
+
+
+def _is_pair(value: Any) -> TypeGuard[list[Any]]:
+    return isinstance(value, list) and len(value) == 2
+
+
+def _fault(position: int, f: str, value: Any) -> Fault:
+    is_sentence = isinstance(value, str) and not value.startswith(":")
+    details = "" if value is None else f" {as_value(value)}".replace('"', "")
+    return Fault(position, value if is_sentence else f"nemesis {f}{details}", f in _REPAIRS)

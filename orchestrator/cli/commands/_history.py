@@ -1,0 +1,114 @@
+"""``paxos-lab check`` for a history of registers in Jepsen's format."""
+
+import codecs
+import re
+from collections.abc import Sequence
+from contextlib import suppress
+from pathlib import Path
+from typing import Any, Final
+
+from orchestrator.console.spinner import waiting
+from orchestrator.utils.errors import LabError
+from orchestrator.utils.json_io import indented
+from orchestrator.utils.wrapping import text_width, wrapped
+from paxos._limits import LimitError, read_bytes
+from paxos.checker import OK, UNKNOWN, VIOLATED
+from paxos.checker._multi.summary import counted
+from paxos.checker._registers import History, Result, Violation, check_history
+from paxos.checker._registers.edn import FormatError
+from paxos.checker._registers.jepsen import from_edn
+from paxos.checker._registers.story import value_text
+
+_MAX_BYTES: Final = 64 << 20
+_HEAD_BYTES: Final = 4096
+_MAX_LISTED_KEY_COUNT: Final = 5
+_EXIT_CODES: Final = {OK: 0, VIOLATED: 1, UNKNOWN: 3}
+_BEGINNING: Final = re.compile(r"(?:[\s\[(]|;.*+)*+(?:#[\w.]+\s*)?\{\s*:")
+"""The first map of a history. No line of JSON begins like this."""
+
+
+def history_file(paths: Sequence[Path]) -> Path | None:
+    """Return the history that the arguments name, or ``None`` if they name a log."""
+    files = [path / "history.edn" if path.is_dir() else path for path in paths]
+    found = next(filter(_is_history, files), None)
+    if found and len(paths) > 1:
+        raise LabError(f"{found} is a history, which cannot be merged; check it alone")
+    return found
+
+
+def _is_history(path: Path) -> bool:
+    # The reader of logs reports a path that is missing.
+    with suppress(OSError):
+        if path.is_file() and path.suffix == ".edn":
+            return True
+        if path.is_file():
+            with path.open("rb") as file:
+                return bool(_BEGINNING.match(_decoded(file.read(_HEAD_BYTES))))
+    return False
+
+
+def _decoded(data: bytes) -> str:
+    is_utf16 = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
+    return data.decode("utf-16" if is_utf16 else "utf-8-sig", errors="replace")
+
+
+def check_history_file(path: Path, *, as_json: bool) -> int:
+    """Check a history, print the result, and return the exit code."""
+    with waiting("Checking the history ..."):
+        try:
+            history = from_edn(_decoded(read_bytes(path, _MAX_BYTES)))
+        except FormatError as error:
+            raise LabError(f"{path}, {error}") from error
+        except (LimitError, OSError) as error:
+            raise LabError(f"cannot read {path}: {error}") from error
+        if not history.operations:
+            raise LabError(f"{path} has no operations; give the history.edn of a finished run")
+        result = check_history(history)
+    verdict, sentence = _verdict(history, result)
+    if as_json:
+        print(indented(_as_json(history, result) | {"verdict": verdict, "summary": sentence}))
+    else:
+        print(*wrapped(sentence, text_width()), sep="\n")
+        if result.violation:
+            print("", *(f"  {line}" for line in result.violation.lines), sep="\n")
+    return _EXIT_CODES[verdict]
+
+
+def _verdict(history: History, result: Result) -> tuple[str, str]:
+    if found := result.violation:
+        name = "" if found.anomaly == "not linearizable" else f" ({found.anomaly})"
+        return VIOLATED, f"Not linearizable{name}: {found.sentence}."
+    if keys := result.unchecked_keys:
+        listed = ", ".join(map(value_text, keys[:_MAX_LISTED_KEY_COUNT]))
+        listed += ", ..." if len(keys) > _MAX_LISTED_KEY_COUNT else ""
+        where = "" if keys == (None,) else f" on {counted(len(keys), 'key')} ({listed})"
+        advice = "Record fewer concurrent or unanswered operations on each key."
+        return UNKNOWN, f"Not checked: the search reached its limit{where}. {advice}"
+    operations = history.operations
+    observed_count = sum(one.has_seen or one.is_mismatch for one in operations)
+    if not observed_count:
+        return UNKNOWN, "Not checked: no read or cas has an answer that shows what a key held."
+    key_count = len({one.key for one in operations})
+    return OK, (
+        f"Linearizable: {counted(len(operations), 'operation')} on {counted(key_count, 'key')}, "
+        f"of which {observed_count:,} observed a key's state."
+    )
+
+
+def _as_json(history: History, result: Result) -> dict[str, Any]:
+    return {
+        "kind": "history",
+        "operation_count": len(history.operations),
+        "unchecked_keys": list(result.unchecked_keys),
+        "violation": result.violation and _violation_json(result.violation),
+    }
+
+
+def _violation_json(violation: Violation) -> dict[str, Any]:
+    names = ("process", "node", "f", "value", "expected", "status", "start", "end")
+    return {
+        "anomaly": violation.anomaly,
+        "key": violation.key,
+        "operations": [{name: getattr(x, name) for name in names} for x in violation.operations],
+        "lines": list(violation.lines),
+    }
