@@ -6,7 +6,7 @@ slow client costs one reply of memory, and if it falls too far behind, its watch
 
 import asyncio
 import itertools
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Container
 from dataclasses import dataclass
 from typing import Any, Final
 
@@ -45,7 +45,7 @@ class _Served:
 
     number: int
     watch: Watch
-    filtered_types: set[int]
+    filtered_types: Container[int]
     wants_notices: bool
     is_notice_due: bool = False
 
@@ -77,8 +77,8 @@ class WatchService:
         try:
             # As in etcd, the watches go on after the client's last request.
             async with asyncio.TaskGroup() as group:
-                group.create_task(stream.send_changes())  # type: ignore[unused-awaitable]
-                group.create_task(stream.time_notices())  # type: ignore[unused-awaitable]
+                group.create_task(stream.send_changes())
+                group.create_task(stream.time_notices())
                 async for request in requests:
                     await stream.handle(request)
         finally:

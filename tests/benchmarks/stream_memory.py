@@ -1,6 +1,6 @@
 """Peak memory of a node's container with a full store, a full history and stalled readers.
 
-    python -m tests.benchmarks.stream_memory
+python -m tests.benchmarks.stream_memory
 """
 
 import re
@@ -23,7 +23,9 @@ def measure(lab, value, batch_count):
     """Fill n1 with this value, in transactions of so many puts, and print its peaks."""
 
     def report(stage):
-        command = lab.api.exec_create(lab.layout.container_name(1), ["cat", "/proc/1/task/1/children"])
+        command = lab.api.exec_create(
+            lab.layout.container_name(1), ["cat", "/proc/1/task/1/children"]
+        )
         pid = (lab.api.exec_start(command).split() or [b"1"])[0].decode()
         command = lab.api.exec_create(lab.layout.container_name(1), ["cat", f"/proc/{pid}/status"])
         peak_kib = int(re.findall(rb"VmHWM:\s*(\d+)", lab.api.exec_start(command))[0])

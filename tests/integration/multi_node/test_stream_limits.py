@@ -1,5 +1,7 @@
 """Each limit on leases, streams, watches and slow readers, at and past its value."""
 
+import random
+
 import grpc
 import pytest
 
@@ -164,3 +166,21 @@ def test_stalled_readers_delay_only_large_replies(client, stalled, node):
     assert len(streams[0].read().events) == FITTING_KEY_COUNT
     assert len(streams[-1].read().events) >= FITTING_KEY_COUNT
     assert node.terminate() == 0
+
+
+def test_clients_that_leave_at_any_moment_free_their_streams_and_watches(client, node):
+    chance, lease = random.Random(1), wire.LeaseId(id=client.grant(600))
+    watch = wire.WatchRequest(create_request={**ALL, "start_revision": 2})
+    for _ in range(30):
+        with Client(node.address, chance.choice([(), STALLING])) as leaving:
+            for _ in range(8):
+                stream, request = chance.choice(
+                    [(leaving.watches, watch), (leaving.renewals, lease)]
+                )
+                opened = stream()
+                for _ in range(chance.randrange(12)):
+                    opened.send(request)
+            for _ in range(chance.randrange(4)):
+                client.put(b"k", LARGEST)
+    stream = client.watches()
+    assert not any(stream.create(b"k").canceled for _ in range(MAX_WATCH_COUNT))
