@@ -26,7 +26,7 @@ from node._multi.reply_budget import ReplyBudget
 from node.runtime.shutdown import Tasks
 from node.wire import _kv_streams_pb2 as wire
 from paxos._multi.commands import MAX_TTL_S, MIN_TTL_S, Command, Result, Status
-from paxos._multi.data import bytes_of
+from paxos._multi.data import InvalidCommand, bytes_of
 
 RENEWAL_TIMEOUT_S: Final = 2.0
 """Short, so that the client can still renew its lease at another node."""
@@ -67,6 +67,8 @@ class LeaseService:
         lease = f"{request.id:x}" if request.id else None
         command = Command("", 0, "grant", "", lease=lease, ttl_s=ttl_s)
         result = self._submitter.check(await self._submitter.submit(command, context))
+        if not result.lease:
+            raise InvalidCommand("the session has already used this number for another write")
         header = self._submitter.header(result.revision)
         return wire.LeaseResponse(header=header, id=int(result.lease, 16), ttl=ttl_s)
 

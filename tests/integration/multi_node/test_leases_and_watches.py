@@ -5,6 +5,7 @@ import time
 import grpc
 import pytest
 
+from node._multi import kv_names
 from node.wire import _kv_pb2 as kv
 from node.wire import _kv_streams_pb2 as wire
 from node.wire import control_pb2 as control
@@ -236,3 +237,16 @@ def test_watch_that_would_skip_changes_after_a_restart_ends_as_compacted(tmp_pat
         else:
             assert (reply.canceled, reply.compact_revision, len(reply.events)) == (True, 5, 0)
             assert_safe(made)
+
+
+def test_grant_that_reuses_the_number_of_another_write_is_refused(tmp_path):
+    """The session returns that write's result, which names no lease."""
+    metadata = (kv_names.SESSION_KEY, "alice"), (kv_names.NUMBER_KEY, "1")
+    put, grant = kv.PutRequest(key=b"k"), wire.LeaseGrantRequest(ttl=60)
+    with multi_cluster(tmp_path, 1) as made:
+        node = made["n1"].start()
+        with grpc.insecure_channel(node.address) as channel:
+            channel.unary_unary(kv_names.PUT)(put.SerializeToString(), 30, metadata)
+            with pytest.raises(grpc.RpcError) as raised:
+                channel.unary_unary(kv_names.LEASE_GRANT)(grant.SerializeToString(), 30, metadata)
+    assert raised.value.code() is Code.INVALID_ARGUMENT
