@@ -21,7 +21,7 @@ from paxos.lab._multi.kv_interface import KvReply
 OPERATIONS: Final = ("txn", "lease", "watch")
 
 _KEYS: Final = (b"lock/a", b"lock/b", b"lock/\xff")
-_ALL_KEYS: Final = {"key": b"lock/", "range_end": b"lock0"}
+_FIRST, _END = b"lock/", b"lock0"
 _TTL_S: Final = 2
 _REJECTIONS: Final = frozenset({grpc.StatusCode.INVALID_ARGUMENT, grpc.StatusCode.UNIMPLEMENTED})
 
@@ -54,8 +54,8 @@ class LockRequest:
         request = kv.TxnRequest()
         request.compare.add(key=key, target=kv.Compare.VERSION, result=kv.Compare.LESS, version=2)
         request.success.add(request_put=kv.PutRequest(key=key, value=value))
-        request.success.add(request_range=kv.RangeRequest(**_ALL_KEYS))
-        request.failure.add(request_delete_range=kv.DeleteRangeRequest(**_ALL_KEYS))
+        request.success.add(request_range=kv.RangeRequest(key=_FIRST, range_end=_END))
+        request.failure.add(request_delete_range=kv.DeleteRangeRequest(key=_FIRST, range_end=_END))
         reply = self._call(kv_names.TXN, request, kv.TxnResponse)
         if reply.succeeded:
             found = {one.key: one.value for one in reply.responses[1].response_range.kvs}

@@ -165,6 +165,12 @@ class MultiNode(Node):
                 assert not broken, (
                     f"{self.name} broke an invariant on {given!s:.200}: {'; '.join(broken)}"
                 )
+                waiting = [
+                    one for one in self.replica.clients.waiting.values() if one.op != "expire"
+                ]
+                assert self._inputs or len(waiting) <= len(self._open_calls), (
+                    f"{self.name} keeps a command for which no client waits"
+                )
             self._log_input(given, done, cause)
             if isinstance(given, effects.Received):
                 kind, slot = KINDS[type(given.message)], given.message.slot

@@ -15,6 +15,7 @@ from paxos.simulator._multi import moves
 from paxos.simulator._multi.clients import Clients
 from paxos.simulator._multi.disk_changes import DiskChanges
 from paxos.simulator._multi.moves import MultiPlan, Role, Target
+from paxos.simulator._multi.node import MultiNode, Packet
 from paxos.simulator._multi.sentences import describe_fault, describe_stall
 from paxos.simulator._multi.stalls import Stalls
 from paxos.simulator._multi.virtual import MultiVirtualWorld
@@ -22,8 +23,8 @@ from paxos.simulator._multi.watchers import Watchers
 from paxos.simulator._multi.world import MultiWorld
 from paxos.simulator.parts import Parts
 
-PLAN_EVENT_COUNT: Final = 100_000
-"""The event limit for the moves of a plan. Correct nodes log a few thousand."""
+MAX_EVENT_COUNT: Final = 200_000
+"""The event limit of a whole run. Correct nodes log a few thousand."""
 
 _START_NS: Final = 1_000 * MS
 _END_NS: Final = 100 * MS
@@ -48,6 +49,7 @@ class PlanRun:
             conditions=plan.conditions,
         )
         self.stalls = Stalls(world)
+        world.intercept = self._intercept
         self.clients = Clients(world, self.note)
         self.watchers = Watchers(world, self.note)
         self.steps: list[tuple[int, str]] = []
@@ -64,7 +66,7 @@ class PlanRun:
 
     def perform(self) -> None:
         """Start the nodes, and perform the plan's moves."""
-        self.run_until(lambda: False, _START_NS, PLAN_EVENT_COUNT)
+        self.run_until(lambda: False, _START_NS, MAX_EVENT_COUNT)
         for move in self.plan.commands:
             self.wait(move.after_us * 1_000)
             self._perform(move.action)
@@ -75,7 +77,7 @@ class PlanRun:
         """Let virtual time pass."""
         world, until_ns = self.world, self.world.now_ns + duration_ns
         while world.advance(until_ns):
-            assert world.line_count < PLAN_EVENT_COUNT, "the nodes flood the network"
+            pass
 
     def run_until(self, is_done: Callable[[], bool], limit_ns: int, event_count: int) -> bool:
         """Run until a condition holds, within limits of time and events. Return whether it does."""
@@ -85,6 +87,11 @@ class PlanRun:
             if world.line_count >= most_count or not self._virtual.go_on(until_ns):
                 return False
         return True
+
+    def _intercept(self, receiver: MultiNode, packet: Packet, message_id: str) -> bool:
+        # Every wait has a limit in virtual time, but messages that multiply never let it pass.
+        assert self.world.line_count < MAX_EVENT_COUNT, "the nodes flood the network"
+        return self.stalls.intercept(receiver, packet, message_id)
 
     def close(self, problem: str) -> list[Line]:
         """End the run, free the simulation, and return the complete event log."""
@@ -158,7 +165,7 @@ class PlanRun:
             case moves.BeginReplacement(at, timeout_ms):
                 self.replace(node_name(self._select(at)), timeout_ms)
             case moves.AwaitReplacements(limit_ms):
-                self.run_until(lambda: not self.disks.is_replacing, limit_ms * MS, PLAN_EVENT_COUNT)
+                self.run_until(lambda: not self.disks.is_replacing, limit_ms * MS, MAX_EVENT_COUNT)
             case moves.InterruptReplacements():
                 if self.disks.interrupt():
                     self.note("interrupt the replacements in progress")

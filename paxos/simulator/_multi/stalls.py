@@ -60,7 +60,6 @@ class Stalls:
         self._world = world
         self._active: dict[str, _ActiveStall] = {}
         self.counts: Counter[str] = Counter()
-        world.intercept = self._intercept
 
     def begin(
         self, stall: Stall, source: NodeId | None, to: NodeId | None, side: frozenset[NodeId]
@@ -101,7 +100,8 @@ class Stalls:
                 active.kept.clear()
             self.deliver(name, None)
 
-    def _intercept(self, receiver: MultiNode, packet: Packet, message_id: str) -> bool:
+    def intercept(self, receiver: MultiNode, packet: Packet, message_id: str) -> bool:
+        """Take a message that is about to arrive, and return whether it is kept or lost."""
         world = self._world
         for active in self._active.values():
             stall = active.stall
@@ -136,7 +136,7 @@ class Stalls:
             self._hand_over(old)
 
     def _arrive(self, stalled: _Stalled) -> None:
-        if not self._intercept(stalled.receiver, stalled.packet, stalled.message_id):
+        if not self.intercept(stalled.receiver, stalled.packet, stalled.message_id):
             self._hand_over(stalled)
 
     def _hand_over(self, stalled: _Stalled) -> None:

@@ -16,6 +16,8 @@ _KEY_BYTES: Final = 1024
 _VALUE_BYTES: Final = 32 * 1024
 _LARGEST_NUMBER: Final = 2**62
 
+_LARGEST_COMPARISON: Final = (("compare", "version"), ("expected", _LARGEST_NUMBER))
+
 _OPS: Final = ("put", "cas", "cas", "delete", "get", "get", "get", "range")
 _KEYS: Final = ("abc", "abc", ("é", "z", "\U0001f600", "\uffee"), ("a", "a\x00", 'a"/\\', "a/b"))
 _FILLERS: Final = ("x", "é", "\U0001f600", '"', "\x01", "\u2028")
@@ -102,6 +104,8 @@ class Workload:
         if self.locks is not None and op in LOCK_OPS:
             fields = tuple((self.locks.arguments(op) | arguments).items())
             return replace(request, key="", arguments=fields, is_external=True)
+        if self._has_largest and request.compare == "version":
+            return replace(request, compare=None, arguments=_LARGEST_COMPARISON)
         if op == "range":
             # A `command_invoked` event cannot describe a range, so only external clients send one.
             return replace(request, end=chance.among((None, *self._keys)), is_external=True)

@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 
 from paxos._multi import commands, recorder
+from paxos._multi.calls import Calls
 from paxos._multi.clients import Clients
 from paxos._multi.context import Context
 from paxos._multi.leader import Leader
@@ -32,6 +33,9 @@ CATCHES = [
     ("checkpoint-drops-tail", {"R6"}),
     ("new-disk-votes", {"R1", "R2"}),
     ("past-the-stop", {"L1", "R1"}),
+    ("expire-ignores-renewal", {"L2", "L3"}),
+    ("expire-without-log", {"L2"}),
+    ("watch-skips-gap", {"L6"}),
 ]
 SEEDS = range(1, 60)
 
@@ -106,6 +110,18 @@ class TestPlantedMistakes:
             Store, "client_session_count", property(lambda _: 0, lambda *_: None), raising=False
         )
         assert find(SEEDS).rule in {"L2", "L3"}
+
+    def test_a_command_that_outlives_its_call_is_found(self, monkeypatch):
+        """Otherwise a node without a majority would collect commands without a limit."""
+        cancel = Calls.cancel
+        monkeypatch.setattr(Calls, "cancel", lambda *arguments: cancel(*arguments) and False)
+        assert "no client waits" in find(SEEDS).problem
+
+    def test_messages_that_multiply_are_found(self, monkeypatch):
+        send = Context.send
+        monkeypatch.setattr(Context, "send", lambda *given: [send(*given) for _ in range(3)])
+        monkeypatch.setattr("paxos.simulator._multi.run.MAX_EVENT_COUNT", 3_000)
+        assert "flood" in find(SEEDS).problem
 
     def test_a_log_that_is_never_compacted_is_found(self, monkeypatch):
         monkeypatch.setattr(Learner, "is_checkpoint_due", lambda _self: False)
