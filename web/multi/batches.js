@@ -57,7 +57,7 @@ export function batchIndex(batches, value, listed) {
   return index;
 }
 
-/** The index of the grey that a no-op has. Higher indexes are for slots with more batches than the palette has colours. */
+/** The index of the grey of a no-op, a renewal or a pulse. Higher indexes are for slots with more batches than the palette has colours. */
 export const NO_OP_COLOUR = VALUE_COLOURS.length;
 
 /** Return the colour with this index. Beyond the palette, the golden angle keeps the hues apart. @param {number} index */
@@ -72,7 +72,7 @@ export function batchStyles(batches) {
   colours.add([...batches.map(({ name }) => name).filter((name) => name !== words.noOp), words.noOp]);
   return new Map(
     [...colours.styles].map(([key, style], rank) => {
-      const index = style.text === words.noOp ? NO_OP_COLOUR : rank < NO_OP_COLOUR ? style.index : rank + 1;
+      const index = style.text === words.noOp || (batches.length === 1 && batches[0].isUpkeep) ? NO_OP_COLOUR : rank < NO_OP_COLOUR ? style.index : rank + 1;
       return [key, { ...style, index, colour: colourAt(index) }];
     }),
   );

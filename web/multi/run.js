@@ -330,7 +330,7 @@ export class SlotView {
     const size = Number.isInteger(slots) && Number.isInteger(operations) ? [words.checked(slots, operations)] : [];
     const counts = Object.entries(words.counts).flatMap(([key, name]) => {
       const count = this.run.verdict?.[key];
-      return Number.isInteger(count) ? [`${name}: ${count.toLocaleString("en")}.`] : [];
+      return Number.isInteger(count) && count > 0 ? [`${name}: ${count.toLocaleString("en")}.`] : [];
     });
     return [...size.map((text) => [text, ...counts].join(" ")), ...list(not_checked).map((one) => words.notChecked(list(one?.rules).join(", "), String(one?.reason)))];
   }
