@@ -383,7 +383,7 @@ _LAZY_COMMANDS: Final = {
         "compose": "Regenerate the Docker Compose file.",
     },
     "cli.commands.runs": {"runs_command": "List recorded runs, newest first, or delete old ones."},
-    "cli.commands.trial": {"try_command": "Test your own acceptor or node, in any language."},
+    "cli.commands.trial": {"try_command": "Test your own Paxos node or key-value store."},
     "cli.commands.new": {"new_command": "Create a scenario file from a template."},
     "web.assets.pyodide": {"pyodide_command": "Download Pyodide for the web sandbox (needs npm)."},
     "cli.commands.whatif": {

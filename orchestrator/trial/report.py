@@ -107,8 +107,8 @@ class Report:
     """The results of all parts of a trial.
 
     Attributes:
-        judged_as: what the program was tested as: ``acceptor``, ``node`` or ``class``. It is
-            ``nothing`` if the program never answered.
+        judged_as: what the program was tested as: ``acceptor``, ``node``, ``class`` or ``kv``.
+            It is ``nothing`` if the program never answered.
         results: the result of each part, by name. Grading scripts may rely on these names.
         required: the parts that must pass for the trial to pass.
         restarts: false if ``--no-restarts`` was given, so that durability was not checked.

@@ -2,18 +2,20 @@
 
 import contextlib
 import json
+import random
 import shutil
 import sys
 import time
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from pathlib import Path
-from typing import Final
+from typing import Final, NoReturn
 
 import click
 
 from orchestrator.cli.options import JSON
 from orchestrator.trial import _crashes, _output, runner
+from orchestrator.trial._kv import parts as kv_parts
 from orchestrator.trial.acceptor import _silence
 from orchestrator.trial.acceptor import checks as acceptor
 from orchestrator.trial.classes import launcher as classes
@@ -56,11 +58,26 @@ class _DashAwareCommand(click.Command):
 @click.command("try", cls=_DashAwareCommand)
 @click.argument("words", nargs=-1, metavar="FILE.py | -- COMMAND...")
 @click.option(
+    "--kv",
+    is_flag=True,
+    help="Test a replicated key-value store that speaks Maelstrom's lin-kv protocol on stdin and "
+    "stdout.",
+)
+@click.option(
+    "--nodes", type=click.Choice(["3", "5", "7", "9"]), help="With --kv: cluster size. Default: 3."
+)
+@click.option(
+    "--seed",
+    type=click.IntRange(min=0),
+    metavar="N",
+    help="With --kv: fixes the choice of faults, but not their timing. Default: random.",
+)
+@click.option(
     "--time",
     "time_s",
     type=click.IntRange(1, 86_400),
     metavar="SECONDS",
-    help="Total time limit. Default: about 30 for an acceptor, 90 for a node.",
+    help="Total time limit. Default: about 30 for an acceptor, 90 for a node, 180 with --kv.",
 )
 @click.option(
     "--only",
@@ -110,16 +127,20 @@ def try_command(
     *,
     as_json: bool,
     no_restarts: bool = False,
+    kv: bool = False,
+    nodes: str | None = None,
+    seed: int | None = None,
 ) -> None:
-    """Test your own acceptor or node, in any language.
+    """Test your own Paxos node or key-value store.
 
     \b
     paxos-lab try -- python my_acceptor.py
     paxos-lab try my_classes.py   (subclasses of Acceptor, Proposer or Learner)
+    paxos-lab try --kv -- ./node  (a program for Maelstrom's lin-kv workload)
 
-    Your program runs with your permissions, without a sandbox.
+    Your program can be in any language. It runs with your permissions, without a sandbox.
 
-    See docs/how-to/test-your-implementation.md.
+    See docs/how-to/test-your-implementation.md and test-your-store.md.
 
     \b
     Exit codes: 0 all parts passed, except any that could not be run
@@ -127,6 +148,13 @@ def try_command(
                 2 usage error, or the program did not start or crashed
                 3 no verdict, for example after a timeout
     """  # noqa: D301 - \b tells click not to rewrap a paragraph
+    if not kv and (nodes or seed is not None):
+        raise click.UsageError("--nodes and --seed need --kv.")
+    if kv and (skeleton or image is not None or not words):
+        raise click.UsageError(
+            "--kv takes a command, and neither --image nor --skeleton. For example: "
+            "paxos-lab try --kv -- python3 node.py"
+        )
     if skeleton:
         if any((words, time_s, only, require, junit, image, as_json, no_restarts)):
             raise click.UsageError("--skeleton only writes files; remove the other arguments.")
@@ -146,16 +174,24 @@ def try_command(
         # Empty the report file before the tests start. An unwritable path then fails immediately,
         # and an interrupted run does not leave an old report that looks like its result.
         junit.write_bytes(b"")
-    file = None if image else _file_of_classes(words)
+    file = None if image or kv else _file_of_classes(words)
     if file and no_restarts:
         raise click.UsageError(
             "--no-restarts cannot be used with a file of Python classes, because they run inside "
             "Paxos Lab's nodes, which always have disks. Remove --no-restarts."
         )
-    names = classes.PARTS if file else [part.name for part in PARTS]
+    names = classes.PARTS if file else [*kv_parts.PLANS] if kv else [part.name for part in PARTS]
     required = frozenset(_select_parts(names, require))
     selected = _select_parts(names, (*only, *require)) if only else names
     say: Callable[[str], None] = (lambda _: None) if as_json else click.echo
+    if kv:
+        report = Report("kv", {}, required, restarts=not no_restarts)
+        seed = random.randrange(1_000_000) if seed is None else seed  # noqa: S311
+        store = kv_parts.StoreTrial(words, int(nodes or 3), seed, time_s)
+        say(f"Testing a key-value store on {nodes or 3} nodes, with --seed {seed}.\n")
+        with interruptible():
+            _collect(report, store.play(selected, restarts=report.restarts), say)
+        _finish(replace(report, required=required | store.inconclusive), junit, as_json=as_json)
     with interruptible(), contextlib.ExitStack() as held:
         rows: Rows
         if file:
@@ -169,6 +205,11 @@ def try_command(
             judged_as, rows = _test_program(program, parts, time_s, say, restarts=not no_restarts)
         report = Report(judged_as, {}, required, restarts=not no_restarts)
         _collect(report, rows, say)
+    _finish(report, junit, as_json=as_json)
+
+
+def _finish(report: Report, junit: Path | None, *, as_json: bool) -> NoReturn:
+    """Write the reports, and exit with the trial's code."""
     if junit:
         junit.write_bytes(report.as_junit(WIDTH))
     click.echo(json.dumps(report.as_json(), indent=2) if as_json else report.ending(text_width()))

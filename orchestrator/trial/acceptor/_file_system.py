@@ -10,7 +10,7 @@
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
-from typing import Final
+from typing import Final, Self
 
 FILE_LIMIT_BYTES: Final = 128 << 20
 
@@ -68,6 +68,15 @@ class FileSystem:
         self._entries: dict[_Entry, Inode | None] = {}
         # For each entry with an unsynced change, the inode that it still refers to on disk.
         self._on_disk: dict[_Entry, Inode | None] = {}
+
+    @classmethod
+    def holding(cls, folder: str, image: Image) -> Self:
+        """Return a file system with durable files below a directory."""
+        disk = cls()
+        for name, content in image.items():
+            disk.create(f"{folder}/{name}", is_directory=content is None).write(0, content or b"")
+        disk.sync_all()
+        return disk
 
     def find(self, path: str) -> Inode:
         """Return the file or directory at a path."""

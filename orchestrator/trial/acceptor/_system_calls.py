@@ -27,6 +27,8 @@ TRACED: Final = frozenset(
         *("io_submit", "io_uring_setup"),
     )
 )
+STDOUT_PIPE: Final = "paxos-lab-stdout.pipe"
+"""The name of the pipe through which a program sends messages if it uses no sockets."""
 
 _STRING: Final = re.compile(r'"((?:[^"\\]++|\\.)*+)"')
 _TARGET: Final = re.compile(r"(?<=\w)<(?!<)((?:[^>\\]++|\\.)*+)>")
@@ -49,9 +51,11 @@ class Call:
 
     @property
     def is_send(self) -> bool:
-        """Whether it writes to a socket."""
+        """Whether it writes to a socket, or to the pipe that takes its place."""
         targets = (_target(one) for one in self.arguments if one[0].isdigit())
-        return self.name in _SENDS and any(one.startswith("socket:") for one in targets)
+        return self.name in _SENDS and any(
+            one.startswith("socket:") or one.endswith(f"/{STDOUT_PIPE}") for one in targets
+        )
 
 
 def parse(trace: str) -> list[Call]:
@@ -114,6 +118,8 @@ class _Process:
 class Replay:
     """The effect of a program's calls. ``directory`` is its first working directory.
 
+    ``disk`` has the files that exist when the program starts. By default, there are none.
+
     Attributes:
         in_doubt: the paths that an interrupted call may or may not have changed.
 
@@ -121,8 +127,10 @@ class Replay:
         Unobservable: the calls do not show what the program wrote.
     """
 
-    def __init__(self, calls: Iterable[Call], directory: str) -> None:
-        self.disk = FileSystem()
+    def __init__(
+        self, calls: Iterable[Call], directory: str, disk: FileSystem | None = None
+    ) -> None:
+        self.disk = disk or FileSystem()
         self.in_doubt: set[str] = set()
         self._shared: set[Inode] = set()
         self._threads: dict[int, _Process] = {}

@@ -13,7 +13,12 @@ from pathlib import Path
 from typing import Final
 
 from orchestrator.trial.acceptor import power_loss
-from orchestrator.trial.acceptor._file_system import FILE_LIMIT_BYTES, Image, Unobservable
+from orchestrator.trial.acceptor._file_system import (
+    FILE_LIMIT_BYTES,
+    FileSystem,
+    Image,
+    Unobservable,
+)
 from orchestrator.trial.acceptor._system_calls import READS, TRACED, Replay, parse
 
 _TRACE_LIMIT_BYTES: Final = 64 << 20
@@ -21,7 +26,7 @@ _STRING_LIMIT_BYTES: Final = 16 << 20
 
 
 def tracing(folder: Path) -> list[str]:
-    """Return a command prefix that records a program's calls. Its ``folder`` must be empty."""
+    """Return a command prefix that records a program's calls. ``folder`` holds its state."""
     return [
         *("strace", "-f", "-y", "-qq", "--seccomp-bpf", "--signal=none"),
         *("-s", str(_STRING_LIMIT_BYTES), "-o", str(_trace_of(folder))),
@@ -55,12 +60,18 @@ def why_it_stopped(folder: Path) -> str:
     return "the program did not work under strace"
 
 
-def lose(folder: Path) -> list[str]:
+def lose(
+    folder: Path, *, directory: Path | None = None, existing: Image | None = None
+) -> list[str]:
     """Undo the killed program's unsynced changes, and return the names of the affected files.
 
     The simulated power loss happens at the program's last write to a socket. That write is the
     reply or something later, so every sync before the reply counts. A sync after that write does
     not count, even if it finished before the program was killed.
+
+    Args:
+        directory: the working directory in which the program started, if it is not ours.
+        existing: the :func:`contents` of ``folder`` when the program started, if it was not empty.
 
     Raises:
         Unobservable: the trace does not explain the files' content. No file is changed then.
@@ -69,10 +80,17 @@ def lose(folder: Path) -> list[str]:
     if trace.stat().st_size > _TRACE_LIMIT_BYTES:
         raise Unobservable(f"the program's trace is larger than {_TRACE_LIMIT_BYTES >> 20} MiB")
     calls = parse(trace.read_text("latin-1"))
-    real = _read(folder)
-    _compare(Replay(calls, str(Path.cwd())), folder, real)
+    real = contents(folder)
+    if all(content is None for content in real.values()):
+        raise Unobservable("the program wrote no file in PAXOS_STATE_DIR")
+
+    def replay(end: int) -> Replay:
+        disk = FileSystem.holding(str(folder), existing or {})
+        return Replay(calls[:end], str(directory or Path.cwd()), disk)
+
+    _compare(replay(len(calls)), folder, real)
     end = max((n for n, call in enumerate(calls) if call.is_send), default=len(calls))
-    disk = Replay(calls[:end], str(Path.cwd())).disk
+    disk = replay(end).disk
     left = disk.after_power_loss(str(folder))
     _restore(folder, real, left)
     return sorted(
@@ -87,14 +105,18 @@ def _trace_of(folder: Path) -> Path:
     return folder.with_name("trace")
 
 
-def _read(folder: Path) -> Image:
+def contents(folder: Path) -> Image:
+    """Read the files and directories below a directory.
+
+    Raises:
+        Unobservable: they are too large, or include a symbolic link.
+    """
     found: Image = {}
     for place, directories, names in os.walk(folder):
         if any(Path(place, name).is_symlink() for name in (*directories, *names)):
             raise Unobservable("the state directory contains a symbolic link")
         found |= {str(Path(place, name).relative_to(folder)): None for name in directories}
-    if not (files := power_loss.files(folder)):
-        raise Unobservable("the program wrote no file in PAXOS_STATE_DIR")
+    files = power_loss.files(folder)
     if sum(path.stat().st_size for path in files) > FILE_LIMIT_BYTES:
         raise Unobservable(f"the state directory is larger than {FILE_LIMIT_BYTES >> 20} MiB")
     return found | {str(path.relative_to(folder)): path.read_bytes() for path in files}

@@ -1,0 +1,214 @@
+"""A running cluster of the store under test, with the loop that routes its messages.
+
+Everything happens on one thread: messages move only while :meth:`Cluster.run` is being called.
+"""
+
+import contextlib
+import itertools
+import random
+import select
+import time
+from collections import deque
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, field
+from typing import Final
+
+from orchestrator.trial._kv.clients import Clients
+from orchestrator.trial._kv.network import Network, Packet
+from orchestrator.trial._kv.node import Node
+from orchestrator.trial._kv.protocol import Message, ProtocolError, encode, quoted
+from orchestrator.trial.targets.base import Trouble
+from orchestrator.trial.targets.process import LocalProgram
+from orchestrator.utils.signals import undisturbed
+from paxos.checker._registers.history import Fault, Function
+
+JOURNAL_LIMIT_BYTES: Final = 16 << 20
+NOISE_LIMIT_COUNT: Final = 10_000
+"""By how many the lines that nobody waits for may outnumber a node's other lines."""
+_SERVICES: Final = ("lin-kv", "seq-kv", "lww-kv", "lin-tso")
+_REQUESTS_PER_S: Final = 40
+_FUNCTIONS: Final[tuple[Function, ...]] = ("read", "read", "write", "cas")
+_TURN_LIMIT_S: Final = 0.01
+_WATCH_EVERY_S: Final = 0.5
+
+
+@dataclass
+class Workload:
+    """The random requests that the clients send all the time.
+
+    Attributes:
+        keys: the keys in use.
+        read_only: the nodes that get only reads.
+        diverted_to: if set, the key that gets all writes, so that none hides a lost value.
+    """
+
+    keys: list[int] = field(default_factory=list)
+    read_only: Sequence[str] = ()
+    diverted_to: int | None = None
+
+
+class Journal:
+    """The most recent messages, each with its time and with what happened to it."""
+
+    def __init__(self) -> None:
+        self._lines: deque[bytes] = deque()
+        self._size_bytes = self._dropped_count = 0
+
+    def add(self, now: float, sender: str, event: str, line: bytes) -> None:
+        """Record a message."""
+        self._lines.append(f"{now:9.4f} {sender:<6} {event:<9} ".encode() + line)
+        self._size_bytes += len(self._lines[-1])
+        while self._size_bytes > JOURNAL_LIMIT_BYTES:
+            self._size_bytes -= len(self._lines.popleft())
+            self._dropped_count += 1
+
+    def read(self) -> bytes:
+        """Return the messages as lines of text."""
+        gap = f"[{self._dropped_count:,} messages omitted]\n" if self._dropped_count else ""
+        return b"".join([gap.encode(), *self._lines])
+
+
+class Cluster(contextlib.ExitStack):
+    """The nodes, their network and their clients. Leaving the context kills the nodes.
+
+    Attributes:
+        traced: whether nodes start under ``strace``, so that they can lose power.
+    """
+
+    def __init__(self, node_count: int, seed: int, *, traced: bool = False) -> None:
+        super().__init__()
+        self.names = [f"n{index}" for index in range(node_count)]
+        self.nodes: dict[str, Node] = {}
+        self.traced = traced
+        self._rng = random.Random(seed)  # noqa: S311
+        self._numbers = itertools.count(1)
+        self.network = Network(node_count, self._rng)
+        self.clients = Clients(self._numbers)
+        self.workload = Workload()
+        self.journal = Journal()
+        self.faults: list[Fault] = []
+        self._noise_counts = dict.fromkeys(self.names, 0)
+        self._began_ns = time.monotonic_ns()
+        self._next_request = self._next_watch = 0.0
+
+    def now_ns(self) -> int:
+        """Return the nanoseconds since the cluster was created."""
+        return time.monotonic_ns() - self._began_ns
+
+    def now(self) -> float:
+        """Return the seconds since the cluster was created."""
+        return self.now_ns() / 1e9
+
+    def note(self, text: str, *, is_repair: bool = False) -> None:
+        """Record a fault, or the repair of all faults."""
+        self.faults.append(Fault(self.now_ns(), text, is_repair))
+
+    def create(self, program: LocalProgram) -> None:
+        """Create the nodes with empty disks, without starting them."""
+        for name in self.names:
+            with undisturbed():
+                node = Node(program, name, self._numbers)
+                self.nodes[name] = self.enter_context(contextlib.closing(node))
+
+    def start(self, name: str) -> None:
+        """Start or restart a node, without waiting for it."""
+        number = next(self._numbers)
+        body = {"type": "init", "msg_id": number, "node_id": name, "node_ids": self.names}
+        init = encode({"src": "c0", "dest": name, "body": body}, number)
+        self.journal.add(self.now(), "client", "request", init)
+        self.nodes[name].start(init, traced=self.traced)
+
+    def request(self, name: str, function: Function, key: int) -> None:
+        """Send a client's request to a node, unless the node is down or still starting."""
+        if self.nodes[name].is_ready:
+            message = self.clients.request(name, function, key, self.now_ns())
+            line = encode(message, next(self._numbers))
+            self.journal.add(self.now(), "client", "request", line)
+            self.nodes[name].send(line)
+
+    def run(self, limit_s: float, until: Callable[[], bool] = lambda: False) -> bool:
+        """Route messages until a condition holds or the time is over, and return which it was.
+
+        Raises:
+            Trouble: a node exited or broke the protocol.
+        """
+        end = self.now() + limit_s
+        while not until():
+            if self.now() >= end:
+                return False
+            self._turn()
+        return True
+
+    def _turn(self) -> None:
+        running = {node.stdout: node for node in self.nodes.values() if node.is_running}
+        if self.workload.keys and self.now() >= self._next_request:
+            self._next_request = self.now() + self._rng.uniform(0, 2 / _REQUESTS_PER_S)
+            self._random_request()
+        for packet, arrives in self.network.due(self.now()):
+            dest = self.nodes[packet.dest]
+            event = "delivered" if arrives and dest.is_running else "lost"
+            self.journal.add(self.now(), packet.sender, event, packet.line)
+            if arrives:
+                dest.send(packet.line)
+        for node in running.values():
+            node.flush()
+        wait_s = max(0, min(_TURN_LIMIT_S, self.network.next_arrival() - self.now()))
+        for descriptor in select.select(list(running), [], [], wait_s)[0]:
+            self._receive(running[descriptor])
+        if self.now() >= self._next_watch:
+            self.watch()
+
+    def watch(self) -> None:
+        """Raise ``Trouble`` if a node has exited by itself."""
+        for node in self.nodes.values():
+            if not node.is_running:
+                continue
+            node.unread_s()
+            if why := node.process.ended():
+                self._receive(node)
+                when = "" if node.is_ready else " before it answered init"
+                last = f" Last fault or repair: {self.faults[-1].text}." if self.faults else ""
+                raise Trouble(f"{node.name} {why}{when}.{last}", node.process.output())
+        self._next_watch = self.now() + _WATCH_EVERY_S
+
+    def _random_request(self) -> None:
+        load, name = self.workload, self._rng.choice(self.names)
+        function = "read" if name in load.read_only else self._rng.choice(_FUNCTIONS)
+        diverted_to = None if function == "read" else load.diverted_to
+        self.request(name, function, diverted_to or self._rng.choice(load.keys))
+
+    def _receive(self, node: Node) -> None:
+        with _blaming(node):
+            for message in node.receive():
+                self._noise_counts[node.name] += -1 if self._route(node, message) else 1
+            if self._noise_counts[node.name] + node.reader.blank_count > NOISE_LIMIT_COUNT:
+                raise ProtocolError(
+                    f"floods its output: it printed over {NOISE_LIMIT_COUNT:,} blank lines or "
+                    "messages that are neither for a node nor a reply to an open request."
+                )
+
+    def _route(self, sender: Node, message: Message) -> bool:
+        """Pass a message on, and return whether it has a recipient."""
+        if isinstance(message.dest, str) and message.dest in self.nodes:
+            self.network.send(Packet(sender.name, message.dest, message.line), self.now())
+            return True
+        self.journal.add(self.now(), sender.name, "reply", message.line)
+        if message.dest in _SERVICES:
+            raise ProtocolError(
+                f"sent a message to Maelstrom's built-in {message.dest} service. Paxos Lab has no "
+                "such services: it tests programs that replicate the data themselves."
+            )
+        if message.dest == "c0" and not sender.is_ready:
+            if message.body.get("type") != "init_ok":
+                raise ProtocolError(f"answered init with `{quoted(str(message.body))}`.")
+            sender.is_ready = True
+            return True
+        return self.clients.on_reply(message.dest, message.body, self.now_ns())
+
+
+@contextlib.contextmanager
+def _blaming(node: Node) -> Iterator[None]:
+    try:
+        yield
+    except ProtocolError as error:
+        raise Trouble(f"{node.name} {error}", node.process.output()) from None
