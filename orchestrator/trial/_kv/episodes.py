@@ -14,7 +14,8 @@ from orchestrator.trial._kv.cluster import Cluster, Workload
 from paxos.checker._registers import History, Operation, check_history
 
 ANSWER_LIMIT_S: Final = 20.0
-"""The longest wait for a node to start, or for the store to answer a request."""
+"""The longest wait for the store to serve a request."""
+_START_LIMIT_S: Final = 30.0
 _STUCK_AFTER_S: Final = 1.0
 _CHECK_EVERY_S: Final = 1.0
 _SETTLE_S: Final = 0.3
@@ -234,7 +235,7 @@ class Episodes:
             self._cluster.start(name)
         nodes = self._cluster.nodes.values()
         try:
-            self._await(lambda: all(node.is_ready for node in nodes), "")
+            self._await(lambda: all(node.is_ready for node in nodes), "", _START_LIMIT_S)
         except Silence:
             late = next(node for node in nodes if not node.is_ready)
             if late.unread_s():
@@ -262,13 +263,13 @@ class Episodes:
         def is_wanted(one: Operation) -> bool:
             return one.f == "read" and one.has_seen and one.node not in but
 
-        self._await(self._succeeded(is_wanted), f"no read succeeded {when}")
+        self._await(self._succeeded(is_wanted), f"no read succeeded {when}", ANSWER_LIMIT_S)
 
     def _await_write(self, when: str, but: Sequence[str] = ()) -> None:
         def is_wanted(one: Operation) -> bool:
             return one.may_write and one.node not in but
 
-        self._await(self._succeeded(is_wanted), f"no write succeeded {when}")
+        self._await(self._succeeded(is_wanted), f"no write succeeded {when}", ANSWER_LIMIT_S)
 
     def _succeeded(self, is_wanted: Callable[[Operation], bool]) -> Callable[[], bool]:
         """Return a test for whether a wanted request was sent and answered after this call."""
@@ -290,9 +291,9 @@ class Episodes:
         if check_history(History([one for one in clients.operations if one.key in keys])).violation:
             raise Violated
 
-    def _await(self, condition: Callable[[], bool], what: str) -> None:
+    def _await(self, condition: Callable[[], bool], what: str, limit_s: float) -> None:
         cluster = self._cluster
-        limit_s = max(0, min(ANSWER_LIMIT_S, self._deadline - time.monotonic()))
+        limit_s = max(0, min(limit_s, self._deadline - time.monotonic()))
         cluster.clients.last_error = ""
         end = cluster.now() + limit_s
         while (left_s := end - cluster.now()) > 0:

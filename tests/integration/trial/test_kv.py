@@ -1,0 +1,260 @@
+"""`paxos-lab try --kv` on the example stores, and on programs that misbehave."""
+
+import json
+import os
+import signal
+import subprocess
+import sys
+import time
+from pathlib import Path
+from xml.etree import ElementTree as ET
+
+import pytest
+from click.testing import CliRunner
+
+from orchestrator.cli.commands.trial import try_command
+from orchestrator.trial import runner
+from orchestrator.trial._kv import episodes, parts
+from orchestrator.trial.acceptor import _traced_power
+from paxos.checker._registers import Result
+from tests.support.trial.programs import EXAMPLES, HERE
+from tests.support.web.nodejs import node_path
+
+EXAMPLE = [sys.executable, str(EXAMPLES / "lin_kv_node.py")]
+FAULTY = [sys.executable, "-S", str(HERE / "faulty_store.py")]
+PAXOS_LAB = [sys.executable, "-m", "orchestrator"]
+
+
+@pytest.fixture(autouse=True)
+def _home(tmp_path, monkeypatch):
+    monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
+    monkeypatch.setenv("PIDS", str(tmp_path / "pids"))
+
+
+@pytest.fixture
+def _no_repeats(monkeypatch):
+    """Run each episode once, with a generous time limit."""
+    monkeypatch.setattr(runner.Trial, "has_time", lambda _: False)
+
+
+@pytest.fixture
+def _short_waits(monkeypatch):
+    """Give up on a silent store soon, but let its nodes take their time to start."""
+    monkeypatch.setattr(episodes, "ANSWER_LIMIT_S", 2.0)
+
+
+def _try(*words):
+    return CliRunner().invoke(
+        try_command, ["--kv", "--seed=1", *map(str, words)], catch_exceptions=False
+    )
+
+
+def _report(*words):
+    return json.loads(_try("--json", *words).stdout)
+
+
+def _outcomes(report):
+    return {part["name"]: part["outcome"] for part in report["parts"]}
+
+
+def _javascript(*words):
+    return [node_path(), EXAMPLES / "lin_kv_node.js", *words]
+
+
+def _patched_example(folder, patch):
+    """Return the command for the example, with a statement that runs before it."""
+    program = folder / "patched.py"
+    program.write_text(
+        f"import os, runpy, tempfile\n{patch}\nrunpy.run_path({EXAMPLE[1]!r}, run_name='__main__')"
+    )
+    return [sys.executable, program]
+
+
+def _pids(folder):
+    path = folder / "pids"
+    return [int(word) for word in path.read_text().split()] if path.exists() else []
+
+
+def _survivors(folder):
+    def is_alive(pid):
+        try:
+            os.kill(pid, 0)
+        except ProcessLookupError:
+            return False
+        return True
+
+    assert _pids(folder)
+    return list(filter(is_alive, _pids(folder)))
+
+
+def _needs_strace():
+    if not _traced_power.works():
+        pytest.skip("needs strace")
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("_no_repeats")
+def test_example_passes_every_part():
+    _needs_strace()
+    report = _report("--require=kv", "--", *EXAMPLE)
+    assert _outcomes(report) == dict.fromkeys(parts.PLANS, "kept"), report
+    assert report["exit_code"] == 0
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("_no_repeats")
+def test_example_passes_on_five_nodes():
+    report = _report("--nodes=5", "--only=kv.partitions", "--", *EXAMPLE)
+    assert report["exit_code"] == 0, report
+    assert (Path(report["parts"][0]["run"]) / "n4.stderr").exists()
+
+
+def test_stale_read_fails_with_a_short_story_and_a_history_that_fails_again(tmp_path):
+    junit = tmp_path / "junit.xml"
+    variant = [*EXAMPLE, "--variant", "leader-reads-alone"]
+    report = _report("--only=kv.partitions", "--time=150", "--junit", junit, "--", *variant)
+    [part] = report["parts"]
+    assert (report["exit_code"], report["judged_as"]) == (1, "kv"), report
+    assert any("cut off" in step for step in part["story"])
+    assert len(part["story"]) <= 12
+    assert ET.parse(junit).find("testcase/failure").get("type") == part["rule"]
+    run = Path(part["run"])
+    assert b"init_ok" in (run / "messages.log").read_bytes()
+    again = subprocess.run(
+        [*PAXOS_LAB, "check", run / "history.edn"], capture_output=True, text=True, check=False
+    )
+    assert again.returncode == 1
+    assert part["rule"] in again.stdout
+
+
+@pytest.mark.slow
+def test_store_that_never_syncs_survives_kills_but_not_power_loss(tmp_path):
+    _needs_strace()
+    # It syncs while it formats its disk, because it could not restart otherwise.
+    patch = (
+        "import paxos.storage as storage; real = storage.open_storage\n"
+        "def opened(*given, **named):\n"
+        "    found = real(*given, **named); os.fsync = os.fdatasync = lambda _: None\n"
+        "    return found\n"
+        "storage.open_storage = opened"
+    )
+    report = _report("--only=kv.kills", "--only=kv.power", "--", *_patched_example(tmp_path, patch))
+    assert _outcomes(report) == {"kv.kills": "kept", "kv.power": "broken"}, report
+    assert "Unsynced" in report["parts"][1]["hint"]
+
+
+@pytest.mark.slow
+def test_store_that_forgets_its_disk_fails_with_a_hint_at_no_restarts(tmp_path):
+    program = _patched_example(tmp_path, "os.chdir(tempfile.mkdtemp())")
+    report = _report("--only=kv.kills", "--time=150", "--", *program)
+    assert report["exit_code"] == 1, report
+    assert "--no-restarts" in report["parts"][0]["hint"]
+
+
+@pytest.mark.usefixtures("_no_repeats")
+def test_javascript_store_passes_without_faults_and_restarts():
+    only = ["--only=kv.quiet", "--only=kv.kills", "--only=kv.power"]
+    report = _report("--no-restarts", *only, "--", *_javascript())
+    assert list(_outcomes(report).values()) == ["kept", "not judged", "not judged"]
+    assert (report["exit_code"], report["restarts"]) == (0, False)
+
+
+@pytest.mark.slow
+def test_javascript_store_with_local_reads_fails():
+    # With this seed, the first nodes to be cut off are backups, so the primary goes on writing.
+    report = _report("--only=kv.random", "--", *_javascript("--local-reads"))
+    assert report["exit_code"] == 1, report
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("_no_repeats")
+def test_store_that_is_silent_during_a_partition_does_not_pass(monkeypatch):
+    monkeypatch.setattr(episodes, "ANSWER_LIMIT_S", 5.0)
+    report = _report("--only=kv.quiet", "--only=kv.partitions", "--", *_javascript())
+    assert _outcomes(report) == {"kv.quiet": "kept", "kv.partitions": "not judged"}
+    assert report["exit_code"] == 3
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("_no_repeats")
+def test_search_at_its_limit_is_not_checked(monkeypatch):
+    monkeypatch.setattr(parts, "check_history", lambda _: Result(unchecked_keys=(1,)))
+    report = _report("--only=kv.quiet", "--", *_javascript())
+    assert report["exit_code"] == 3
+    assert "limit" in report["parts"][0]["detail"]
+
+
+def test_power_loss_is_not_checked_without_strace(monkeypatch):
+    monkeypatch.setenv("PATH", "/nowhere")
+    [part] = _report("--only=kv.power", "--", *EXAMPLE)["parts"]
+    assert part["outcome"] == "not judged"
+    assert "strace" in part["detail"]
+
+
+@pytest.mark.parametrize(
+    ("how", "words"),
+    [
+        ("crashes", "ended with exit code 1"),
+        ("logs-to-stdout", "not JSON: `?[31mgot a request`"),
+        ("floods-one-line", "without a line break"),
+        pytest.param("floods-blank-lines", "floods its output", marks=pytest.mark.slow),
+        pytest.param("floods-replies", "floods its output", marks=pytest.mark.slow),
+        pytest.param("calls-service", "built-in lin-kv service", marks=pytest.mark.slow),
+        pytest.param("starts-full", "before anything was written", marks=pytest.mark.slow),
+    ],
+)
+def test_program_that_breaks_the_protocol_is_an_error(how, words, tmp_path):
+    report = _report("--", *FAULTY, how)
+    first = report["parts"][0]
+    assert report["exit_code"] == 2, report
+    assert words in first["sentence"]
+    assert not _survivors(tmp_path)
+    if how == "crashes":
+        assert "out of cheese" in first["output"]
+        assert any("cheese" in path.read_text() for path in Path(first["run"]).glob("*.stderr"))
+
+
+@pytest.mark.usefixtures("_short_waits")
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("how", "words"),
+    [
+        ("stops-reading", "stopped reading its stdin"),
+        ("floods-peers", "stopped reading its stdin"),
+        ("refuses", "no leader"),
+    ],
+)
+def test_program_that_serves_nothing_is_not_checked(how, words, tmp_path):
+    report = _report("--", *FAULTY, how)
+    assert set(_outcomes(report).values()) == {"not judged"}
+    assert report["exit_code"] == 3
+    assert words in report["parts"][0]["sentence"]
+    assert not _survivors(tmp_path)
+
+
+def test_program_that_never_reads_is_not_checked_within_the_time_limit():
+    report = _report("--time=1", "--only=kv.quiet", "--", *FAULTY, "never-reads")
+    assert report["exit_code"] == 3
+    assert "has not read its stdin" in report["parts"][0]["sentence"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM], ids=["Ctrl-C", "SIGTERM"])
+def test_no_process_outlives_an_interrupted_command(number, tmp_path):
+    argv = [*PAXOS_LAB, "try", "--kv", "--", *FAULTY, "refuses"]
+    with subprocess.Popen(argv, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as command:
+        while len(_pids(tmp_path)) < 6 and command.poll() is None:
+            time.sleep(0.02)
+        command.send_signal(number)
+        assert b"Traceback" not in command.communicate()[1]
+    assert command.returncode == 130
+    assert not _survivors(tmp_path)
+
+
+@pytest.mark.parametrize(
+    "words", [["--nodes=5", "--", "true"], ["--kv"], ["--kv", "--image=x", "--", "true"]], ids=str
+)
+def test_options_that_do_not_fit_together_are_usage_errors(words):
+    done = CliRunner().invoke(try_command, words)
+    assert done.exit_code == 2
+    assert "--kv" in done.output
