@@ -4,6 +4,7 @@ Every unanswered write can double the work of the search. The rules here remove 
 and none of them changes the result.
 """
 
+from bisect import bisect_left
 from collections import Counter, defaultdict
 from collections.abc import Hashable, Sequence
 from dataclasses import dataclass, field, replace
@@ -38,17 +39,26 @@ def shrink(operations: Sequence[Operation]) -> list[Operation]:
     kept = [one for one in operations if one.status is not Status.UNKNOWN]
     kept.sort(key=lambda one: one.end or 0)
     forgotten = {one: replace(one, status=Status.UNKNOWN) for one in operations if one.f != "read"}
-    work, size = 0, len(kept)
+    work = 0
+
+    def is_violation(answers: list[Operation]) -> bool:
+        nonlocal work
+        answered = set(answers)
+        register = _Register(answers + [forgotten[x] for x in forgotten if x not in answered])
+        outcome = _search(register, _SHRINK_STEP_COUNT)
+        work += len(operations) + register.step_count // 10
+        return outcome is Outcome.VIOLATED
+
+    # Stop at the first answer that is impossible. Otherwise a later, correct one may be blamed.
+    count = bisect_left(range(len(kept)), 1, key=lambda count: is_violation(kept[:count]))
+    kept = kept[:count]
+    size = len(kept)
     while size > 1:
         size = (size + 1) // 2
-        # Late answers are forgotten first, so that the earliest violation remains.
         for stop in range(len(kept), 0, -size):
             fewer = kept[: max(0, stop - size)] + kept[stop:]
-            answered = set(fewer)
-            register = _Register(fewer + [forgotten[x] for x in forgotten if x not in answered])
-            if _search(register, _SHRINK_STEP_COUNT) is Outcome.VIOLATED:
+            if is_violation(fewer):
                 kept = fewer
-            work += len(operations) + register.step_count // 10
             if work > _SHRINK_WORK:
                 return kept
     return kept

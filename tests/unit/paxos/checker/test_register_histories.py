@@ -154,3 +154,11 @@ def test_stale_read_is_shrunk_to_three_operations_and_the_fault_between_them():
 )
 def test_violation_gets_its_name(anomaly, later):
     assert check_history(History([op("write", 1, 0, 1), *later])).violation.anomaly == anomaly
+
+
+@pytest.mark.parametrize("later_count", range(1, 8))
+def test_stale_read_is_blamed_and_not_a_later_read_of_the_new_value(later_count):
+    stale = op("read", 8, 5, 6)
+    later = [op("read", 30, 7 + 2 * n, 8 + 2 * n) for n in range(later_count)]
+    operations = [op("write", 8, 1, 2), op("write", 30, 3, 4), stale, *later]
+    assert shrink(operations) == operations[:3]
