@@ -50,8 +50,8 @@ const called = (operation) => ({ event: "command_invoked", operation });
 /** @param {number} slot */
 const answered = (slot) => ({ event: "commands_answered", slot });
 
-/** @param {string} holder */
-const lockAtN1 = (holder) => ({ lock: { key: "account", holder, ttl_s: 2, at: "n1" } });
+/** @param {string} holder @param {number} ttlS */
+const lockAtN1 = (holder, ttlS) => ({ lock: { key: "account", holder, ttl_s: ttlS, at: "n1" } });
 
 const { idle, adds, paused, wrote150, writes110, wrote110, refused } = activities;
 
@@ -180,7 +180,7 @@ export const MULTI_LESSONS = [
       {
         ...locking(23, answered(23), refused, wrote150, true),
         open: {
-          recipe: recipe([putAtN1("balance", "100"), lockAtN1("A"), lockAtN1("B"), putAtN1("balance", "150")], { limits: { lines: 20_000, ms: 10_000 } }),
+          recipe: recipe([putAtN1("balance", "100"), lockAtN1("A", 2), lockAtN1("B", 3600), putAtN1("balance", "150")], { limits: { lines: 20_000, ms: 5_000 } }),
           story: LOCK,
           inputs: { key: "balance", value: "110" },
           isSolved: ({ log }, at) => log.history.operations.some(({ op, key, condition, value, status, end }) => op === "cas" && key === "balance" && condition === "value = 150" && value === "160" && status === "ok" && end <= at),

@@ -180,7 +180,7 @@ export const multiLessons = {
         then: "The comparison fails, and the balance stays 150. The write is chosen in slot 22, but the lock's token is now 12. A learns that it must take the lock and read again.",
       },
     },
-    challenge: "A compare-and-swap (CAS) also stops a late write. In a new run, A's lease has expired and B has written 150. Click a node, and try CAS from 100 to 110. Then use CAS to add A's 10 correctly.",
+    challenge: "A compare-and-swap (CAS) also stops a late write. In a new run, A's lease has expired and B has written 150. Click a node, open More, and try CAS from 100 to 110. Then use CAS to add A's 10 correctly.",
     solved: "The balance is 160, so both updates count. Like a token, CAS checks and writes in one step.",
   },
 };

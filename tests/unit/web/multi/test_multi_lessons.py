@@ -384,12 +384,14 @@ def test_challenge_on_reads_gives_a_stale_value_only_with_the_bug(variant, resul
 
 
 def test_challenge_on_locks_refuses_the_late_write_and_ends_at_160():
-    """B got the lock because A's lease had expired."""
+    """B got the lock because A's lease had expired, and keeps it."""
     swaps = [
         {"cas": {"key": "balance", "expected": old, "value": new, "at": "n1"}}
         for old, new in (("100", "110"), ("150", "160"))
     ]
-    results = [(name, result) for name, _, result in solve("lock", *swaps).operations]
+    facts = solve("lock", *swaps)
+    assert facts.applied["n1"].count("expire") == 1
+    results = [(name, result) for name, _, result in facts.operations]
     assert [one for one in results if one[0] != "grant"] == [
         ("balance=100", "ok"),
         ("account=A if 0", "ok"),
