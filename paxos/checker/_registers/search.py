@@ -17,9 +17,8 @@ from paxos.checker._registers.history import Operation, Status, Value
 MAX_STEP_COUNT: Final = 200_000
 """How many steps the search of one key may take, besides one for each operation."""
 
-_SHRINK_STEP_COUNT: Final = 2_000
 _SHRINK_WORK: Final = 500_000
-"""The limit on shrinking: the sum of the operations and steps of all its searches."""
+"""The limit on shrinking: the operations of all its searches, plus a tenth of their moves."""
 
 _UNSEEN: Final = object()
 """Stands for every value that no operation returned or expected."""
@@ -36,16 +35,15 @@ def shrink(operations: Sequence[Operation]) -> list[Operation]:
     This forgets answers. It never deletes a write, because a correct read of that write's value
     would then look like a violation.
     """
-    kept = [one for one in operations if one.status is not Status.UNKNOWN]
-    kept.sort(key=lambda one: one.end or 0)
-    forgotten = {one: replace(one, status=Status.UNKNOWN) for one in operations if one.f != "read"}
+    kept = _answered(operations)
+    forgotten = {one: replace(one, status=Status.UNKNOWN) for one in operations if one.may_write}
     work = 0
 
-    def is_violation(answers: list[Operation]) -> bool:
+    def is_violation(answers: list[Operation], max_step_count: int = MAX_STEP_COUNT // 10) -> bool:
         nonlocal work
         answered = set(answers)
         register = _Register(answers + [forgotten[x] for x in forgotten if x not in answered])
-        outcome = _search(register, _SHRINK_STEP_COUNT)
+        outcome = _search(register, max_step_count)
         work += len(operations) + register.step_count // 10
         return outcome is Outcome.VIOLATED
 
@@ -57,11 +55,18 @@ def shrink(operations: Sequence[Operation]) -> list[Operation]:
         size = (size + 1) // 2
         for stop in range(len(kept), 0, -size):
             fewer = kept[: max(0, stop - size)] + kept[stop:]
-            if is_violation(fewer):
+            # A long search is not worth it here: at its limit, the answers are simply kept.
+            if is_violation(fewer, 200 + 4 * len(operations)):
                 kept = fewer
             if work > _SHRINK_WORK:
                 return kept
     return kept
+
+
+def _answered(operations: Sequence[Operation]) -> list[Operation]:
+    """Return the operations whose answers say something about the key, in the answers' order."""
+    found = [x for x in operations if x.has_seen or x.is_mismatch or x.status is Status.OK]
+    return sorted(found, key=lambda one: one.end or 0)
 
 
 def _search(register: "_Register", max_step_count: int) -> Outcome:
@@ -103,11 +108,7 @@ class _Register:
     """
 
     def __init__(self, operations: Sequence[Operation]) -> None:
-        answered = [
-            one
-            for one in operations
-            if one.has_seen or one.is_mismatch or one.status is Status.OK  # Failures say nothing.
-        ]
+        answered = _answered(operations)
         unanswered = [one for one in operations if one.status is Status.UNKNOWN and one.may_write]
         unanswered.sort(key=lambda one: one.start)
         mismatches = [one for one in answered if one.is_mismatch]
@@ -118,8 +119,7 @@ class _Register:
         spares = [one for one in unanswered if one.f == "write" and one not in needed]
         self._spares = {one: index for index, one in enumerate(spares[: len(mismatches)])}
         # The order of the answers is usually close to a linearization, so it is tried first.
-        self.operations = sorted(answered, key=lambda one: one.end or 0)
-        self.operations += [one for one in unanswered if one in needed or one in self._spares]
+        self.operations = answered + [x for x in unanswered if x in needed or x in self._spares]
         written = Counter([None, *(one.value for one in self.operations if one.may_write)])
         # A value that is written only once cannot return, so its readers precede the next write.
         self._reader_counts = {one: n for one, n in seen_counts.items() if written[one] == 1}

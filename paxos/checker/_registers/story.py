@@ -57,6 +57,8 @@ def describe(
     last = max(observers, key=lambda one: one.end or 0)
     seen = {one.seen for one in core if one.has_seen}
     sources = [x for x in operations if x.f != "read" and x.value in seen and not last.precedes(x)]
+    written = {one.value for one in sources if one.may_write}
+    sources = [one for one in sources if one.may_write or one.value not in written]
     shown = sorted(dict.fromkeys([*core, *sources]), key=lambda one: one.start)
     found = _diagnose(last, shown, operations)
     lines = _lines(shown, faults, last, found)

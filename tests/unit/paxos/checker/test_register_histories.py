@@ -91,7 +91,11 @@ def test_search_and_shrinking_agree_with_brute_force():
         found[result.violation and result.violation.anomaly] += 1
         if result.violation:
             core = shrink(operations)
-            weaker = [one if one in core else replace(one, status=UNKNOWN) for one in operations]
+            weaker = core + [
+                replace(x, status=UNKNOWN)
+                for x in operations
+                if x.status in {OK, UNKNOWN} and x not in core
+            ]
             assert not brute_force(weaker), seed
             assert set(core) <= set(result.violation.operations) <= set(operations), seed
     assert found[None] > 1000
