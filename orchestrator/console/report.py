@@ -166,14 +166,14 @@ def show_verdict(
     if in_full:
         whole(console, verdict.as_text(width=console.width), style)
     else:
-        if verdict.headline:
+        evidence = verdict.breaches_text(1, width=console.width)
+        # A violation that has no name of its own is headed by the first sentence of its evidence.
+        is_repeated = with_proof and " ".join(evidence.split()).startswith(verdict.headline)
+        if verdict.headline and not is_repeated:
             whole(console, "\n".join(wrapped(verdict.headline, console.width)), style)
             if with_proof:
                 console.print()
-        proof = [
-            verdict.breaches_text(1, width=console.width),
-            verdict.conformance_text(console.width) if verdict.departed else "",
-        ]
+        proof = [evidence, verdict.conformance_text(console.width) if verdict.departed else ""]
         for text in filter(None, proof if with_proof else ()):
             whole(console, text + "\n", style)
         for doubt in verdict.unknown[:3] if with_proof else ():

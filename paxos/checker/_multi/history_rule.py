@@ -150,7 +150,8 @@ class HistoryRule:
                 tally.skipped[RULE, ANSWERS] += 1
             else:
                 tally.doubt(
-                    f"no search covers the wrong result of {command_text(call.command)}", RULE
+                    f"no other order was tried for the wrong result of {command_text(call.command)}",
+                    RULE,
                 )
         keys = {call.command["key"] for call in set(unfit) - set(unchecked)} - explained
         found: Iterator[Conflict | str] = search(self._log, keys, first, initial)

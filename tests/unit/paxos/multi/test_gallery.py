@@ -72,6 +72,11 @@ def test_variant_shows_the_code_and_runs_the_scenario(lab):
     assert "Caught: R5 (justified learning) was violated first, as expected." in result.output
 
 
+def test_a_violation_without_a_name_of_its_own_is_printed_once(lab):
+    output = lab("scenario promise-one-slot --world sim").output
+    assert output.count("R1 (promise kept) was violated in slot") == 1
+
+
 def test_no_store_is_shown_after_a_violation(lab):
     """The table replays the slots on a correct store, which broken nodes do not have."""
     assert "Store on" in lab("scenario multi-retried-write --world sim").output
