@@ -2,6 +2,7 @@
 // paxos/events/_multi/commands.py; tests check that both produce the same sentences.
 
 import { shortText } from "./values.js";
+import { commandWords as words } from "./words.js";
 
 /** @typedef {(data: any) => string} Format formats a key or a value */
 
@@ -15,9 +16,9 @@ export const binarySize = ({ base64 }) => Math.floor((base64.replaceAll("=", "")
 
 /** Describe a command on leases, or return null for any other command. @param {any} command @returns {string | null} */
 export function leaseText({ op, lease, ttl_s = 0 }) {
-  if (op === "grant") return `grant ${lease ? `lease ${lease}` : "a lease"} of ${ttl_s} s`;
-  if (op === "leases") return lease ? `read lease ${lease}` : "list the leases";
-  return ON_ONE_LEASE.has(op) && lease ? `${op} lease ${lease}` : null;
+  if (op === "grant") return words.grant(lease, ttl_s);
+  if (op === "leases") return lease ? words.onLease("read", lease) : words.listLeases;
+  return ON_ONE_LEASE.has(op) && lease ? words.onLease(op, lease) : null;
 }
 
 /**
@@ -28,7 +29,7 @@ export function txnText({ comparisons, then, otherwise }, data, equals) {
   const text = branchText(then, data, equals);
   if (comparisons.length === 0) return text;
   const condition = comparisonText(comparisons[0], mainOperation(then)?.key, data) + more(comparisons);
-  return `${text} if ${condition}${otherwise.length > 0 ? `, else ${branchText(otherwise, data, equals)}` : ""}`;
+  return words.conditional(text, condition, otherwise.length > 0 ? branchText(otherwise, data, equals) : null);
 }
 
 /**
@@ -42,16 +43,15 @@ export function briefText(command, data) {
   const main = mainOperation(then.length > 0 ? then : otherwise);
   if (main === undefined) return "txn";
   const keys = rangeText(main, data);
-  const isWide = main.end !== undefined && keys.startsWith("keys from");
-  const text = main.op === "put" && "value" in main ? `${keys}=${data(main.value)}` : `${main.op} ${isWide ? "a range" : keys}`;
+  const isWide = main.end !== undefined && keys.startsWith(words.keysFrom(""));
+  const text = main.op === "put" && "value" in main ? `${keys}=${data(main.value)}` : `${main.op} ${isWide ? words.someRange : keys}`;
   return comparisons.length > 0 || then.length > 1 ? `txn ${text}` : text;
 }
 
 /** Return a format that shortens text, and gives only the size of other data. @param {number} most characters @returns {Format} */
 export const shortData = (most) => (data) => {
   if (typeof data === "string") return data === "" ? '""' : shortText(data, most);
-  const size = "base64" in data ? binarySize(data) : data.bytes;
-  return `<${size.toLocaleString("en")} ${size === 1 ? "byte" : "bytes"}>`;
+  return words.size("base64" in data ? binarySize(data) : data.bytes);
 };
 
 /** Whether a command is the read with which a node checks that it reaches a majority. @param {any} command */
@@ -69,27 +69,27 @@ const more = (items) => (items.length > 1 ? ` (+${items.length - 1})` : "");
 /** @param {any} operation @param {Format} data */
 function rangeText({ key, end }, data) {
   if (end === undefined) return data(key);
-  if (end === NO_END) return key === NO_END ? "all keys" : `keys from ${data(key)}`;
+  if (end === NO_END) return key === NO_END ? words.allKeys : words.keysFrom(data(key));
   if (typeof key === "string" && typeof end === "string") {
     const [first, last] = [[...key], [...end]];
     const step = Number(last.pop()?.codePointAt(0)) - Number(first.pop()?.codePointAt(0));
-    if (step === 1 && first.join("") === last.join("")) return `prefix ${data(key)}`;
+    if (step === 1 && first.join("") === last.join("")) return words.prefix(data(key));
   }
-  return `keys from ${data(key)} below ${data(end)}`;
+  return words.keysBetween(data(key), data(end));
 }
 
 /** @param {any[]} operations @param {Format} data @param {string} equals */
 function branchText(operations, data, equals) {
-  if (operations.length === 0) return "do nothing";
+  if (operations.length === 0) return words.nothing;
   const one = mainOperation(operations);
   const value = "value" in one ? equals + data(one.value) : "";
-  return `${one.op} ${rangeText(one, data)}${value}${"lease" in one ? ` with lease ${one.lease}` : ""}${more(operations)}`;
+  return `${one.op} ${rangeText(one, data)}${value}${"lease" in one ? words.withLease(one.lease) : ""}${more(operations)}`;
 }
 
 /** @param {any} comparison @param {any} ownKey @param {Format} data */
 function comparisonText({ key, field, relation, expected }, ownKey, data) {
   if (NUMBERS.has(field) && relation === "=" && expected === 0) {
-    return JSON.stringify(key) === JSON.stringify(ownKey) ? "missing" : `${data(key)} is missing`;
+    return JSON.stringify(key) === JSON.stringify(ownKey) ? words.missing : words.isMissing(data(key));
   }
   return `${field}(${data(key)}) ${relation} ${typeof expected === "number" ? expected : data(expected)}`;
 }

@@ -72,3 +72,30 @@ export const logWords = {
     unknown: (event, field) => `${event} has no field ${field}`,
   },
 };
+
+/** The parts of a transaction's or a lease command's description, worded as in paxos/events/_multi/commands.py. */
+export const commandWords = {
+  /** @param {string | undefined} lease @param {number} ttlS */
+  grant: (lease, ttlS) => `grant ${lease ? `lease ${lease}` : "a lease"} of ${ttlS} s`,
+  /** @param {string} verb @param {string} lease */
+  onLease: (verb, lease) => `${verb} lease ${lease}`,
+  listLeases: "list the leases",
+  /** @param {string} lease */
+  withLease: (lease) => ` with lease ${lease}`,
+  /** @param {string} action @param {string} condition @param {string | null} otherwise */
+  conditional: (action, condition, otherwise) => `${action} if ${condition}${otherwise === null ? "" : `, else ${otherwise}`}`,
+  nothing: "do nothing",
+  missing: "missing",
+  /** @param {string} key */
+  isMissing: (key) => `${key} is missing`,
+  allKeys: "all keys",
+  someRange: "a range",
+  /** @param {string} key */
+  prefix: (key) => `prefix ${key}`,
+  /** @param {string} key */
+  keysFrom: (key) => `keys from ${key}`,
+  /** @param {string} key @param {string} end */
+  keysBetween: (key, end) => `keys from ${key} below ${end}`,
+  /** @param {number} bytes */
+  size: (bytes) => `<${bytes.toLocaleString("en")} ${bytes === 1 ? "byte" : "bytes"}>`,
+};

@@ -37,7 +37,7 @@ def test_first_screen_leads_to_multi_paxos_and_has_no_export(visit):
     page.keyboard.press("d")
     expect(export).to_be_visible()
     choose(page, "Lessons")
-    expect(page.locator('.lesson[data-lesson="reads"]')).to_be_in_viewport(ratio=1)
+    expect(page.locator('.lesson[data-lesson="lock"]')).to_be_in_viewport(ratio=1)
 
 
 def test_sandbox_opens_on_a_cluster_whose_toolbar_has_kill_and_start(visit):
