@@ -177,7 +177,9 @@ class _Stream:
             self.wake.clear()
             # The store may be ahead of this, while the driver waits for the disk.
             last = self._service.driver.logged_revision
-            for watch_id in list(self.watches):
+            for watch_id, served in list(self.watches.items()):
+                if served.watch.next > last and not served.is_notice_due:
+                    continue
                 async with self._writing:
                     if watch_id in self.watches:
                         await self._advance(watch_id, last)
