@@ -34,7 +34,7 @@ def check_history(history: History, max_step_count: int = MAX_STEP_COUNT) -> Res
     by_key: defaultdict[Value, list[Operation]] = defaultdict(list)
     for one in sorted(history.operations, key=lambda one: one.start):
         by_key[one.key].append(one)
-    unchecked = []
+    unchecked: list[Value] = []
     for key, operations in by_key.items():
         outcome = check_key(operations, max_step_count)
         if outcome is Outcome.VIOLATED:

@@ -119,7 +119,8 @@ class _Reader:
     def _invoke(self, position: int, process: int, f: Function, entry: dict[str, Any]) -> None:
         if process in self._open:
             raise ValueError(f"process {process} starts an operation before its last one has ended")
-        value, expected, node = entry.get(":value"), None, entry.get(":node")
+        value: Any = entry.get(":value")
+        expected, node = None, entry.get(":node")
         has_key = _is_pair(value) and (f != "cas" or _is_pair(value[1]))
         if self._has_keys not in {None, has_key}:
             raise ValueError("either every operation's :value must be [key value], or none")

@@ -49,17 +49,21 @@ def shrink(operations: Sequence[Operation]) -> list[Operation]:
 
     # Stop at the first answer that is impossible. Otherwise a later, correct one may be blamed.
     count = bisect_left(range(len(kept)), 1, key=lambda count: is_violation(kept[:count]))
-    kept = kept[:count]
-    size = len(kept)
-    while size > 1:
-        size = (size + 1) // 2
-        for stop in range(len(kept), 0, -size):
-            fewer = kept[: max(0, stop - size)] + kept[stop:]
-            # A long search is not worth it here: at its limit, the answers are simply kept.
-            if is_violation(fewer, 200 + 4 * len(operations)):
-                kept = fewer
-            if work > _SHRINK_WORK:
-                return kept
+    kept, work = kept[:count], 0
+    # Reads go first, because a forgotten write makes the search longer while its readers remain.
+    for may_write in (False, True):
+        size = 2 * len(kept)
+        while size > 1:
+            candidates = [one for one in reversed(kept) if one.may_write is may_write]
+            size = (min(size, 2 * len(candidates)) + 1) // 2
+            for start in range(0, len(candidates), size or 1):
+                block = set(candidates[start : start + size])
+                fewer = [one for one in kept if one not in block]
+                # A long search is not worth it here: at its limit, the answers are simply kept.
+                if is_violation(fewer, 200 + 4 * len(operations)):
+                    kept = fewer
+                if work > _SHRINK_WORK:
+                    return kept
     return kept
 
 

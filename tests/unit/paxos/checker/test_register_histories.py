@@ -166,3 +166,11 @@ def test_stale_read_is_blamed_and_not_a_later_read_of_the_new_value(later_count)
     later = [op("read", 30, 7 + 2 * n, 8 + 2 * n) for n in range(later_count)]
     operations = [op("write", 8, 1, 2), op("write", 30, 3, 4), stale, *later]
     assert shrink(operations) == operations[:3]
+
+
+def test_late_violation_in_a_long_history_is_shrunk_to_a_few_operations():
+    operations = random_history(random.Random(1), 1000, error_rate=0, unknown_rate=0.002)
+    read = [one for one in operations if (one.f, one.status) == ("read", OK)][-50]
+    read.value = next(one.value for one in operations if (one.f, one.status) == ("write", OK))
+    shown = check_history(History(operations)).violation.operations
+    assert (len(shown), shown[-1]) == (3, read)
