@@ -246,6 +246,11 @@ class LivenessCheck:
             assert len(learner.log) <= 2 * run.longest_checkpoint_interval, (
                 f"{name} keeps {len(learner.log)} slots, which is more than two checkpoints span"
             )
+            recent = (one for slot, one in learner.log.items() if slot > learner.snapshot.slot)
+            limit_bytes = max(replica.context.settings.checkpoint_bytes, learner.store.byte_count)
+            assert sum(len(value.encode()) for value in recent) < limit_bytes, (
+                f"{name} has applied too many bytes since its last checkpoint"
+            )
             lenders = Counter(filter(None, map(session_owner, learner.store.sessions)))
             assert max(lenders.values(), default=0) <= run.plan.limits.open_call_count, (
                 "a node has lent more sessions than it may have open calls"

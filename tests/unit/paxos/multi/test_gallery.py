@@ -73,8 +73,8 @@ def test_variant_shows_the_code_and_runs_the_scenario(lab):
 
 
 def test_a_violation_without_a_name_of_its_own_is_printed_once(lab):
-    output = lab("scenario promise-one-slot --world sim").output
-    assert output.count("R1 (promise kept) was violated in slot") == 1
+    output = lab("scenario expire-without-log --world sim").output
+    assert output.count("L3 (honest result) was violated in slot") == 1
 
 
 def test_no_store_is_shown_after_a_violation(lab):

@@ -125,7 +125,7 @@ class TestPlantedMistakes:
 
     def test_a_log_that_is_never_compacted_is_found(self, monkeypatch):
         monkeypatch.setattr(Learner, "is_checkpoint_due", lambda _self: False)
-        assert "checkpoints" in find(SEEDS).problem
+        assert "checkpoint" in find(SEEDS).problem
 
     def test_a_malformed_command_that_is_not_refused_is_found(self, monkeypatch):
         monkeypatch.setattr(commands, "validate_number", lambda *_: None)
