@@ -154,6 +154,8 @@ class Report:
             last += f"; {left} not checked." if left else "."
         elif self.outcome is Outcome.NOT_JUDGED and self.missed:
             last = f"No verdict: required parts were not checked: {', '.join(self.missed)}."
+        elif self.outcome is Outcome.NOT_JUDGED and len(alike) < len(self.results):
+            last = "No verdict: some parts could not be checked."
         if not self.restarts:
             last += " Durability was not checked, because of --no-restarts."
         summary = [row for text in (*self._gaps(), last) for row in wrapped(text, width)]

@@ -185,13 +185,13 @@ def try_command(
     selected = _select_parts(names, (*only, *require)) if only else names
     say: Callable[[str], None] = (lambda _: None) if as_json else click.echo
     if kv:
-        report = Report("kv", {}, required, restarts=not no_restarts)
+        report: Report = kv_parts.StoreReport("kv", {}, required, restarts=not no_restarts)
         seed = random.randrange(1_000_000) if seed is None else seed  # noqa: S311
         store = kv_parts.StoreTrial(words, int(nodes or 3), seed, time_s)
         say(f"Testing a key-value store on {nodes or 3} nodes, with --seed {seed}.\n")
         with interruptible():
             _collect(report, store.play(selected, restarts=report.restarts), say)
-        _finish(replace(report, required=required | store.inconclusive), junit, as_json=as_json)
+        _finish(report, junit, as_json=as_json)
     with interruptible(), contextlib.ExitStack() as held:
         rows: Rows
         if file:

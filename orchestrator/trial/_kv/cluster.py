@@ -168,6 +168,7 @@ class Cluster(contextlib.ExitStack):
                 self._receive(node)
                 when = "" if node.is_ready else " before it answered init"
                 last = f" Last fault or repair: {self.faults[-1].text}." if self.faults else ""
+                last = last or ("" if node.is_ready else " Each node starts in an empty directory.")
                 raise Trouble(f"{node.name} {why}{when}.{last}", node.process.output())
         self._next_watch = self.now() + _WATCH_EVERY_S
 

@@ -15,7 +15,7 @@ from paxos.checker._registers import History, Operation, check_history
 
 ANSWER_LIMIT_S: Final = 20.0
 """The longest wait for the store to serve a request."""
-_START_LIMIT_S: Final = 30.0
+START_LIMIT_S: Final = 30.0
 _STUCK_AFTER_S: Final = 1.0
 _CHECK_EVERY_S: Final = 1.0
 _SETTLE_S: Final = 0.3
@@ -69,8 +69,8 @@ class Episodes:
         self._cluster.workload = Workload(self._keys, read_only=self._names)
         self._cluster.run(1, self._succeeded(lambda one: one.has_seen))
         self._cluster.workload = Workload(self._keys)
-        self._await_write("without any fault")
-        self._await_read("without any fault")
+        self._await_write("even without faults")
+        self._await_read("even without faults")
 
     def play(self, episode: "Episode") -> None:
         """Run an episode on a healthy cluster, and then check what the store still holds."""
@@ -79,7 +79,7 @@ class Episodes:
         self._cluster.run(_SETTLE_S)
         episode(self)
         self._heal()
-        self._audit("without any fault" if episode is Episodes.quiet else "after the repair")
+        self._audit("even without faults" if episode is Episodes.quiet else "after the repair")
         self._check()
         # New keys keep the search for a linearization small.
         self._keys = [self._keys[1], next(self._new_keys)]
@@ -235,7 +235,7 @@ class Episodes:
             self._cluster.start(name)
         nodes = self._cluster.nodes.values()
         try:
-            self._await(lambda: all(node.is_ready for node in nodes), "", _START_LIMIT_S)
+            self._await(lambda: all(node.is_ready for node in nodes), "", START_LIMIT_S)
         except Silence:
             late = next(node for node in nodes if not node.is_ready)
             if late.unread_s():

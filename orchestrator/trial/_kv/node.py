@@ -111,7 +111,7 @@ class Node:
         read_bytes = self._written_bytes - unread_bytes
         if not unread_bytes or read_bytes > self._read_bytes:
             self._read_bytes, self._last_read = read_bytes, time.monotonic()
-        return time.monotonic() - self._last_read
+        return time.monotonic() - self._last_read if unread_bytes else 0
 
     def kill(self) -> None:
         """Kill the node's processes, and drop the messages in its pipes and its queue."""

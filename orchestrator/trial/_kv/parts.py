@@ -20,7 +20,7 @@ from orchestrator.trial._kv.node import absolute
 from orchestrator.trial._output import Excerpt
 from orchestrator.trial.acceptor import _traced_power
 from orchestrator.trial.acceptor._file_system import Unobservable
-from orchestrator.trial.report import Outcome, Result
+from orchestrator.trial.report import Outcome, Report, Result
 from orchestrator.trial.targets.base import Trouble
 from orchestrator.trial.targets.process import LocalProgram
 from orchestrator.utils.paths import Places
@@ -78,15 +78,28 @@ class StoreResult(Result):
         return rows
 
 
-class StoreTrial:
-    """One run of ``try --kv``. Each part gets a new cluster with empty disks.
+class StoreReport(Report):
+    """A report in which silence is no pass.
 
-    Attributes:
-        inconclusive: the parts that should have had a verdict, but did not. The trial cannot pass.
+    A part that cannot run on this machine or with this program has a plain :class:`Result`, and
+    is left out of the verdict. A :class:`StoreResult` that is not checked prevents a pass.
     """
 
+    @property
+    def outcome(self) -> Outcome:
+        """The outcome of the trial."""
+        is_inconclusive = any(
+            isinstance(result, StoreResult) and result.outcome is Outcome.NOT_JUDGED
+            for result in self.results.values()
+        )
+        outcome = super().outcome
+        return Outcome.NOT_JUDGED if is_inconclusive and outcome is Outcome.KEPT else outcome
+
+
+class StoreTrial:
+    """One run of ``try --kv``. Each part gets a new cluster with empty disks."""
+
     def __init__(self, argv: Sequence[str], node_count: int, seed: int, time_s: int | None) -> None:
-        self.inconclusive: set[str] = set()
         self._program = LocalProgram(absolute(argv))
         self._node_count = node_count
         self._seed = seed
@@ -119,9 +132,8 @@ class StoreTrial:
         if plan.needs_strace and not _traced_power.works():
             return Result(Outcome.NOT_JUDGED, "needs strace, and permission to trace")
         if self._has_no_answers or now >= trial.deadline:
-            self.inconclusive.add(name)
             why = "an earlier part got no answers" if self._has_no_answers else "no time left"
-            return Result(Outcome.NOT_JUDGED, why)
+            return StoreResult(Outcome.NOT_JUDGED, why)
         if not self._time_s:
             trial = replace(trial, share_ends=min(trial.share_ends, now + plan.share_s))
         # Create the directory first, so that an unwritable place does not waste a run.
@@ -135,9 +147,7 @@ class StoreTrial:
             run = _Run(plan, cluster, trial, seed)
             result = run.result(show)
             _save(cluster, folder)
-        if result.outcome is Outcome.NOT_JUDGED and result.sentence:
-            self.inconclusive.add(name)
-            self._has_no_answers = not run.has_begun
+        self._has_no_answers = not run.has_begun
         # The complete output is saved already, so pass on only the excerpt's text.
         return replace(result, run=folder, output=str(result.output))
 
@@ -158,16 +168,16 @@ class _Run:
         self._episodes = Episodes(cluster, self._rng.getrandbits(64), trial.deadline)
         self._episode_count = 0
 
-    def result(self, show: Callable[[str], None]) -> StoreResult:
+    def result(self, show: Callable[[str], None]) -> Result:
         """Run the episodes and check the history. A violation outranks every other outcome."""
-        stopped = None
+        stopped: Result | None = None
         try:
             with contextlib.suppress(Violated):
                 self._play(show)
         except Silence as silence:
             stopped = self._unanswered(silence)
         except Unobservable as why:
-            stopped = StoreResult(Outcome.NOT_JUDGED, str(why))
+            stopped = Result(Outcome.NOT_JUDGED, str(why))
         except Trouble as trouble:
             stopped = StoreResult(Outcome.UNUSABLE, sentence=str(trouble), output=trouble.output)
         for node in self._cluster.nodes.values():

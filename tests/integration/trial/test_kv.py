@@ -117,7 +117,7 @@ def test_stale_read_fails_with_a_short_story_and_a_history_that_fails_again(tmp_
     assert (report["exit_code"], report["judged_as"]) == (1, "kv"), report
     assert any("cut off" in step for step in part["story"])
     assert len(part["story"]) <= 12
-    assert ET.parse(junit).find("testcase/failure").get("type") == part["rule"]
+    assert ET.parse(junit).find("testcase/failure").get("type") == part["rule"]  # noqa: S314
     run = Path(part["run"])
     assert b"init_ok" in (run / "messages.log").read_bytes()
     again = subprocess.run(
@@ -236,6 +236,14 @@ def test_program_that_never_reads_is_not_checked_within_the_time_limit():
     report = _report("--time=1", "--only=kv.quiet", "--", *FAULTY, "never-reads")
     assert report["exit_code"] == 3
     assert "has not read its stdin" in report["parts"][0]["sentence"]
+
+
+@pytest.mark.slow
+def test_program_that_reads_init_but_does_not_answer_gets_advice_to_flush(monkeypatch):
+    monkeypatch.setattr(episodes, "START_LIMIT_S", 5.0)
+    report = _report("--only=kv.quiet", "--", "sh", "-c", "read line; sleep 600")
+    assert report["exit_code"] == 3
+    assert "flush" in report["parts"][0]["sentence"]
 
 
 @pytest.mark.slow

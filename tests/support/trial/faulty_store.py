@@ -3,6 +3,7 @@
 It appends its own process id and that of a detached child to the file in `PIDS`, if that is set.
 """
 
+# ruff: noqa: T201, PTH123
 import json
 import os
 import subprocess
