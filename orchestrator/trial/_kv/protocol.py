@@ -15,7 +15,7 @@ _DECODER: Final = json.JSONDecoder()
 
 
 class ProtocolError(Exception):
-    """A node's breach of the protocol. The text continues a sentence that starts with its name."""
+    """Output that the protocol does not allow. The text follows the node's name in a sentence."""
 
 
 @dataclass(frozen=True, slots=True)
