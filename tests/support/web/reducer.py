@@ -119,6 +119,7 @@ def walls() -> list[Line]:
 
 _OF_DETAIL = {"from": ["n1", "n2"], "to": ["n3"], "kinds": ["accept"]}
 _OF_KIND: dict[str, Any] = {
+    "key": "fruit",
     "int": 7,
     "instance": 3,
     "bool": True,

@@ -80,7 +80,7 @@ def test_workload_tries_a_request_until_its_timeout_with_growing_pauses():
 
 
 def test_workload_does_not_wait_for_a_full_store(monkeypatch):
-    monkeypatch.setattr("paxos._multi.keys.ENTRY_OVERHEAD_BYTES", 1 << 30)
+    monkeypatch.setattr("paxos._multi.keys.Keys.has_room", lambda *_: False)
     load = run_of(scenario_of({"workload": {"name": "load"}})).operations.named("load")
     assert load.outcomes["failed"]
     assert load.latency_ms < 30_000
