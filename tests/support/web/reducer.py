@@ -119,6 +119,7 @@ def walls() -> list[Line]:
 
 _OF_DETAIL = {"from": ["n1", "n2"], "to": ["n3"], "kinds": ["accept"]}
 _OF_KIND: dict[str, Any] = {
+    "txn": {"comparisons": [], "then": [{"op": "put", "key": "a", "value": "1"}], "otherwise": []},
     "key": "fruit",
     "int": 7,
     "instance": 3,
@@ -174,6 +175,9 @@ def samples() -> Iterator[Line]:
                 if inner:
                     given = _OF_DETAIL.get(inner, 3) if want == "*" else want
                     fitting[field] = {**fitting[field], inner: given}
+                elif want is None and not fields[field].endswith("?"):
+                    # The condition holds if an optional field is missing.
+                    del fitting[field]
                 elif want != "*":
                     fitting[field] = want
             # Conditions of earlier sentences must not hold for a later one.
