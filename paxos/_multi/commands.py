@@ -110,6 +110,11 @@ class Command(NamedTuple):
         )
 
 
+_ARGUMENT_INDEXES: Final = tuple(
+    (name, Command._fields.index(name)) for name in Command._field_defaults
+)
+
+
 class Entry(NamedTuple):
     """A key's value, the revisions of its creation and last change, its number of writes, its lease."""
 
@@ -199,7 +204,7 @@ def validate(command: Command) -> None:
         raise InvalidCommand("a session name has 1 to 64 letters, digits, dots, - or _")
     validate_number("the command's number", command.number)
     required, optional = _ARGUMENTS[command.op]
-    given = command.fields().keys() - {"session", "number", "op", "key"}
+    given = {name for name, index in _ARGUMENT_INDEXES if command[index] is not None}
     if not required <= given <= required | optional:
         raise InvalidCommand(f"{command.op} has the wrong arguments: {sorted(given)}")
     _validate_key(command)

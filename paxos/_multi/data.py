@@ -3,6 +3,7 @@
 import base64
 import json
 import re
+from json.encoder import encode_basestring
 from typing import Any, Final
 
 MAX_KEY_BYTES: Final = 1024
@@ -63,6 +64,11 @@ _encoder: Final = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), de
 def to_json(data: object) -> str:
     """Return compact JSON, in which only quotes, backslashes and control characters are escaped."""
     return _encoder.encode(data)
+
+
+def json_bytes(data: Data) -> int:
+    """Return the size of a key or a value as JSON."""
+    return len((encode_basestring(data) if isinstance(data, str) else to_json(data)).encode())
 
 
 def byte_count(text: str) -> int:

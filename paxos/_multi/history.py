@@ -3,7 +3,8 @@
 The list is neither on disk nor in a snapshot, so it is empty after a restart or a snapshot.
 """
 
-from typing import NamedTuple
+from operator import attrgetter
+from typing import Final, NamedTuple
 
 from paxos._multi.commands import Entry
 from paxos._multi.data import Data
@@ -17,6 +18,9 @@ class Change(NamedTuple):
     old: Entry | None
     new: Entry | None
     size: int
+
+
+_size_of: Final = attrgetter("size")
 
 
 class History:
@@ -37,7 +41,7 @@ class History:
         """Add the next revision. Discard whole old revisions, as far as the limits require."""
         limits, kept = self._limits, self.changes
         kept[self.first + len(kept)] = changes
-        self._byte_count += sum(one.size for one in changes)
+        self._byte_count += sum(map(_size_of, changes))
         while len(kept) > limits.history_revision_count or self._byte_count > limits.history_bytes:
-            self._byte_count -= sum(one.size for one in kept.pop(self.first))
+            self._byte_count -= sum(map(_size_of, kept.pop(self.first)))
             self.first += 1

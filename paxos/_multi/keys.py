@@ -8,10 +8,9 @@ from paxos._multi.data import (
     MAX_KEY_BYTES,
     MAX_VALUE_BYTES,
     Data,
-    byte_count,
     bytes_of,
     covers,
-    to_json,
+    json_bytes,
 )
 from paxos._multi.history import Change, History
 from paxos._multi.limits import Limits
@@ -26,7 +25,7 @@ _ENTRY_BOUND_BYTES: Final = 7 * (MAX_KEY_BYTES + MAX_VALUE_BYTES)
 def entry_bytes(key: Data, value: Data, lease: str | None = None) -> int:
     """Return how much a key counts towards the limit: about its size in a snapshot."""
     overhead = ENTRY_OVERHEAD_BYTES + (LEASE_OVERHEAD_BYTES if lease else 0)
-    return byte_count(to_json(key)) + byte_count(to_json(value)) + overhead
+    return json_bytes(key) + json_bytes(value) + overhead
 
 
 class Lease(NamedTuple):

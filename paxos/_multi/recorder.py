@@ -276,8 +276,9 @@ def _result(name: Name, result: Result) -> Line:
         line |= {"key_count": sum(map(len, parts)), "digest": digest(to_json(parts))}
     if result.leases:
         line |= {"lease_count": len(result.leases), "digest": digest(to_json(result.leases))}
-    optional = {"deleted_count": result.deleted_count, "lease": result.lease, "ttl_s": result.ttl_s}
-    line |= {name: one for name, one in optional.items() if one}
+    for field in "deleted_count", "lease", "ttl_s":
+        if given := getattr(result, field):
+            line[field] = given
     if result.repeated:
         line["repeated"] = True
     return line

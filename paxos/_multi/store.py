@@ -96,7 +96,14 @@ class Store(Keys):
         result = self._write(command)
         # A refusal is remembered too. Otherwise a repeat could succeed after the client was
         # told that the write had failed.
-        remembered = result._replace(entry=None, parts=(), repeated=True)
+        remembered = Result(
+            result.status,
+            result.revision,
+            result.found,
+            repeated=True,
+            deleted_count=result.deleted_count,
+            lease=result.lease,
+        )
         self.sessions[command.session] = command.number, remembered
         return result
 

@@ -325,11 +325,18 @@ def _object(
 ) -> Callable[[object], bool]:
     """Return a validator for an object with all of the required keys and no unknown ones."""
     known = required | optional
-    return lambda value: (
-        isinstance(value, dict)
-        and required.keys() <= value.keys() <= known.keys()
-        and all(known[name](field) for name, field in value.items())
-    )
+    required_names = required.keys()
+
+    # A loop, because every command and result of a log passes through here.
+    def is_valid(value: object) -> bool:
+        if not isinstance(value, dict) or not required_names <= value.keys():
+            return False
+        for name, field in value.items():
+            if name not in known or not known[name](field):
+                return False
+        return True
+
+    return is_valid
 
 
 _NAME: Final[dict[str, Callable[[Any], bool]]] = {"session": _is_text, "number": _is_int}

@@ -58,7 +58,7 @@ def content_of(command: Line) -> Content:
         command["key"],
         value and value_key(value),
         get("compare"),
-        value_key(expected) if isinstance(expected, str | dict) else expected,
+        expected if expected is None or isinstance(expected, int) else value_key(expected),
         get("end"),
         _txn_content(command["txn"]) if "txn" in command else None,
         get("lease"),

@@ -3,6 +3,7 @@
 import base64
 import hashlib
 import json
+from json.encoder import encode_basestring
 from typing import Final
 
 from paxos.events import Line, logged_value
@@ -13,6 +14,11 @@ Key = str | bytes
 """A key in a form that can be hashed."""
 
 compact: Final = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
+
+
+def json_size(data: Data) -> int:
+    """Return the number of bytes of a key or a value in compact JSON."""
+    return len((encode_basestring(data) if isinstance(data, str) else compact(data)).encode())
 
 
 def sha256(text: str) -> str:

@@ -17,6 +17,7 @@ from paxos.checker._multi.data import (
     compact,
     data_of,
     is_in_full,
+    json_size,
     key_of,
     sha256,
     shortened,
@@ -54,7 +55,7 @@ class Lease(NamedTuple):
 
 def _size(key: Key, entry: Line) -> int:
     overhead = BYTES_PER_LEASED_KEY if "lease" in entry else BYTES_PER_KEY
-    return len(compact(data_of(key)).encode()) + len(compact(entry["value"]).encode()) + overhead
+    return json_size(data_of(key)) + json_size(entry["value"]) + overhead
 
 
 def _typed(
