@@ -26,7 +26,7 @@ export const multiWords = {
   /** @param {string} rules @param {string} reason */
   notChecked: (rules, reason) => `Not fully checked (${rules}): ${reason}`,
   unreadable: "The log can no longer be read. Open it again.",
-  noExploring: "The model checker covers only single-decree Paxos, so it cannot explore a Multi-Paxos run.",
+  noExploring: "The model checker cannot explore a Multi-Paxos run from one of its events.",
   noComparison: "Multi-Paxos runs cannot be compared.",
   /** @param {string} name */
   exported: (name) => `The log and the scenario cover the whole run; the other files show slot ${name} only.`,
