@@ -70,6 +70,7 @@ class TestCorrectProtocol:
         assert all(make_plan(seed, replaces=True).replaces for seed in SEEDS)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("fails_quickly")
 class TestPlantedMistakes:
     def test_a_node_that_gets_no_vote_back_violates_liveness(self, monkeypatch):
