@@ -47,6 +47,8 @@ class Clients:
         self._world, self._note = world, note
         self._last_numbers: dict[str, int] = {}
         self._writes: dict[str, Operation] = {}
+        self._ended_writes: dict[str, Operation] = {}
+        self._superseded: Operation | None = None
         self._seen: dict[str, Entry] = {}
         self._call_count = 0
         self.counts: Counter[str] = Counter()
@@ -54,11 +56,15 @@ class Clients:
     def send(
         self, request: Request, node: NodeId, on_end: Callable[[bool], None] = lambda _: None
     ) -> None:
-        """Send a request to a node, or resend an unanswered write if ``may_repeat`` is set."""
+        """Send a request to a node, or resend an earlier write if ``may_repeat`` is set."""
         unanswered = [one for one in self._writes.values() if one.result is None]
         if request.may_repeat and unanswered:
             self._call(unanswered[0], node)
             return
+        if request.may_repeat and (old := self._superseded):
+            # A call that was delayed until after its session's next write must change nothing.
+            self._superseded = None
+            self._call(Operation(old.request, old.command, 0, lambda _: None), node)
         session, number = self._next_name() if request.has_session else ("", 0)
         command = Command(session, number, request.op, request.key, request.value, end=request.end)
         command = command._replace(**dict(request.arguments))
@@ -133,9 +139,13 @@ class Clients:
 
     def _close_call(self, operation: Operation) -> None:
         operation.open_count -= 1
-        if not operation.open_count:
-            self._writes.pop(operation.command.session, None)
-            operation.on_end(operation.result is not None)
+        if operation.open_count:
+            return
+        session = operation.command.session
+        if self._writes.get(session) is operation:
+            self._superseded = self._ended_writes.get(session, self._superseded)
+            self._ended_writes[session] = self._writes.pop(session)
+        operation.on_end(operation.result is not None)
 
     def _remember(self, command: Command, result: Result) -> None:
         """Remember what a reply says about a key, so that a later ``cas`` can succeed."""

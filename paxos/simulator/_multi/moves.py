@@ -47,7 +47,7 @@ class Request:
         retry_count: how often a client with a session tries another node if it gets no result.
         is_external: the client logs no events, like ``etcdctl``. Only the nodes log its calls.
         may_repeat: if a write with a session is still unanswered, resend that write instead of
-            this request, as an impatient client would.
+            this request, as an impatient client would. Otherwise also resend a superseded write.
         arguments: further fields of the command, or changes to those above.
         is_malformed: the node must refuse the command.
     """
