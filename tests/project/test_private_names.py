@@ -7,7 +7,15 @@ import pytest
 from tests.support.paths import ROOT
 
 PACKAGES = ("paxos", "node", "orchestrator")
-STANDARD_LIBRARY = {"_asdict", "_exit", "_fields", "_getframe", "_make", "_replace"}
+STANDARD_LIBRARY = {
+    "_asdict",
+    "_exit",
+    "_field_defaults",
+    "_fields",
+    "_getframe",
+    "_make",
+    "_replace",
+}
 """Documented names of named tuples, ``os`` and ``sys``."""
 
 EXCEPTIONS = {

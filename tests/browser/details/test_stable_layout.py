@@ -151,10 +151,10 @@ def test_the_next_key_continues_from_the_end_of_a_guide(shared: Page) -> None:
     expect(guide.locator("[aria-current=step]")).to_have_text("6")
     page.keyboard.press("n")
     expect(page).to_have_url(re.compile("#exhibit=two-phases"))
-    page.evaluate("location.hash = '#exhibit=reads'")
-    expect_lesson(page, "reads")
+    page.evaluate("location.hash = '#exhibit=lock'")
+    expect_lesson(page, "lock")
     done = guide.get_by_role("button", name="Done")
-    for _ in range(10):
+    for _ in range(15):
         if done.is_visible():
             break
         if guide.locator(".guess").count():
