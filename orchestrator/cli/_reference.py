@@ -47,10 +47,10 @@ Inconclusive |
 | `try` | Every part that could be checked passed | A part failed | \
 Time ran out, or a required part was not checked |
 | `down` | The cluster has stopped, also if the verdict is unknown | \
-A rule was violated, or a fault could not be undone | |
+A rule was violated, or a fault could not be undone | The log could not be written |
 | Live cluster commands | Done. For a proposal: a value was chosen, possibly another client's | \
-The wait timed out, or the proposal failed for good | \
-The proposal got no answer, and its value may still be chosen |
+The wait timed out, or a request or its comparison failed | \
+The request got no answer, and may still take effect |
 
 When `explore` searches several models, it returns the worst code: 1 before 3 before 0.
 
