@@ -64,6 +64,9 @@ def test_lock_tutorial_prints_the_output_that_is_shown(tmp_path):
     commands = re.findall(r"^\$ (.*)\n((?:[^$].*\n)*)", session, re.MULTILINE)
     assert len(commands) > 10
     with terminal_in(tmp_path) as terminal:
+        # The previous tutorial leaves these disks with a checkpoint, so early revisions are gone.
+        for words in (commands[0][0], "put fruit apple", "kill n3", "replace n3", "down"):
+            terminal.done(words.removeprefix("paxos-lab "))
         environment = {
             "PATH": os.environ["PATH"],
             "PAXOS_LAB_HOME": str(terminal.home),
