@@ -403,7 +403,11 @@ class LiveRun(Runner):
             raise
         self._remember(order)
         self._recorder.faults.take_order(order, self._situation)
-        reply = " ".join(narrate(line) for line in logged) or said_of(action)
+        shown = action
+        if isinstance(action, do.Propose):
+            # Every other command shows an instance's number, not its name in the scenario.
+            shown = replace(action, instance=str(self._situation.instances[action.instance]))
+        reply = " ".join(narrate(line) for line in logged) or said_of(shown)
         if self._world.manual and isinstance(
             action, (do.Propose, do.Deliver, do.Fire, Request, Retry)
         ):

@@ -84,7 +84,7 @@ def test_live_run_from_start_to_run_directory(site: Page, home: Path, run: str) 
 
     with Listener(site) as first, Listener(site) as other:
         told = site.command(propose={"at": "n2", "value": "pear"})
-        assert told["sentence"] == "A client asked n2 to propose 'pear' in instance live-1."
+        assert told["sentence"] == "A client asked n2 to propose 'pear' in instance 1."
         answer = read(first, "propose_completed")
         assert (answer["outcome"], answer["value"]) == ("ok", "pear")
         assert site.command(kill="n1")["sentence"] == "n1 killed: exit code 137 (SIGKILL)."
