@@ -88,7 +88,8 @@ export function slotPicker(view, acts) {
     field.value = view.name;
     acts.announce(words.noSuchSlot(name));
   };
-  const last = slotName(slots[slots.length - 1]);
+  // During an election, the slot in view may be the first one that has no proposal yet.
+  const last = slotName(Math.max(view.slot, slots[slots.length - 1]));
   const first = view.run.opening();
   // aria-disabled, because a disabled button would lose the keyboard focus.
   return html`

@@ -1,13 +1,16 @@
 """The grid of nodes by slots: playback across slots, selection, links and layout."""
 
+import json
 import re
 
 import pytest
 from playwright.sync_api import expect
 
+from orchestrator.web.assets.stories import story_files
 from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible
 from tests.support.web.multi_runs import steady, with_gap
+from tests.support.web.page import visiting
 from tests.support.web.server import serving, write_run
 from tests.support.web.stage import CALM, SIZES, expect_moment, expect_slot, flaws, ready
 
@@ -118,3 +121,13 @@ def test_a_long_batch_name_is_complete_and_nothing_overlaps(visit, size):
     press(page, "Next")
     assert "".join(page.locator("#ring [data-node=n1] .value").all_text_contents()) == CAS
     assert flaws(page) + page.evaluate(COLLISIONS) == []
+
+
+def test_picker_counts_the_empty_slot_of_an_unfinished_election(browser, tmp_path):
+    events = [*map(json.loads, story_files("multi-old-leader")["events.jsonl"].splitlines())]
+    kinds = [(one["node"], one["event"]) for one in events]
+    write_run(tmp_path, "election", events[: kinds.index(("n2", "multi_prepare_sent")) + 1])
+    with serving(tmp_path) as url, visiting(browser, url) as visit:
+        page = visit("#run=election&slot=2", **CALM)
+        expect_slot(page, 2)
+        assert "of 2" in page.locator(".slot-picker").inner_text()
