@@ -79,8 +79,8 @@ export const words = {
   brokenMultiTitle: "Broken variants of Multi-Paxos",
   counterexamplesTitle: "Counterexamples for the known bugs",
   pickFiles: "Pick files…",
-  noRuns: "There are no recorded runs yet. Run “make demo” in a clone of the project to record some.",
-  noServer: "The list of runs is not available. Drop a run's folder or a .jsonl log on this page, or start the server with “make web”.",
+  noRuns: "There are no recorded runs yet. To record some, run “paxos-lab demo”, or “make demo” in a clone.",
+  noServer: "The list of runs is not available. Drop a run's folder or a .jsonl log on this page, or start the server with “paxos-lab web” (“make web” in a clone).",
   /** @param {string} what */
   loading: (what) => (what === "tour" ? "Loading the example run…" : `Loading ${what.replace("--", "/")}…`),
   loadingPage: "Loading…",

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
 protocol: multi
-title: A node without clients takes over when only it reaches a majority
+title: The only node that reaches a majority takes over
 predict: >-
   All links fail except those of n3. The leader n1 still reaches n3, but no
   majority. Can a client of n1 write?
