@@ -8,7 +8,7 @@ from google.protobuf.message import Message
 
 from node._multi import kv_codec, kv_names, kv_responses
 from node._multi.kv_calls import Context, Submitter, Unsupported, abort, unary_handler
-from node._multi.reply_budget import ReplyBudget
+from node._multi.reply_budget import Guard, ReplyBudget
 from node.rpc._etcd_refusal import ETCD_PACKAGES
 from node.wire import _kv_pb2 as wire
 from paxos._multi.commands import Command, Result
@@ -28,17 +28,20 @@ class KvService(grpc.GenericRpcHandler):
 
     Args:
         addresses: the host and port of each member, as far as this node knows them.
+        guard: see :class:`ReplyBudget`.
 
     Attributes:
         handlers: the handler of each method. The node adds those for leases and watches.
     """
 
-    def __init__(self, submitter: Submitter, addresses: Mapping[NodeId, str]) -> None:
+    def __init__(self, submitter: Submitter, addresses: Mapping[NodeId, str], guard: Guard) -> None:
         self._addresses = addresses
         self._submitter = submitter
         self._driver = driver = submitter.driver
         self._header = submitter.header
-        self.budget = ReplyBudget(lambda: driver.replica.learner.store, submitter.default_timeout_s)
+        self.budget = ReplyBudget(
+            lambda: driver.replica.learner.store, submitter.default_timeout_s, guard
+        )
         self.handlers = {
             kv_names.RANGE: self._through_log(wire.RangeRequest, kv_codec.range_command),
             kv_names.PUT: self._through_log(wire.PutRequest, kv_codec.put_command),

@@ -87,7 +87,8 @@ class MultiNode(BaseNode):
         known = (*config.peers, (config.node, config.listen[0]))
         self._pulse = pulse = Pulse(self._driver)
         submitter = Submitter(pulse, DEFAULT_TIMEOUT_S)
-        self._etcd = etcd = KvService(submitter, {node: str(address) for node, address in known})
+        addresses = {node: str(address) for node, address in known}
+        self._etcd = etcd = KvService(submitter, addresses, pulse.unless_cut_off)
         leases = LeaseService(submitter, etcd.budget, pulse, self._tasks)
         watches = WatchService(self._driver, submitter, pulse, self._log, self._tasks)
         etcd.handlers |= leases.handlers | watches.handlers

@@ -41,7 +41,7 @@ class Pulse:
         self._driver = driver
         self._is_cut_off = False
         self._is_stopping = False
-        self._reads: set[asyncio.Timeout] = set()
+        self._calls: set[asyncio.Timeout] = set()
         self._streams: set[asyncio.Timeout] = set()
 
     async def run(self) -> None:
@@ -64,11 +64,16 @@ class Pulse:
 
     async def submit(self, request: Command, cause: str | None) -> Result:
         """Pass a command to the driver, or raise ``CallRefused``."""
-        self.check()
         if request.op in WRITES:
+            self.check()
             return await self._driver.submit(request, cause)
-        async with self._interruptible(self._reads):
+        async with self.unless_cut_off():
             return await self._driver.submit(request, cause)
+
+    def unless_cut_off(self) -> contextlib.AbstractAsyncContextManager[None]:
+        """Return a block that ends with ``CallRefused`` as soon as the node is cut off."""
+        self.check()
+        return self._interruptible(self._calls)
 
     def stream(self) -> contextlib.AbstractAsyncContextManager[None]:
         """Return a block that ends with ``CallRefused`` as soon as the node is cut off or stops."""
@@ -90,7 +95,7 @@ class Pulse:
     def _cut_off(self) -> None:
         self._is_cut_off = True
         _interrupt(self._streams)
-        _interrupt(self._reads)
+        _interrupt(self._calls)
 
     @contextlib.asynccontextmanager
     async def _interruptible(self, blocks: set[asyncio.Timeout]) -> AsyncIterator[None]:

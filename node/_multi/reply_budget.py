@@ -39,6 +39,8 @@ SMALL_REPLY_BYTES: Final = 36 * 1024
 _ENTRY_FRAMING_BYTES: Final = 56
 """An upper bound on what an entry adds to a reply besides its key and value."""
 
+Guard = Callable[[], contextlib.AbstractAsyncContextManager[None]]
+
 
 class ReplyBudget:
     """The space for one node's replies. Requests get it in the order of their arrival.
@@ -46,9 +48,12 @@ class ReplyBudget:
     Args:
         store: returns the node's current store, from which the size of a reply is estimated.
         default_timeout_s: how long a call without a deadline waits for space.
+        guard: returns the block in which a request waits. A node that is cut off ends the wait,
+            because the writes that hold the space cannot finish.
     """
 
-    def __init__(self, store: Callable[[], Store], default_timeout_s: float) -> None:
+    def __init__(self, store: Callable[[], Store], default_timeout_s: float, guard: Guard) -> None:
+        self._guard = guard
         self._store = store
         self._default_timeout_s = default_timeout_s
         self._running = asyncio.Semaphore(MAX_RUNNING_RANGE_COUNT)
@@ -85,7 +90,8 @@ class ReplyBudget:
         """Do as :meth:`run`, with the caller's estimate of the reply's size."""
         reserved_bytes = _counted(estimate_bytes)
         with contextlib.ExitStack() as running:
-            await self._admit(reserved_bytes, range_count, running, context)
+            async with self._guard():
+                await self._admit(reserved_bytes, range_count, running, context)
             result, response = await respond()
         # The reply is larger than its estimate if the store has grown.
         if (extra_bytes := _counted(response.ByteSize()) - reserved_bytes) > 0:

@@ -73,7 +73,8 @@ class Calls(Generic[_Call]):
                 f"{self._node} already has {self._max_count:,} open calls; try again later"
             )
         if request.op not in WRITES:
-            # A read or a renewal always gets a new name, so a retry cannot get the result of an earlier slot.
+            # A read or a renewal always gets a new name, so a retry cannot get the result of an
+            # earlier slot.
             command = self._named(request, self._prefix + "read")
         elif request.session:
             command = request

@@ -1,11 +1,13 @@
 """The Lease and Watch services of node processes, with and without faults."""
 
+import queue
 import time
 
 import grpc
 import pytest
 
 from node._multi import kv_names
+from node._multi.reply_budget import MAX_RUNNING_RANGE_COUNT
 from node.wire import _kv_pb2 as kv
 from node.wire import _kv_streams_pb2 as wire
 from node.wire import control_pb2 as control
@@ -213,6 +215,26 @@ def test_cut_off_node_ends_streams_and_reads_and_refuses_calls_until_it_has_a_ma
                 pass
             assert client.renewals().ask(lease).ttl == 600
         assert_safe(made)
+
+
+@pytest.mark.slow
+def test_cut_off_node_refuses_a_transaction_that_waits_behind_other_ranges(tmp_path):
+    """Each `etcdctl lock` sends such a transaction, and must be able to move to another node."""
+    reads = [{"request_range": {"key": b"a", "range_end": b"z"}}] * MAX_RUNNING_RANGE_COUNT
+    request = kv.TxnRequest(success=[{"request_put": {"key": b"k"}}, *reads])
+    with multi_cluster(tmp_path) as made:
+        made.start()
+        with Client(made["n1"].address) as client:
+            client.grant(600)
+            for name in ("n2", "n3"):
+                made[name].kill()
+            ended = queue.SimpleQueue()
+            calls = [client.start(request) for _ in range(2)]
+            for call in calls:
+                call.add_done_callback(ended.put)
+            for call in (ended.get(), client.start(request)):
+                assert call.exception().code() is Code.UNAVAILABLE
+                assert ("paxos-outcome", "failed") in call.trailing_metadata()
 
 
 @pytest.mark.parametrize("variant", ["", pytest.param("watch-skips-gap", marks=pytest.mark.slow)])

@@ -52,7 +52,9 @@ def serving(driver, channel_options=CHANNEL_OPTIONS, default_timeout_s=DEFAULT_T
         server = grpc.aio.server()
         port = server.add_insecure_port("127.0.0.1:0")
         driver.address = f"127.0.0.1:{port}"
-        service = KvService(Submitter(driver, default_timeout_s), {2: driver.address})
+        service = KvService(
+            Submitter(driver, default_timeout_s), {2: driver.address}, contextlib.nullcontext
+        )
         server.add_generic_rpc_handlers([service])
         await server.start()
         return server, port
