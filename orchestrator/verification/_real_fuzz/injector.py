@@ -45,6 +45,7 @@ class Injector:
         self._messages = tuple(MULTI_KINDS.values()) if multi_backend_of(world) else _MESSAGES
         self._faults = Faults(world)
         self._active: dict[Fault, float] = {}
+        self._refused_during: set[Fault] = set()
         self.replace_fault = (
             ReplaceFault(world, self._faults, clock, self.spans) if replaces else None
         )
@@ -68,8 +69,16 @@ class Injector:
             self._inject(replace(fault, nodes=nodes))
             self._active[fault] = start_s
         if self.replace_fault is not None:
-            # During a cut, the check for a quorum could hold up the plan until it times out.
-            self.replace_fault.advance(may_begin=all(one.kind not in _CUTS for one in self._active))
+            self._advance(self.replace_fault)
+
+    def _advance(self, replacement: ReplaceFault) -> None:
+        # Without a quorum, the check for one holds up the plan until it times out. That is likely
+        # during a cut, and during the faults under which the last attempt was refused.
+        is_hindered = any(one.kind in _CUTS or one in self._refused_during for one in self._active)
+        refused_count = replacement.counts["refused"]
+        replacement.advance(may_begin=not is_hindered)
+        if replacement.counts["refused"] > refused_count:
+            self._refused_during = set(self._active)
 
     def freeze(self, lasting: Sequence[Fault]) -> None:
         """Heal the active faults, and leave only ``lasting`` in place until :meth:`heal_all`."""

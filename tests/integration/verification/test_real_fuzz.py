@@ -3,6 +3,7 @@
 import json
 import os
 import signal
+import threading
 
 import pytest
 from click.testing import CliRunner
@@ -10,6 +11,7 @@ from click.testing import CliRunner
 from orchestrator.__main__ import app
 from orchestrator.backends._timeouts import LabTimeout
 from orchestrator.backends.local.cluster import LocalCluster
+from orchestrator.results._streaming.streamed_log import StreamedLog
 from orchestrator.results.store import kept_runs
 from orchestrator.utils.paths import HOME_VARIABLE, Places
 from orchestrator.verification._real_fuzz.command import run_real_fuzz
@@ -83,13 +85,32 @@ def test_correct_nodes_pass_on_their_own_disks_and_the_run_opens(tmp_path):
 
 @pytest.mark.parametrize(
     ("variant", "rule"),
-    [("small-quorum", "R5"), *if_thorough(("one-promise", "R4"), ("sync-lies", "R6"))],
+    [("small-quorum", "R5"), *if_thorough(("one-promise", "R4"))],
 )
 def test_broken_variant_is_caught(tmp_path, variant, rule):
     """These bugs show in an uncontested decision, and every run ends with one."""
     summary = run(tmp_path, variant=variant, seconds=1)
     assert (summary["exit_code"], summary["verdict"]) == (1, "violated")
     assert rule in summary["violated"]
+
+
+def test_sync_that_lies_is_caught_by_a_power_loss_after_a_decision(tmp_path, monkeypatch):
+    def plan(*_, **__):
+        assert decided.wait(120)
+        yield Fault(1, "cluster_power_loss", ("n1", "n2", "n3"), 1, 2)
+
+    def put_and_notice(log, lines):
+        put(log, lines)
+        if any(line["event"] == "value_learned" for line in lines):
+            decided.set()
+
+    decided, put = threading.Event(), StreamedLog.put
+    monkeypatch.setattr(StreamedLog, "put", put_and_notice)
+    monkeypatch.setattr("orchestrator.verification._real_fuzz.runner.plan_faults", plan)
+    # Nodes that have forgotten a decision never learn it again, so do not wait for that.
+    summary = run(tmp_path, variant="sync-lies", seconds=300, stall_limit_s=0)
+    assert (summary["exit_code"], summary["verdict"]) == (1, "violated")
+    assert "R6" in summary["violated"]
 
 
 def test_cluster_that_never_decides_fails_although_it_is_safe(tmp_path):
@@ -193,6 +214,19 @@ def test_rejected_message_fails_the_run_at_once(tmp_path, monkeypatch):
     summary = run(tmp_path, protocol="multi", seconds=3_600)
     assert (summary["exit_code"], summary["lasting"]) == (1, None)
     assert "bad batch" in summary["expectations"][0]["evidence"]
+
+
+def test_refused_replacement_waits_until_the_active_faults_are_healed(tmp_path, monkeypatch):
+    """A refusal can take seconds, so a retry at every step would keep those faults in place."""
+    plan = [Fault(1, "kill", ("n2",), 1, 100), Fault(2, "replace", ("n1",), 2, 2)]
+    plan += [Fault(n, "duplicate", ("n3",), n, n + 1) for n in range(3, 8)]
+    monkeypatch.setattr(
+        "orchestrator.verification._real_fuzz.runner.plan_faults", lambda *_, **__: iter(plan)
+    )
+    summary = run(tmp_path, protocol="multi", replaces=True, seconds=300, client_count=1)
+    assert (summary["exit_code"], summary["faults"]["replace"]) == (0, 1)
+    # A slow machine may cause a further refusal after the healing.
+    assert 1 <= summary["replacements"]["refused"] < 5
 
 
 def test_disks_in_every_state_are_replaced(tmp_path, monkeypatch):
