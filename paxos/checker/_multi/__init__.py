@@ -6,7 +6,6 @@
 ``shards``        groups the events by ranges of slots;
 ``projection``    rewrites a slot's events as single-decree events;
 ``slot_history``  applies the single-decree rules to such a slot;
-``one_slot``      returns a slot as a single-decree log, for other tools;
 ``model``         the key-value store, written independently of the nodes' store;
 ``commands``, ``data``  the forms of its commands, keys and values;
 ``node_rules``, ``store_rules``, ``client_rules``  the rules L1 to L4, which only Multi-Paxos has;

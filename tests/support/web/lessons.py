@@ -1,19 +1,14 @@
 """The learning room for its tests: what it says, where its moments are, and how it is visited."""
 
-import contextlib
 import re
-from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-import pytest
-from playwright.sync_api import Browser, Page, expect
+from playwright.sync_api import Page, expect
 
-from orchestrator.web.assets.pyodide import sandbox_json
 from orchestrator.web.assets.stories import story_files
-from tests.support.machine import no_browser_reason
-from tests.support.web.nodejs import ask_node, without
-from tests.support.web.page import text_from, visiting
+from tests.support.web.nodejs import ask_node
+from tests.support.web.page import text_from
 
 FILES = ("events.jsonl", "run.json", "verdict.json")
 
@@ -141,26 +136,3 @@ def at_event(page: Page, place: int) -> None:
 def places_of(room: dict[str, Any], guide: str) -> list[dict[str, Any]]:
     """The places of the tour or of one exhibit."""
     return [place for place in room["places"] if place["key"].startswith(f"{guide}/")]
-
-
-@contextlib.contextmanager
-def with_engine(browser: Browser, address: str, **settings: Any) -> Iterator[Page]:
-    """One page for all that needs the engine, which takes some seconds to start.
-
-    Its console must stay empty. Skips where the engine is missing, and fails
-    instead under CI=true.
-
-    Args:
-        browser: opens it.
-        address: the page's, with the hash to open.
-        settings: of the browser's context, beside less motion.
-    """
-    if (reason := no_browser_reason()) is not None:
-        pytest.skip(reason)
-    if not sandbox_json()["available"]:
-        without(sandbox_json()["why"])
-    bare, _, hash_ = address.partition("#")
-    with visiting(browser, bare) as visit:
-        page = visit(f"#{hash_}", reduced_motion="reduce", **settings)
-        page.set_default_timeout(60_000)
-        yield page

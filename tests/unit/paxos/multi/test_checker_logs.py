@@ -16,7 +16,6 @@ from paxos import _judging, judging
 from paxos.checker import LogFormatError, check_lines, explain, merge
 from paxos.checker._multi import shards
 from paxos.checker._multi.kinds import USED
-from paxos.checker._multi.one_slot import project_slot
 from paxos.events import encode, line_id
 from paxos.events.fold import empty, fold
 from paxos.variants._multi import VARIANTS
@@ -32,6 +31,7 @@ from tests.support.multi.logs import (
     table_of,
     violated,
 )
+from tests.support.multi.one_slot import project_slot
 from tests.support.transcripts import assert_transcript
 
 MEMBERS = ["n1", "n2", "n3"]

@@ -1,4 +1,4 @@
-"""One slot of a Multi-Paxos log as a single-decree log, for tools that show a single decision."""
+"""One slot of a Multi-Paxos log as a log that the complete single-decree checker accepts."""
 
 from collections import Counter
 from collections.abc import Iterable
