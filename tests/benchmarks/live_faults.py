@@ -1,0 +1,127 @@
+"""Random faults on a live Multi-Paxos cluster whose log has many parts.
+
+``python -m tests.benchmarks.live_faults --faults 500`` covers what ``paxos-lab fuzz`` does not: the
+daemon, the live checker, and leases and watches that span parts. It fails unless every part is
+checked completely and passes. The logs stay in the printed directory.
+"""
+
+# ruff: noqa: T201
+
+import argparse
+import contextlib
+import json
+import os
+import sys
+import tempfile
+import threading
+import time
+from collections import Counter
+from pathlib import Path
+
+import grpc
+
+from node.wire._kv_streams_pb2 import LeaseId
+from orchestrator.admin.live_client import run_owners
+from orchestrator.utils.paths import Places
+from orchestrator.verification._real_fuzz.lock_requests import OPERATIONS, LockRequest
+from paxos.chance import Chance
+from tests.support.multi.streams import Client
+from tests.support.terminal import terminal_in
+
+NODES = ("n1", "n2", "n3")
+REPAIRS = {"kill": "start", "power_loss": "start", "pause": "resume"}
+
+
+class Load:
+    """Short requests, a watch of all keys, and a lease that is renewed for the whole run."""
+
+    def __init__(self, port_base):
+        self.port_base, self.done = port_base, threading.Event()
+        self.problems, self.revision, self.lease = [], 1, 0
+
+    def repeat(self, work, chance):
+        while not self.done.wait(0.05):
+            address = f"127.0.0.1:{self.port_base + chance.between(1, len(NODES))}"
+            with contextlib.suppress(grpc.RpcError, StopIteration), Client(address) as client:
+                work(client, chance)
+
+    def request(self, client, chance):
+        LockRequest(client.channel, 0.5, chance, self.problems.append).send(
+            chance.among(OPERATIONS)
+        )
+
+    def watch(self, client, _chance):
+        stream = client.watch(b"\0", range_end=b"\0", start_revision=self.revision + 1)
+        while not (reply := stream.read()).canceled:
+            for revision in dict.fromkeys(one.kv.mod_revision for one in reply.events):
+                if revision != self.revision + 1:
+                    self.problems.append(f"a watch got revision {revision} after {self.revision}")
+                self.revision = revision
+        self.revision = reply.compact_revision - 1
+
+    def renew(self, client, _chance):
+        self.lease = self.lease or client.grant(20)
+        stream = client.renewals()
+        while stream.ask(LeaseId(id=self.lease)).ttl > 0 and not self.done.wait(2):
+            pass
+        self.lease = 0
+
+
+def inject(daemon, chance, count):
+    """Inject and repair faults, up to three at a time, and return their numbers by kind."""
+
+    def order(verb, node):
+        answer = daemon.ask("/terminal/order", {verb: node})
+        assert answer["ok"], (verb, node, answer["sentence"])
+
+    faults = Counter()
+    while faults.total() < count:
+        if chance.percent(4):
+            order("replace", chance.among(NODES))
+            faults["replace"] += 1
+        active = {
+            chance.among(NODES): chance.among([*REPAIRS, "isolate"])
+            for _ in range(chance.between(1, 4))
+        }
+        for node, verb in active.items():
+            order(verb, node)
+        faults.update(active.values())
+        # A few faults last long enough for leases to expire and for nodes to count as cut off.
+        time.sleep(6 if chance.percent(3) else chance.between(0, 400) / 1000)
+        for node, verb in active.items():
+            if verb in REPAIRS:
+                order(REPAIRS[verb], node)
+        if "isolate" in active.values():
+            order("heal", "all")
+        time.sleep(chance.between(0, 400) / 1000)
+    return faults
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--faults", type=int, default=500)
+    parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--part-events", default="10000")
+    given = parser.parse_args()
+    os.environ["PAXOS_LAB_PART_EVENTS"] = given.part_events
+    home, chance = Path(tempfile.mkdtemp(prefix="live-faults-")), Chance(given.seed)
+    print(home, flush=True)
+    with terminal_in(home) as terminal:
+        terminal.done(f"up --world local --nodes {len(NODES)} --protocol multi")
+        [daemon], load = run_owners(Places(home)), Load(terminal.port_base)
+        for work in (load.watch, load.renew, *[load.request] * 4):
+            arguments = work, Chance(chance.word())
+            threading.Thread(target=load.repeat, args=arguments, daemon=True).start()
+        faults = inject(daemon, chance, given.faults)
+        load.done.set()
+        print(*(down := terminal.begin("down")).communicate())
+    for part in sorted(home.glob("logs/*-live*")):
+        verdict = json.loads((part / "verdict.json").read_bytes())
+        if verdict["verdict"] != "ok" or verdict["not_checked"]:
+            load.problems.append(f"{part.name}: {verdict['verdict']} {verdict['not_checked']}")
+    print(f"{faults.total():,} faults: {dict(faults)}", *load.problems, sep="\n")
+    sys.exit(bool(down.returncode or load.problems))
+
+
+if __name__ == "__main__":
+    main()
