@@ -206,7 +206,7 @@ class _Check:
         stores = store.stores_before(first) if stores is None else stores
         self._watches.check_up_to(inf)
         self._expiries.finish()
-        clients.finish(self._arrived_earlier)
+        clients.finish(self._calls.calls, self._arrived_earlier)
         operation_count = HistoryRule(
             tally,
             self._calls,

@@ -1,9 +1,10 @@
 """The checks of a command's way from its client to a slot (L4), and of the reply (L3)."""
 
-from collections.abc import Callable
+from collections import defaultdict
+from collections.abc import Callable, Iterable
 from typing import Final
 
-from paxos.checker._multi.calls import content_of
+from paxos.checker._multi.calls import Call, content_of
 from paxos.checker._multi.commands import OPERATIONS, WRITES, batch_text, can_run
 from paxos.checker._multi.labels import command_text, result_text
 from paxos.checker._multi.log_facts import LogFacts, Process, process_of
@@ -67,7 +68,7 @@ class ClientRules:
                 self._completed[line_id(invoked)] = invoked, placed
                 self._compare(line_id(invoked))
 
-    def finish(self, arrived_earlier: Callable[[Line], bool | None]) -> None:
+    def finish(self, calls: Iterable[Call], arrived_earlier: Callable[[Line], bool | None]) -> None:
         """Report what is still unmatched at the end of the log.
 
         Args:
@@ -91,9 +92,27 @@ class ClientRules:
                 f"had {source}"
             )
             tally.broken("L4", "invented", placed, sentence)
-        for _, (_, line) in self._completed.values():
-            if line["outcome"] == "ok":
-                tally.skipped["L3", REPLIES] += 1
+        self._match_merged_calls(calls)
+
+    def _match_merged_calls(self, calls: Iterable[Call]) -> None:
+        """Check L3 for the replies to calls that no arrival names as its cause.
+
+        If a write reaches a node twice before the node has handled it, only one call is named. Both
+        get the same answer. A reply without a matching answer is not checked, because the log may
+        lack that answer.
+        """
+        replies: defaultdict[tuple[object, ...], list[Line]] = defaultdict(list)
+        for invoked, (_, reply) in self._completed.values():
+            if reply["outcome"] == "ok":
+                replies[invoked["to"], invoked.get("session"), invoked.get("number")].append(reply)
+        for call in calls if replies else ():
+            key = call.arrival.header["node"], call.content.session, call.content.number
+            if call.result and key in replies:
+                others = [one for one in replies[key] if not _agrees(one, call.result)]
+                self._tally.checked["L3"] += len(replies[key]) - len(others)
+                replies[key] = others
+        if count := sum(map(len, replies.values())):
+            self._tally.skipped["L3", REPLIES] += count
 
     def _receive(self, line: Line, command: Line) -> None:
         key = hash(content_of(command))

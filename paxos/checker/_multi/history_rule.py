@@ -1,6 +1,6 @@
 """The rule ``linearizable``: the witness first, and a search only where the witness fails."""
 
-from collections.abc import Callable, Hashable, Iterable, Iterator
+from collections.abc import Callable, Hashable, Iterable
 from itertools import islice
 from typing import Final
 
@@ -154,8 +154,12 @@ class HistoryRule:
                     RULE,
                 )
         keys = {call.command["key"] for call in set(unfit) - set(unchecked)} - explained
-        found: Iterator[Conflict | str] = search(self._log, keys, first, initial)
-        for one in islice(found, _MAX_CONFLICT_COUNT):
+        found = list(islice(search(self._log, keys, first, initial), _MAX_CONFLICT_COUNT))
+        is_excused = not found and any(c.fits is False and c.command["key"] in keys for c in unfit)
+        if is_excused and any(call.arrival.place < 0 for call in self._log.calls):
+            # That order may use an unanswered write whose effect an earlier part has seen already.
+            tally.doubt("the order that explains a wrong result may not fit earlier parts", RULE)
+        for one in found:
             if isinstance(one, str):
                 tally.doubt(one, RULE)
             elif tally.shows_all_before(tally.last_of(one.events)):

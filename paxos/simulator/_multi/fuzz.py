@@ -126,7 +126,7 @@ def run_plan(plan: MultiPlan, parts: Parts = CORRECT) -> MultiOutcome:
     if verdict.violations:
         rule, at_ns = verdict.violations[0].rule, verdict.violations[0].at["at_ns"]
         steps = [step for step in steps if step[0] <= at_ns]
-    elif rule is None and plan.checks_liveness and not verdict.ok:
+    elif rule is None and plan.checks_liveness and (verdict.not_checked or not verdict.ok):
         rule, problem = NOT_CHECKED, verdict.as_text()
     counts = count_events(lines) + run.stalls.counts + run.clients.counts + run.watchers.counts
     counts["lasting_answers"] = liveness.lasting_answer_count

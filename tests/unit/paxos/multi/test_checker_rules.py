@@ -275,6 +275,17 @@ def test_a_clients_reply_must_be_its_nodes_answer(lines, changes, rules):
     assert violated(check_lines(with_client(lines, **reply | changes))) == rules
 
 
+@pytest.mark.parametrize(("revision", "is_checked"), [(3, True), (2, False)])
+def test_reply_to_a_merged_call_is_matched_by_its_session(lines, revision, is_checked):
+    """A node names only one cause if the same write arrives twice before it is handled."""
+    lines = with_client(lines, outcome="ok", status="ok", revision=revision)
+    (command,) = first(lines, "commands_received", node="n2")["commands"]
+    del command["cause"]
+    first(lines, "command_invoked").update(session=command["session"], number=command["number"])
+    verdict = check_lines(lines)
+    assert (verdict.ok, not verdict.not_checked) == (True, is_checked)
+
+
 def test_the_model_and_the_store_agree_up_to_their_limits():
     """Random commands give equal results and digests, and reach every status."""
     for name in ("MAX_STORE_BYTES", "MAX_CLIENT_SESSION_COUNT"):

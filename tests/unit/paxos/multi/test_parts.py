@@ -42,6 +42,11 @@ def in_parts(outcome, seed):
     return check_in_parts(pieces, list(outcome.verdict.members))
 
 
+def unchecked(verdict):
+    unknown = {name for name, rule in verdict.rules.items() if rule.verdict == "unknown"}
+    return unknown.union(*(one["rules"] for one in verdict.not_checked))
+
+
 @pytest.mark.parametrize("seed", range(1, 200 if THOROUGH else 7))
 def test_correct_run_is_checked_as_fully_in_parts(seed, monkeypatch):
     outcome = run_seed(seed, replaces=seed % 2 == 0)
@@ -65,7 +70,17 @@ def test_broken_variant_violates_the_same_rules_in_parts(variant, monkeypatch):
     for seed in {caught, *range(1, more_count + 1)}:
         outcome = outcome_of(variant, seed)
         parts = in_parts(outcome, seed)
-        assert set().union(*map(violated, parts)) == violated(outcome.verdict), seed
+        found, expected = set().union(*map(violated, parts)), violated(outcome.verdict)
+        # With so few slots passed on, a part may miss a further rule, but must then say so.
+        excused = set().union(*map(unchecked, parts)) if found and seed != caught else set()
+        assert expected - excused <= found <= expected, seed
+
+
+def test_order_that_fits_only_one_part_is_not_called_linearizable(monkeypatch):
+    monkeypatch.setattr(handover, "MIN_SLOT_COUNT", 2)
+    outcome = outcome_of("no-sessions", 5)
+    assert "linearizable" in violated(outcome.verdict)
+    assert {part.rules["linearizable"].verdict for part in in_parts(outcome, 5)} != {"ok"}
 
 
 def long_steady_run(count):

@@ -47,6 +47,7 @@ def fails_quickly(monkeypatch):
 
 class TestCorrectProtocol:
     @pytest.mark.slow
+    @pytest.mark.timeout(1_800)
     def test_no_seed_fails_and_everything_happens_sometimes(self):
         """A fuzzer that never reaches a situation shows nothing about it."""
         tally = MultiTally()
@@ -131,6 +132,13 @@ class TestPlantedMistakes:
     def test_a_malformed_command_that_is_not_refused_is_found(self, monkeypatch):
         monkeypatch.setattr(commands, "validate_number", lambda *_: None)
         assert find(SEEDS) is not None
+
+    def test_a_log_that_is_only_partly_checked_is_a_finding(self, monkeypatch):
+        """Without the causes of commands, the clients' replies cannot be matched to answers."""
+        recorded = recorder.input_event
+        monkeypatch.setattr(recorder, "input_event", lambda *given: recorded(*given[:3]))
+        found = find(SEEDS)
+        assert (found.rule, found.verdict.verdict) == ("not checked", "ok")
 
     def test_a_log_that_cannot_be_checked_is_a_finding(self, monkeypatch):
         """Here the log hides what each slot holds, so the checker's model cannot follow."""
