@@ -293,6 +293,7 @@ class TestLiveChecker:
         assert checked.summary.operation_count + final["operation_count"] == 20
 
 
+@pytest.mark.timeout(900)
 def test_run_may_be_cut_after_any_event(monkeypatch):
     """Each part then ends in the middle of a step, such as between a Prepare and its record."""
     monkeypatch.setattr(handover, "MIN_SLOT_COUNT", 0)
