@@ -210,7 +210,7 @@ function wear(theme) {
   update((now) => ({ ...now, theme }));
 }
 
-/* --- start-up ----- -------------------------------------------------------------------- */
+/* --- start-up -------------------------------------------------------------------------- */
 
 async function begin() {
   root.replaceChildren();
@@ -224,7 +224,7 @@ async function begin() {
   try {
     catalogue = await catalogueLoaded;
     offers = fetchOffers();
-    await address.follow();
+    await address.begin();
     void live.ask();
     void sandbox.prepare();
     await Promise.all([offers.runs, offers.stories]);

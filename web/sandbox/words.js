@@ -105,7 +105,7 @@ export const sandbox = {
       one.accepted && one.accepted !== "none" ? `, reports ${one.accepted}` : ""
     }`,
   /** @param {any} one */
-  heldTimer: (one) => `${one.node}'s timer '${one.timer.replace("_", " ")}'`,
+  heldTimer: (one) => `${one.node}'s timer '${one.timer === "patience" ? "phase timeout" : one.timer.replace("_", " ")}'`,
   messageTitle: "Commands for this message",
   dropMessage: "Drop it",
   delayMessage: "Delay it by 50 ms",

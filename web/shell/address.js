@@ -54,6 +54,14 @@ export function makeAddress(acts, live, lists, welcome) {
   /** The timer of a delayed update. @type {number | undefined} */
   let late;
 
+  /** Open the first page. A section that the user chose while the page was loading replaces the link. */
+  function begin() {
+    const tab = change.tabOf(get().mode);
+    const chosen = learnHash(get()) || (tab === "replay" ? "" : tab);
+    if (chosen !== "") history.pushState(null, "", `#${chosen}`);
+    return follow();
+  }
+
   /** Open what the hash names, or the first screen. */
   async function follow() {
     latest += 1;
@@ -215,5 +223,5 @@ export function makeAddress(acts, live, lists, welcome) {
     if (location.hash !== known) void follow();
   });
 
-  return { follow, showFirst, keep, link };
+  return { begin, follow, showFirst, keep, link };
 }

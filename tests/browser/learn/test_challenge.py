@@ -46,3 +46,15 @@ def test_see_the_whole_run_closes_the_lesson(sandbox: Page) -> None:
         expect(stage(page)).to_have_count(0)
         expect(page.locator("#now-title")).to_contain_text("event 1 of")
         expect(page.locator(".lit")).to_have_count(0)
+
+
+def test_challenge_does_not_cover_the_loading_message(visit):
+    page = visit(
+        "#exhibit=two-phases.4",
+        details=False,
+        prepare=lambda new: new.route("**/sandbox.json", lambda _: None),
+    )
+    stage(page).locator("[data-learn=sandbox]").click()
+    loading = page.locator(".staged > .opening").bounding_box()
+    card = page.locator(".challenge-card").bounding_box()
+    assert card["y"] >= loading["y"] + loading["height"]

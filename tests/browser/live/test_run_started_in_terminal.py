@@ -37,7 +37,7 @@ def test_manual_run_has_delivery_buttons_and_a_status_line(terminal, browser, op
         held.locator(".prepare", has_text="n1 → n2").get_by_role("button").click()
         expect(held.locator(".promise")).to_contain_text("n2 → n1")
         expect(status).to_contain_text("manual delivery")
-        timer = "n1's timer 'resend'" if option else "n1's timer 'patience'"
+        timer = "n1's timer 'resend'" if option else "n1's timer 'phase timeout'"
         held.locator(".held-timer", has_text=timer).get_by_role("button").click()
         # A leader resends its Prepare, and a proposer backs off.
         expect(held).to_contain_text("Prepare n1 → n2" if option else "timer 'retry'")

@@ -92,6 +92,19 @@ class TestAddress:
         assert len(written) > 35
         assert min(late - soon for soon, late in pairwise(written[34:])) > 400
 
+    @pytest.mark.parametrize(
+        ("section", "link"), [("Lessons", "#lessons"), ("Tour", "#intro"), ("Sandbox", "#sandbox")]
+    )
+    def test_a_section_chosen_during_the_first_load_stays_open(self, visit, section, link):
+        page, held = visit("", details=False), []
+        page.route("**/catalogue.json", lambda route: held.append(route), times=1)  # noqa: PLW0108
+        page.reload()
+        page.get_by_role("navigation").get_by_role("button", name=section, exact=True).click()
+        held[0].continue_()
+        expect(page).to_have_url(re.compile(link))
+        expect(page.locator(".listing" if section == "Lessons" else "#ring")).to_be_visible()
+        expect(page.locator(".trouble, .welcome")).to_have_count(0)
+
     def test_the_latest_url_wins_over_one_that_is_still_loading(self, visit: Visit) -> None:
         held: list[Route] = []
 
