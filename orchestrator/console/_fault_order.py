@@ -23,9 +23,7 @@ def faults_first(events: Sequence[Line]) -> list[Line]:
             since = range(_step_start(ordered), at)
             at = next((one for one in since if ordered[one]["node"] in event["targets"]), at)
         elif event["event"] in {"fault_applied", "fault_undone"} and event["fault"] in _LINK_FAULTS:
-            start = _step_start(ordered)
-            while at > start and _may_follow(ordered[at - 1], event):
-                at -= 1
+            at = _link_change(ordered, event)
         ordered.insert(at, event)
     return ordered
 
@@ -42,14 +40,28 @@ def _step_start(events: Sequence[Line]) -> int:
     return 0
 
 
-def _may_follow(event: Line, fault: Line) -> bool:
-    """Return whether an event may have happened after the links changed."""
-    if event["at_ns"] <= fault["at_ns"] - fault["elapsed_ms"] * 1_000_000:
-        return False
-    if fault["event"] == "fault_undone":
-        return bool(event["event"] != "message_dropped")
-    # A message that crossed one of the links shows that the cut was not in place yet.
+def _link_change(events: Sequence[Line], fault: Line) -> int:
+    """Return the position at which a cut or a repair of links took effect."""
+    began_ns = fault["at_ns"] - fault["elapsed_ms"] * 1_000_000
+    first, step_start = len(events), _step_start(events)
+    while first > step_start and events[first - 1]["at_ns"] > began_ns:
+        first -= 1
+    meanwhile = range(first, len(events))
+    dropped = [at for at in meanwhile if events[at]["event"] == "message_dropped"]
+    crossed = [at for at in meanwhile if _crossed(events[at], fault)]
+    if fault["event"] == "fault_applied":
+        # A message that crossed one of the links shows that the cut was not in place yet.
+        return crossed[-1] + 1 if crossed else first
+    # Links are repaired one by one, so a message may be dropped after another has got through.
+    dropped = [at for at in dropped if not crossed or at < crossed[0]]
+    return dropped[-1] + 1 if dropped else first
+
+
+def _crossed(event: Line, fault: Line) -> bool:
+    """Return whether an event is the arrival of a message over one of the fault's links."""
     source, node, detail = event.get("source"), event["node"], fault["detail"]
+    if event["event"] == "message_dropped":
+        return False
     if "pairs" in detail:
-        return [source, node] not in detail["pairs"] and [node, source] not in detail["pairs"]
-    return source not in fault["targets"] or node not in detail.get("to", [node])
+        return [source, node] in detail["pairs"] or [node, source] in detail["pairs"]
+    return source in fault["targets"] and node in detail.get("to", [node])

@@ -130,7 +130,9 @@ def _own_fields(verb: Verb) -> tuple[Field, ...]:
     return verb.shape.fields or verb.fields
 
 
-def _need_protocol(verb: Verb, values: dict[str, Any], cluster: ClusterHints) -> None:
+def _need_protocol(
+    verb: Verb, values: dict[str, Any], cluster: ClusterHints, *, can_recover: bool = True
+) -> None:
     """Reject a command or an option that belongs to the other protocol.
 
     Raises:
@@ -138,7 +140,7 @@ def _need_protocol(verb: Verb, values: dict[str, Any], cluster: ClusterHints) ->
     """
     protocol = cluster.protocol
     runs = f"this cluster runs {protocol_info(protocol).title}"
-    if protocol == SINGLE.name and verb.name == "replace":
+    if protocol == SINGLE.name and verb.name == "replace" and can_recover:
         recover = cluster.make("recover", values["field_node"])
         raise LabError(
             f"replace needs Multi-Paxos, but {runs}; if the disk is lost, run `{recover}`"
@@ -323,9 +325,8 @@ def _run_step(
         with waiting(f"{verb.name} ..."):
             places = Places.from_environment()
             client = _connect(places, world, int(nodes) if nodes else None, verb, values)
-            _need_protocol(
-                verb, values, ClusterHints(client.world, client.node_count, client.protocol)
-            )
+            cluster = ClusterHints(client.world, client.node_count, client.protocol)
+            _need_protocol(verb, values, cluster, can_recover=not client.unsafe)
             if verb.name == "replace" and client.world == "docker" and not client.unsafe:
                 from orchestrator.admin._multi.lost_container import with_container  # noqa: PLC0415
 

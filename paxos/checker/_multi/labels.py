@@ -26,7 +26,7 @@ def command_text(command: Line) -> str:
         keys = dict.fromkeys(
             key_of(one["key"]) for part in TXN_FIELDS for one in command["txn"][part]
         )
-        return f"{op} on {_first_few(list(keys), _quoted_key) or 'no key'}"
+        return f"{op} on {_first_few(list(keys), quoted_key) or 'no key'}"
     if op in OF_LEASES:
         if "lease" in command:
             return f"{'read' if op == 'leases' else op} {lease_text(command['lease'])}"
@@ -35,7 +35,7 @@ def command_text(command: Line) -> str:
     if isinstance(value, str):
         value = logged_value(value)
     value = "" if value is None else f" = {quoted(value)}"
-    return f"{op} {_quoted_key(command.get('key', ''))}{value}"
+    return f"{op} {quoted_key(command.get('key', ''))}{value}"
 
 
 def lease_text(lease: str) -> str:
@@ -47,10 +47,11 @@ def key_text(key: Key) -> str:
     """Format a key for a sentence. It is quoted unless it is one short word."""
     if isinstance(key, str) and key.isascii() and key.isalnum() and len(key) <= _KEY_LENGTH:
         return key
-    return _quoted_key(key)
+    return quoted_key(key)
 
 
-def _quoted_key(key: Key) -> str:
+def quoted_key(key: Key) -> str:
+    """Quote a key, or show it in hexadecimal if it is binary. A long key is shortened."""
     if isinstance(key, bytes):
         return f"0x{key[: _KEY_LENGTH // 2].hex()}{'…' * (2 * len(key) > _KEY_LENGTH)}"
     return show("value", key if len(key) <= _KEY_LENGTH else f"{key[: _KEY_LENGTH - 1]}…")

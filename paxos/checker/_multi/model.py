@@ -23,7 +23,8 @@ from paxos.checker._multi.data import (
     shortened,
 )
 from paxos.checker._multi.kinds import ORIGINAL_DISK
-from paxos.events import Line, show
+from paxos.checker._multi.labels import quoted_key
+from paxos.events import Line
 
 MAX_STORE_BYTES: Final = 8 * 1024 * 1024
 BYTES_PER_KEY: Final = 100
@@ -187,7 +188,7 @@ class Model:
         for what, mine, theirs in parts:
             for name in sorted(mine.keys() | theirs.keys(), key=bytes_of):
                 if mine.get(name) != theirs.get(name):
-                    return f"the {what} {show('value', name) if type(name) is str else name!s}"
+                    return f"the {what} {quoted_key(name)}"
         return ""
 
     def _run(self, command: Line) -> Line:

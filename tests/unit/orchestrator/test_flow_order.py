@@ -52,6 +52,21 @@ def test_isolation_moves_to_its_start_but_not_before_a_message_that_crossed(sour
     assert faults_first(events).index(isolated) == place
 
 
+def test_repair_comes_before_a_message_that_crossed_although_a_later_one_was_dropped():
+    detail = {"pairs": [["n1", "n2"], ["n1", "n3"]]}
+    healed = event(
+        "orchestrator", "fault_undone", 50, fault="isolate", detail=detail, elapsed_ms=40
+    )
+    events = [
+        event("n1", "message_dropped", 15),
+        event("n1", "multi_accept_sent", 20),
+        event("n2", "multi_accept_received", 25, source="n1"),
+        event("n3", "message_dropped", 30),
+        healed,
+    ]
+    assert faults_first(events).index(healed) == 1
+
+
 def test_paused_node_handles_earlier_messages_below_its_resume():
     write = {"put": {"key": "k", "value": "b", "at": "n2"}}
     steps = PUT, {"applied": {}}, {"pause": "n1"}, write, {"resume": "n1"}, {"applied": {}}

@@ -6,6 +6,7 @@ import json
 import os
 import shutil
 import subprocess
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -103,6 +104,13 @@ def test_hints_for_the_other_protocol_match_their_transcript(shell, tmp_path, pr
         for words in commands:
             shell.run(f"{words} --nodes 3", 2)
     shell.assert_transcript(f"hints/cluster-runs-{protocol}")
+
+
+def test_replace_does_not_suggest_recover_on_throwaway_disks(shell, tmp_path):
+    with noted(Places(tmp_path), replace(daemon("single"), unsafe="disk-faults")):
+        hint = shell.run("replace n3 --nodes 3", 2)
+    assert "make recover" not in hint
+    assert "PROTOCOL=multi" in hint
 
 
 @pytest.mark.parametrize("protocol", ["single", "multi"])

@@ -8,6 +8,7 @@ from paxos._multi.calls import Calls
 from paxos._multi.messages import Commit
 from paxos.checker import check_lines
 from paxos.checker._multi import history_rule
+from paxos.checker._multi.model import Model
 from paxos.events import line_id
 from paxos.variants._multi import VARIANTS
 from tests.support.multi.cluster import Cluster, random_run
@@ -210,3 +211,10 @@ class TestExplanations:
         promise["accepted"] = first(lines, "multi_promise_sent", node="n2")["accepted"] = report
         violation = next(one for one in check_lines(lines).violations if one.rule == "R4")
         assert f"the Promise from n2 ({promise['cause']})" in violation.sentence
+
+
+@pytest.mark.parametrize("key", ["k" * 1000, b"\xff" * 1000], ids=["text", "binary"])
+def test_long_key_is_shortened_where_two_stores_differ(key):
+    model = Model()
+    model.entries[key] = {"value": "a"}
+    assert 0 < len(model.first_difference(Model())) < 80
