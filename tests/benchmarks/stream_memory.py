@@ -1,4 +1,4 @@
-"""Peak memory of a node's container with a full store, a full history and stalled readers.
+"""Peak memory of a node's container with a full store, under large replies and stalled streams.
 
 python -m tests.benchmarks.stream_memory
 """
@@ -6,6 +6,7 @@ python -m tests.benchmarks.stream_memory
 import re
 import sys
 import tempfile
+from functools import partial
 from pathlib import Path
 
 from node._multi.kv_streams import MAX_STREAM_COUNT
@@ -16,20 +17,30 @@ from paxos._multi.data import MAX_VALUE_BYTES
 from paxos._multi.keys import entry_bytes
 from paxos._multi.limits import LIMITS
 from tests.support.docker_lab import lab_of
+from tests.support.multi.full_store import fill_and_list
 from tests.support.multi.streams import STALLING, Client
 
 
-def measure(lab, value, batch_count):
-    """Fill n1 with this value, in transactions of so many puts, and print its peaks."""
+def print_peak(lab, value_bytes, stage):
+    """Print n1's peak resident memory so far."""
 
-    def report(stage):
-        command = lab.api.exec_create(
-            lab.layout.container_name(1), ["cat", "/proc/1/task/1/children"]
-        )
-        pid = (lab.api.exec_start(command).split() or [b"1"])[0].decode()
-        command = lab.api.exec_create(lab.layout.container_name(1), ["cat", f"/proc/{pid}/status"])
-        peak_kib = int(re.findall(rb"VmHWM:\s*(\d+)", lab.api.exec_start(command))[0])
-        sys.stdout.write(f"{len(value):6,} bytes  {stage:44} {peak_kib // 1024:4} MiB\n")
+    def read(path):
+        return lab.api.exec_start(lab.api.exec_create(lab.layout.container_name(1), ["cat", path]))
+
+    pid = (read("/proc/1/task/1/children").split() or [b"1"])[0].decode()
+    peak_kib = int(re.findall(rb"VmHWM:\s*(\d+)", read(f"/proc/{pid}/status"))[0])
+    sys.stdout.write(f"{value_bytes:6,} bytes  {stage:44} {peak_kib // 1024:4} MiB\n")
+
+
+def large_replies(lab):
+    """Let many clients list a full store at once."""
+    fill_and_list(f"127.0.0.1:{lab.layout.paxos_port(1)}", 200)
+    print_peak(lab, MAX_VALUE_BYTES, "200 clients list a full store")
+
+
+def stalled_streams(lab, value, batch_count):
+    """Fill n1 with this value, in transactions of so many puts, and print its peaks."""
+    report = partial(print_peak, lab, len(value))
 
     def write_all():
         for first in range(0, key_count, batch_count):
@@ -60,11 +71,15 @@ def measure(lab, value, batch_count):
 
 
 def main():
-    """Measure with the largest and with the smallest values."""
-    for value, batch_count in ((b"v" * MAX_VALUE_BYTES, 1), (b"v", 128)):
+    """Run each measurement on new containers."""
+    for measure in (
+        large_replies,
+        partial(stalled_streams, value=b"v" * MAX_VALUE_BYTES, batch_count=1),
+        partial(stalled_streams, value=b"v", batch_count=128),
+    ):
         with tempfile.TemporaryDirectory() as home, lab_of(3, Path(home)) as lab:
             lab.done("up", "--nodes", "3", "--protocol", "multi")
-            measure(lab, value, batch_count)
+            measure(lab)
             lab.done("down", "--nodes", "3")
 
 

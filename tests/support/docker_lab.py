@@ -96,9 +96,11 @@ def lab_of(node_count: int, home: Path) -> Iterator[Lab]:
         patch.delenv("WORLD", raising=False)
         patch.setitem(os.environ, "NO_COLOR", "1")
         _remove(node_count)
-        with contextlib.closing(connect()) as api:
-            yield Lab(home, layout_of(node_count), api)
-        _remove(node_count)
+        try:
+            with contextlib.closing(connect()) as api:
+                yield Lab(home, layout_of(node_count), api)
+        finally:
+            _remove(node_count)
 
 
 @contextlib.contextmanager
