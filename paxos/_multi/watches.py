@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 
 from paxos._multi.data import Data, bytes_of, covers
 from paxos._multi.history import Change
-from paxos._multi.keys import Keys
+from paxos._multi.keys import Keys, entry_bytes
 
 _FIRST_REVISION: Final = 2
 """Revision 1 is the empty store."""
@@ -97,6 +97,8 @@ class Watch:
         return oldest is not None and oldest.modified < self.next
 
     def _size(self, change: Change) -> int:
-        if change.new or self.with_old:
+        if self.with_old or change.old is None:
             return change.size
+        if change.new:
+            return entry_bytes(change.key, change.new.value, change.new.lease)
         return len(bytes_of(change.key)) + _DELETE_OVERHEAD_BYTES

@@ -54,6 +54,22 @@ def test_a_reply_holds_whole_revisions_within_its_limit():
         taken(watch, store)
 
 
+def test_deletes_count_towards_the_limit_of_a_reply():
+    store = store_with("ab", watch_reply_bytes=30)
+    run(store, "delete", "a")
+    run(store, "delete", "b")
+    assert taken(Watch("a", NO_END, 4), store) == [(4, "a", False)]
+
+
+def test_old_values_count_towards_a_reply_only_if_the_client_gets_them():
+    store = store_with("", watch_reply_bytes=2 * SIZE)
+    run(store, "put", "a", "long" * SIZE)
+    run(store, "put", "a", "1")
+    assert taken(Watch("a", None, 3), store) == [(3, "a", True)]
+    with pytest.raises(Compacted):
+        taken(Watch("a", None, 3, with_old=True), store)
+
+
 def test_a_watch_of_one_key_outlasts_a_snapshot_only_if_it_missed_nothing():
     store = Store.load(store_with("ab").dump())
     run(store, "delete", "a")
