@@ -303,3 +303,13 @@ def test_an_election_finishes_when_the_reports_exceed_one_message():
     cluster.flush(is_too_large)
     assert cluster.results[name].found
     assert any("last" in line for line in events(cluster, "multi_promise_sent"))
+
+
+def test_a_leader_repeats_unanswered_messages_less_and_less_often():
+    cluster = Cluster(3, resend_interval_ms=100)
+    cluster.request(1, "put", "a", "1")
+    for _ in range(7):
+        cluster.fire(1, Timer.RESEND)
+    timers = [one for one in cluster.lines if one["event"] == "multi_timer_set"]
+    delays_ms = [one["after_ms"] for one in timers if one["timer"] == "resend"]
+    assert delays_ms == [100, 100, 200, 400, 800, 1600, 1600, 1600]

@@ -74,7 +74,7 @@ def test_cas_without_a_value_deletes(store):
 
 @pytest.mark.parametrize(
     ("first", "end", "keys"),
-    [("a", "c", "ab"), ("b", None, "bcé"), ("b", "b", ""), ("c", "a", "")],
+    [("a", "c", "ab"), ("b", None, "bcé"), ("b", "b", ""), ("c", "a", ""), ("\0", "\0", "")],
 )
 def test_a_range_is_sorted_and_excludes_its_end(store, first, end, keys):
     for key in "écb":

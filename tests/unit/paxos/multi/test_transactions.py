@@ -82,6 +82,14 @@ def test_a_transaction_that_does_not_fit_changes_nothing_and_its_deletes_make_ro
     assert transact(store, put("b", "1"), put("c", "1"), *overlapping).status is Status.OK
 
 
+@pytest.mark.parametrize(("limit", "status"), [(138, Status.OK), (137, Status.STORE_FULL)])
+def test_a_leased_key_counts_132_bytes_besides_its_json(limit, status):
+    """The checker's model and every release must refuse exactly the same writes."""
+    store = Store(Limits(store_bytes=limit))
+    lease = run(store, "grant", ttl_s=5).lease
+    assert transact(store, put("a", "1", lease)).status is status
+
+
 def test_binary_keys_sort_by_bytes_and_survive_a_batch_and_a_snapshot():
     store, writes = Store(), command(put(BINARY, "1"), put("é", BINARY), put(b"\x80", ""))
     assert decode_batch(encode_batch([writes])) == (writes,)
@@ -109,10 +117,13 @@ def sized(size):
         lambda excess: command(otherwise=gets(MAX_RANGE_COUNT + excess, "z")),
         lambda excess: command(comparisons=[Comparison("k", "version", "=", 0)] * (128 + excess)),
         lambda excess: command(*sized(MAX_TXN_BYTES + excess)),
+        lambda excess: command(
+            *sized(MAX_TXN_BYTES - 2 + excess), comparisons=[Comparison("k", "value", "=", "v")]
+        ),
         lambda excess: command(put(b"\xff" * (MAX_KEY_BYTES + excess), "")),
         lambda excess: command(put("k", b"\xff" * (MAX_VALUE_BYTES + excess))),
     ],
-    ids=["operations", "ranges", "comparisons", "bytes", "key", "value"],
+    ids=["operations", "ranges", "comparisons", "bytes", "compared bytes", "key", "value"],
 )
 def test_a_transaction_is_valid_at_each_limit_and_not_past_it(make):
     validate(make(0))
