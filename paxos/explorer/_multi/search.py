@@ -62,7 +62,6 @@ class Explored:
     ended: Ended
     why: str
     progress: Progress
-    node_state_count: int
     call_count: int
     reached: tuple[str, ...]
     counterexamples: Mapping[str, Counterexample]
@@ -136,7 +135,6 @@ class Search:
             ended,
             why,
             progress(),
-            len(self.tables.nodes),
             self.tables.call_count,
             tuple(name for name in rules.SOMETIMES if name in reached),
             {name: self._counterexample(name, state) for name, state in self._violations.items()},

@@ -193,8 +193,13 @@ def random_run(seed, replica_class=Replica, step_count=400):
             if cluster.timers():
                 cluster.fire(*rng.choice(cluster.timers()))
         else:
-            newest = len(cluster.network) - 1
-            packet = cluster.network.pop(rng.randint(0, newest if draw < 0.3 else min(newest, 3)))
-            cluster.deliver([packet] * rng.choices([0, 1, 2], [1, 12, 1])[0])
+            deliver_at_random(cluster, rng, may_be_any=draw < 0.3)
     cluster.settle()
     return cluster
+
+
+def deliver_at_random(cluster, rng, *, may_be_any):
+    """Deliver, lose or duplicate one message: any, or else one of the four oldest."""
+    newest = len(cluster.network) - 1
+    packet = cluster.network.pop(rng.randint(0, newest if may_be_any else min(newest, 3)))
+    cluster.deliver([packet] * rng.choices([0, 1, 2], [1, 12, 1])[0])

@@ -11,7 +11,7 @@ from paxos.checker._multi.calls import CallLog
 from paxos.checker._multi.causal_order import order_by_messages
 from paxos.checker._multi.operations import ANYTHING, search
 from paxos.variants._multi import VARIANTS
-from tests.support.multi.cluster import Cluster
+from tests.support.multi.cluster import Cluster, deliver_at_random
 
 
 def steady_run(replica_class=Replica, **settings):
@@ -54,9 +54,7 @@ def run_with_disks(seed, replica_class=Replica, step_count=500):
             if cluster.timers():
                 cluster.fire(*rng.choice(cluster.timers()))
         else:
-            newest = len(cluster.network) - 1
-            packet = cluster.network.pop(rng.randint(0, newest if draw < 0.3 else min(newest, 3)))
-            cluster.deliver([packet] * rng.choices([0, 1, 2], [1, 12, 1])[0])
+            deliver_at_random(cluster, rng, may_be_any=draw < 0.3)
     return cluster
 
 
