@@ -7,8 +7,8 @@ from typing import Any, Final
 from paxos.checker import Verdict, log_files
 from paxos.checker._multi.kinds import is_multi
 from paxos.checker._multi.start import Start
+from paxos.checker._results.building import multi_verdict
 from paxos.checker._results.explanations import check_and_explain_slots
-from paxos.checker._results.verdicts import multi_verdict
 from paxos.checker._shards.history import load_spooled
 from paxos.checker._shards.results import judge_and_explain_in_shards
 from paxos.checker.log import Log

@@ -7,14 +7,13 @@ A request becomes a transaction only if no simpler command fits. Release 0.3.0 h
 so it can still open the disks of a cluster that gets only the requests that it knew.
 """
 
-import sys
-from bisect import bisect_left
 from collections.abc import Iterable
 from typing import Final
 
 from google.protobuf.message import Message
 
 from node._multi.kv_calls import Unsupported, check_known_fields
+from node._multi.text_bounds import first_key_from, text_prefix
 from node.wire import _kv_pb2 as wire
 from paxos._multi.commands import COMPARED, Command
 from paxos._multi.data import (
@@ -23,7 +22,6 @@ from paxos._multi.data import (
     NO_END,
     Data,
     InvalidCommand,
-    byte_count,
     data_of,
 )
 from paxos._multi.transactions import Comparison, Operation, Txn, validate_txn
@@ -32,7 +30,7 @@ Part = wire.RangeRequest | wire.PutRequest | wire.DeleteRangeRequest
 """A request that can also be an operation of a transaction."""
 Request = Part | wire.TxnRequest
 
-_SURROGATES: Final = range(0xD800, 0xE000)
+
 _REFUSED_FIELDS: Final[dict[type[Message], dict[str, str]]] = {
     wire.PutRequest: {"ignore_lease": "send the lease", "ignore_value": "send the value"},
     wire.AlarmRequest: {"action": "the store has no alarms"},
@@ -68,8 +66,8 @@ def range_command(request: wire.RangeRequest) -> Command:
     if get.end is None:
         return _simple_command(get) or _txn_command(Txn(then=(get,)))
     # The bounds of a ``range`` are text, so other bounds are rounded outwards.
-    first = _text_prefix(request.key[:MAX_KEY_BYTES]) or "\0"
-    end = None if get.end == NO_END else _first_key_from(request.range_end)
+    first = text_prefix(request.key[:MAX_KEY_BYTES]) or "\0"
+    end = None if get.end == NO_END else first_key_from(request.range_end)
     return Command("", 0, "range", first, end=end)
 
 
@@ -214,43 +212,3 @@ def _key(data: bytes) -> Data:
         # etcd's clients recognise this error by its text.
         raise InvalidCommand("etcdserver: key is not provided")
     return data_of(data)
-
-
-def _text_prefix(data: bytes) -> str:
-    """Return the longest start of the bytes that is valid UTF-8."""
-    try:
-        return data.decode()
-    except UnicodeDecodeError as error:
-        return data[: error.start].decode()
-
-
-def _first_key_from(bound: bytes) -> str | None:
-    """Return the first possible text key that is not below ``bound``, or ``None`` if there is none.
-
-    A bound may be longer than any key. For example, a client asks for the next page of a range by
-    appending a zero byte to the last key that it got.
-    """
-    text = _first_text_from(bound[: MAX_KEY_BYTES + 1])
-    while text is not None and byte_count(text) > MAX_KEY_BYTES:
-        # No later character would fit in place of the last one, so skip all texts with this prefix.
-        text = _first_text_from(text[:-1].encode() + b"\xff")
-    return text
-
-
-def _first_text_from(bound: bytes) -> str | None:
-    """Return the first text whose UTF-8 is not below ``bound``, or ``None`` if there is none.
-
-    To read all keys with a prefix, a client computes the end of the range by adding 1 to the
-    prefix's last byte. The result may not be valid UTF-8.
-    """
-    head = _text_prefix(bound)
-    if not (rest := bound[byte_count(head) :]):
-        return head
-    code = bisect_left(
-        range(sys.maxunicode + 1), rest, key=lambda one: chr(one).encode(errors="surrogatepass")
-    )
-    while code > sys.maxunicode:
-        if not head:
-            return None
-        head, code = head[:-1], ord(head[-1]) + 1
-    return head + chr(_SURROGATES.stop if code in _SURROGATES else code)

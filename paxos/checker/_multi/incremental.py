@@ -12,8 +12,9 @@ from typing import Any, Final
 from paxos.checker._multi.check import RULE_NAMES, Checked
 from paxos.checker._multi.start import Start
 from paxos.checker._multi.summary import ANOMALIES
+from paxos.checker._results.building import multi_verdict
 from paxos.checker._results.explanations import check_and_explain_slots
-from paxos.checker._results.verdicts import Verdict, multi_verdict
+from paxos.checker._results.verdicts import Verdict
 from paxos.checker.log import ORCHESTRATOR
 from paxos.checker.reader import collect
 from paxos.checker.table import Run

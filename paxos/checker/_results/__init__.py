@@ -3,7 +3,8 @@
 :mod:`paxos.checker.verdict` and :mod:`paxos.checker.why` are the public interface.
 
 ``applying``      applies each rule to a history;
-``verdicts``      the ``Verdict`` class, its text and JSON, and the functions that build one;
+``verdicts``      the ``Verdict`` class, with its text and JSON;
+``building``      builds a verdict from the findings of the rules;
 ``coverage``      counts the situations that occur in a log;
 ``explanations``  finds the events that have an explanation, and selects among them;
 ``sentences``     words an explanation;

@@ -1,4 +1,4 @@
-"""The ``Verdict`` class, and the functions that build one from the findings of the rules."""
+"""The ``Verdict`` class, with its text and its JSON."""
 
 import json
 import textwrap
@@ -8,18 +8,12 @@ from itertools import islice
 from pathlib import Path
 from typing import Any, Final
 
-from paxos.checker._multi.check import Checked
 from paxos.checker._multi.summary import Summary, heading_of
-from paxos.checker._results.coverage import COVERAGE_TEXT, SOMETIMES
-from paxos.checker.gaps import ALL_RULES, Doubt, doubts_of_other_runs
-from paxos.checker.history import Chosen, History
-from paxos.checker.judged import Judged
-from paxos.checker.log import Log
-from paxos.checker.order import Order
-from paxos.checker.rules import RULES, Violation
-from paxos.checker.sight import why_not_judged
+from paxos.checker._results.coverage import COVERAGE_TEXT
+from paxos.checker.gaps import Doubt
+from paxos.checker.history import Chosen
+from paxos.checker.rules import Violation
 from paxos.events import line_id, node_key, show
-from paxos.events._multi.rules import LOG_RULES
 from paxos.events._multi.slots import slot_name
 from paxos.events.rules import rule_label
 from paxos.events.witnessed import NOT_JUDGED
@@ -373,150 +367,6 @@ class Verdict:
         if unseen and with_unseen:
             parts.append(_wrapped(f"Not seen: {'; '.join(unseen)}.", width, "  "))
         return "\n".join(parts)
-
-
-@dataclass(frozen=True, slots=True)
-class Totals:
-    """The parts of a verdict that summarize the instances. See :class:`Verdict`."""
-
-    chosen: Mapping[int, Chosen | None]
-    event_count: int
-    coverage: Mapping[str, int]
-
-
-def totals_of(history: History) -> Totals:
-    """Summarize the instances of a history."""
-    instances = history.instances
-    return Totals(
-        {number: one.chosen[0] if one.chosen else None for number, one in instances.items()},
-        sum(one.line_count for one in instances.values()),
-        {fact: count(history) for fact, count in SOMETIMES.items()},
-    )
-
-
-def single_verdict(log: Log, judged: Judged, totals: Totals) -> Verdict:
-    """Build the verdict on a single-decree log."""
-    history, findings, violations = judged.history, judged.findings, judged.violations
-    if log.is_mixed:
-        # Event IDs are ambiguous, so neither the writer nor the order of an event is known.
-        violations = []
-    # The sort is stable, so violations at the same event stay in rule order.
-    violations.sort(key=lambda violation: violation.place)
-    doubts = history.doubts + [doubt for found in findings for doubt in found.doubts]
-    # A later part of a live run may start no instance of its own.
-    if not totals.event_count and not (log.line_count and log.run and log.run.previous_part):
-        doubts.insert(0, Doubt(ALL_RULES, _NOTHING if log.line_count else _EMPTY))
-    doubts[:0] = doubts_of_other_runs(log, doubts)
-    broken = {violation.rule for violation in violations}
-    doubted = {rule for doubt in doubts for rule in doubt.rules}
-    rules = {
-        name: RuleVerdict(
-            VIOLATED if name in broken else UNKNOWN if name in doubted else OK,
-            RULES[name][0],
-            found.judged,
-        )
-        for name, found in zip(RULES, findings, strict=True)
-    }
-    for name, rule in rules.items():
-        if rule.verdict == OK and (reason := why_not_judged(history, name, rule.judged)):
-            rules[name] = RuleVerdict(NOT_JUDGED, rule.title, 0, reason)
-    started = _run_started(log, history.order)
-    return Verdict(
-        verdict=VIOLATED if broken else UNKNOWN if doubted else OK,
-        rules=rules,
-        chosen=totals.chosen,
-        violations=tuple(_with_full_events(log, violations)),
-        unknown=tuple(doubts),
-        coverage=totals.coverage,
-        members=history.members,
-        quorum=history.quorum,
-        line_count=log.line_count,
-        event_count=totals.event_count,
-        other_line_count=log.other_line_count,
-        other_instance_count=log.other_instance_count,
-        outside_count=log.outside_count,
-        run=started["run"],
-        scenario=started["scenario"],
-        title=started["title"],
-        world=started["world"],
-        names={number: name for name, number in started["instances"].items()},
-        expectations=_expectations(history.order),
-    )
-
-
-def multi_verdict(log: Log, checked: Checked) -> Verdict:
-    """Build the verdict on a Multi-Paxos log."""
-    broken = {violation.rule for violation in checked.violations}
-    doubted = {rule for doubt in checked.doubts for rule in doubt.rules}
-    omitted = {rule: one.reason for one in checked.summary.omissions for rule in one.rules}
-    rules = {}
-    for name in checked.rules:
-        title, count = LOG_RULES.get(name) or RULES[name][0], checked.counts.get(name, 0)
-        result = VIOLATED if name in broken else UNKNOWN if name in doubted else OK
-        if result == OK and name in omitted and not count:
-            rules[name] = RuleVerdict(NOT_JUDGED, title, 0, omitted[name])
-        else:
-            rules[name] = RuleVerdict(result, title, count)
-    started = _run_started(log, checked.order)
-    return Verdict(
-        verdict=VIOLATED if broken else UNKNOWN if doubted else OK,
-        rules=rules,
-        chosen=checked.chosen,
-        violations=tuple(checked.violations),
-        unknown=tuple(checked.doubts),
-        coverage=checked.coverage,
-        members=checked.members,
-        quorum=len(checked.members) // 2 + 1 if checked.members else 0,
-        line_count=log.line_count,
-        event_count=checked.event_count,
-        outside_count=log.outside_count,
-        run=started["run"],
-        scenario=started["scenario"],
-        title=started["title"],
-        world=started["world"],
-        expectations=_expectations(checked.order),
-        _multi=checked.summary,
-    )
-
-
-def _expectations(order: Order) -> tuple[Mapping[str, Any], ...]:
-    return tuple(
-        {name: line[name] for name in ("expectation", "met", "evidence")}
-        for line in order.of_event("expectation_checked")
-    )
-
-
-_EMPTY: Final = "the log is empty"
-_NOTHING: Final = "the log has no event of any instance to check"
-
-
-def _run_started(log: Log, order: Order) -> Mapping[str, Any]:
-    """Return the run's names, from ``run.json`` or else from the ``run_started`` event."""
-    run = log.run
-    if run is not None:
-        return {
-            "run": run.run,
-            "scenario": run.scenario,
-            "title": run.title,
-            "world": run.world,
-            "instances": run.instances,
-        }
-    for line in order.of_event("run_started"):
-        return line
-    return {"run": "", "scenario": "", "title": "", "world": "", "instances": {}}
-
-
-def _with_full_events(log: Log, violations: Sequence[Violation]) -> list[Violation]:
-    """Replace the violations' evidence with the full events from the files, including states."""
-    whole = log.full(line_id(line) for violation in violations for line in violation.lines)
-    return [
-        replace(
-            violation,
-            lines=tuple(whole.get(line_id(line), line) for line in violation.lines),
-            at=whole.get(line_id(violation.at), violation.at),
-        )
-        for violation in violations
-    ]
 
 
 # --- formatting --------------------------------------------------------------------------

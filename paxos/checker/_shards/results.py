@@ -9,6 +9,7 @@ from typing import IO, Any, Final, Protocol, TypeVar
 from paxos.checker import why
 from paxos.checker._multi.check import check
 from paxos.checker._multi.kinds import is_multi
+from paxos.checker._results.building import Totals, multi_verdict, single_verdict, totals_of
 from paxos.checker._results.coverage import PER_RUN
 from paxos.checker._results.explanations import (
     Explanation,
@@ -17,7 +18,6 @@ from paxos.checker._results.explanations import (
     explanation_json,
     explanations_of,
 )
-from paxos.checker._results.verdicts import Totals, multi_verdict, single_verdict, totals_of
 from paxos.checker._shards.choices import PackedChoices
 from paxos.checker._shards.history import ShardedLog, spooled_without
 from paxos.checker.history import History

@@ -9,7 +9,7 @@ from google.protobuf import descriptor_pool
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from node._multi import kv_codec, kv_names
+from node._multi import kv_names, text_bounds
 from node.wire import _kv_pb2 as wire
 from orchestrator.backends._multi import kv_client
 from paxos._multi.commands import Command, Status, decode_batch, encode_batch
@@ -161,7 +161,7 @@ class TestOperations:
     def test_any_range_end_divides_the_keys_as_its_bytes_do(self, head, tail, rest):
         """The store compares texts, but etcd compares bytes."""
         bound = head.encode() + tail
-        end = kv_codec._first_text_from(bound)
+        end = text_bounds.first_text_from(bound)
         for key in (rest, head + rest, end or ""):
             assert (end is None or key < end) == (key.encode() < bound)
 
@@ -173,7 +173,7 @@ class TestOperations:
     def test_long_bound_divides_the_keys_as_its_bytes_do(self, room, text, tail, rest):
         head = "k" * (MAX_KEY_BYTES - room)
         bound = (head + text).encode() + tail
-        first = kv_codec._first_key_from(bound)
+        first = text_bounds.first_key_from(bound)
         assert len(first.encode()) <= MAX_KEY_BYTES
         for key in (head, head + text, head + rest, first):
             if len(key.encode()) <= MAX_KEY_BYTES:
