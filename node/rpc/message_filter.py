@@ -13,6 +13,7 @@ packet, so the message is only delayed.
 import asyncio
 from collections.abc import Callable, Sequence
 from dataclasses import asdict, dataclass, field
+from typing import TypeVar
 
 from node.wire import control_pb2
 from paxos.chance import Chance
@@ -20,6 +21,8 @@ from paxos.events import Line
 from paxos.faults import gate
 from paxos.faults.gate import Passage, Rule
 from paxos.protocol.ballot import NodeId
+
+_Result = TypeVar("_Result")
 
 
 def wire_rule(rule: Rule) -> control_pb2.GateRule:
@@ -105,9 +108,7 @@ class Gate:
         for number in numbers:
             held = self._held.pop(number)
             self._write(held.passage.line("message_released", held.rule))
-            # The waiting task may have been cancelled by a shutdown.
-            if not held.let_go.done():
-                held.let_go.set_result(None)
+            _resume(held.let_go, None)
 
     async def _hold(self, passage: Passage, rule: Rule) -> bool:
         if len(self._held) >= self._held_limit_count:
@@ -126,7 +127,7 @@ class Gate:
         waiting = self._overtaking.overtaken_by(passage, rule)
         if waiting is not None:
             # The waiting message resumes in a later loop iteration, after this one has left.
-            waiting.set_result(passage.message)
+            _resume(waiting, passage.message)
             return
         loop = asyncio.get_running_loop()
         overtaken: asyncio.Future[str | None] = loop.create_future()
@@ -135,9 +136,15 @@ class Gate:
 
         def give_up() -> None:
             if self._overtaking.give_up(passage, rule, overtaken):
-                overtaken.set_result(None)
+                _resume(overtaken, None)
 
         timer = loop.call_later(rule.delay_most_ms / 1000, give_up)
         behind = await overtaken
         timer.cancel()
         self._write(passage.line("message_reordered", rule.name, behind=behind))
+
+
+def _resume(waiting: asyncio.Future[_Result], result: _Result) -> None:
+    """Resume a waiting message, unless a shutdown has cancelled its task."""
+    if not waiting.done():
+        waiting.set_result(result)

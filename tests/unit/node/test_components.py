@@ -137,6 +137,24 @@ class TestGate:
         assert 600 < passed < 800
         assert len(lines) == 1 + 1000 - passed
 
+    @pytest.mark.parametrize("later_count", [0, 1], ids=["times out", "is overtaken"])
+    def test_reordered_message_may_be_cancelled_by_a_shutdown(self, later_count) -> None:
+        gate, _ = _gate(Rule("mix", Action.REORDER, percent=100, delay_most_ms=1))
+        errors = []
+
+        async def cancel_a_waiting_message() -> None:
+            asyncio.get_running_loop().set_exception_handler(lambda _, error: errors.append(error))
+            waiting = asyncio.create_task(gate.admits(_passage(1, 2)))
+            await asyncio.sleep(0)  # It runs until it waits to be overtaken.
+            assert waiting.cancel()
+            for _ in range(later_count):
+                assert await gate.admits(_passage(1, 2))
+            # A message on another link times out after the cancelled one.
+            assert await gate.admits(_passage(1, 3))
+
+        run(cancel_a_waiting_message())
+        assert errors == []
+
     def test_held_messages_continue_in_release_order(self) -> None:
         gate, lines = _gate(Rule("hold", Action.HOLD))
 
