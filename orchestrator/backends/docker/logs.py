@@ -19,7 +19,7 @@ from orchestrator.backends.docker.engine import doing
 from orchestrator.backends.log_files import read_lines
 from orchestrator.backends.rpc import at_once
 from orchestrator.utils.errors import LabError
-from paxos.events import Line
+from paxos.events import Line, LogFormatError, decode
 
 _LOOK_EVERY_S: Final = 0.1
 _CLOSE_LIMIT_S: Final = 5.0
@@ -145,11 +145,13 @@ class _NodeStream:
 
     def _read(self) -> None:
         assert self._stream is not None, "the stream must be opened before it is read"
-        rest = b""
+        rest, at_start = b"", True
         for data in self._stream:
             # Docker splits long lines into several chunks.
             whole, newline, rest = (rest + data).rpartition(b"\n")
             if newline:
+                if at_start:
+                    whole, at_start = _without_fragment(whole), False
                 with self._lock:
                     self._take(read_lines(self.node, whole))
 
@@ -182,7 +184,7 @@ class _NodeStream:
                     self._container, stdout=True, stderr=False, tail=count or "all"
                 )
             whole = data[: data.rfind(b"\n") + 1]
-            lines = read_lines(self.node, whole)
+            lines = read_lines(self.node, _without_fragment(whole))
             reaches_back = known is None or any(_at(line) <= known for line in lines)
             if reaches_back or not count:
                 self._put([line for line in lines if known is None or _at(line) > known])
@@ -193,6 +195,19 @@ class _NodeStream:
         if lines:
             self._known = _at(lines[-1])
             self._sink(lines)
+
+
+def _without_fragment(tail: bytes) -> bytes:
+    """Remove the first line of a log's tail if it is only the end of an event.
+
+    Docker counts each 16 KiB chunk of a long line as a line, so a tail may begin inside one.
+    """
+    first, _, others = tail.partition(b"\n")
+    try:
+        decode(first)
+    except LogFormatError:
+        return others
+    return tail
 
 
 def _at(line: Line) -> tuple[int, int]:

@@ -116,6 +116,27 @@ def test_events_that_a_stream_skips_are_fetched(pieces: list[bytes]) -> None:
     assert received(Engine(pieces)) == ALL
 
 
+@pytest.mark.parametrize("streamed", [True, False], ids=["stream", "fetch"])
+def test_tail_may_begin_inside_a_long_line(streamed, monkeypatch, capsys) -> None:
+    """Docker counts each chunk of a long line as a line, which is not the node's fault."""
+    fragment = encode(ALL[0])[20:]
+    engine = Engine([fragment, encode(ALL[0])] if streamed else [encode(ALL[0])])
+    logs = engine.logs
+
+    def cut_logs(container, **options):
+        found = logs(container, **options)
+        return found if streamed or options.get("stream") else fragment + found
+
+    monkeypatch.setattr(engine, "logs", cut_logs)
+    assert received(engine) == ALL
+    assert capsys.readouterr().err == ""
+
+
+def test_invalid_line_later_in_a_stream_is_reported(capsys) -> None:
+    assert received(Engine([encode(ALL[0]), b"not an event\n"])) == ALL
+    assert len(capsys.readouterr().err.splitlines()) == 1
+
+
 @pytest.mark.parametrize("wanted", [700, 5_000])
 def test_drain_delivers_existing_events_before_the_stream_starts(wanted: int) -> None:
     """The nodes' streams start one after another, and no existing event may be lost."""
