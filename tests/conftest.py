@@ -13,6 +13,7 @@ import pytest
 from hypothesis import settings
 from playwright.sync_api import Browser, Page, Playwright, expect
 
+from orchestrator.results._gc import collect_rarely
 from tests.support import pace, skips, thorough, transcripts
 from tests.support.machine import browser_path, no_browser_reason, no_docker_reason
 from tests.support.paths import ROOT
@@ -44,6 +45,7 @@ def pytest_configure(config: pytest.Config) -> None:
     thorough.THOROUGH |= config.getoption("--thorough")
     transcripts.REWRITE = config.getoption("--rewrite")
     config.pluginmanager.register(skips)
+    collect_rarely()
     # A shell makes background jobs ignore SIGINT, and the tests' subprocesses would inherit that.
     if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
         signal.signal(signal.SIGINT, signal.default_int_handler)
@@ -69,6 +71,8 @@ def pytest_itemcollected(item: pytest.Item) -> None:
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     """Group and order the tests for the workers."""
     pace.share_out(items)
+    # The collected tests stay alive, so the garbage collector need not scan them again.
+    collect_rarely()
 
 
 @pytest.hookimpl(wrapper=True)
