@@ -22,6 +22,7 @@ from tests.support.paths import RELEASED
 from tests.support.web.nodejs import ask_node
 
 FOLDERS = sorted(RELEASED.glob("[0-9]*/multi/"))
+since_0_4 = pytest.mark.parametrize("release", FOLDERS[1:], ids=lambda path: path.parent.name)
 
 
 @pytest.fixture(scope="module", params=FOLDERS, ids=lambda path: path.parent.name)
@@ -54,8 +55,8 @@ def unpack_disks(release, name, root):
 
 
 def test_state_directories_open_with_the_same_contents(release, tmp_path):
-    for name in recorded(release, "stores"):
-        unpack_disks(release, name, tmp_path / name)
+    for archive in (release / "disks").iterdir():
+        unpack_disks(release, archive.stem, tmp_path / archive.stem)
     disks = recorded(release, "disks")
     for name, then in disks.items():
         assert as_released(then, read_directory(tmp_path / name)) == then, name
@@ -124,7 +125,7 @@ def test_runs_get_the_same_verdict(runs):
     for name, folder in runs.items():
         then, now = recorded(folder, "verdict"), judge_path(folder).as_json()
         assert_same_findings(then, now, name)
-        is_complete = name == "live-new" or not name.startswith("live-")
+        is_complete = name in ("live-new", "live-leases") or not name.startswith("live-")
         assert now["verdict"] in ({then["verdict"]} if is_complete else {"ok", "unknown"}), name
         seen.add(then["verdict"])
     assert seen == {"ok", "violated"}

@@ -41,13 +41,13 @@ def lab(
 @contextmanager
 def live_cluster(
     home: Path, *flags: str, down_exit_codes: Collection[int] = (0,), **variables: str
-) -> Iterator[None]:
-    """Run ``up`` for three local nodes on free ports, and ``down`` on exit."""
+) -> Iterator[int]:
+    """Run ``up`` for three local nodes, yield the port of n1, and run ``down`` on exit."""
     which = ("--world", "local", "--nodes", "3")
     with terminal_in(home) as terminal:
         lab(home, "up", *which, *flags, PAXOS_LAB_PORT_BASE=str(terminal.port_base), **variables)
         try:
-            yield
+            yield terminal.port_base + 1
         finally:
             lab(home, "down", *which, exit_codes=down_exit_codes)
 

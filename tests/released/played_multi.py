@@ -4,6 +4,7 @@ An outcome is what the clients and the user see. It leaves out the number and or
 so that the protocol can be improved.
 """
 
+import json
 import re
 from collections.abc import Mapping, Sequence
 from pathlib import Path
@@ -14,6 +15,7 @@ from orchestrator.web.assets.stories import SEED
 from paxos.events import Line
 from paxos.sandbox import run
 from tests.released.played import lines_of, play_scenario
+from tests.support.multi.etcdctl import etcdctl
 
 Outcome = dict[str, Any]
 
@@ -40,6 +42,24 @@ def recipe_outcome(recipe: Mapping[str, Any]) -> tuple[list[Line], Outcome]:
         "refused": [index for index in refused if "drop_message" not in steps[index]],
         "stopped": result["stopped"],
         "failure": result["failure"],
+    }
+
+
+def served_store(port: int) -> Outcome:
+    """Return the revision, the keys and the leases that ``etcdctl`` reads from a node."""
+
+    def read(*words: str) -> Any:
+        return json.loads(etcdctl(port, *words, "--write-out", "json")[0])
+
+    everything = read("get", "", "--prefix")
+    leases = {}
+    for name in etcdctl(port, "lease", "list")[1:]:
+        lease = read("lease", "timetolive", name, "--keys")
+        leases[name] = {"ttl_s": lease["granted-ttl"], "keys": lease["keys"]}
+    return {
+        "revision": everything["header"]["revision"],
+        "keys": everything["kvs"],
+        "leases": leases,
     }
 
 

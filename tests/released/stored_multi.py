@@ -140,6 +140,8 @@ MANUAL: Final[Scenario] = {
         _deliver("accept", "n1", "n2", slot=1, again=True),
         {"await": "apple"},
         {"fire": {"node": "n1", "timer": "resend"}},
+        {"new_disk": "n3"},
+        {"admit": {"node": "n3", "at": "n1"}},
     ],
     "expectations": [{"answer": {"of": "apple", "found": False}}],
     "must_happen": [{"fact": "n1 applied it", "lines": {"event": "slot_applied", "node": "n1"}}],
@@ -164,7 +166,39 @@ BROKEN: Final[Scenario] = {
     "notice": "The write of pear is lost.",
 }
 
-SCENARIOS: Final = {"store": STORE, "faults": FAULTS, "manual": MANUAL, "broken": BROKEN}
+_LOCK_STEPS: Final[list[dict[str, Any]]] = [
+    {"lock": {"key": "account", "holder": "A", "ttl_s": 2, "at": "n1"}},
+    {"watch": {"key": "account", "revision": 3, "at": "n2"}},
+    {"lock": {"key": "account", "holder": "B", "ttl_s": 3_600, "at": "n1"}},
+    {"renew": {"holder": "B", "at": "n1"}},
+    _put("balance", "150", name="current", fence="B"),
+    _put("balance", "110", name="expired", fence="A"),
+    {"unlock": {"holder": "B", "at": "n1"}},
+]
+
+LOCKS: Final[Scenario] = {
+    "version": 1,
+    "protocol": "multi",
+    "title": "A lease expires, and a watch reports it",
+    "nodes": 3,
+    "steps": [*_LOCK_STEPS, {"applied": {}}],
+    "expectations": [
+        {"answer": {"of": "current", "swapped": True}},
+        {"answer": {"of": "expired", "swapped": False}},
+    ],
+    "must_happen": [
+        {"fact": "a lease expired", "lines": {"event": "slot_opened", "commands.0.op": "expire"}}
+    ],
+    "notice": "The write with the old fencing token fails.",
+}
+
+SCENARIOS: Final = {
+    "store": STORE,
+    "faults": FAULTS,
+    "manual": MANUAL,
+    "broken": BROKEN,
+    "locks": LOCKS,
+}
 """The scenarios, by file name."""
 
 LIVE_ON_THE_SAME_DISKS: Final = {
@@ -193,6 +227,35 @@ LIVE_ON_THE_SAME_DISKS: Final = {
     ),
 }
 """The commands of consecutive live runs. The disks are recorded after each, under its name."""
+
+LIVE_WITH_LEASES: Final = {
+    "leases": (
+        "lock account A --ttl-s 3600 --at n1",
+        "renew A",
+        "put balance 100 --fence A",
+        "watch account 2",
+        "applied",
+    ),
+    "leases-checkpoint": (
+        "configure --checkpoint-slot-count 2",
+        "lock door B --ttl-s 3600 --at n1",
+        "lock gate C --ttl-s 3600",
+        "unlock C",
+        "applied",
+    ),
+}
+"""Consecutive live runs that write disk format 4: first in votes, then in a checkpoint."""
+
+TRANSACTION: Final = r"""version("missing") = "0"
+
+del old/ --prefix
+put "binary\xff" "\x00\xfe"
+get account
+
+get missing
+
+"""
+"""Input for ``etcdctl txn``, with a range delete and binary data."""
 
 LIVE_PARTS: Final = (
     "put fruit apple --at n1",
@@ -233,6 +296,7 @@ def recipes() -> dict[str, Recipe]:
         "manual": _when_idle(apple, *_PHASES, {"automatic": True}, read, manual=True),
         "manual from there": _when_idle(apple, {"by_hand": True}, pear, {"automatic": True}, read),
         "variant": _when_idle(apple, pear, {"retry": {"of": "apple"}}, read, variant=VARIANT),
+        "locks": _when_idle(*_LOCK_STEPS[2:5], {"watch": {"key": "account", "revision": 2}}),
         "mid-flight": _mid_flight(),
         "fork": fork(requests, 20, {"isolate": "n3"}),
         "scenario": recipe(scenario="multi/retried-write", nodes=3),

@@ -1,6 +1,6 @@
 """Record the data that users can store with this checkout, which later releases must open.
 
-Run it in the root of a clean checkout of the release, with Node.js on the path:
+Run it in the root of a clean checkout of the release, with Node.js and etcdctl on the path:
 
     .venv/bin/python -m tests.released.write_data [VERSION]
 

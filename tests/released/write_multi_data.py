@@ -2,10 +2,12 @@
 
 import json
 import shutil
+import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, Final
 
+from orchestrator.utils.paths import PROJECT
 from orchestrator.verification.explore import write_scenario
 from orchestrator.web.assets.core_archive import scenario_data
 from orchestrator.web.assets.stories import SEED, story_files
@@ -16,7 +18,7 @@ from paxos.scenario.verb import Place
 from tests.released import stored_multi
 from tests.released.lab_home import install_runs, lab
 from tests.released.played import lines_of
-from tests.released.played_multi import recipe_outcome, scenario_outcome
+from tests.released.played_multi import recipe_outcome, scenario_outcome, served_store
 from tests.released.recording import (
     copy_latest_run,
     recording,
@@ -26,6 +28,7 @@ from tests.released.recording import (
     write_parts,
     write_rows,
 )
+from tests.support.multi.etcdctl import etcdctl
 
 MULTI: Final = ("--protocol", "multi")
 EXPORTED: Final = "variant"
@@ -45,6 +48,8 @@ def write_multi_data(made: Path, home: Path) -> None:
     _write_exports(made)
     _write_runs(made, home)
     _write_live_runs(made, home / "live")
+    _write_leases(made, home / "leases")
+    _write_histories(made, home / "histories")
     write_parts(made, home / "parts", stored_multi.LIVE_PARTS, *MULTI)
     write_disk_contents(made)
     files = sorted((made / "scenarios").iterdir())
@@ -72,8 +77,8 @@ def _write_exports(made: Path) -> None:
 
 def _write_runs(made: Path, home: Path) -> None:
     """Record the runs of scenarios, and a counterexample of the fuzzer, which is a run too."""
-    worlds = {"store": "local", "faults": "sim", "manual": "sim", "broken": "local"}
-    for name, world in worlds.items():
+    for name in stored_multi.SCENARIOS:
+        world = "sim" if name in ("faults", "manual") else "local"
         file = made / "scenarios" / f"{name}.yaml"
         seed = ["--seed", str(SEED)] if world == "sim" else []
         own = home / f"{name}-{world}"
@@ -94,10 +99,44 @@ def _write_live_runs(made: Path, home: Path) -> None:
                 lab(home, *command.split())
             state = json.loads(lab(home, "state", "--json"))
         stores[name] = {"voting_disks": state["voting_disks"], "entries": state["store"]["entries"]}
-        # The nodes' logs are already in the run.
-        logs = shutil.ignore_patterns("*.log*", "*.stderr")
-        shutil.copytree(home / "state/local/3-multi", made / "disks" / name, ignore=logs)
+        _copy_disks(home, made / "disks" / name)
     write_rows(made / "stores.json", stores)
+
+
+def _write_leases(made: Path, home: Path) -> None:
+    """Record live runs with leases, watches and transactions, and what ``etcdctl`` then reads."""
+    served = {}
+    for name, commands in stored_multi.LIVE_WITH_LEASES.items():
+        with recording(made, home, f"live-{name}", *MULTI):
+            for command in commands:
+                lab(home, *command.split())
+            address = json.loads(lab(home, "status", "--json"))["nodes"][0]["paxos"]
+            port = int(address.rpartition(":")[2])
+            etcdctl(port, "put", "old/fruit", "apple")
+            etcdctl(port, "txn", stdin=stored_multi.TRANSACTION)
+            served[name] = served_store(port)
+        _copy_disks(home, made / "disks" / name)
+    write_rows(made / "served.json", served)
+
+
+def _copy_disks(home: Path, target: Path) -> None:
+    # The nodes' logs are already in the run.
+    logs = shutil.ignore_patterns("*.log*", "*.stderr")
+    shutil.copytree(home / "state/local/3-multi", target, ignore=logs)
+
+
+def _write_histories(made: Path, home: Path) -> None:
+    """Record the histories of a passed and a failed ``try --kv``."""
+    (made / "histories").mkdir()
+    example = (sys.executable, str(PROJECT / "examples" / "lin_kv_node.py"))
+    for name, exit_code, part, flags in (
+        ("passed", 0, "kv.quiet", ()),
+        ("failed", 1, "kv.partitions", ("--variant", "leader-reads-alone")),
+    ):
+        words = ("try", "--kv", "--only", part, "--", *example, *flags)
+        lab(home / name, *words, exit_codes=(exit_code,))
+        (history,) = (home / name / "logs").rglob("history.edn")
+        shutil.copy(history, made / "histories" / f"{name}.edn")
 
 
 def _write_recipes_and_links(made: Path, logs: Path) -> None:

@@ -33,13 +33,14 @@ def need_etcd():
         stop("needs Debian's etcd-server and etcd-client")
 
 
-def etcdctl(port: int, *words: str, code: int = 0) -> list[str]:
+def etcdctl(port: int, *words: str, code: int = 0, stdin: str = "") -> list[str]:
     """Run a command against one node, assert its exit code, and return its output or error."""
     limits = ["--command-timeout", "60s", "--dial-timeout", "60s"]
     done = subprocess.run(
         ["etcdctl", "--endpoints", f"127.0.0.1:{port}", *limits, *words],
         # The user's own ETCDCTL_ settings and proxies must not apply.
         env={"PATH": os.environ["PATH"], "ETCDCTL_API": "3"},
+        input=stdin,
         capture_output=True,
         text=True,
         timeout=120,
