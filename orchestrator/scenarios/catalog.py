@@ -45,6 +45,7 @@ ORDER: Final = (
     "competing",
     "late-proposer",
     "convergence",
+    "majority-not-chosen",
     "crash-proposer",
     "crash-minority",
     "crash-majority",
