@@ -21,7 +21,7 @@ export function challengeCard(app, acts) {
     <section class="card challenge-card" ?data-solved=${isSolved} aria-labelledby="challenge-title">
       <div>
         <h2 id="challenge-title">${isSolved ? words.solved : words.challenge} <span class="muted small">${text.title}</span></h2>
-        <p role="status">${isSolved ? text.solved : text.challenge}</p>
+        <p role="status">${isSolved ? words.challenges[id].solved : words.challenges[id].goal}</p>
       </div>
       <button @click=${() => acts.update((now) => guided(now, page, id, place))}>← ${page === "tour" ? words.backToTour : words.backToLesson}</button>
       <button class="close" aria-label=${words.closeChallenge} title=${words.closeChallenge} @click=${() => acts.update((now) => learned(now, { challenge: "" }))}>✕</button>

@@ -3,10 +3,20 @@
 
 /** @import {App} from "../state.js" */
 /** @import {Recipe} from "../sandbox/state.js" */
-/** @import {Opening} from "./scenes.js" */
 
 import { equal } from "../log/lines.js";
+import { MULTI_CHALLENGES } from "./challenge/multi.js";
+import { SINGLE_CHALLENGES } from "./challenge/single.js";
 import { TOURS, placesOf } from "./guides.js";
+
+/**
+ * @typedef {object} Definition
+ * @property {any} recipe
+ * @property {{key: string, value?: string}} [inputs] what Put and Get offer during the challenge
+ * @property {(run: import("../multi/run.js").MultiRun, at: number) => boolean} [isSolved]
+ */
+
+export const CHALLENGES = { ...SINGLE_CHALLENGES, ...MULTI_CHALLENGES };
 
 /**
  * @typedef {object} Challenge a sandbox exercise at the end of the tour or of a lesson
@@ -15,8 +25,8 @@ import { TOURS, placesOf } from "./guides.js";
  * @property {string} stepId the tour step or lesson that holds its text
  * @property {number} place the position in the guide at which it is shown
  * @property {Recipe} recipe its initial run
- * @property {Opening["inputs"]} inputs
- * @property {Opening["isSolved"]} isSolved
+ * @property {Definition["inputs"]} inputs
+ * @property {Definition["isSolved"]} isSolved
  */
 
 /**
@@ -29,7 +39,7 @@ export function challengeOf(id) {
   const places = placesOf(page, id);
   const place = places.findIndex(({ beat }) => beat.open !== undefined);
   if (place < 0) return undefined;
-  const { recipe, inputs, isSolved } = /** @type {Opening} */ (places[place].beat.open);
+  const { recipe, inputs, isSolved } = CHALLENGES[id];
   return { id, page, stepId: places[place].id, place, recipe, inputs, isSolved };
 }
 

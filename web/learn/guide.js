@@ -7,6 +7,7 @@
 
 import { violationsUpTo } from "../log/timeline.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
+import { CHALLENGES } from "./challenges.js";
 import { durable } from "./figure.js";
 import { skippedTerms } from "./glossary.js";
 import { lessonAfter, placeIndex, placesOf, stepsOf } from "./guides.js";
@@ -159,11 +160,12 @@ function brokenSoFar(app) {
 
 /** Show the paper's section and the challenge for the sandbox. @param {Acts} acts @param {Place} here @param {import("./tour_words.js").StepWords} text @param {string} challenge the guide's name */
 function opening(acts, here, text, challenge) {
-  const { recipe, story } = /** @type {import("./scenes.js").Opening} */ (here.beat.open);
+  const { recipe } = CHALLENGES[challenge];
+  const { story } = /** @type {import("./scenes.js").Opening} */ (here.beat.open);
   return html`
     ${text.section === undefined ? nothing : html`<p class="small muted">${words.paper} ${text.section}</p>`}
     <div class="challenge">
-      <p><strong>${words.challenge}:</strong> ${text.challenge}</p>
+      <p><strong>${words.challenge}:</strong> ${words.challenges[challenge].goal}</p>
       <p class="guide-ways">
         <button class="primary" data-learn="sandbox" @click=${() => intoSandbox(acts, recipe, challenge)}>${words.openSandbox}</button>
         ${recipe.variant === null

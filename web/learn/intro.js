@@ -148,10 +148,7 @@ export const INTRO = [
       broken(N5_ACCEPT, LAST_THREE),
       broken(CHOSEN_AGAIN, ALL, {
         majorities: BOTH,
-        open: {
-          recipe: { v: 1, seed: 7, nodes: 5, variant: "ignore-accepted", manual: false, scenario: "intro", settings: {}, commands: [] },
-          story: BROKEN,
-        },
+        open: { story: BROKEN },
       }),
     ],
   },

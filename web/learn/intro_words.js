@@ -151,6 +151,5 @@ export const intro = {
       "Now let the proposer ignore the reports. This is step 6 again, where n3's Promise reported apple. This time n5 sends Accept(1.n5, pear), which breaks rule R4: the Promises must justify the value.",
       "Two values are chosen. n1, n2 and n3 chose apple in ballot 1.n1, and n3, n4 and n5 chose pear in ballot 1.n5. Every acceptor followed the rules: the bug is n5's Accept.",
     ],
-    challenge: "Open this run in the sandbox and add your own faults. Then switch to correct Paxos, and try to get two values chosen.",
   },
 };

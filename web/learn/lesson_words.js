@@ -25,7 +25,6 @@ export const lessons = {
       then: "apple is chosen, and no node knows it yet. n1, n4 and n5 have accepted it, but n1 still waits for two of their replies. The ballot 1.n1 means round 1 of proposer n1.",
     },
     section: "§2.2, Choosing a value",
-    challenge: "In a new cluster of five, proposers skip phase 1, and Learn messages are held. Propose apple at n1, then pear at n5, and see two values chosen.",
   },
   "one-value": {
     title: "Only one value",
@@ -47,7 +46,6 @@ export const lessons = {
       then: "n1 abandons ballot 1.n1. Three of the five acceptors have rejected its Accept with a Nack, so that ballot can no longer reach a majority.",
     },
     section: "§2.2: P1a and phase 2 (b)",
-    challenge: "In a new run, acceptors ignore their promises, and n1's Accepts are held. Propose pear at n5, then release the held Accepts.",
   },
   binding: {
     title: "A chosen value cannot change",
@@ -69,7 +67,6 @@ export const lessons = {
       then: "n5 must propose pear. It sends Accept(1.n5, pear), because 1.n2 is the highest ballot that a Promise reported.",
     },
     section: "§2.2: P2c",
-    challenge: "With a different bug, proposers ignore the reports in Promises. Learn messages are held. Get two values chosen with two proposals.",
   },
   majorities: {
     title: "Majorities overlap",
@@ -91,7 +88,6 @@ export const lessons = {
       then: "n3 reports apple, so n5 must propose apple. n3 is the only acceptor in both majorities, and its Promise carries the chosen value from one to the other.",
     },
     section: "§2.2, Choosing a value",
-    challenge: "Four nodes are partitioned into two pairs, and a pair counts as a quorum. Propose apple at n1 and pear at n4.",
   },
   minority: {
     title: "A minority must wait",
@@ -113,7 +109,6 @@ export const lessons = {
       then: "n5 times out with two Promises, and it needs three. Meanwhile the majority side has chosen apple, which n1 proposed.",
     },
     section: "§2.3, Learning a chosen value",
-    challenge: "In a new run, learners treat two Accepted replies as a quorum, and only n1 and n2 have accepted apple. Partition n1 and n2 from the rest, then propose pear at n5.",
   },
   persistence: {
     title: "Write to disk, then reply",
@@ -135,7 +130,6 @@ export const lessons = {
       then: "n3 restarts and replies with a Nack. It read the promised ballot 1.n5 from its disk, and 1.n1 is lower. While it was down, the others chose pear.",
     },
     section: "§2.5: stable storage",
-    challenge: "With a different bug, acceptors forget their promise when they restart. All five have promised n5's ballot, and the Accepts of n4 (apple) and n5 (pear) are held. Kill and restart n1, n2 and n3, then release n4's Accepts, then n5's.",
   },
   numbers: {
     title: "Never reuse a ballot",
@@ -156,7 +150,6 @@ export const lessons = {
       then: "n1 sends Accept(2.n1, apple). Its disk showed that round 1 was used, and the Promise of its own acceptor reported apple.",
     },
     section: "§2.5, The implementation",
-    challenge: "In a new run, n1 forgets its ballots when it restarts, and only n2 has accepted apple. Kill n1, restart it and propose pear there. Compare the ballots of the two Accepts.",
   },
   schemes: {
     title: "Ballots must not run out",
@@ -177,7 +170,6 @@ export const lessons = {
       then: "All four proposers fail. Each gets Nacks that name ballot 4000.n5, and has no higher ballot to try.",
     },
     section: "§2.5: disjoint sets of numbers",
-    challenge: "Ballots come from fixed ranges, and n5 crashed after a majority promised its ballot. Try to get a value chosen without restarting n5.",
   },
   retries: {
     title: "Duelling proposers",
@@ -198,7 +190,6 @@ export const lessons = {
       then: "Ten ballots have been abandoned, and nothing is chosen. No safety rule is violated. Paxos guarantees safety, but not liveness.",
     },
     section: "§2.4, Progress",
-    challenge: "Back-off is off, and Accepts are held. Propose apple at n1 and pear at n5. Then release the Accepts of the proposer with the lower ballot, three times for each proposer.",
   },
   degradation: {
     title: "How many crashes are too many",
@@ -219,6 +210,5 @@ export const lessons = {
       then: "apple is chosen with two nodes down. n1, n2 and n3 are a majority, so n1 did not wait for the others.",
     },
     section: "§2.4, Progress",
-    challenge: "Kill three nodes and propose apple at n1. How many of them must restart before apple is chosen?",
   },
 };

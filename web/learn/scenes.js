@@ -38,12 +38,8 @@ import { find, findInLog, numberOf } from "./moments.js";
  */
 
 /**
- * The end of a guide: a recipe for the sandbox, and the story with the same run.
- * @typedef {object} Opening
- * @property {any} recipe
- * @property {string} story
- * @property {{key: string, value?: string}} [inputs] what Put and Get offer during the challenge
- * @property {(run: import("../multi/run.js").MultiRun, at: number) => boolean} [isSolved] whether the challenge is solved at a position of the log
+ * The end of a guide, which offers its challenge and a story.
+ * @typedef {{story: string}} Opening
  */
 
 /** The margin on each side of a scene's window, in slots. */

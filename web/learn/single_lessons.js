@@ -4,21 +4,6 @@
 
 /** @import {Step} from "./tour.js" */
 
-/** The limits of a challenge's run. The virtual time after each command is enough for all of its effects. */
-const LIMITS = { lines: 20_000, ms: 3_000 };
-
-/** Build a sandbox recipe from the fields that differ from the defaults. @param {any} part */
-const recipe = (part) => ({ v: 1, seed: 7, nodes: 5, variant: null, manual: false, scenario: null, settings: {}, limits: LIMITS, commands: [], ...part });
-
-/** Settings under which no phase times out while the user thinks, and no node starts a ballot without a client request. */
-const NO_TIMEOUTS = { patience_ms: 600_000, own_ballots: false };
-
-/** Schedule commands for the start of the run. @param {any[]} steps */
-const atStart = (...steps) => steps.map((step) => ({ after: 0, do: step }));
-
-/** Holds all Learn messages, so that a later proposer does not already know the result. */
-const HOLD_LEARNS = { hold: { name: "news", kinds: "learn" } };
-
 const FIVE = ["n1", "n2", "n3", "n4", "n5"];
 
 /** The two disjoint quorums of the variant `half-quorum`. @type {[string[], string[]]} */
@@ -40,7 +25,7 @@ export const SINGLE_LESSONS = [
       {
         story: "broken--skips-phase-1-by-hand",
         at: { point: "chosen", nth: 2 },
-        open: { recipe: recipe({ variant: "skips-phase-1", settings: NO_TIMEOUTS, commands: atStart(HOLD_LEARNS) }), story: "broken--skips-phase-1-by-hand" },
+        open: { story: "broken--skips-phase-1-by-hand" },
       },
     ],
   },
@@ -72,14 +57,7 @@ export const SINGLE_LESSONS = [
       {
         story: "broken--accept-below-promise",
         at: { point: "chosen", nth: 2 },
-        open: {
-          recipe: recipe({
-            variant: "accept-below-promise",
-            settings: NO_TIMEOUTS,
-            commands: atStart(HOLD_LEARNS, { hold: { name: "accepts", from: "n1", kinds: "accept" } }, { propose: { name: "apple", at: "n1", value: "apple" } }),
-          }),
-          story: "broken--accept-below-promise",
-        },
+        open: { story: "broken--accept-below-promise" },
       },
     ],
   },
@@ -105,7 +83,7 @@ export const SINGLE_LESSONS = [
       {
         story: "broken--promise-omits-accepted",
         at: { point: "chosen", nth: 2 },
-        open: { recipe: recipe({ variant: "ignore-accepted", settings: NO_TIMEOUTS, commands: atStart(HOLD_LEARNS) }), story: "broken--ignore-accepted" },
+        open: { story: "broken--ignore-accepted" },
       },
     ],
   },
@@ -130,10 +108,7 @@ export const SINGLE_LESSONS = [
         at: { event: "value_learned", value: "pear" },
         majorities: HALVES,
         focus: HALVES.flat(),
-        open: {
-          recipe: recipe({ variant: "half-quorum", nodes: 4, settings: NO_TIMEOUTS, commands: atStart({ partition: [["n1", "n2"], ["n3", "n4"]] }) }),
-          story: "broken--half-quorum-by-hand",
-        },
+        open: { story: "broken--half-quorum-by-hand" },
       },
     ],
   },
@@ -155,14 +130,7 @@ export const SINGLE_LESSONS = [
       {
         story: "broken--small-quorum",
         at: { event: "value_learned", value: "pear" },
-        open: {
-          recipe: recipe({
-            variant: "small-quorum",
-            settings: NO_TIMEOUTS,
-            commands: atStart(HOLD_LEARNS, { hold: { name: "accepts", from: "n1", to: ["n3", "n4", "n5"], kinds: "accept" } }, { propose: { name: "apple", at: "n1", value: "apple" } }),
-          }),
-          story: "broken--small-quorum",
-        },
+        open: { story: "broken--small-quorum" },
       },
     ],
   },
@@ -194,17 +162,7 @@ export const SINGLE_LESSONS = [
       {
         story: "broken--reply-before-write-by-hand",
         at: { point: "chosen", nth: 2 },
-        open: {
-          recipe: recipe({
-            variant: "promise-forgotten",
-            settings: NO_TIMEOUTS,
-            commands: [
-              ...atStart(HOLD_LEARNS, { hold: { name: "accepts", from: ["n4", "n5"], kinds: "accept" } }, { propose: { name: "apple", at: "n4", value: "apple" } }),
-              { after: 60, do: { propose: { name: "pear", at: "n5", value: "pear" } } },
-            ],
-          }),
-          story: "broken--promise-forgotten",
-        },
+        open: { story: "broken--promise-forgotten" },
       },
     ],
   },
@@ -227,15 +185,7 @@ export const SINGLE_LESSONS = [
       {
         story: "broken--number-reused-by-hand",
         at: { point: "chosen", nth: 2 },
-        open: {
-          recipe: recipe({
-            variant: "number-reused",
-            nodes: 3,
-            settings: NO_TIMEOUTS,
-            commands: atStart({ hold: { name: "accepts", from: "n1", to: ["n1", "n3"], kinds: "accept" } }, { propose: { name: "apple", at: "n1", value: "apple" } }),
-          }),
-          story: "broken--number-reused-by-hand",
-        },
+        open: { story: "broken--number-reused-by-hand" },
       },
     ],
   },
@@ -265,16 +215,7 @@ export const SINGLE_LESSONS = [
         instance: "starved",
         at: { event: "value_learned", instance: "starved", node: "n5" },
         window: [{ event: "propose_answered", instance: "starved", node: "n4" }, { event: "value_learned", instance: "starved", nth: -1 }],
-        open: {
-          recipe: recipe({
-            settings: { ...NO_TIMEOUTS, number_scheme: "ranges" },
-            commands: [
-              ...atStart({ hold: { name: "last-accepts", from: "n5", kinds: "accept" } }, { propose: { name: "kiwi", at: "n5", value: "kiwi" } }),
-              { after: 70, do: { kill: "n5" } },
-            ],
-          }),
-          story: "ranges",
-        },
+        open: { story: "ranges" },
       },
     ],
   },
@@ -302,10 +243,7 @@ export const SINGLE_LESSONS = [
       {
         story: "crash-majority--never-retries",
         at: { event: "propose_completed", outcome: "unknown" },
-        open: {
-          recipe: recipe({ settings: { ...NO_TIMEOUTS, backoff: false }, commands: atStart({ hold: { name: "slow", kinds: "accept" } }) }),
-          story: "crash-majority--never-retries",
-        },
+        open: { story: "crash-majority--never-retries" },
       },
     ],
   },
@@ -322,7 +260,7 @@ export const SINGLE_LESSONS = [
       {
         story: "crash-majority",
         at: { point: "chosen" },
-        open: { recipe: recipe({}), story: "crash-majority" },
+        open: { story: "crash-majority" },
       },
     ],
   },

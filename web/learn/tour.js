@@ -151,10 +151,7 @@ export const TOUR = [
           ["n3", "n4", "n5"],
         ],
         window: [{ event: "accept_sent", instance: "fruit", ballot: APPLE_AGAIN }, { event: "value_learned", instance: "fruit" }],
-        open: {
-          recipe: { v: 1, seed: 7, nodes: 5, variant: "ignore-accepted", manual: false, scenario: "tour", settings: {}, commands: [] },
-          story: BROKEN,
-        },
+        open: { story: BROKEN },
       },
     ],
   },

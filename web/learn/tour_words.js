@@ -16,8 +16,6 @@
  * @property {Asked} [question] for the step's beat that has a question
  * @property {Record<number, Asked>} [questions] for a step with several questions: each one, by its beat's number from 1
  * @property {string} [section] of "Paxos Made Simple"
- * @property {string} [challenge] what to try in the sandbox
- * @property {string} [solved] replaces the challenge once it is solved
  */
 
 /** @type {Record<string, StepWords>} */
@@ -84,6 +82,5 @@ export const tour = {
       "Now let the proposer ignore the reports. This is step 3 again, where n3's Promise reported apple. This time, n5 sends Accept(3.n5, pear).",
       "Two values are chosen. n1, n2 and n3 chose apple in ballot 2.n1, and n3, n4 and n5 chose pear in ballot 3.n5. Every acceptor followed the rules: the bug is n5's Accept.",
     ],
-    challenge: "Open this run in the sandbox and add your own faults. Then switch to correct Paxos, and try to get two values chosen.",
   },
 };

@@ -2,6 +2,7 @@
 // and lesson_words.js, and the texts of the known bugs are in variant_words.js.
 
 import { words as base } from "../words.js";
+import { challenges } from "./challenge/words.js";
 import { lessons } from "./lesson_words.js";
 import { intro } from "./intro_words.js";
 import { multiLessons } from "./multi/words.js";
@@ -14,6 +15,7 @@ export const words = {
   joined,
   tour: { ...intro, ...tour },
   lessons: { ...lessons, ...multiLessons },
+  challenges,
   ...variantWords,
 
   // Controls and labels

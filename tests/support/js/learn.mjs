@@ -2,6 +2,7 @@
 // Reads the path of a directory of stories as JSON from standard input.
 import { readFileSync } from "node:fs";
 import { SINGLE_LESSONS } from "../../../web/learn/single_lessons.js";
+import { CHALLENGES } from "../../../web/learn/challenges.js";
 import { allPlaces } from "../../../web/learn/guides.js";
 import { INTRO } from "../../../web/learn/intro.js";
 import { find, numberOf } from "../../../web/learn/moments.js";
@@ -44,7 +45,7 @@ const describeLesson = ({ id, beats }, all) => ({
   title: all[id]?.title,
   section: all[id]?.section,
   insight: all[id]?.insight,
-  challenge: all[id]?.challenge,
+  challenge: words.challenges[id]?.goal,
   beats: beats.length,
   captions: all[id]?.beats.length,
   texts: all[id]?.beats,
@@ -56,7 +57,9 @@ const describeLesson = ({ id, beats }, all) => ({
 process.stdout.write(
   JSON.stringify({
     places: await Promise.all(allPlaces().filter(({ beat }) => beat.slot === undefined).map(async ({ key, beat }) => {
-      const { question, open } = beat;
+      const { question } = beat;
+      const [guide, lesson] = key.split("/");
+      const open = beat.open && { ...beat.open, recipe: CHALLENGES[guide === "exhibit" ? lesson : guide].recipe };
       return {
         key,
         scene: scene(beat),

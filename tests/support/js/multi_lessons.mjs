@@ -2,6 +2,8 @@
 // Reads each story's events, by the story's name, as JSON from standard input.
 import { readFileSync } from "node:fs";
 import { findInLog } from "../../../web/learn/moments.js";
+import { challenges } from "../../../web/learn/challenge/words.js";
+import { CHALLENGES } from "../../../web/learn/challenges.js";
 import { MULTI_LESSONS } from "../../../web/learn/multi/lessons.js";
 import { multiLessons } from "../../../web/learn/multi/words.js";
 
@@ -24,6 +26,6 @@ function screensOf(id, beat, number) {
 
 const lessons = MULTI_LESSONS.map(({ id, beats }) => [
   id,
-  { words: multiLessons[id], open: beats.at(-1).open, screens: beats.flatMap((beat, index) => screensOf(id, beat, index + 1)) },
+  { words: { ...multiLessons[id], challenge: challenges[id].goal }, open: CHALLENGES[id], screens: beats.flatMap((beat, index) => screensOf(id, beat, index + 1)) },
 ]);
 process.stdout.write(JSON.stringify(Object.fromEntries(lessons)));

@@ -16,19 +16,6 @@ const LOCAL_READS = "broken-multi--leader-reads-alone";
 
 const ALL = ["n1", "n2", "n3"];
 
-/** Build a challenge's recipe, in which the client requests and faults follow each other. @param {any[]} steps @param {any} [part] */
-function recipe(steps, part = {}) {
-  // A position past the end of the log means that the step waits until the cluster is idle.
-  const commands = steps.map((step) => ({ after: 9_999, do: step }));
-  return { v: 1, seed: 7, nodes: 3, protocol: "multi", variant: null, manual: false, scenario: null, settings: {}, limits: { lines: 20_000, ms: 3_000 }, commands, ...part };
-}
-
-/** @param {string} key @param {string} value */
-const putAtN1 = (key, value) => ({ put: { key, value, at: "n1" } });
-
-/** Settings under which a gap stays open while the student thinks. */
-const NO_RETRIES = { election_timeout_ms: 120_000, resend_interval_ms: 60_000 };
-
 /** The last message of a broadcast. @param {string} kind @param {string} node @param {number} slot */
 const sent = (kind, node, slot) => ({ event: `multi_${kind}_sent`, node, slot, to: "n3" });
 
@@ -49,9 +36,6 @@ const called = (operation) => ({ event: "command_invoked", operation });
 
 /** @param {number} slot */
 const answered = (slot) => ({ event: "commands_answered", slot });
-
-/** @param {string} holder @param {number} ttlS */
-const lockAtN1 = (holder, ttlS) => ({ lock: { key: "account", holder, ttl_s: ttlS, at: "n1" } });
 
 const { idle, adds, paused, wrote150, writes110, wrote110, refused } = activities;
 
@@ -84,7 +68,7 @@ export const MULTI_LESSONS = [
         slot: 2,
         at: { event: "multi_accepted_sent", node: "n3", slot: 2, to: "n1" },
         algorithm: false,
-        open: { recipe: recipe([putAtN1("x", "1")]), story: LOG, isSolved: ({ log }, at) => log.replicas.nodeAt("n2", at).leads !== null },
+        open: { story: LOG },
       },
     ],
   },
@@ -122,12 +106,7 @@ export const MULTI_LESSONS = [
         at: applied("n1", 5),
         focus: ALL,
         algorithm: false,
-        open: {
-          recipe: recipe([putAtN1("x", "1"), { hold: { name: "slot-2", from: "n1", to: ["n2", "n3"], kinds: "accept", slot: 2 } }, putAtN1("y", "2"), putAtN1("z", "3")], { settings: NO_RETRIES }),
-          story: CRASH,
-          inputs: { key: "z" },
-          isSolved: ({ log: { replicas } }, at) => replicas.chosenAt(2, at).some((batch) => replicas.batchesOf(2)[batch].name === "no-op"),
-        },
+        open: { story: CRASH },
       },
     ],
   },
@@ -157,12 +136,7 @@ export const MULTI_LESSONS = [
         story: OLD_LEADER,
         slot: 3,
         at: { event: "commands_answered", node: "n1", slot: 3 },
-        open: {
-          recipe: recipe([putAtN1("fruit", "apple")], { variant: "leader-reads-alone" }),
-          story: LOCAL_READS,
-          inputs: { key: "fruit", value: "pear" },
-          isSolved: ({ findings }, at) => findings.some((one) => one.entry?.rule === "linearizable" && one.at <= at),
-        },
+        open: { story: LOCAL_READS },
       },
     ],
   },
@@ -179,12 +153,7 @@ export const MULTI_LESSONS = [
       { ...locking(21, called(20), writes110, wrote150, true), ...asking(1, locking(22, answered(22), refused, wrote150, true)) },
       {
         ...locking(23, answered(23), refused, wrote150, true),
-        open: {
-          recipe: recipe([putAtN1("balance", "100"), lockAtN1("A", 2), lockAtN1("B", 3600), putAtN1("balance", "150")], { limits: { lines: 20_000, ms: 5_000 } }),
-          story: LOCK,
-          inputs: { key: "balance", value: "110" },
-          isSolved: ({ log }, at) => log.history.operations.some(({ op, key, condition, value, status, end }) => op === "cas" && key === "balance" && condition === "value = 150" && value === "160" && status === "ok" && end <= at),
-        },
+        open: { story: LOCK },
       },
     ],
   },

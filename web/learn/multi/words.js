@@ -54,8 +54,6 @@ export const multiLessons = {
       },
     },
     section: SECTION,
-    challenge: "In a correct cluster, n1 is the leader. Put a value at n3, and see that the ballot stays 1.n1. Then kill n1 and put a value at n2, which must run phase 1.",
-    solved: "n2 ran phase 1 with a higher ballot, and is now the leader.",
   },
   gaps: {
     title: "A new leader fills the gaps",
@@ -103,8 +101,6 @@ export const multiLessons = {
       },
     },
     section: SECTION,
-    challenge: "In a new run, n1's Accepts of y=2 in slot 2 are held, and z=3 is chosen in slot 3. Kill n1, then get z at n2, and see slot 2 filled with a no-op.",
-    solved: "The new leader filled slot 2 with a no-op, so slot 3 can be applied.",
   },
   reads: {
     title: "A leader must not read alone",
@@ -141,8 +137,6 @@ export const multiLessons = {
       },
     },
     section: SECTION,
-    challenge: "In a new run, leaders answer reads alone, and n1 has written fruit=apple. Partition n1 from the others, put fruit=pear at n2, then get fruit at n1.",
-    solved: "A read returned an old value after a newer write had finished. That is not linearizable.",
   },
   lock: {
     title: "A lock is not enough",
@@ -180,7 +174,5 @@ export const multiLessons = {
         then: "The comparison fails, and the balance stays 150. The write is chosen in slot 22, but the lock's token is now 12. A learns that it must take the lock and read again.",
       },
     },
-    challenge: "A compare-and-swap (CAS) also stops a late write. In a new run, A's lease has expired and B has written 150. Click a node, open More, and try CAS from 100 to 110. Then use CAS to add A's 10 correctly.",
-    solved: "The balance is 160, so both updates count. Like a token, CAS checks and writes in one step.",
   },
 };
