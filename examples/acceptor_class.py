@@ -29,6 +29,8 @@ class PaperAcceptor(paxos.Acceptor):
         if message.ballot < self.promised:
             return self.refuse(source, message.ballot)
         state = self
+        # This acceptor does not raise its promise, so a lower ballot may still arrive. If that
+        # replaced the higher proposal, two values could be chosen.
         if self.accepted is None or message.ballot > self.accepted.ballot:
             state = replace(self, accepted=paxos.Proposal(message.ballot, message.value))
         return state.reply(source, paxos.Accepted(self.instance, message.ballot, message.value))

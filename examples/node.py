@@ -73,7 +73,7 @@ class Node(rpc.PaxosServicer):
         return pb.PrepareReply(promise=pb.Promise(ballot=request.ballot, accepted=report))
 
     async def Accept(self, request, context):
-        """Phase 2b: accept, unless a higher ballot was promised."""
+        """Phase 2b: unless a higher ballot was promised, promise this ballot and accept."""
         state, ballot = self.disk.states[request.instance], from_wire(request.ballot)
         if ballot < state["promised"]:
             return pb.AcceptReply(nack=nack_for(request, state))

@@ -75,14 +75,16 @@ class PaxosServicer:
     """
 
     def Prepare(self, request, context):
-        """Phase 1. "Promise to refuse every ballot below this one."
+        """Phase 1. "Promise to refuse every ballot below this one, and report the
+        highest-numbered proposal that you have accepted."
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Accept(self, request, context):
-        """Phase 2. "Accept this value at this ballot."
+        """Phase 2. "Unless you have promised a higher ballot, promise this one and
+        accept this value at it."
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

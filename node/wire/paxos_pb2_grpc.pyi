@@ -41,9 +41,13 @@ class PaxosStub:
     @_typing.overload
     def __new__(cls, channel: _aio.Channel) -> PaxosAsyncStub: ...
     Prepare: _grpc.UnaryUnaryMultiCallable[_paxos_pb2.PrepareRequest, _paxos_pb2.PrepareReply]
-    """Phase 1. "Promise to refuse every ballot below this one." """
+    """Phase 1. "Promise to refuse every ballot below this one, and report the
+    highest-numbered proposal that you have accepted."
+    """
     Accept: _grpc.UnaryUnaryMultiCallable[_paxos_pb2.AcceptRequest, _paxos_pb2.AcceptReply]
-    """Phase 2. "Accept this value at this ballot." """
+    """Phase 2. "Unless you have promised a higher ballot, promise this one and
+    accept this value at it."
+    """
     Learn: _grpc.UnaryUnaryMultiCallable[_paxos_pb2.LearnRequest, _paxos_pb2.LearnReply]
     """"This value is chosen: these acceptors accepted it at this ballot." """
     Propose: _grpc.UnaryUnaryMultiCallable[_paxos_pb2.ProposeRequest, _paxos_pb2.ProposeReply]
@@ -64,9 +68,13 @@ class PaxosAsyncStub(PaxosStub):
 
     def __init__(self, channel: _aio.Channel) -> None: ...
     Prepare: _aio.UnaryUnaryMultiCallable[_paxos_pb2.PrepareRequest, _paxos_pb2.PrepareReply]  # type: ignore[assignment]
-    """Phase 1. "Promise to refuse every ballot below this one." """
+    """Phase 1. "Promise to refuse every ballot below this one, and report the
+    highest-numbered proposal that you have accepted."
+    """
     Accept: _aio.UnaryUnaryMultiCallable[_paxos_pb2.AcceptRequest, _paxos_pb2.AcceptReply]  # type: ignore[assignment]
-    """Phase 2. "Accept this value at this ballot." """
+    """Phase 2. "Unless you have promised a higher ballot, promise this one and
+    accept this value at it."
+    """
     Learn: _aio.UnaryUnaryMultiCallable[_paxos_pb2.LearnRequest, _paxos_pb2.LearnReply]  # type: ignore[assignment]
     """"This value is chosen: these acceptors accepted it at this ballot." """
     Propose: _aio.UnaryUnaryMultiCallable[_paxos_pb2.ProposeRequest, _paxos_pb2.ProposeReply]  # type: ignore[assignment]
@@ -90,7 +98,9 @@ class PaxosServicer(metaclass=_abc_1.ABCMeta):
         request: _paxos_pb2.PrepareRequest,
         context: _ServicerContext,
     ) -> _typing.Union[_paxos_pb2.PrepareReply, _abc.Awaitable[_paxos_pb2.PrepareReply]]:
-        """Phase 1. "Promise to refuse every ballot below this one." """
+        """Phase 1. "Promise to refuse every ballot below this one, and report the
+        highest-numbered proposal that you have accepted."
+        """
 
     @_abc_1.abstractmethod
     def Accept(
@@ -98,7 +108,9 @@ class PaxosServicer(metaclass=_abc_1.ABCMeta):
         request: _paxos_pb2.AcceptRequest,
         context: _ServicerContext,
     ) -> _typing.Union[_paxos_pb2.AcceptReply, _abc.Awaitable[_paxos_pb2.AcceptReply]]:
-        """Phase 2. "Accept this value at this ballot." """
+        """Phase 2. "Unless you have promised a higher ballot, promise this one and
+        accept this value at it."
+        """
 
     @_abc_1.abstractmethod
     def Learn(

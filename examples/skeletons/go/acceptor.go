@@ -36,8 +36,8 @@ func isBelow(one, other *pb.Ballot) bool {
 
 // Return the last saved state of an instance.
 func (a *acceptor) load(instance uint64) *pb.InstanceStatus {
-	// FILL 4: after a restart, a.states is empty. Read what save wrote, if it wrote anything:
-	// Unmarshal of google.golang.org/protobuf/proto.
+	// FILL 4: after a restart, a.states is empty. Return what is in this instance's file, if it
+	// exists, and log.Fatal on any other error. Use Unmarshal of google.golang.org/protobuf/proto.
 	if state, found := a.states[instance]; found {
 		return state
 	}
@@ -46,8 +46,9 @@ func (a *acceptor) load(instance uint64) *pb.InstanceStatus {
 
 // Save the state. The reply is sent only after this returns.
 func (a *acceptor) save(instance uint64, state *pb.InstanceStatus) {
-	// FILL 3: write proto.Marshal(state) to a file in folder. The power may fail at any line:
-	// write a temporary file, Sync it, rename it, and Sync the folder. On error, log.Fatal.
+	// FILL 3: write proto.Marshal(state) to this instance's own file in folder. The power may
+	// fail at any line: write a temporary file, Sync it, rename it, and Sync the folder.
+	// On an error, log.Fatal.
 	a.states[instance] = state
 }
 
@@ -58,7 +59,7 @@ func (a *acceptor) Prepare(_ context.Context, request *pb.PrepareRequest) (*pb.P
 	state := a.load(request.Instance)
 	// FILL 2: if request.Ballot is below state.Promised, reject it: the Reply is
 	// &pb.PrepareReply_Nack{Nack: &pb.Nack{Ballot: request.Ballot, Promised: state.Promised}}
-	// Otherwise promise this ballot.
+	// Otherwise set state.Promised to this ballot.
 	a.save(request.Instance, state)
 	promise := &pb.Promise{Ballot: request.Ballot, Accepted: state.Accepted}
 	return &pb.PrepareReply{Reply: &pb.PrepareReply_Promise{Promise: promise}}, nil
@@ -70,8 +71,8 @@ func (a *acceptor) Accept(_ context.Context, request *pb.AcceptRequest) (*pb.Acc
 	defer a.lock.Unlock()
 	state := a.load(request.Instance)
 	// FILL 1: if its ballot is below the promised one, reject it as in Prepare,
-	// with a pb.AcceptReply_Nack. Otherwise promise its ballot, and
-	// state.Accepted becomes &pb.Proposal{Ballot: request.Ballot, Value: request.Value}.
+	// with a pb.AcceptReply_Nack. Otherwise set state.Promised to its ballot, and
+	// state.Accepted to &pb.Proposal{Ballot: request.Ballot, Value: request.Value}.
 	a.save(request.Instance, state)
 	accepted := &pb.Accepted{Ballot: request.Ballot, Value: request.Value}
 	return &pb.AcceptReply{Reply: &pb.AcceptReply_Accepted{Accepted: accepted}}, nil

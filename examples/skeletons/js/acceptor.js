@@ -20,14 +20,16 @@ const isBelow = (a, b) => a.round < b.round || (a.round === b.round && a.node_id
 
 // Return the last saved state of an instance.
 function load(instance) {
-  // FILL 4: after a restart, `states` is empty. Read what `save` wrote, if it wrote anything.
+  // FILL 4: after a restart, `states` is empty. Return what is in this instance's file, if it
+  // exists.
   return states.get(instance) ?? { promised: { round: 0, node_id: 0 }, accepted: null };
 }
 
 // Save the state. The reply is sent only after this returns.
 function save(instance, state) {
-  // FILL 3: write JSON.stringify(state) to a file in `folder`. The power may fail at any
-  // line: write a temporary file, fs.fsyncSync it, rename it, and fs.fsyncSync the folder.
+  // FILL 3: write JSON.stringify(state) to this instance's own file in `folder`. The power may
+  // fail at any line: write a temporary file, fs.fsyncSync it, rename it, and fs.fsyncSync the
+  // folder. Do not catch errors: no reply may follow a failed write.
   states.set(instance, state);
 }
 
@@ -36,7 +38,7 @@ function prepare({ request: { instance, ballot } }, reply) {
   const state = load(instance);
   // FILL 2: if the ballot is below state.promised, reject it:
   // return reply(null, { nack: { ballot, promised: state.promised } });
-  // Otherwise promise this ballot.
+  // Otherwise set state.promised to this ballot.
   save(instance, state);
   return reply(null, { promise: { ballot, accepted: state.accepted } });
 }
@@ -45,8 +47,7 @@ function prepare({ request: { instance, ballot } }, reply) {
 function accept({ request: { instance, ballot, value } }, reply) {
   const state = load(instance);
   // FILL 1: if its ballot is below the promised one, reject it as in Prepare.
-  // Otherwise promise its ballot, and state.accepted becomes
-  // { ballot, value }.
+  // Otherwise set state.promised to its ballot, and state.accepted to { ballot, value }.
   save(instance, state);
   return reply(null, { accepted: { ballot, value } });
 }

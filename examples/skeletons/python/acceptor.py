@@ -25,15 +25,16 @@ def is_below(one, other):
 
 def load(instance):
     """Return the last saved state of an instance."""
-    # FILL 4: after a restart, `states` is empty. Read what `save` wrote, if it wrote anything:
-    # pb.InstanceStatus.FromString decodes the bytes.
+    # FILL 4: after a restart, `states` is empty. Return what is in this instance's file, if it
+    # exists: pb.InstanceStatus.FromString decodes the bytes.
     return states.get(instance, pb.InstanceStatus())
 
 
 def save(instance, state):
     """Save the state. The reply is sent only after this returns."""
-    # FILL 3: write state.SerializeToString() to a file in FOLDER. The power may fail at any
-    # line: write a temporary file, os.fsync it, rename it, and os.fsync the folder.
+    # FILL 3: write state.SerializeToString() to this instance's own file in FOLDER. The power may
+    # fail at any line: write a temporary file, flush and os.fsync it, rename it, and os.fsync the
+    # folder. Do not catch errors: no reply may follow a failed write.
     states[instance] = state
 
 
@@ -56,8 +57,8 @@ class Acceptor(rpc.PaxosServicer):
         with lock:
             state = load(request.instance)
             # FILL 1: if its ballot is below the promised one, reject it as in Prepare,
-            # with a pb.AcceptReply. Otherwise promise its ballot, and
-            # state.accepted becomes pb.Proposal(ballot=request.ballot, value=request.value).
+            # with a pb.AcceptReply. Otherwise use CopyFrom to set state.promised to its ballot,
+            # and state.accepted to pb.Proposal(ballot=request.ballot, value=request.value).
             save(request.instance, state)
             return pb.AcceptReply(accepted=pb.Accepted(ballot=request.ballot, value=request.value))
 

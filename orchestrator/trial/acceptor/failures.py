@@ -32,8 +32,8 @@ _WHEN: Final = {
     Crash.KILL: "when it is killed.",
     Crash.AT_REPLY: "when it is killed right after a reply. Save first, then reply.",
     Crash.POWER: (
-        "after a power loss. Before you reply, fsync the file. If you renamed the file, also fsync "
-        "its directory."
+        "after a power loss. Before you reply, flush and fsync the file. If you renamed the file, "
+        "also fsync its directory."
     ),
     Crash.AT_WRITE: (
         "when it is killed while saving. Write a temporary file and rename it, or append."

@@ -71,7 +71,7 @@ def _action(line: Line) -> str | None:
         case "propose_answered" if line["outcome"] == "chosen":
             return f"{STRANGER} replies to the client that {show('value', line['value'])} is chosen"
         case "propose_answered" if line["outcome"] == "failed":
-            return f"{STRANGER} replies FAILED: the client's value can never be chosen"
+            return f"{STRANGER} replies FAILED: this request can never get its value chosen"
         case _:
             return None
 

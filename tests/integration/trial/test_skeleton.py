@@ -25,8 +25,9 @@ state.accepted.CopyFrom(pb.Proposal(ballot=request.ballot, value=request.value))
         """if is_below(request.ballot, state.promised):
     return pb.PrepareReply(nack=pb.Nack(ballot=request.ballot, promised=state.promised))
 state.promised.CopyFrom(request.ballot)""",
-        """with open(FOLDER / "new", "wb", buffering=0) as file:
+        """with open(FOLDER / "new", "wb") as file:
     file.write(state.SerializeToString())
+    file.flush()
     os.fsync(file)
 os.rename(FOLDER / "new", FOLDER / str(instance))
 os.fsync(folder := os.open(FOLDER, os.O_RDONLY))

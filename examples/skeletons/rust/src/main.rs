@@ -23,15 +23,16 @@ struct Memory {
 impl Memory {
     /// Return the last saved state of an instance.
     fn load(&self, instance: u64) -> pb::InstanceStatus {
-        // FILL 4: after a restart, `states` is empty. Read what `save` wrote, if it wrote anything:
-        // `decode` of prost::Message.
+        // FILL 4: after a restart, `states` is empty. Return what is in this instance's file, if
+        // it exists, and exit on any other error. Use `decode` of prost::Message.
         self.states.get(&instance).cloned().unwrap_or_default()
     }
 
     /// Save the state. The reply is sent only after this returns.
     fn save(&mut self, instance: u64, state: &pb::InstanceStatus) {
-        // FILL 3: write state.encode_to_vec() to a file in `folder`. The power may fail at any
-        // line: write a temporary file, sync_all it, rename it, and sync_all the folder.
+        // FILL 3: write state.encode_to_vec() to this instance's own file in `folder`. The power
+        // may fail at any line: write a temporary file, sync_all it, rename it, and sync_all the
+        // folder. On an error, std::process::exit(1).
         self.states.insert(instance, state.clone());
     }
 }
@@ -49,7 +50,7 @@ impl pb::paxos_server::Paxos for Acceptor {
         let mut state = memory.load(request.instance);
         // FILL 2: if request.ballot is below state.promised, reject it: the reply is a
         // Reply::Nack(pb::Nack { ballot: request.ballot, promised: state.promised })
-        // Otherwise promise this ballot.
+        // Otherwise set state.promised to this ballot.
         memory.save(request.instance, &state);
         let reply = Some(pb::prepare_reply::Reply::Promise(pb::Promise {
             ballot: request.ballot,
@@ -64,8 +65,8 @@ impl pb::paxos_server::Paxos for Acceptor {
         let mut memory = self.0.lock().unwrap();
         let mut state = memory.load(request.instance);
         // FILL 1: if its ballot is below the promised one, reject it as in Prepare,
-        // with an AcceptReply. Otherwise promise its ballot, and
-        // state.accepted becomes a pb::Proposal of its ballot and value.
+        // with an AcceptReply. Otherwise set state.promised to its ballot, and
+        // state.accepted to a pb::Proposal of its ballot and value.
         memory.save(request.instance, &state);
         let reply = Some(pb::accept_reply::Reply::Accepted(pb::Accepted {
             ballot: request.ballot,

@@ -24,15 +24,16 @@ public class Acceptor extends PaxosGrpc.PaxosImplBase {
 
   /** Return the last saved state of an instance. */
   private InstanceStatus load(long instance) {
-    // FILL 4: after a restart, `states` is empty. Read what `save` wrote, if it wrote anything:
-    // InstanceStatus.parseFrom(data)
+    // FILL 4: after a restart, `states` is empty. Return what is in this instance's file, if it
+    // exists, and exit on any other error. Use InstanceStatus.parseFrom.
     return states.getOrDefault(instance, InstanceStatus.getDefaultInstance());
   }
 
   /** Save the state. The reply is sent only after this returns. */
   private void save(long instance, InstanceStatus state) {
-    // FILL 3: write state.toByteArray() to a file in `folder`. The power may fail at any line:
-    // write a temporary file, FileChannel.force it, ATOMIC_MOVE it, and force the folder.
+    // FILL 3: write state.toByteArray() to this instance's own file in `folder`. The power may
+    // fail at any line: write a temporary file, FileChannel.force it, ATOMIC_MOVE it, and force
+    // the folder. On an error, System.exit(1).
     states.put(instance, state);
   }
 
@@ -41,7 +42,7 @@ public class Acceptor extends PaxosGrpc.PaxosImplBase {
     var state = load(request.getInstance()).toBuilder();
     // FILL 2: if request.getBallot() is below state.getPromised(), reject it: the reply has
     // setNack(Nack.newBuilder().setBallot(request.getBallot()).setPromised(state.getPromised()))
-    // Otherwise promise this ballot.
+    // Otherwise call state.setPromised with this ballot.
     save(request.getInstance(), state.build());
     var promise = Promise.newBuilder().setBallot(request.getBallot());
     if (state.hasAccepted()) {
@@ -54,8 +55,8 @@ public class Acceptor extends PaxosGrpc.PaxosImplBase {
   private synchronized AcceptReply onAccept(AcceptRequest request) {
     var state = load(request.getInstance()).toBuilder();
     // FILL 1: if its ballot is below the promised one, reject it as in Prepare,
-    // with an AcceptReply. Otherwise promise its ballot, and
-    // state.setAccepted takes a Proposal of its ballot and value.
+    // with an AcceptReply. Otherwise call state.setPromised with its ballot, and
+    // state.setAccepted with a Proposal of its ballot and value.
     save(request.getInstance(), state.build());
     var accepted = Accepted.newBuilder().setBallot(request.getBallot());
     return AcceptReply.newBuilder().setAccepted(accepted.setValue(request.getValue())).build();
