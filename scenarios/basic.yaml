@@ -39,5 +39,6 @@ show:
 notice: >-
   Paxos has two phases: a majority promises, then a majority accepts. Each
   acceptor writes to disk before it replies. A value is chosen as soon as a
-  majority has accepted it; n1 is only the first to learn that.
+  majority has accepted it in the same ballot; n1 is only the first to learn
+  that.
 broken_by: [reply-before-write]

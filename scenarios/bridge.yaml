@@ -44,5 +44,6 @@ show:
   - {event: accept_sent, node: n5, value: apple}
 notice: >-
   Two majorities always share an acceptor. Here they share only n3, and that is
-  enough: both proposers need its Promise, so it reports apple to the second.
+  enough: both proposers need its Promise, and n3 accepted apple before it
+  promised n5's ballot, so it reports apple.
 broken_by: [promise-omits-accepted]

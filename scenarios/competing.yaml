@@ -77,8 +77,8 @@ show:
   - {event: propose_answered, instance: two, node: n1, value: pear}
   - {event: nack_received, instance: three, count: 2, each: node}
 notice: >-
-  Promises from a majority do not reserve the decision: any higher ballot
-  preempts them. Both proposers completed phase 1, but only the highest ballot
-  was accepted. The losing proposer still answers its client, with the value
-  that was chosen.
+  Promises from a majority do not reserve the decision: a higher ballot can
+  still preempt them. Both proposers completed phase 1, but only the highest
+  ballot was accepted. The losing proposer still answers its client, with the
+  value that was chosen.
 broken_by: [accept-below-promise]

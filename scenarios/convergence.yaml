@@ -65,6 +65,6 @@ show:
 notice: >-
   Nothing was chosen yet, but a proposer hears from only a majority and must
   allow for a value that was chosen without its knowledge. The value of the
-  highest reported ballot is the only safe one: if a lower ballot had chosen a
-  value, that ballot would carry the same value.
+  highest reported ballot is always safe: if a lower ballot had chosen a value,
+  the highest one would carry that value too.
 broken_by: [ignore-accepted]

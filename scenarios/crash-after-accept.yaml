@@ -68,8 +68,8 @@ show:
   - {event: state_recovered, instance: synced, accepted.value: apple}
   - {event: accept_sent, instance: synced, node: n5, value: apple}
 notice: >-
-  A value is chosen when a majority has it on disk, whether or not any node
-  knows that. Only n3's disk carried apple to n5's majority. If n3 replied
-  first and wrote later, a kill could erase an acceptance that the proposer had
-  already counted.
+  A value is chosen when a majority has accepted it in the same ballot, whether
+  or not any node knows that. Only n3's disk carried apple to n5's majority. If
+  n3 replied first and wrote later, a kill could erase an acceptance that the
+  proposer had already counted.
 broken_by: [reply-before-write, promise-omits-accepted]

@@ -3,7 +3,7 @@ version: 1
 title: A promise on disk is kept after a crash
 predict: >-
   n3 writes its promise for n5's ballot to disk and is killed before it
-  replies. No other node has seen that promise. After its restart, may n3
+  replies. No other node has seen that promise. After its restart, does n3
   accept a lower ballot?
 nodes: 5
 instances: [synced, unsynced]
@@ -73,6 +73,6 @@ show:
 notice: >-
   An acceptor that writes before it replies can be killed at any moment: its
   disk may hold more than it has sent, but never less. The unsynced record
-  survived only because the page cache outlives a process. A power loss would
+  survived only because the page cache outlives a process. A power loss could
   have erased it.
 broken_by: [promise-forgotten]

@@ -52,6 +52,6 @@ show:
   - {event: accept_sent, node: n1, value: apple, wanted: pear}
 notice: >-
   After the restart, n1 has only its disk. The disk holds the last round that
-  n1 may have used, so its next ballot is new. It also holds its own acceptor's
-  acceptance of apple, so n1 must propose apple again.
+  n1 may have used, so its next ballot is new. Its own acceptor is in the
+  quorum and reports apple, so n1 must propose apple again.
 broken_by: [number-reused]

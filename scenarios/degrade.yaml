@@ -55,7 +55,8 @@ must_happen:
 show:
   - {event: fault_applied, fault: kill, count: 4}
 notice: >-
-  While a majority is up, every proposal succeeds and latency barely changes.
-  With one node fewer, no proposal succeeds. Uptime is the percentage of
-  100 ms windows in which some value was decided.
+  n1 is the only proposer and the network works, so every proposal succeeds
+  while a majority is up, and latency barely changes. Without a majority, no
+  proposal succeeds. Uptime is the percentage of 100 ms windows in which some
+  value was decided.
 broken_by: [small-quorum]

@@ -13,7 +13,7 @@ steps:
     disk_fault: {node: n3, fault: fail_sync}
   - propose: {name: apple, at: n1, value: apple, instance: failing}
   - exits: {node: n3, code: 4}
-  - say: n3 restarts, reads its disk, and syncs it before serving requests.
+  - say: n3 restarts, and rewrites its last segment before it serves requests.
     start: n3
   - learned: {by: all, instance: failing, value: apple}
   - say: In a second instance, n4 is killed and its last record is corrupted.
@@ -61,6 +61,6 @@ notice: >-
   An acceptor that has lost its promises is worse than one that is down,
   because it could break them. So n4 and n5 refuse to start, and the majority
   continues. A failed sync is never retried, because the kernel may mark pages
-  as clean that never reached the disk. The node exits, and reads the disk
-  again when it restarts.
+  as clean that never reached the disk. The node exits, and at its restart
+  writes its last segment to a new file and syncs that.
 broken_by: [promises-copied, corrupt-skipped, disk-reformatted]

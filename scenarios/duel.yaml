@@ -69,6 +69,7 @@ show:
   - {event: propose_answered, count: 2}
 notice: >-
   The duel violated no rule, because safety does not depend on timing. Progress
-  does: no protocol can guarantee it if messages may be delayed at will.
-  Randomised back-off gives one proposer enough time to finish.
+  does: no deterministic protocol can guarantee it if messages may be delayed
+  at will and a node may crash. Randomised back-off makes it likely that one
+  proposer has time to finish.
 broken_by: [small-quorum]

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=schema.json
 version: 1
-title: Five instances show why Paxos needs each of its rules
+title: Five instances show why Paxos needs its main rules
 predict: >-
   The five instances meet a late proposer, conflicting reports, a crash, a
   partition and duelling proposers. Which of these can delay a decision, and

@@ -48,6 +48,6 @@ show:
   - {event: accept_sent, node: n5, value: apple}
 notice: >-
   n5's majority shares an acceptor with the majority that accepted apple, and
-  that acceptor reports apple. So a higher ballot cannot override a decision: a
-  later proposer can only get the same value chosen again.
+  that acceptor reports apple. So a higher ballot cannot override a decision:
+  it can only get the same value chosen again.
 broken_by: [ignore-accepted, promise-omits-accepted]

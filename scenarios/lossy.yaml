@@ -41,7 +41,7 @@ show:
   - {event: message_dropped, kind: [prepare, promise, accept, accepted]}
   - {event: propose_answered, count: 2}
 notice: >-
-  A lost message costs time: the proposer times out and retries with a higher
-  ballot. It never costs safety, because no node concludes anything from a
-  missing reply.
+  A lost message can cost time: a proposer with too few replies times out and
+  retries with a higher ballot. It never costs safety, because no node
+  concludes anything from a missing reply.
 broken_by: [small-quorum]

@@ -67,7 +67,7 @@ show:
   - {event: fault_undone, fault: pause}
   - {event: nack_received, node: n1, source: n2}
 notice: >-
-  A pause is not a crash: n1 lost no state, and learned nothing. No clock or
-  lease could have stopped the messages that it had already sent. The
-  acceptors' promises make those messages harmless, whenever they arrive.
+  A pause is not a crash: n1 lost no state, and learned nothing. No timeout at
+  n1 could have stopped the messages that it had already sent. The acceptors'
+  promises make those messages harmless, whenever they arrive.
 broken_by: [accept-below-promise]

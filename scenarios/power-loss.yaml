@@ -73,7 +73,7 @@ show:
   - {event: state_recovered, node: n3, instance: unsynced, accepted: null}
   - {event: accept_sent, node: n5, instance: synced, value: kiwi}
 notice: >-
-  Killing a process does not test durability; only a power loss does. An
+  Killing a process does not reveal a missing sync, but a power loss can. An
   acceptor must sync before it replies. n3 may lose an acceptance that it has
   not reported, which is the same as if the Accept had been lost. If it had
   replied first, n1 would have counted a record that no longer exists.

@@ -47,7 +47,7 @@ show:
   - {event: state_recovered, accepted.value: apple, count: 4, each: node}
   - {event: accept_sent, node: n5, value: apple}
 notice: >-
-  Every process lost its memory, but a majority had apple on disk, and Paxos
-  needs nothing more. A node that restarts with the same disk is the same
-  acceptor.
+  Every process lost its memory, but a majority had accepted apple in the same
+  ballot, and their disks kept that. A node that restarts with the same disk is
+  the same acceptor.
 broken_by: [accepted-forgotten]

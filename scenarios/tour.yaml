@@ -110,8 +110,8 @@ show:
   - {event: accept_sent, instance: fruit, node: n5, value: apple}
   - {event: accept_sent, instance: fruit, node: n4, value: apple}
 notice: >-
-  apple was chosen when the third acceptor wrote it to disk, before any node
-  knew. From then on, every majority included an acceptor that had accepted
-  apple. So every later proposer had to propose apple, whatever its ballot and
-  whatever its client asked for.
+  apple was chosen when the third acceptor accepted it in the same ballot,
+  before any node knew. From then on, every majority included an acceptor that
+  had accepted apple. So every higher ballot had to propose apple, whatever its
+  client asked for.
 broken_by: [ignore-accepted, promise-omits-accepted]

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=schema.json
 version: 1
-title: Of two competing proposers, the higher ballot wins
+title: A majority of Promises does not reserve the decision
 predict: >-
   n1 has a majority of Promises for its ballot. Before its Accepts arrive, n5
   prepares a higher ballot. Which value is chosen, and what does n1 tell its client?
@@ -42,6 +42,6 @@ show:
   - {event: nack_received, node: n1}
   - {event: propose_answered, node: n1, value: pear}
 notice: >-
-  A majority of Promises does not reserve the decision. A higher ballot can
-  overtake it until a majority has accepted a value.
+  The higher ballot won because no Promise reported apple. If a majority had
+  accepted n1's ballot first, n5 would have had to propose apple.
 broken_by: [accept-below-promise]

@@ -1,7 +1,7 @@
 """The acceptor: phases 1(b) and 2(b) of "Paxos Made Simple" §2.2.
 
 Safety depends on two duties, which an acceptor must also fulfil after a crash:
-it keeps its promise, and it reports the last proposal that it accepted.
+it keeps its promise, and it reports the highest-numbered proposal that it has accepted.
 """
 
 from dataclasses import dataclass

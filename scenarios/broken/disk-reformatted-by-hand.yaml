@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
-title: An acceptor must not restart with an empty disk
+title: An acceptor must not vote after losing its disk
 variant: disk-reformatted
 breaks: R6
 manual: true

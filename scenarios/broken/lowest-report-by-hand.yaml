@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 version: 1
-title: Only the highest reported ballot is safe to adopt
+title: Adopting the lowest reported ballot is unsafe
 variant: lowest-report
 breaks: R4
 manual: true
@@ -52,6 +52,7 @@ must_happen:
       - {event: promise_received, node: n3, accepted.value: pear, accepted.ballot: {above: $low}}
       - {event: accept_sent, node: n3, value: apple}
 notice: >-
-  If any reported value is chosen, the highest ballot carries it, because that
-  ballot's proposer had already asked a majority about all lower ballots. The
-  bug needs three ballots: with two, the reports cannot differ.
+  If an earlier ballot chose a value, the highest reported ballot carries it,
+  because that ballot's proposer had already asked a majority about all lower
+  ballots. The bug needs three ballots: with two, at most one value can be
+  reported.

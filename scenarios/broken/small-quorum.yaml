@@ -35,5 +35,5 @@ must_happen:
       - {event: value_learned, node: n5, value: pear}
 notice: >-
   A set of two and a set of three out of five need not overlap. Quorums work
-  only because any two of them share an acceptor, which carries the value from
-  one to the other.
+  only because each phase 1 quorum shares an acceptor with each phase 2 quorum,
+  which carries the value from one to the other.

@@ -55,5 +55,5 @@ must_happen:
 notice: >-
   After a failed sync, the kernel may mark the pages as clean. The next sync
   then has nothing to do and reports success, although the bytes never reached
-  the disk. So a correct node exits at the first failure, and reads its disk
-  again when it restarts.
+  the disk. So a correct node exits at the first failure. When it restarts, it
+  writes its last segment to a new file and syncs that.

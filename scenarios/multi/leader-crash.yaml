@@ -49,6 +49,7 @@ must_happen:
     lines: {event: slot_applied, node: n1, slot: 2, value: "[]"}
 notice: >-
   A Promise reported slot 3, so its value may be chosen and n2 must propose it
-  again. No Promise reported slot 2, so nothing is chosen there. n2 fills it
-  with a no-op, because nodes apply slots in order. Both clients saw the same
-  failure, yet one write took effect and the other did not.
+  again. No Promise of the quorum reported slot 2, so no lower ballot can
+  choose a value there. n2 fills it with a no-op, because nodes apply slots in
+  order. Both clients saw the same failure, yet one write took effect and the
+  other did not.

@@ -32,6 +32,6 @@ must_happen:
       - {event: commands_answered, node: n1}
 notice: >-
   Yes, after two timeouts. Paxos is safe with any links, but it makes progress
-  only if the leader reaches a majority. n1 is alive, so no failure detector
-  would replace it. Instead n1 hands its overdue command to its peers. n3 sees
-  that the command is still not chosen, and takes over.
+  only if the leader reaches a majority. n1 is alive, so a detector of crashed
+  nodes would not replace it. Instead n1 hands its overdue command to its
+  peers. n3 sees that the command is still not chosen, and takes over.

@@ -118,7 +118,7 @@ export const findWords = {
     {
       name: "A Promise reports a value, an Accept proposes another",
       query: "promise reports:$v ballot:$b then accept ballot:$b value!=$v",
-      teaches: "This is correct only if another Promise reported a higher ballot, or if the proposer's majority did not include this Promise. Otherwise it violates R4 (Unjustified Accept).",
+      teaches: "This is correct only if another Promise reported a higher ballot, or if the proposer's majority did not include this Promise. Otherwise it violates R4 (justified accept).",
     },
     {
       name: "An Accept rejected by a Nack",
@@ -133,12 +133,12 @@ export const findWords = {
     {
       name: "A request that got no reply",
       query: "request unanswered",
-      teaches: "The request was lost, the reply was lost, or the acceptor is down. The proposer cannot tell which.",
+      teaches: "The request or its reply is lost or late, or the acceptor is down. The proposer cannot tell which.",
     },
     {
       name: "An Accepted that never reached the proposer",
       query: "accept received answered-by accepted lost",
-      teaches: "The value may be chosen although no node knows it. In that case, a Promise reports it to the next proposer.",
+      teaches: "The value may be chosen although no node knows it. In that case, every majority of Promises for a higher ballot reports it.",
     },
     {
       name: "A Nack, then a higher ballot",
@@ -153,7 +153,7 @@ export const findWords = {
     {
       name: "A second value is proposed",
       query: "accept value:$v ballot:$b then accept ballot>$b value!=$v",
-      teaches: "This is safe if the first value was not chosen. Check what the Promises in between reported.",
+      teaches: "This is safe only if the lower ballot has not chosen its value and never can. Check what the Promises in between reported.",
     },
     { name: "Lost in a partition", query: "fate:wall", teaches: "Messages that could not cross a partition." },
     { name: "Part of a violation", query: "rule:any", teaches: "Messages that the checker cites as evidence." },

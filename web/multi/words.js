@@ -44,7 +44,7 @@ export const multiWords = {
     slot: "slot",
     chosen: "chosen",
     promised: "promised",
-    states: { empty: "empty", accepted: "accepted", learned: "learned", applied: "applied", snapshot: "snapshot", gap: "gap", chosen: "chosen", conflict: "conflict", skipped: "skipped" },
+    states: { empty: "empty", accepted: "accepted", learned: "learned", applied: "applied", snapshot: "snapshot", gap: "open", chosen: "chosen", conflict: "conflict", skipped: "skipped" },
     legend: ["outlined: accepted", "filled: learned", "✓ applied", "→ promised", "★ leader"],
     /** @param {string} ballot @param {string} slot */
     promise: (ballot, slot) => `promised ${ballot} for all slots from ${slot} on`,
@@ -86,7 +86,7 @@ export const CAPTIONS = {
     {
       text: "{node} sends Prepare({ballot}) for all slots from {first} on.",
       label: "Prepare {ballot}",
-      why: "Phase 1 runs once for all later slots. After that, the leader needs only phase 2 for each slot.",
+      why: "Phase 1 runs once for all later slots. If a majority promises, the node leads, and needs only phase 2 for each slot.",
     },
   ],
   quorum: [
@@ -94,7 +94,7 @@ export const CAPTIONS = {
       when: { reported_by: "*" },
       text: "{node} has a Promise from {have} of {all}, and {reported_by} reports {value} in slot {slot}.",
       label: "majority",
-      why: "Each Promise reports what its acceptor has accepted in every slot that the Prepare covers. Any two majorities share an acceptor, so a batch that may be chosen cannot be missed.",
+      why: "Each Promise reports what its acceptor has accepted in every slot that the Prepare covers. Any two majorities share an acceptor, so a batch chosen at a lower ballot cannot be missed.",
     },
     {
       when: { earlier: true },
@@ -105,7 +105,7 @@ export const CAPTIONS = {
     {
       text: "{node} has Promise({ballot}) from {have} of {all}: a majority for slot {slot}.",
       label: "majority",
-      why: "A majority of Promises makes {node} the leader. It may send Accept in this and later slots until a higher ballot is promised.",
+      why: "A majority of Promises makes {node} the leader. It may send Accept in this and later slots until it hears of a higher ballot.",
     },
   ],
   propose: [
@@ -119,7 +119,7 @@ export const CAPTIONS = {
       when: { origin: "gap" },
       text: "{node} fills the gap in slot {slot} with a {value}.",
       label: "Accept {value}",
-      why: "A leader proposes an empty batch where no Promise reported one, because later slots cannot be applied until this slot is chosen.",
+      why: "A leader proposes an empty batch where no Promise of its quorum reported one, because later slots cannot be applied until this slot is chosen.",
     },
     {
       text: "The leader {node} proposes {value} in slot {slot}.",
@@ -130,7 +130,7 @@ export const CAPTIONS = {
   chosen: [
     {
       when: { by_word: false },
-      text: "{Have} of {all} have {value} on disk: it is chosen in slot {slot}.",
+      text: "{Have} of {all} accepted {value} in one ballot: it is chosen in slot {slot}.",
       label: "{value} chosen",
       why: "A batch is chosen as soon as a majority has accepted it at one ballot. The leader finds out only when the Accepted replies arrive.",
     },

@@ -236,8 +236,8 @@ function factsOf(timeline, { kind, at, rest, more = [] }) {
       if (choice === undefined) return common;
       const onDisk = Object.keys(view.acceptors).filter((node) => sameValue(view.acceptors[node].disk.accepted?.value ?? "", choice.value));
       const by_word = !choice.acceptors.every((node) => onDisk.includes(node));
-      // Count the disks that the ring shows with this value, including those at another ballot.
-      return { ...common, value: choice.value, have: (by_word ? choice.acceptors : onDisk).length, by_word, known: Object.keys(view.learned).length > 0 };
+      // A disk that holds the same value from another ballot does not count.
+      return { ...common, value: choice.value, have: choice.acceptors.length, by_word, known: Object.keys(view.learned).length > 0 };
     }
     case "learned":
     case "all_learned":

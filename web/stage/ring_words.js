@@ -103,7 +103,7 @@ export const ring = {
   legend: /** @type {[string, string][]} */ ([
     ["Prepare(1.n5)", "a message with its ballot and value; a broadcast has one label and one arrow per receiver"],
     ["dot on an arrow", "one message; click it to select it"],
-    ["reports (1.n1, apple)", "the proposal that the sender of a Promise accepted last"],
+    ["reports (1.n1, apple)", "the highest proposal that the sender of a Promise has accepted"],
     ["stale ballot", "a receiver has already promised a higher ballot"],
     ["delayed, dashed arrow", "the network is holding the message back"],
     ["4 messages delayed", "messages that the caption does not mention; click to show them"],

@@ -407,7 +407,10 @@ class MultiFlow:
         is_shown = (slot, ballot) not in facts.counted_votes and slot not in self._workload_slots
         if not (is_new and is_shown and len(votes) == facts.quorum):
             return None
-        text = f"Slot {slot_name(slot)} is chosen: {names(votes)} have accepted it. No node knows that yet."
+        text = (
+            f"Slot {slot_name(slot)} is chosen: {names(votes)} accepted it in one ballot. "
+            "No node knows that yet."
+        )
         return self._note(text, Kind.CHOSEN)
 
     def _chosen(self, event: Line) -> SlotRow | None:

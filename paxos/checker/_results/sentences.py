@@ -304,7 +304,8 @@ def _explain_chosen_reply(
     claim = f"to its client that {quoted(line['value'])} is chosen"
     if len(shown) >= history.quorum:
         who = show("acceptors", list(shown))
-        return f"{line['node']} may reply {claim}: {who} had accepted it", shown.values()
+        text = f"{line['node']} may reply {claim}: {who} had accepted it in one ballot"
+        return text, shown.values()
     where = "" if best is None else f"at {ballot_name(best[0][0])}, "
     return f"{line['node']} replies {claim}; {where}{_shortfall(evidence, shown)}", shown.values()
 

@@ -33,7 +33,7 @@ VARIANT = Variant(
     seen_in="textbooks, as a mistake to avoid",
     story=(
         "After phase 1 the rest looks like a formality. But the quorum has agreed only to a "
-        "ballot, and another value may be chosen until a quorum has accepted."
+        "ballot, and another value may be chosen until a quorum has accepted in one ballot."
     ),
     exposed_by=Size(proposing=1, values=1, ballots=1),
     steps=5,

@@ -5,7 +5,7 @@ from paxos.variants.variant import LIVENESS, Insight, Variant
 
 VARIANT = Variant(
     name="ranges-starve",
-    change="Each proposer owns a block of 1,000 ballot numbers, so the highest block always wins.",
+    change="Each proposer owns a block of 1,000 ballot numbers, and cannot exceed a higher block.",
     breaks=LIVENESS,
     insight=Insight.SCHEMES,
     seen_in="teaching code that gives each proposer a block of numbers",

@@ -43,7 +43,7 @@ VARIANT = Variant(
     breaks="R6",
     insight=Insight.PERSISTENCE,
     seen_in="textbooks, as a mistake to avoid",
-    story="A peer's promise says nothing about what this node had promised or accepted.",
+    story="A peer's promise does not show what this node had promised or accepted.",
     exposed_by=Size(proposing=1, values=1, ballots=1, crashes=1, disk_faults=1),
     steps=4,
     seeds=20,

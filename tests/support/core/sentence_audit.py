@@ -450,7 +450,9 @@ def _learns(case, node, value, who, ballot):
     _assert_quorum(case, who, value, ballot)
 
 
-@_form("<node> may reply to its client that <value> is chosen: <nodes> had accepted it")
+@_form(
+    "<node> may reply to its client that <value> is chosen: <nodes> had accepted it in one ballot"
+)
 def _replies(case, node, value, who):
     assert (case.line["node"], _quote(case.line["value"])) == (node, value)
     _assert_quorum(case, who, value)

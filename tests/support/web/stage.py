@@ -73,7 +73,7 @@ _WALK: Final = """async flaws => {
     }
 }"""
 """Goes from sentence to sentence to the end, and counts the disks filled with each one's value."""
-ON_DISK: Final = re.compile(r"(\w+) of \w+ (?:nodes )?have .* on disk")
+ON_DISK: Final = re.compile(r"(\w+) of \w+ (?:have chosen|accepted) .* in one ballot")
 
 
 def sizes(*short: str) -> list[str]:
@@ -104,7 +104,9 @@ def walk(page: Page) -> list[str]:
     assert found == [], found[:10]
     for stop in stops:
         if said := ON_DISK.match(stop["says"]):
-            assert said[1].lower() == CATALOGUE["turns"]["numbers"][stop["disks"]], (page.url, stop)
+            # Further disks may hold the value from other ballots.
+            count = CATALOGUE["turns"]["numbers"].index(said[1].lower())
+            assert count <= stop["disks"], (page.url, stop)
     return [stop["says"] for stop in stops]
 
 

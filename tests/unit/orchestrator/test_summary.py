@@ -91,7 +91,7 @@ def test_summary_reports_both_majorities_once() -> None:
     told = (
         "n1 proposes 'apple'. It sends Prepare(1.n1) to every acceptor.",
         "n1 has Promise(1.n1) from three of five: a majority.",
-        "Three of five have 'apple' on disk: it is chosen, and nobody knows it yet.",
+        "Three of five have chosen 'apple' in one ballot, and nobody knows it yet.",
     )
     assert [row for row in rows if row in told] == [*told]
     plain = [re.sub(r"[>' ]", "", row) for row in rows]
@@ -117,7 +117,7 @@ def test_proposal_is_listed_under_the_step_that_made_it() -> None:
 def test_acceptance_on_a_lost_disk_does_not_count() -> None:
     """Three nodes accept, but one of them then loses its disk."""
     lines = story("basic")
-    (third,) = (name for name, turn in turns(lines).items() if "on disk" in turn.text)
+    (third,) = (name for name, turn in turns(lines).items() if "in one ballot" in turn.text)
     first = next(at for at, line in enumerate(lines, 1) if line.get("accepted"))
     starts = {**lines[first - 1], "event": "node_started", "incarnation": 2}
     assert third not in turns([*lines[:first], starts, *lines[first:]])

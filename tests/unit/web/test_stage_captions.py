@@ -73,10 +73,15 @@ def test_every_kind_of_turning_point_occurs_in_some_story(stories: list[dict[str
     assert set(CATALOGUE["turns"]["kinds"]) - seen == set()
 
 
-def test_as_many_disks_are_filled_as_the_sentence_says(stories: list[dict[str, Any]]) -> None:
-    for name, turn in all_turns(stories, "chosen"):
-        if " on disk" in turn["text"]:
-            assert said_number(turn["text"]) == turn["disks"], (name, turn)
+def test_chosen_caption_counts_only_one_ballot(stories: list[dict[str, Any]]) -> None:
+    """A value is chosen by a bare majority, even if more disks hold it from other ballots."""
+    turns = all_turns(stories, "chosen")
+    for name, turn in turns:
+        node_count = said_number(turn["text"].partition(" of ")[2])
+        assert said_number(turn["text"]) == node_count // 2 + 1, (name, turn)
+        if " say " not in turn["text"]:
+            assert said_number(turn["text"]) <= turn["disks"], (name, turn)
+    assert any(said_number(turn["text"]) < turn["disks"] for _, turn in turns)
 
 
 def test_as_many_have_promised_as_the_sentence_says(stories: list[dict[str, Any]]) -> None:

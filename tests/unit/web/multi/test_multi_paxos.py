@@ -97,7 +97,7 @@ def test_captions_explain_why_a_leader_proposes_each_batch():
         "n1 sends Prepare(1.n1) for all slots from 1 on.",
         "n1 has Promise(1.n1) from two of three: a majority for slot 1.",
         "The leader n1 proposes [fruit=plum] in slot 1.",
-        "Two of three have [fruit=plum] on disk: it is chosen in slot 1.",
+        "Two of three accepted [fruit=plum] in one ballot: it is chosen in slot 1.",
         "n1 learns that [fruit=plum] is chosen in slot 1.",
         "Now every node has learned that slot 1 holds [fruit=plum].",
     ]
