@@ -43,11 +43,6 @@ function asks(right, then) {
   return { question: { answers: 3, right, then } };
 }
 
-/** Like `asks`, but hide the algorithm panel until the reader has answered. @param {number} right @param {Partial<Scene>} then */
-function asksForRule(right, then) {
-  return { ...asks(right, { ...then, algorithm: true }), algorithm: false };
-}
-
 const request = (/** @type {string} */ node) => ({ event: "propose_received", node });
 const reply = (/** @type {string} */ node) => ({ event: "propose_answered", node });
 const CHOSEN = { point: "chosen" };
@@ -114,7 +109,7 @@ export const INTRO = [
     id: "late-proposer",
     beats: [
       late({ event: "prepare_sent", node: "n5" }, LAST_THREE),
-      late(N5_QUORUM, LAST_THREE, asksForRule(1, { at: N5_ACCEPT, focus: ALL, majorities: BOTH, ...N5_ACCEPT_TO_N3 })),
+      late(N5_QUORUM, LAST_THREE, asks(1, { at: N5_ACCEPT, focus: ALL, majorities: BOTH, ...N5_ACCEPT_TO_N3 })),
       late(reply("n5"), LAST_THREE, NO_MESSAGES),
     ],
   },
@@ -122,7 +117,7 @@ export const INTRO = [
     id: "two-reports",
     beats: [
       reports({ event: "accepted_received", node: "n3" }, ["n1", "n3", "n5"]),
-      reports(N5_QUORUM, ["n1", "n3", "n5"], asksForRule(1, { at: N5_ACCEPT, focus: ALL, ...N5_ACCEPTS })),
+      reports(N5_QUORUM, ["n1", "n3", "n5"], asks(1, { at: N5_ACCEPT, focus: ALL, ...N5_ACCEPTS })),
     ],
   },
   {

@@ -6,7 +6,7 @@ export const intro = {
   problem: {
     title: "The problem",
     beats: [
-      "Five nodes must agree on one value. This problem is called *consensus*, and Paxos solves it even though nodes crash and messages are lost or delayed. Here, a client asks n1 to propose the value apple.",
+      "Five nodes must agree on one value. This problem is called *consensus*, and it is hard because nodes crash and messages are lost or delayed. Here, a client asks n1 to propose the value apple.",
       "Another client asks n5 to propose pear. Either value may win, but once a value is *chosen*, it must never change. One such decision is called an *instance*.",
     ],
   },
@@ -30,7 +30,7 @@ export const intro = {
   majority: {
     title: "Three of five decide",
     beats: [
-      "Second idea: all five vote, and a *majority* decides. n3 is back, and n1, n2 and n3 have accepted apple, so apple is chosen. Any three acceptors would do, so this works even if two crash.",
+      "Second idea: all five vote, and a *majority* decides. n3 is back, and n1, n2 and n3 voted for the same Accept, so apple is chosen. Any three acceptors would do, so this works even if two crash.",
       "n1 learns that apple is chosen. n1 is also a *learner*: it counts Accepted replies, and now has three, including its own. A group that is large enough to decide is a *quorum*: here, any majority.",
       "Any two majorities share an acceptor. To get pear chosen, n5 needs three acceptors too. Whichever three it reaches, at least one has accepted apple: here, n3.",
     ],
@@ -56,7 +56,7 @@ export const intro = {
     title: "Two phases",
     beats: [
       "Start again, this time with Paxos. In phase 1, n1 sends *Prepare* with its ballot, 1.n1, and no value yet. Its messages to n4 and n5 will be delayed.",
-      "n2, n3 and n1 itself reply with a *Promise*. An acceptor promises to reject lower ballots from now on. It also reports what it last accepted: here, nothing.",
+      "n2, n3 and n1 itself reply with a *Promise*. An acceptor promises to reject lower ballots from now on. It also reports its vote with the highest ballot: here, none.",
       "With a quorum of Promises, n1 starts phase 2. No Promise reported a value, so n1 is free to propose its client's value. It sends Accept(1.n1, apple).",
       "apple is chosen, and nobody knows it yet. n1, n2 and n3 have accepted it in the same ballot. n1 will learn that when it has all three Accepted replies.",
     ],
@@ -69,20 +69,20 @@ export const intro = {
       "n5 tells its client that apple is chosen. n3, n4 and n5 have now accepted apple in ballot 1.n5. A higher ballot can repeat a decision, but never change it.",
     ],
     question: {
-      ask: "Which value does n5 send in its Accept?",
-      answers: ["pear, because 1.n5 is the highest ballot", "apple, because n3 reported it", "Neither, until n1 and n2 reply"],
+      ask: "Which value may n5 send in its Accept?",
+      answers: ["pear, because 1.n5 is the highest ballot", "apple, because n3 reported it", "Either, because only one of three reported apple"],
       why: [
         "That is how two values were chosen in step 4.",
         "This is necessary if apple is chosen, and harmless if it is not.",
-        "They may have crashed, and a quorum is enough.",
+        "One report is enough: n1 and n2 may have accepted apple too.",
       ],
-      then: "n5 wanted pear, but it must propose apple. Any two majorities share an acceptor, so a chosen value is always reported to a later proposer.",
+      then: "n5 wanted pear, but it must propose apple. Any two majorities share an acceptor, so a chosen value is always reported to a higher ballot's proposer.",
     },
   },
   "two-reports": {
     title: "Two different reports",
     beats: [
-      "In a new instance, two proposers got only halfway. n1 got two votes for lemon in ballot 1.n1, and n3 got one for cherry in ballot 1.n3. Neither value has a majority, so nothing is chosen.",
+      "In a new instance, two proposers got only halfway. n1 got two votes for lemon in ballot 1.n1, and n3 got one for cherry in ballot 1.n3. Neither ballot has a majority of votes, so nothing is chosen.",
       "n5's client wants kiwi, but the Promises report two other values. n1 and n5 report lemon from ballot 1.n1. n3 reports cherry from ballot 1.n3.",
     ],
     question: {
@@ -99,18 +99,18 @@ export const intro = {
   disk: {
     title: "A crash and the disk",
     beats: [
-      "n1, n2 and n3 have chosen plum in instance 3. An acceptor writes to its disk before it sends a Promise or an Accepted, because other nodes rely on those replies.",
+      "n1, n2 and n3 have chosen plum in instance 3. An acceptor syncs its state to disk before it sends a Promise or an Accepted, because other nodes rely on those replies.",
       "n3 crashes, and only its disk survives. A later proposer might reach only n3, n4 and n5. Of those three, only n3 has accepted plum.",
     ],
     question: {
-      ask: "What must n3 know when it restarts?",
-      answers: ["Nothing, because n1 and n2 have plum", "Only what it accepted", "What it accepted and what it promised"],
+      ask: "What is the worst result if n3 forgets everything, and votes again?",
+      answers: ["None, because n1 and n2 have plum", "A delay, until n1 or n2 replies", "A second value is chosen"],
       why: [
-        "Then n3, n4 and n5 would report nothing, and could choose another value.",
-        "Without its promise, n3 could accept a ballot that it promised to reject.",
-        "These two facts are all that an acceptor has to store.",
+        "A quorum need not include n1 or n2.",
+        "A proposer with three Promises does not wait for more.",
+        "n3, n4 and n5 would report nothing, so any value could win.",
       ],
-      then: "n3 restarts and reads its state from disk. It has promised ballot 1.n1 and accepted plum. To the other nodes, it was merely slow.",
+      then: "n3 restarts and reads its state from disk. It must report plum with its ballot, 1.n1. It also needs its promise, or it could accept a ballot that it promised to reject.",
     },
   },
   partition: {
@@ -132,7 +132,7 @@ export const intro = {
       "n1 and n5 compete in instance 5. n1 finished phase 1, but its Accepts for lime are delayed. They are now stale, because a majority has promised n5's higher ballot, 1.n5.",
       "The acceptors reject n1's Accepts. They have promised 1.n5, and say so in a *Nack*. n1 will start again with a higher ballot.",
       "n1 retried with ballot 2.n1, and then n5 retried with 3.n5. Each new ballot blocked the one before it, so no acceptor has accepted anything.",
-      "n5 finishes while n1 waits, and peach is chosen. Paxos always guarantees *safety*: at most one value is chosen. *Liveness* (a value is eventually chosen) needs a majority and one uninterrupted proposer.",
+      "n5 finishes while n1 waits, and peach is chosen. Paxos always guarantees *safety*: at most one value is chosen. *Liveness* (a value is eventually chosen) needs a connected majority and one uninterrupted proposer.",
     ],
     question: {
       ask: "What can go wrong if this continues?",
@@ -142,7 +142,7 @@ export const intro = {
         "Each Prepare can arrive just before the other proposer's Accept.",
         "n1 can always move on to a higher round.",
       ],
-      then: "A duel can delay the decision forever. The remedy is *back-off*: n1 is rejected again, and now waits for a random time before it retries.",
+      then: "A duel can delay the decision forever. One remedy is *back-off*: n1 is rejected again, and now waits for a random time before it retries.",
     },
   },
   "break-a-rule": {

@@ -15,12 +15,16 @@ export const lessons = {
       "n3 skips phase 1 too, and a second value is chosen. In phase 1, n1 or n2 would have reported apple to n3. Phase 1 finds out what lower ballots may have chosen, and stops them from choosing anything else.",
     ],
     question: {
-      ask: "How many round trips to a majority does n1 need before it learns that apple is chosen?",
-      answers: ["One: Accept", "Two: Prepare, then Accept", "Three: Prepare, Accept, then a commit"],
+      ask: "At which moment does apple become chosen?",
+      answers: [
+        "When a majority has promised n1's ballot",
+        "When a majority has accepted it in that ballot",
+        "When a majority's Accepted replies reach n1",
+      ],
       why: [
-        "Without Prepare, n1 would not know which value is safe to propose.",
-        "One collects Promises, and one collects Accepted replies.",
-        "Paxos has no commit phase. Later messages only announce the result.",
+        "A higher ballot could still choose another value.",
+        "From then on, no other value can be chosen.",
+        "That is when n1 learns it. It was chosen before.",
       ],
       then: "apple is chosen, and no node knows it yet. n1, n4 and n5 have accepted it, but n1 still waits for two of their replies. The ballot 1.n1 means round 1 of proposer n1.",
     },
@@ -31,7 +35,7 @@ export const lessons = {
     insight: "Even with competing proposers, an instance chooses at most one value.",
     beats: [
       "Two proposers have both completed phase 1. The acceptors promised ballot 1.n1, then the higher 1.n5 (the node breaks a tie). n1's delayed Accept(1.n1, apple) is about to arrive.",
-      "pear is chosen, and n1 tells its client so. The client had requested apple. Every client of an instance gets the same answer.",
+      "pear is chosen, and n1 tells its client so. The client had requested apple. Two clients of an instance never get different values.",
       "With a bug, acceptors ignore their promises. pear was chosen in ballot 1.n5. Then n1, n2 and n3 accepted the delayed Accept(1.n1, apple), so apple is chosen too.",
       "n3 is in both majorities, and could have prevented this. A correct acceptor that promises 1.n5 first rejects apple. If it accepts apple first, its Promise reports apple to n5.",
     ],
@@ -49,22 +53,40 @@ export const lessons = {
   },
   binding: {
     title: "A chosen value cannot change",
-    insight: "Once a value is chosen, every higher ballot proposes that value.",
+    insight: "Once a value is chosen, no higher ballot proposes another value.",
     beats: [
       "n5 receives two different reports. n1's Promise says it accepted (1.n1, apple), and n2's says (1.n2, pear), a higher ballot. Nothing is chosen, and n5's client requested cherry.",
       "The same rule protects a chosen value. In this run apple is already chosen, and n5's client requested pear. The Promises report apple, so n5 sends Accept(1.n5, apple).",
       "With a bug, Promises omit the accepted proposal. apple is chosen, but no Promise reports it. n5 applies its rule correctly to wrong reports, and sends Accept(1.n5, pear).",
       "Now pear is chosen as well as apple. A proposer cannot see whether a value is chosen, so it relies on the reports. Without the bug, the highest ballot reported by any majority would carry apple.",
+      "In correct Paxos again, three of five acceptors have apple. " +
+        "n1 and n2 accepted it in ballot 1.n1, and n4 in 1.n4. In between, n3 accepted pear in 1.n3.",
+      "pear is chosen, although a majority had apple. " +
+        "No single ballot had a majority for apple, so it was never chosen. Acceptances count only within one ballot.",
     ],
-    question: {
-      ask: "Which value does n5 propose?",
-      answers: ["apple, because it was accepted first", "pear, because it has the highest ballot", "cherry, because nothing is chosen"],
-      why: [
-        "For all n5 knows, the higher ballot 1.n2 has already chosen pear.",
-        "It is safe whatever n3 and n4 have accepted.",
-        "n5 cannot know that. If n3 and n4 had accepted pear, it would be chosen.",
-      ],
-      then: "n5 must propose pear. It sends Accept(1.n5, pear), because 1.n2 is the highest ballot that a Promise reported.",
+    questions: {
+      1: {
+        ask: "Which value does n5 propose?",
+        answers: ["apple, because it was accepted first", "pear, because it has the highest ballot", "cherry, because nothing is chosen"],
+        why: [
+          "For all n5 knows, the higher ballot 1.n2 has already chosen pear.",
+          "It is safe whatever n3 and n4 have accepted.",
+          "n5 cannot know that. If n3 and n4 had accepted (1.n2, pear), it would be chosen.",
+        ],
+        then: "n5 must propose pear. It sends Accept(1.n5, pear), because 1.n2 is the highest ballot that a Promise reported.",
+      },
+      5: {
+        ask: "Which value can this instance end up with?",
+        answers: ["Only apple", "Any value that a client requests", "apple or pear"],
+        why: [
+          "Every majority reports apple, but not always with the highest ballot.",
+          "Every majority reports a value, so no proposer may pick its own.",
+          "It depends on which majority replies to the next proposer.",
+        ],
+        then:
+          "n5 hears from n1, n3 and itself, and must propose pear. " +
+          "The highest report is (1.n3, pear). With a Promise from n4, n5 would have had to propose apple.",
+      },
     },
     section: "§2.2: P2c",
   },
@@ -78,12 +100,12 @@ export const lessons = {
       "The two halves learn different values. n1 learned apple and n4 learns pear, although no majority has chosen either. No acceptor is in both quorums, so no Promise reported apple to n4.",
     ],
     question: {
-      ask: "Can pear be chosen too?",
-      answers: ["Yes: n3, n4 and n5 are a majority", "No: n3 is in both majorities and reports apple", "No: nothing can be chosen while links are cut"],
+      ask: "What does n5 do after its Prepare?",
+      answers: ["It sends an Accept for pear", "It sends an Accept for apple", "It times out, because links are cut"],
       why: [
-        "They are a majority, but n3 has already accepted apple.",
+        "n5 needs n3's Promise, which reports apple.",
         "One shared acceptor is enough.",
-        "Any majority that can communicate makes progress.",
+        "n5 still reaches a majority.",
       ],
       then: "n3 reports apple, so n5 must propose apple. n3 is the only acceptor in both majorities, and its Promise carries the chosen value from one to the other.",
     },
@@ -96,15 +118,15 @@ export const lessons = {
       "A partition separates n4 and n5 from the other three. On the minority side, a client asks n5 to propose pear.",
       "The partition heals, and n5 learns apple. It tells its client that apple is chosen and pear is not. The minority accepted nothing, so it has nothing to undo.",
       "With a bug, a learner treats two of five as a quorum. n1 learns apple after Accepted from n1 and n2. apple is not chosen, because no majority has accepted it.",
-      "n1 learned apple, but n5 learns pear. n5's Promises came from n3, n4 and n5, which had accepted nothing, so it was free to propose pear. A learner must wait for a majority.",
+      "n1 learned apple, but n5 learns pear. n5's Promises came from n3, n4 and n5, which had accepted nothing, so it was free to propose pear. A learner must wait for a majority in one ballot.",
     ],
     question: {
-      ask: "What happens to pear during the partition?",
-      answers: ["It is chosen on the minority side", "n5 times out and retries, again and again", "n5 reports a failure to its client at once"],
+      ask: "How far does n5 get during the partition?",
+      answers: ["Two Promises, then two Accepted replies", "Two Promises, and no further", "Not even one Promise"],
       why: [
-        "Two Promises are not a majority, so n5 never gets to send Accept.",
-        "Each retry uses a higher ballot and gets the same two Promises.",
-        "n5 cannot tell a partition from slow replies, so it keeps trying.",
+        "Without a majority of Promises, n5 may not send Accept.",
+        "Each retry uses a higher ballot and gets two Promises again.",
+        "An acceptor replies without asking any other node.",
       ],
       then: "n5 times out with two Promises, and it needs three. Meanwhile the majority side has chosen apple, which n1 proposed.",
     },
@@ -112,7 +134,7 @@ export const lessons = {
   },
   persistence: {
     title: "Write to disk, then reply",
-    insight: "An acceptor must store its state on disk before it replies, and keep it across a crash.",
+    insight: "An acceptor must sync its state to disk before it replies, and keep it across a crash.",
     beats: [
       "n3 crashes before it can send its Promise. It has already synced the promised ballot 1.n5 to disk. After it restarts, n1's delayed Accept(1.n1, apple) will reach it.",
       "A chosen value survives a crash of every node. All five crashed after apple was chosen, and four have restarted. Their disks still hold apple, so n5 must propose apple instead of pear.",
@@ -120,10 +142,14 @@ export const lessons = {
       "n2 forgot apple and helped to choose pear. n1's client was told apple, and n3's client will be told pear. A reply cannot be taken back, so an acceptor must write and sync first.",
     ],
     question: {
-      ask: "May n3 accept that proposal?",
-      answers: ["No: its disk says that it promised 1.n5", "Yes: no proposer received its Promise", "Yes: a restart clears its promise"],
+      ask: "What does n3 do with that Accept?",
+      answers: [
+        "Reject it, because 1.n1 is too low",
+        "Accept it, because n3 knows that it sent no Promise",
+        "Accept it, because a restart clears its promise",
+      ],
       why: [
-        "An acceptor obeys the state on its disk.",
+        "An acceptor obeys the promise on its disk.",
         "After a crash, n3 cannot know whether the Promise was sent.",
         "A restart clears the memory, but not the disk.",
       ],
@@ -157,10 +183,10 @@ export const lessons = {
     beats: [
       "Here each proposer owns a fixed range of ballots. n1 has 0 to 999, n2 has 1000 to 1999, and so on. The acceptors have promised 4000.n5, and n5 has just crashed.",
       "With the usual ballots, a higher one always exists. In this run n4's first ballot lost to 3.n5, so it retries with Prepare(4.n4). Ballots are ordered by round, then by node, and every proposer may use every round.",
-      "With fixed ranges, a value is chosen only after n5 restarts. Unique ballots are enough for safety. Liveness also needs an unbounded supply of them for every proposer.",
+      "With fixed ranges, a value is chosen only after n5 restarts. The ranges are safe, because no two proposers share a ballot. Liveness also needs an unbounded supply of ballots for every proposer.",
     ],
     question: {
-      ask: "Which of the other four nodes can get a value chosen?",
+      ask: "While n5 is down, which nodes can get a value chosen?",
       answers: ["Any of them, because a majority is up", "n4, because its range is the highest of the four", "None of them"],
       why: [
         "That majority rejects every ballot below 4000.n5.",
@@ -173,7 +199,7 @@ export const lessons = {
   },
   retries: {
     title: "Duelling proposers",
-    insight: "Progress needs retries, and a random back-off so that proposers stop preempting each other.",
+    insight: "Proposers can preempt each other forever, and a random back-off makes that unlikely.",
     beats: [
       "n1 and n5 keep preempting each other. Before one proposer's Accepts arrive, the acceptors promise the other's higher ballot. Back-off is off, so each retries at once.",
       "A random back-off ends the duel. n1 waited about two seconds and retried with ballot 12.n1, and apple is chosen while n5 is still waiting. Back-off makes progress likely, but cannot guarantee it.",
@@ -193,14 +219,14 @@ export const lessons = {
   },
   degradation: {
     title: "How many crashes are too many",
-    insight: "Proposals succeed while a majority is up, and none succeeds without one.",
+    insight: "A lone proposer succeeds if a majority replies in time. Without a majority, nothing new is chosen.",
     beats: [
-      "Two of five nodes have crashed. A client asks n1 to propose apple.",
+      "Two of five nodes have crashed. A client asks n1 to propose apple. n1 is the only proposer and stays up, and the network is reliable.",
       "With three nodes down, n1 times out. It has two Promises and needs three. It will retry, but no ballot can succeed until a node restarts.",
       "n3 restarts, and apple is chosen in ballot 3.n1. A majority is up again, so n1's retry succeeds. In a longer experiment, 20 of 20 proposals succeed with up to two nodes down, and none with three or four.",
     ],
     question: {
-      ask: "As more nodes crash, what share of proposals succeeds?",
+      ask: "From zero to four crashes, what share of n1's proposals succeeds?",
       answers: ["It falls a little with each crash", "It stays at 100% while a majority is up, then drops to 0", "It drops to 0 with the first crash"],
       why: [
         "A proposal needs any majority, and the other nodes do not matter.",

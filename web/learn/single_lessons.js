@@ -6,6 +6,9 @@
 
 const FIVE = ["n1", "n2", "n3", "n4", "n5"];
 
+/** Shows the state of all five nodes, without the messages in flight. */
+const ACCEPTORS_ONLY = { focus: FIVE, messages: [], timeouts: false };
+
 /** The two disjoint quorums of the variant `half-quorum`. @type {[string[], string[]]} */
 const HALVES = [["n1", "n2"], ["n3", "n4"]];
 
@@ -80,9 +83,17 @@ export const SINGLE_LESSONS = [
         at: { event: "accept_sent", node: "n5", value: "pear" },
         window: [{ event: "propose_received", node: "n5" }, { point: "chosen", nth: 2 }],
       },
+      { story: "broken--promise-omits-accepted", at: { point: "chosen", nth: 2 } },
       {
-        story: "broken--promise-omits-accepted",
-        at: { point: "chosen", nth: 2 },
+        story: "majority-not-chosen",
+        at: { event: "accepted_received", node: "n4" },
+        ...ACCEPTORS_ONLY,
+        question: { answers: 3, right: 2, then: { at: { event: "accept_sent", node: "n5" } } },
+      },
+      {
+        story: "majority-not-chosen",
+        at: { point: "chosen" },
+        ...ACCEPTORS_ONLY,
         open: { story: "broken--ignore-accepted" },
       },
     ],

@@ -118,7 +118,12 @@ export function sceneOf(app) {
   const { question } = here.beat;
   const answered = question !== undefined && app.learn.answers[here.key] !== undefined;
   if (answered && question.then !== undefined) return { key: `${here.key}!`, scene: { ...here.beat, ...question.then } };
-  return { key: here.key, scene: here.beat };
+  return { key: here.key, scene: isAsking(app) ? { ...here.beat, algorithm: false } : here.beat };
+}
+
+/** Whether a question is open, so that rules and labels that give its answer away must be hidden. @param {App} app */
+export function isAsking(app) {
+  return !mayGoOn(app);
 }
 
 /** Whether events after the cursor must be hidden. @param {App} app */

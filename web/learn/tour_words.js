@@ -24,8 +24,8 @@ export const tour = {
     title: "One proposer, two phases",
     beats: [
       "Five nodes must agree on one value. This is *consensus*, and one such decision is an *instance*. A client asks n2 for lemon, which makes n2 a *proposer*.",
-      "n2 has a *Promise* from a *majority*, three of five. In phase 1 it sent *Prepare* with its *ballot*, 1.n2 (the paper's proposal number), to every *acceptor*, the role that votes. Each promises to reject lower ballots, and reports what it last accepted.",
-      "lemon is chosen, and nobody knows it yet. With a *quorum* of Promises, which is any majority, n2 began phase 2 and sent *Accept* with lemon. Three acceptors have written it to disk, and each then replies *Accepted*.",
+      "n2 has a *Promise* from a *majority*, three of five. In phase 1 it sent *Prepare* with its *ballot*, 1.n2 (the paper's proposal number), to every *acceptor*, the role that votes. Each promises to reject lower ballots, and reports its vote with the highest ballot.",
+      "lemon is chosen, and nobody knows it yet. With a *quorum* of Promises, which is any majority, n2 began phase 2 and sent *Accept* with lemon. Three acceptors have stored it with that ballot, and each then replies *Accepted*.",
       "Every node has learned that lemon is chosen. As a *learner*, n2 counted three Accepted replies, and then told the others. A value is chosen first and learned later.",
     ],
   },
@@ -42,20 +42,20 @@ export const tour = {
     title: "A Promise reports a value",
     beats: ["n5 has the highest ballot, and still wants pear. n3, n4 and n5 have promised 3.n5, and n3 reported that it accepted apple. n1 and n2 have not replied."],
     question: {
-      ask: "Which value does n5 send in its Accept?",
-      answers: ["pear, because its ballot is the highest", "apple, because n3 reported it", "Neither, until it knows whether apple is chosen"],
+      ask: "Which value may n5 send in its Accept?",
+      answers: ["pear, because its ballot is the highest", "apple, because n3 reported it", "Either, because only one of three reported apple"],
       why: [
         "A higher ballot does not let n5 pick the value. It must use what the Promises report.",
         "This is the central rule of Paxos.",
-        "It does not need to know. Proposing apple is necessary if apple is chosen, and harmless if it is not.",
+        "One report is enough. Proposing apple is necessary if apple is chosen, and harmless if it is not.",
       ],
-      then: "If a Promise reports a value, the proposer must propose it. Of several values, it takes the one with the highest ballot. Any two majorities share an acceptor, here n3, so a chosen value is always reported.",
+      then: "n5 must propose apple, because a Promise of its quorum reported it. Of several values, it would take the one with the highest ballot. Any two majorities share an acceptor, here n3, so a chosen value is always reported.",
     },
   },
   wall: {
     title: "A split network and a crash",
     beats: [
-      "A *partition* leaves only one side with a majority. n1 and n2 are on one side, and n3, n4 and n5 on the other. No message gets across.",
+      "A *partition* leaves at most one side with a majority. n1 and n2 are on one side, and n3, n4 and n5 on the other. No message gets across.",
       "n3 crashes: its memory is lost, but its disk is not. On this side, only n3 has accepted apple.",
       "Two of five are not a majority, so n5 waits. Only ballot 3.n5 counts for n5, and only n4 and n5 have accepted apple in it. n5 cannot tell whether the others have crashed or are slow.",
       "n3 restarts and recovers its state from disk. It has promised 3.n5, and accepted apple in ballot 2.n1. It wrote each to disk before replying, so its replies still hold.",
@@ -67,7 +67,7 @@ export const tour = {
     beats: ["n4 has not learned that apple is chosen, and sends Prepare(4.n4). The partition has healed. A new client wants cherry, and 4.n4 is the highest ballot so far."],
     question: {
       ask: "What will n4's client be told?",
-      answers: ["cherry is chosen, because 4.n4 is the highest ballot", "The request failed, because a value is already chosen", "apple is chosen, and cherry is not"],
+      answers: ["cherry is chosen, because 4.n4 is the highest ballot", "Nothing, because the acceptors now reject every Prepare", "apple is chosen, and cherry is not"],
       why: [
         "n4 gets its Promises, and every one of them reports apple.",
         "Acceptors reply as usual, even if they have learned the value. Both phases succeed.",

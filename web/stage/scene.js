@@ -8,7 +8,7 @@
 /** @import {Label, Placed} from "./labels.js" */
 /** @import {Clock, Message} from "./messages.js" */
 
-import { sceneOf } from "../learn/state.js";
+import { isAsking, sceneOf } from "../learn/state.js";
 import { instanceOf } from "../log/reducer.js";
 import { stateAt } from "../log/timeline.js";
 import { currentInstance } from "../state.js";
@@ -53,7 +53,8 @@ export function sceneFor(app, geo, clock, { isManual, expanded }) {
   const isMentioned = (/** @type {Message} */ message) =>
     message.manual || message.place === app.selected || (proving ? inProof.includes(message.place) : attention.mentions(message));
   const [mentioned, others] = [all.filter(isMentioned), all.filter((message) => !isMentioned(message))];
-  const routed = withRoutes(expanded ? all : mentioned, geo);
+  const drawn = expanded ? all : mentioned;
+  const routed = withRoutes(isAsking(app) ? drawn.map((one) => ({ ...one, late: false })) : drawn, geo);
   const bright = proving || expanded ? null : attention.nodes(mentioned);
 
   const hidesTimeouts = beat?.timeouts === false;

@@ -5,6 +5,7 @@
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Turn} from "./key_moments.js" */
 
+import { isAsking } from "../learn/state.js";
 import { shortText, styleOf } from "../log/values.js";
 import { html, nothing, svg } from "../vendor/lit-html/lit-html.js";
 import { TURN_SIGNS, pathOf } from "../view/points.js";
@@ -46,7 +47,7 @@ function point(app, turn, place, now, act) {
   const caption = captionOf(app, turn);
   const value = caption.label.find((part) => typeof part !== "string");
   const colour = turn.kind === "violation" ? "bad" : turn.kind === "chosen" && value !== undefined ? `v${styleOf(timeline.values, value.value).index}` : "";
-  const label = text(caption.label);
+  const label = place === now && isAsking(app) ? texts.asking : text(caption.label);
   const sign = TURN_SIGNS[SLOT_SIGNS[turn.kind] ?? turn.kind];
   return html`
     <button aria-current=${place === now ? "step" : "false"} aria-label=${label === "" ? text(caption.parts) : label} @click=${() => act.turn(turn)}>

@@ -18,6 +18,7 @@ export const stage = {
   faster: "Faster",
   fasterTitle: "Faster (key: ])",
   strip: "Key moments",
+  asking: "question",
   toCome: "Still to come",
   /** @param {number} count */
   earlier: (count) => `${count.toLocaleString("en")} earlier`,

@@ -44,3 +44,24 @@ def test_lesson_on_majorities_draws_both_and_their_shared_acceptor(visit: Visit)
     ring = visit("#exhibit=majorities", details=False, **VISIT).locator("#ring")
     for label in ("majority n1, n2, n3", "majority n3, n4, n5", "in both"):
         expect(ring).to_contain_text(label)
+
+
+@pytest.mark.parametrize(
+    ("place", "hint"),
+    [
+        ("binding", ".algorithm"),
+        ("one-value", "#ring .message-label.late"),
+        ("log.4", ".strip :text('phase 1')"),
+    ],
+)
+def test_open_question_hides_what_would_give_its_answer_away(
+    visit: Visit, place: str, hint: str
+) -> None:
+    page = visit(f"#exhibit={place}", details=False, **VISIT)
+    expect(page.locator(".guide[data-arrived]")).to_be_visible()
+    expect(page.locator("#ring .node").first).to_be_visible()
+    expect(page.locator(hint)).to_have_count(0)
+    stage(page).locator(".guide-close").click()
+    if place == "one-value":
+        page.locator("#ring .collapsed").click()
+    expect(page.locator(hint).first).to_be_visible()

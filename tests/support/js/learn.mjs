@@ -56,7 +56,8 @@ const describeLesson = ({ id, beats }, all) => ({
 
 process.stdout.write(
   JSON.stringify({
-    places: await Promise.all(allPlaces().filter(({ beat }) => beat.slot === undefined).map(async ({ key, beat }) => {
+    places: await Promise.all(allPlaces().filter(({ beat }) => beat.slot === undefined).map(async ({ key, id, beat, beatNumber }) => {
+      const texts = (key.startsWith("exhibit/") ? words.lessons : words.tour)[id];
       const { question } = beat;
       const [guide, lesson] = key.split("/");
       const open = beat.open && { ...beat.open, recipe: CHALLENGES[guide === "exhibit" ? lesson : guide].recipe };
@@ -65,6 +66,7 @@ process.stdout.write(
         scene: scene(beat),
         then: question?.then === undefined ? null : scene({ ...beat, ...question.then }),
         question: question === undefined ? null : { answers: question.answers, right: question.right },
+        asked: texts.questions?.[beatNumber] ?? texts.question,
         open: open ?? null,
         majorities: beat.majorities ?? null,
         /** What comes out of the link to its recipe. */

@@ -44,6 +44,7 @@ STORIES = (
     "intro",
     "intro--ignore-accepted",
     "late-proposer",
+    "majority-not-chosen",
     "partition",
     "ranges",
     "restart-all",

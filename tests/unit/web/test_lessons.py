@@ -65,7 +65,7 @@ def test_the_tour_has_six_steps_and_asks_at_the_third_and_the_fifth(room: dict[s
 def test_there_is_a_lesson_for_each_insight(room: dict[str, Any]) -> None:
     assert tuple(one["id"] for one in room["exhibits"]) == EXHIBITS
     for one in room["exhibits"]:
-        assert one["questions"] == 1, one["id"]
+        assert one["questions"] == (2 if one["id"] == "binding" else 1), one["id"]
         assert one["insight"], one["id"]
         assert one["section"].startswith("§"), one["id"]
         assert one["challenge"], one["id"]
@@ -77,12 +77,9 @@ def test_every_step_has_its_texts(room: dict[str, Any]) -> None:
     for step in room["intro"] + room["tour"] + room["exhibits"]:
         assert step["title"], step["id"]
         assert step["captions"] == step["beats"], step["id"]
-    asked = {
-        step["id"]: step.get("asked") for step in room["intro"] + room["tour"] + room["exhibits"]
-    }
     for place in room["places"]:
         if place["question"] is not None:
-            words = asked[place["key"].split("/")[1]]
+            words = place["asked"]
             count = place["question"]["answers"]
             assert len(words["answers"]) == len(words["why"]) == count, place["key"]
             assert 0 <= place["question"]["right"] < count, place["key"]
@@ -223,7 +220,8 @@ def test_lesson_with_a_broken_run_ends_with_two_accepted_values(
     room: dict[str, Any], stories: Path
 ) -> None:
     for exhibit in set(EXHIBITS) - HARMLESS:
-        end = places_of(room, f"exhibit/{exhibit}")[-1]
+        places = places_of(room, f"exhibit/{exhibit}")
+        *_, end = (one for one in places if one["scene"]["story"].startswith("broken--"))
         log = (stories / end["scene"]["story"] / "events.jsonl").read_text("utf-8").splitlines()
         lines = [json.loads(row) for row in log[: end["scene"]["at"] + 1]]
         by: dict[str, set[str]] = {}
@@ -242,7 +240,7 @@ def captions(room: dict[str, Any]) -> Iterator[tuple[str, dict[str, Any]]]:
         for text, place in zip(lesson["texts"], places, strict=True):
             yield text, place["scene"]
             if place["then"] is not None:
-                yield lesson["asked"]["then"], place["then"]
+                yield place["asked"]["then"], place["then"]
 
 
 def events_until(stories: Path, scene: dict[str, Any]) -> list[dict[str, Any]]:
@@ -272,6 +270,21 @@ def test_lesson_captions_name_only_messages_and_ballots_that_exist(
             checked += 1
         assert set(re.findall(r"\d+\.n\d", text)) <= {ballot for _, ballot, _ in sent}, text
     assert checked >= 10
+
+
+def test_lesson_shows_a_majority_whose_value_is_not_chosen(
+    room: dict[str, Any], stories: Path
+) -> None:
+    def disks(place: dict[str, Any]) -> dict[str, str]:
+        return {
+            event["node"]: "{ballot} {value}".format(**event["accepted"])
+            for event in events_until(stories, place["scene"])
+            if event["event"] == "state_persisted" and event.get("accepted")
+        }
+
+    asked, end = map(disks, places_of(room, "exhibit/binding")[4:])
+    assert asked == {"n1": "1.n1 apple", "n2": "1.n1 apple", "n3": "1.n3 pear", "n4": "1.n4 apple"}
+    assert list(end.values()).count("1.n5 pear") == 3
 
 
 def test_lessons_use_the_terms_of_the_paper(room: dict[str, Any]) -> None:

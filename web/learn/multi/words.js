@@ -33,7 +33,7 @@ export const multiLessons = {
     ],
     questions: {
       4: {
-        ask: "Which message does n1 send first?",
+        ask: "What is the first message that n1 needs to send?",
         answers: ["Prepare, with a higher ballot", "Prepare, with ballot 1.n1 again", "Accept, without a new Prepare"],
         why: [
           "No acceptor has promised a higher ballot, so 1.n1 is still valid.",
@@ -43,11 +43,11 @@ export const multiLessons = {
         then: "n1 sends Accept(1.n1, y=2) at once. A Prepare contains no value, so one Prepare can serve all slots. No Promise reported a value in slot 2, so n1 may propose its client's.",
       },
       5: {
-        ask: "What does n3 do with the write?",
+        ask: "How can n3 safely get x=3 chosen without interrupting n1?",
         answers: ["It runs phase 1 itself", "It forwards the write to n1", "It sends Accept with ballot 1.n1"],
         why: [
-          "That is safe, but costs a round trip and interrupts n1.",
-          "Only n1 can skip phase 1.",
+          "Its higher ballot would make the acceptors reject n1's Accepts.",
+          "n1 can propose it without a new phase 1.",
           "That ballot is n1's. Two proposers could give it two values.",
         ],
         then: "n3 forwards x=3, and n1 proposes it in slot 3. The ballot is still 1.n1. n3 will reply to its client when it has applied the slot.",
@@ -57,13 +57,13 @@ export const multiLessons = {
   },
   gaps: {
     title: "A new leader fills the gaps",
-    insight: "A new leader proposes every reported value again, and a no-op in each gap.",
+    insight: "A new leader proposes each slot's highest-ballot report again, and a no-op in each gap.",
     beats: [
       "The leader n1 proposes color=red in slot 2. Its Accepts to n2 and n3 are lost, so only n1 accepts it. A leader may start the next slot without waiting for this one.",
-      "size=large is chosen in slot 3, and n1 knows it. n2 and n3 have accepted nothing in slot 2, so their logs have a *gap*.",
+      "size=large is chosen in slot 3, and n1 knows it. n2 and n3 have accepted nothing in slot 2, so nothing is chosen there yet.",
       "A client reads from n2, which starts an *election*. n2 has lost its connection to the leader. It has applied only slot 1, so its Prepare(2.n2) covers all slots from 2 on.",
       "n2 and n3 have promised, so n2 is the new leader. Both Promises report size=large in slot 3, and nothing in slot 2.",
-      "n2 proposes size=large again in slot 3. A reported value may already be chosen, as this one is, so n2 must keep it. This is the rule of single-decree Paxos, used in each slot.",
+      "n2 proposes size=large again in slot 3. A slot's highest-ballot report may already be chosen, as this one is, so n2 must keep it. This is the rule of single-decree Paxos, used in each slot.",
       "The gap is closed, and n2 applies slots 2 and 3. size=large takes effect, although its client got no reply. The read that started the election waits in slot 4.",
       "n1 restarts with color=red in slot 2 on its disk. While it was down, the other nodes applied slots 2 to 5.",
       "All three nodes have applied the same five slots. The reads in slots 4 and 5 found size=large, but no color. Both writers saw the same failure, so a client that gets no reply cannot know whether its write took effect.",
@@ -87,15 +87,15 @@ export const multiLessons = {
           "It may be chosen in slot 3, so it must stay there.",
           "Any value is safe in slot 2, and later slots wait for one.",
         ],
-        then: "No Promise reported slot 2, so n2 proposes a *no-op* there. If a value were chosen in that slot, at least one acceptor of every majority would report it. Slot 3 cannot be applied until slot 2 is filled.",
+        then: "Slot 2 is a *gap*, so n2 proposes a *no-op* there. No Promise of its quorum reported that slot, so no lower ballot can choose a value in it. Slot 3 cannot be applied until slot 2 is filled.",
       },
       7: {
-        ask: "What does n1 apply in slot 2?",
-        answers: ["The no-op", "color=red", "color=red, and then the no-op"],
+        ask: "What becomes of color=red, if its client does not retry?",
+        answers: ["It is never applied", "Only n1 applies it", "Paxos requires n1 to propose it in a later slot"],
         why: [
           "A node applies only the chosen value.",
           "n1 accepted it, but a majority never did.",
-          "A slot has only one chosen value.",
+          "Paxos preserves chosen values, and may drop any other.",
         ],
         then: "n1 fetches the chosen values, and applies the no-op. Its own proposal, color=red, is never applied by any node.",
       },
@@ -104,7 +104,7 @@ export const multiLessons = {
   },
   reads: {
     title: "A leader must not read alone",
-    insight: "A leader may have been replaced without knowing it, so a read needs a majority too.",
+    insight: "A leader may have been replaced without knowing it, so its own store may be out of date.",
     beats: [
       "With a bug, the leader answers reads from its own store. That seems safe, because every write goes through the leader, n1. A client has written fruit=apple; each bar shows one operation, from its call to its reply.",
       "A partition cuts n1 off, and n2 becomes the leader. A client asked n2 to write fruit=pear, so n2 ran phase 1 with n3. n1 has not heard of ballot 2.n2, and still believes that it leads.",
@@ -140,7 +140,7 @@ export const multiLessons = {
   },
   lock: {
     title: "A lock is not enough",
-    insight: "A paused client can lose its lock, so each write needs a fencing token.",
+    insight: "A paused client can lose its lock, so the store must check every write, as with a fencing token.",
     beats: [
       "Client A takes a *lock* before it changes a balance. The lock is a key named account, which a *transaction* creates only if it is missing. The key has a *lease* of 5 seconds, so that a crashed holder cannot keep it for ever.",
       "A reads a balance of 100, and then pauses. A long garbage collection could cause that. While A is paused, it cannot renew its lease.",
@@ -150,7 +150,7 @@ export const multiLessons = {
       "Now the same again, with a *fencing token*. The balance is 100 again, and A has taken the lock, read and paused. Its token is 10, the *revision* at which the lock's key was created.",
       "A's lease expires, and B gets the token 12. B writes 150 in a transaction, which first compares its token with that of the lock. They are equal, so the write succeeds.",
       "A wakes up and writes 110 with the token 10. As before, it believes that it holds the lock.",
-      "Paxos was safe both times, and only A was wrong about the lock. It would not help if A checked the lock first, because A could pause after the check. The store must compare the token in the same step as the write.",
+      "Paxos was safe both times, and only A was wrong about the lock. It would not help if A checked the lock first, because A could pause after the check. The store must compare the token in the same step as every write.",
     ],
     questions: {
       5: {
