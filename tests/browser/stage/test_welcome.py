@@ -95,7 +95,7 @@ class TestWelcome:
     def test_the_welcome_screen_is_accessible_and_needs_no_scrolling(
         self, visit: Visit, width: int
     ) -> None:
-        viewport = {"width": width, "height": 900}
+        viewport = {"width": width, "height": 650}
         page = visit(details=False, reduced_motion="reduce", viewport=viewport)
         expect_moment(page, "all_learned", "lemon")
         for name in ("tour", "sandbox"):

@@ -15,6 +15,18 @@ FILES = ("events.jsonl", "run.json", "verdict.json")
 VISIT = {"viewport": {"width": 1360, "height": 900}, "reduced_motion": "reduce"}
 """How pages are opened where nothing should glide; see ``visit`` in conftest.py."""
 
+OUT_OF_VIEW = """() => {
+    const parts = ".guide :is(h2, .caption, legend, .guess, .reason, .reveal, .guide-ways button)";
+    return [...document.querySelectorAll(`${parts}, .algorithm-rules .active p:first-child`)]
+        .filter(one => {
+            const { left, width, top, bottom } = one.getBoundingClientRect();
+            const isSeen = y => one.contains(document.elementFromPoint(left + width / 2, y));
+            return !isSeen(top + 2) || !isSeen(bottom - 2);
+        })
+        .map(one => `${location.hash}: ${one.innerText.slice(0, 40)}`);
+}"""
+"""Lists the parts of a guide, and the current rule, that are scrolled away, clipped or covered."""
+
 EXHIBITS = (
     "two-phases",
     "one-value",

@@ -1,0 +1,66 @@
+"""The tours, the lessons and the algorithm panel in the browser window of a small laptop."""
+
+import pytest
+from playwright.sync_api import Page, expect
+
+from tests.support.web.accessibility import assert_accessible
+from tests.support.web.lessons import OUT_OF_VIEW
+from tests.support.web.page import Visit, awaited, settled
+from tests.support.web.stage import CALM, ready
+
+VISIT = {"viewport": {"width": 1366, "height": 650}, **CALM}
+MAX_ANSWERS = 3
+
+PLACES = """async () => (await import("./learn/guides.js")).allPlaces().map(place => {
+    const [guide] = place.key.split("/");
+    const link = `${guide}=${guide === "exhibit" ? place.id : place.stepNumber}.${place.beatNumber}`;
+    return [place.key, link, place.beat.question?.answers ?? 0];
+})"""
+"""Lists the key, the link and the number of answers of every step of every guide."""
+
+
+def hidden_at(page: Page, key: str) -> list[str]:
+    """Wait until the guide shows a step's scene, and list what is not in view."""
+    awaited(page, f"""document.querySelector('.guide[data-arrived][data-place="{key}"]')""")
+    settled(page)
+    found: list[str] = page.evaluate(OUT_OF_VIEW)
+    return found
+
+
+@pytest.mark.parametrize("answer", range(MAX_ANSWERS))
+def test_every_step_and_answer_is_in_view_with_the_current_rule(visit: Visit, answer: int) -> None:
+    page = visit("#intro=1")
+    ready(page)
+    places = page.evaluate(PLACES)
+    assert max(count for _, _, count in places) == MAX_ANSWERS
+    hidden = []
+    for key, link, answer_count in places:
+        # The first case also covers the steps that have no question.
+        if answer >= max(answer_count, 1):
+            continue
+        page.evaluate("link => { location.hash = link; }", link)
+        hidden += hidden_at(page, key)
+        if answer_count > 0:
+            page.locator(".guess").nth(answer).click()
+            awaited(page, "document.querySelector('.reveal strong')")
+            # A term below the pointer would open its tooltip over the text.
+            page.mouse.move(0, 0)
+            hidden += hidden_at(page, key)
+    assert not hidden, "\n".join(hidden)
+
+
+def test_the_rules_that_do_not_fit_can_be_scrolled_into_view(visit: Visit) -> None:
+    page = visit("#story=basic")
+    ready(page)
+    page.keyboard.press("End")
+    rules = page.locator(".algorithm-rules li")
+    expect(rules.last).to_be_in_viewport(ratio=0.95)
+    expect(rules.first).not_to_be_in_viewport(ratio=0.95)
+    assert_accessible(page)
+    rules.last.hover()
+    page.mouse.wheel(0, -1000)
+    expect(rules.first).to_be_in_viewport(ratio=0.95)
+    # A render for the same moment keeps the reader's position.
+    page.keyboard.press("]")
+    settled(page)
+    expect(rules.first).to_be_in_viewport(ratio=0.95)
