@@ -10,7 +10,13 @@ import { batchStyles } from "./batches.js";
 import { epochOf, firstSlotOf, slotName } from "./slots.js";
 
 /** @typedef {{name: string, colour: number}} Shown a batch; `colour` is an index for `colourAt` */
-/** @typedef {{state: Mark["state"] | "empty" | "snapshot" | "gap" | "chosen" | "conflict", batches: Shown[], ballot?: string}} Cell */
+/**
+ * @typedef {object} Cell
+ * @property {Mark["state"] | "empty" | "snapshot" | "gap" | "chosen" | "conflict"} state
+ * @property {Shown[]} batches
+ * @property {string} [ballot]
+ * @property {{count: number, isAll: boolean}} [failures] the applied writes whose comparison failed
+ */
 /**
  * @typedef {object} Column
  * @property {number} slot for folded slots, the last one
@@ -69,7 +75,7 @@ export function columnsAt(log, members, at, { selected, count, start }) {
  * Return the row of chosen batches and the row of each node.
  * @param {MultiLog} log @param {string[]} members @param {number} at @param {Column[]} columns
  */
-export function rowsAt({ replicas }, members, at, columns) {
+export function rowsAt({ replicas, stores }, members, at, columns) {
   const nodes = members.map((node) => ({ node, ...replicas.nodeAt(node, at) }));
   const highest = replicas.highestChosenAt(at);
   const slots = columns.map((column) => {
@@ -78,9 +84,17 @@ export function rowsAt({ replicas }, members, at, columns) {
     const shown = (/** @type {number} */ index) => ({ name: batches[index].name, colour: styleOf(styles, batches[index].name).index });
     return { ...column, shown, marks: replicas.marksOf(column.slot, at) };
   });
+  const outcome = (/** @type {Mark | undefined} */ mark) => {
+    const failures = mark?.state === "applied" ? stores.failuresAt(mark.node, mark.at) : null;
+    return failures === null ? {} : { failures };
+  };
   const chosen = slots.map(/** @returns {Cell} */ ({ slot, isFolded, isSkipped, shown, marks }) => {
     const batches = isFolded ? [] : replicas.chosenAt(slot, at).map(shown);
-    if (batches.length > 0) return { state: batches.length > 1 ? "conflict" : "chosen", batches };
+    if (batches.length > 1) return { state: "conflict", batches };
+    if (batches.length === 1) {
+      const applied = marks.find(({ state, batch }) => state === "applied" && shown(batch).name === batches[0].name);
+      return { state: "chosen", batches, ...outcome(applied) };
+    }
     if (nodes.some(({ compacted }) => slot <= compacted) && !isSkipped) return { state: "snapshot", batches };
     // A slot that a node has applied holds up no later slot. Its votes may be in an earlier part of the run.
     const isOpen = !isSkipped && !marks.some(({ state }) => state === "applied");
@@ -91,7 +105,7 @@ export function rowsAt({ replicas }, members, at, columns) {
       if (slot <= state.compacted) return { state: "snapshot", batches: [] };
       const own = marks.filter((mark) => mark.node === state.node && mark.at > state.startedAt);
       const mark = own.findLast((one) => one.state !== "accepted") ?? own.at(-1);
-      return mark === undefined ? { state: "empty", batches: [] } : { state: mark.state, batches: [shown(mark.batch)], ...(mark.state === "accepted" ? { ballot: mark.ballot } : {}) };
+      return mark === undefined ? { state: "empty", batches: [] } : { state: mark.state, batches: [shown(mark.batch)], ...(mark.state === "accepted" ? { ballot: mark.ballot } : outcome(mark)) };
     });
     const promise = state.promised === NO_BALLOT ? null : { ballot: state.promised, from: Math.max(state.promisedFrom, state.compacted + 1) };
     return { node: state.node, leads: state.leads, replaced: state.replaced, promise, cells };

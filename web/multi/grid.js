@@ -117,12 +117,22 @@ export function slotGrid(app, acts) {
 }
 
 /** @param {Cell} cell @param {Column} column @param {boolean} joins whether it continues the snapshot on its left */
-function drawCell({ state, batches, ballot }, { isSkipped }, joins) {
-  const text = [batches.map(({ name }) => name).join(", "), words.states[state], ballot, isSkipped ? words.states.skipped : ""].filter(Boolean).join(" · ");
-  const note = isSkipped && batches.length > 0 ? words.states.skipped : state === "applied" ? `✓ ${words.states.applied}` : state === "learned" ? words.states.learned : ballot;
+function drawCell(cell, { isSkipped }, joins) {
+  const { state, batches, ballot, failures } = cell;
+  const details = [ballot, isSkipped && words.states.skipped, failures && words.failedWhy(failures.count)];
+  const text = [batches.map(({ name }) => name).join(", "), words.states[state], ...details].filter(Boolean).join(" · ");
+  const note = isSkipped && batches.length > 0 ? words.states.skipped : noteOf(cell);
   const isNamed = state === "gap" || (state === "snapshot" && !joins);
-  return html`<div class="cell ${state} ${joins ? "joins" : ""} ${batches.length === 1 ? `sv${batches[0].colour}` : ""}" role="img" aria-label=${text} title=${text}>
+  return html`<div class="cell ${state} ${joins ? "joins" : ""} ${batches.length === 1 ? `sv${batches[0].colour}` : ""}"
+    ?data-failed=${failures?.isAll} role="img" aria-label=${text} title=${text}>
     ${isNamed ? html`<small>${words.states[state]}</small>` : batches.map(({ name, colour }) => html`<b class="sv${colour}">${name}</b>`)}
     ${note === undefined ? nothing : html`<small class="note">${note}</small>`}
   </div>`;
+}
+
+/** Return the second line of a cell, if it has one. @param {Cell} cell */
+function noteOf({ state, ballot, failures }) {
+  if (state !== "applied") return state === "learned" ? words.states.learned : ballot;
+  if (failures === undefined) return `✓ ${words.states.applied}`;
+  return failures.isAll ? words.noEffect : words.someFailed(failures.count);
 }

@@ -45,6 +45,11 @@ export const multiWords = {
     chosen: "chosen",
     promised: "promised",
     states: { empty: "empty", accepted: "accepted", learned: "learned", applied: "applied", snapshot: "snapshot", gap: "open", chosen: "chosen", conflict: "conflict", skipped: "skipped" },
+    noEffect: "✗ no effect",
+    /** @param {number} count */
+    someFailed: (count) => `✓ ${count} failed`,
+    /** @param {number} count */
+    failedWhy: (count) => `${count} ${count === 1 ? "write" : "writes"} had no effect, because a comparison failed`,
     legend: ["outlined: accepted", "filled: learned", "✓ applied", "→ promised", "★ leader"],
     /** @param {string} ballot @param {string} slot */
     promise: (ballot, slot) => `promised ${ballot} for all slots from ${slot} on`,

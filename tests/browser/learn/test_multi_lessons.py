@@ -62,6 +62,20 @@ def test_bars_mark_the_stale_read_only_after_the_prediction(visit: Visit) -> Non
     expect(page.locator(".operation.conflicting").last).to_contain_text("apple")
 
 
+def test_a_write_is_marked_as_failed_only_where_it_has_been_applied(visit: Visit) -> None:
+    page = visit("#exhibit=lock.8", **CALM)
+    failed = page.locator(".slot-grid td:has([data-failed])")
+    expect(page.locator('[data-row="n1"] [data-slot="21"] .applied')).to_contain_text("balance=150")
+    expect(failed).to_have_count(0)
+    page.keyboard.press("Shift+A")
+    expect(failed).to_have_count(2)
+    places = failed.evaluate_all(
+        "all => all.map(td => [td.parentNode.dataset.row, td.dataset.slot])"
+    )
+    assert places == [["chosen", "22"], ["n1", "22"]]
+    expect(failed.last).not_to_contain_text("✓")
+
+
 def test_update_is_lost_only_after_the_prediction_while_two_clients_believe(visit: Visit) -> None:
     page = visit("#exhibit=lock.5", **CALM)
     expect(page.locator(".lock-client[data-believes]")).to_have_count(2)

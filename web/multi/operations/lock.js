@@ -3,7 +3,6 @@
 /** @import {App} from "../../state.js" */
 /** @import {MultiLog} from "../log.js" */
 
-import { ValueColours, styleOf } from "../../log/values.js";
 import { html, nothing } from "../../vendor/lit-html/lit-html.js";
 import { momentOf, viewOf } from "./moment.js";
 import { operationWords } from "./words.js";
@@ -58,10 +57,8 @@ export function lockAt(log, moment, { key, data, clients }) {
 /** @param {App} app @param {LockScene} scene */
 export function lockFigure(app, scene) {
   const { holder, token, ttlS, value, clients } = lockAt(viewOf(app).run.log, momentOf(app), scene);
-  // A name has the colour that its transaction has in the grid.
-  const colours = new ValueColours();
-  colours.add(Object.keys(scene.clients));
-  const badge = (/** @type {string} */ name) => html`<b class="lock-name v${styleOf(colours.styles, name).index}">${name}</b>`;
+  // A client has no colour, because the grid's colours identify values, whichever client wrote them.
+  const badge = (/** @type {string} */ name) => html`<b class="lock-name">${name}</b>`;
   const tokenText = (/** @type {number | null} */ own) => (scene.showsTokens && own !== null ? html`<p>${words.token(own)}</p>` : nothing);
   const [first, second] = clients.map(
     ({ name, token: own, hasExpired }) => html`<div class="lock-client" data-client=${name} ?data-believes=${own !== null} ?data-expired=${hasExpired}>

@@ -45,6 +45,8 @@ export class Model {
     this.revision = 1;
     this.byteCount = 0;
     this.clientCount = 0;
+    /** The number of commands so far that changed nothing because a comparison failed. */
+    this.failedCount = 0;
   }
 
   /** @returns {Model} */
@@ -80,6 +82,7 @@ export class Model {
     const results = comparisons.map((one) => this.#holds(one));
     const isOpen = results.includes(null) && !results.includes(false);
     const changes = isOpen ? [...success, ...failure] : results.includes(false) ? failure : success;
+    if (results.includes(false) && failure.length === 0) this.failedCount += 1;
     const lacksLease = changes.some(({ lease }) => lease !== "" && !this.leases.has(lease));
     if (this.isPartial && (isOpen || lacksLease || this.limits.store_bytes < LIMITS.store_bytes)) this.#forget(changes, slot);
     else if (isOpen) this.lose();

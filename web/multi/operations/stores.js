@@ -20,6 +20,7 @@ import { writesOf } from "./writes.js";
  * @property {Version | null} parent null if the log does not show how the store got here
  * @property {number} batch the hash of the slot's value
  * @property {Write[]} writes
+ * @property {number} [failedCount] how many of the writes failed their comparison, once that has been computed
  * @property {Version | null} other another version at this slot, which only a broken variant or an incomplete log produces
  */
 
@@ -79,6 +80,18 @@ export class Stores {
     return { slot: version.slot, model: position < this.lostAt ? this.#contents(version) : new Model(false).lose() };
   }
 
+  /**
+   * Count the writes of a batch that changed nothing because a comparison failed. Return null if none is known.
+   * @param {string} node @param {number} position of the event in which the node applied the batch
+   */
+  failuresAt(node, position) {
+    const version = this.#reached(node, position)?.version;
+    if (position >= this.lostAt || !version?.writes.some(({ comparison, txn }) => comparison ?? txn)) return null;
+    if (version.failedCount === undefined) this.#contents(version);
+    const { failedCount: count, writes } = version;
+    return count ? { count, isAll: count === writes.length } : null;
+  }
+
   /** Return the version that a node had at a position, and where it reached that version. @param {string} node @param {number} position */
   #reached(node, position) {
     const { positions = [], versions = [] } = this.nodes.get(node) ?? {};
@@ -94,7 +107,9 @@ export class Stores {
     for (; base !== computed?.version && base !== saved?.version && base.parent !== null; base = base.parent) path.push(base);
     const model = base === computed?.version ? computed.model : base === saved?.version ? saved.model.copy() : new Model(base.slot > 0, this.limits);
     for (let index = path.length - 1; index >= 0; index -= 1) {
+      const { failedCount } = model;
       for (const write of path[index].writes) model.run(write, path[index].slot);
+      path[index].failedCount = model.failedCount - failedCount;
       if (index === SAVED_SLOTS_BACK) this.saved = { version: path[index], model: model.copy() };
     }
     this.computed = { version, model };
