@@ -9,6 +9,7 @@ import { variantOptions } from "../sandbox/view.js";
 import { sandbox as forms } from "../sandbox/words.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { prose } from "../shell/prose.js";
+import { slotExit } from "../state.js";
 import { timeOf } from "../view/time.js";
 import { words } from "../words.js";
 import { describeCluster } from "./status.js";
@@ -57,6 +58,13 @@ function partNotice(part, style) {
 /** @param {LiveInfo | null} info */
 function beginLabel(info) {
   return info?.world === "local" ? texts.beginLocal(info.members?.length ?? 0) : texts.begin;
+}
+
+/** Return why the picture shows an earlier state than the cluster's, or null if it does not. @param {App} app */
+function lagOf(app) {
+  const isBehind = app.timeline !== null && (app.cursor < app.timeline.length - 1 || slotExit(app) !== null);
+  if (!isBehind) return null;
+  return app.live.following ? "catchingUp" : "rewound";
 }
 
 /** @param {App} app @param {{goLive: () => void}} act */
@@ -116,7 +124,8 @@ export function liveStage(app, act) {
 }
 
 /** Render the present state of the live cluster, whichever moment the stage shows. @param {App} app */
-export function statusLine({ mode, live: { info, ended, feed }, timeline, command }) {
+export function statusLine(app) {
+  const { mode, live: { info, ended, feed }, timeline, command } = app;
   if (mode !== "live" || !info?.run || ended !== null || feed === "lost" || timeline === null) return nothing;
   const { members = [], down = [], paused = [] } = info;
   const running = members.filter((node) => !down.includes(node) && !paused.includes(node));
@@ -129,7 +138,9 @@ export function statusLine({ mode, live: { info, ended, feed }, timeline, comman
     heldCount: info.held_count ?? null,
   });
   const pending = command.sent.find(({ state }) => state === "pending");
+  const lag = app.details ? null : lagOf(app);
   return html`<p class="live-status" role="status" data-majority=${hasMajority}>
+    ${lag === null || pending !== undefined ? nothing : html`<strong data-lag=${lag}>${texts.status[lag]}</strong>`}
     ${pending === undefined ? text : html`<progress aria-hidden="true"></progress> ${texts.status.pending(pending.text)}`}
   </p>`;
 }

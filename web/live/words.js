@@ -36,6 +36,8 @@ export const live = {
   /** @type {Record<string, string>} */
   earlier: { violated: "Safety was violated in an earlier part.", unknown: "An earlier part could not be fully checked." },
   status: {
+    catchingUp: "The picture is catching up. Now:",
+    rewound: "The picture shows the past. Now:",
     /** @param {number} count @param {number} all */
     majority: (count, all) => `A majority is connected (${count} of ${all}).`,
     /** @param {number} count @param {number} all @param {number} need */

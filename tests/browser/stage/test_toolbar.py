@@ -154,6 +154,20 @@ def test_a_command_in_the_past_shows_its_branch_and_a_way_back(sandbox: Page) ->
     expect(control(sandbox, "Back to original run")).to_be_visible()
 
 
+def test_the_live_status_says_when_the_picture_is_behind(live: Page) -> None:
+    lag = live.locator(".live-status [data-lag]")
+    live.emulate_media(reduced_motion="no-preference")
+    live.keyboard.type("[[")
+    click(live, "#tool-propose", "n1")
+    expect(lag).to_have_attribute("data-lag", "catchingUp")
+    live.keyboard.press("Home")
+    expect(lag).to_have_attribute("data-lag", "rewound")
+    live.emulate_media(reduced_motion="reduce")
+    live.locator(".go-live").click()
+    expect(node(live, "n1")).to_contain_text("apple")
+    expect(lag).to_have_count(0)
+
+
 def test_a_live_command_returns_the_stage_to_the_present(live: Page) -> None:
     """Otherwise the command would have no visible effect."""
     click(live, "#tool-propose", "n1")
