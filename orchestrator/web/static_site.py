@@ -167,9 +167,9 @@ def _write_page(out: Path) -> None:
         raise LabError(str(error)) from error
     for name, path in sorted(files.items()):
         if name == "index.html":
-            _place(out, name).write_bytes(
-                with_policy(path.read_text(encoding="utf-8")).encode("utf-8")
-            )
+            # The attribute removes the live cluster from the navigation.
+            html = path.read_text(encoding="utf-8").replace("<html ", "<html data-static ", 1)
+            _place(out, name).write_bytes(with_policy(html).encode("utf-8"))
         else:
             shutil.copyfile(path, _place(out, name))
 

@@ -86,7 +86,10 @@ function currentSection({ sheet, learn, mode, welcome }) {
 /** @param {App} app @param {HeaderActs} act */
 function navigation(app, act) {
   const current = currentSection(app);
-  const sections = /** @type {[Section, string][]} */ (Object.entries(words.sections));
+  // A static site has no server that could run a cluster.
+  const isStatic = document.documentElement.hasAttribute("data-static");
+  const all = /** @type {[Section, string][]} */ (Object.entries(words.sections));
+  const sections = all.filter(([name]) => name !== "live" || !isStatic);
   return html`<nav aria-label=${texts.navigation}>
     ${sections.map(([name, label]) => html`<button aria-current=${name === current ? "page" : nothing} @click=${act.sections[name]}>${label}</button>`)}
   </nav>`;

@@ -109,9 +109,11 @@ class TestInTheBrowser:
         expect(page).to_have_url(re.compile(r"#exhibit=binding\.2$"))
         expect(page.locator("#ring .result-chosen")).to_be_visible()
 
-    def test_the_site_explains_how_to_get_a_live_cluster(self, opened: Published) -> None:
+    def test_the_live_cluster_has_no_tab_and_its_link_says_why(self, opened: Published) -> None:
         page = opened.page
-        page.get_by_role("navigation").get_by_role("button", name="Live cluster").click()
+        expect(page.locator(".line nav")).to_contain_text("Sandbox")
+        expect(page.locator(".line nav")).not_to_contain_text("Live cluster")
+        opened.follow("#live")
         expect(page.locator(".start")).to_contain_text("This is a published copy of the web UI")
         expect(page.locator(".start")).to_contain_text("make web")
         expect(action(page, "begin-run")).to_have_count(0)
