@@ -15,10 +15,12 @@ const MIN_PNG_PX = 1600;
 const INHERITED = [
   "color", "fill", "fill-opacity", "fill-rule", "stroke", "stroke-width", "stroke-opacity", "stroke-dasharray", "stroke-dashoffset",
   "stroke-linecap", "stroke-linejoin", "paint-order", "marker-start", "marker-mid", "marker-end", "font-family", "font-size",
-  "font-style", "font-weight", "font-variant-numeric", "letter-spacing", "text-anchor", "dominant-baseline", "visibility",
+  "font-style", "font-weight", "font-variant-numeric", "letter-spacing", "text-anchor", "visibility",
 ];
 /** Styles that are not inherited, with their defaults. They are written only where they differ from these. */
 const OWN = {
+  // WebKit does not inherit the baseline.
+  "dominant-baseline": "auto",
   opacity: "1",
   filter: "none",
   "clip-path": "none",
