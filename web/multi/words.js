@@ -47,7 +47,7 @@ export const multiWords = {
     states: { empty: "empty", accepted: "accepted", learned: "learned", applied: "applied", snapshot: "snapshot", gap: "open", chosen: "chosen", conflict: "conflict", skipped: "skipped" },
     noEffect: "✗ no effect",
     /** @param {number} count */
-    someFailed: (count) => `✓ ${count} failed`,
+    someFailed: (count) => `${count} failed`,
     /** @param {number} count */
     failedWhy: (count) => `${count} ${count === 1 ? "write" : "writes"} had no effect, because a comparison failed`,
     legend: ["outlined: accepted", "filled: learned", "✓ applied", "→ promised", "★ leader"],
