@@ -216,10 +216,12 @@ schema: setup ## Regenerate the scenario schema and its reference page
 	@text=$$($(PY) -X utf8 -c 'import sys; from paxos.scenario.field_tables import with_fields; print(with_fields(sys.stdin.read()))' < docs/reference/scenario-format.md) \
 		&& printf '%s\n' "$$text" > docs/reference/scenario-format.md
 
+.PHONY: web-texts
+web-texts: setup-dev ## Copy the glossary, rules and questions to the web UI
+	@$(PY) -m orchestrator.web.assets._docs
+
 .PHONY: glossary
-glossary: setup ## Regenerate the web UI's glossary from docs/reference/glossary.md
-	@text=$$($(PY) -X utf8 -m orchestrator.web.assets._glossary < docs/reference/glossary.md) \
-		&& printf '%s\n' "$$text" > web/learn/glossary_words.js
+glossary: web-texts ## The same as web-texts
 
 .PHONY: cli-docs
 cli-docs: setup ## Regenerate docs/reference/cli.md from the help texts

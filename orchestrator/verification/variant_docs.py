@@ -12,6 +12,7 @@ from orchestrator.verification._source_diff import source_diff
 from paxos.events.rules import rule_label
 from paxos.protocol import ROLES, Roles, Settings
 from paxos.variants import GROUPS, LIVENESS, TOLD, VARIANTS, InMessages, Size, Variant
+from paxos.variants._clauses import contradiction
 
 _DOCSTRING: Final = re.compile(r'^ +""".*?"""\n', re.DOTALL | re.MULTILINE)
 _COMMAND: Final = "paxos-lab variants --docs > docs/reference/variants.md"
@@ -156,6 +157,7 @@ def _section(variant: Variant) -> list[str]:
         f"### {variant.name}",
         "",
         variant.change,
+        contradiction(variant.name, "../explanation/paxos.md"),
         f"Related principle: *{variant.insight}*.",
         "",
         f"Seen in {variant.seen_in}. {variant.story}",

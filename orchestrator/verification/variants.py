@@ -23,6 +23,7 @@ from paxos.explorer import ALWAYS
 from paxos.parts import accused_of, parts_of
 from paxos.scenario.reading import closest
 from paxos.variants import VARIANTS, UnknownVariant, Variant, load
+from paxos.variants._clauses import contradiction
 from paxos.variants._multi import VARIANTS as _MULTI_VARIANTS
 
 _NONE: Final = "-"
@@ -74,6 +75,7 @@ def run_variant(name: str) -> int:
     title = f"{variant.name} violates {rule_label(variant.breaks)}"
     console.rule(Text(title, "bold"), align="left")
     paragraph(console, variant.change, "bold")
+    paragraph(console, f"{contradiction(variant.name)} See docs/explanation/paxos.md.")
     paragraph(console, f"Related principle: {variant.insight}.")
     paragraph(console, f"Seen in {variant.seen_in}. {variant.story}")
     for sentence in smallest(variant):

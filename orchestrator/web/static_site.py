@@ -166,7 +166,7 @@ def _write_page(out: Path) -> None:
     except PageError as error:
         raise LabError(str(error)) from error
     for name, path in sorted(files.items()):
-        if name == "index.html":
+        if name.endswith(".html"):
             # The attribute removes the live cluster from the navigation.
             html = path.read_text(encoding="utf-8").replace("<html ", "<html data-static ", 1)
             _place(out, name).write_bytes(with_policy(html).encode("utf-8"))
@@ -178,7 +178,7 @@ def with_policy(html: str) -> str:
     """Insert the content security policy into the HTML, before any element that it restricts."""
     meta = f'<meta http-equiv="Content-Security-Policy" content="{policy()}" />'
     written, count = re.subn(r"(<meta charset=[^>]*>)", rf"\1\n    {meta}", html, count=1)
-    assert count == 1, "index.html must have a <meta charset> tag"
+    assert count == 1, "a page must have a <meta charset> tag"
     return written
 
 

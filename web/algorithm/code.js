@@ -1,8 +1,10 @@
-// The dialog that shows the Python source of a rule. The server reads it from paxos/protocol/.
+// The Python source of a rule. The server reads it from paxos/protocol/.
 
 /** @import {Algorithm, Bug, Handler, Rule} from "./state.js" */
 
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
+import { ruleLabel, ruleText } from "./rule_text.js";
+import { singleRules } from "./rule_words.js";
 import { RULES } from "./state.js";
 import { algorithmWords as words } from "./words.js";
 
@@ -12,37 +14,21 @@ import { algorithmWords as words } from "./words.js";
 const TOKEN = /("{3}[\s\S]*?"{3}|#.*)|("(?:\\.|[^"\\\n])*")|\b(and|as|def|elif|else|except|for|if|in|is|not|or|raise|return|try|while|with)\b/;
 const DIFF_MARKS = { same: " ", add: "+", del: "−" };
 
-/** @param {Algorithm} state @param {Bug | null} bug @param {CodeActs} act */
-export function codeDialog(state, bug, act) {
-  // Keys pressed in the dialog must not reach the stage's shortcuts.
-  return html`<dialog
-    id="algorithm-code"
-    class="algorithm-code"
-    aria-label=${words.codeTitle}
-    @close=${() => act.show(null)}
-    @keydown=${(/** @type {Event} */ event) => event.stopPropagation()}
-    @click=${(/** @type {Event} */ event) => event.target === event.currentTarget && act.show(null)}
-  >
-    ${state.code === null ? nothing : content(state, state.code, bug, act)}
-  </dialog>`;
-}
-
-/** @param {Algorithm} state @param {Rule} rule @param {Bug | null} bug @param {CodeActs} act */
-function content({ sources, error }, rule, bug, act) {
+/** @param {Algorithm} state @param {Rule} rule @param {Bug | null} bug @param {unknown} heading @param {CodeActs} act */
+export function codeView({ sources, error }, rule, bug, heading, act) {
   const select = (/** @type {Rule} */ one) => {
     document.querySelector(".algorithm-sources")?.scrollTo(0, 0);
     act.show(one);
   };
   const tab = (/** @type {Rule} */ one) =>
-    html`<button class=${bug?.rules.includes(one) ? "bad" : ""} aria-pressed=${one === rule} ?autofocus=${one === rule} @click=${() => select(one)}>${words.rules[one].phase} ${words.rules[one].role}</button>`;
+    html`<button class=${bug?.rules.includes(one) ? "bad" : ""} aria-pressed=${one === rule} ?autofocus=${one === rule} @click=${() => select(one)}>${ruleLabel(singleRules[one])}</button>`;
   return html`
     <div class="algorithm-code-head">
-      <h2>${words.codeTitle}</h2>
-      <button class="quiet" aria-label=${words.close} title=${words.close} @click=${() => act.show(null)}>✕</button>
+      ${heading}
       <div class="row" role="group" aria-label=${words.chooseRule}>${RULES.map(tab)}</div>
-      <p>${words.rules[rule].text}</p>
+      <p>${ruleText(singleRules[rule].text, bug?.clauses[rule])}</p>
     </div>
-    <div class="algorithm-sources" role="region" aria-label=${words.rules[rule].role} tabindex="0">
+    <div class="algorithm-sources" role="region" aria-label=${ruleLabel(singleRules[rule])} tabindex="0">
       ${bug?.rules.includes(rule) ? difference(bug) : nothing}
       ${sources !== null
         ? sources.rules[rule].map(handler)

@@ -1,4 +1,4 @@
-// The algorithm panel: the five rules of Paxos, with the current one highlighted and filled in.
+// The algorithm panel: the rules of Paxos, with the current one highlighted and filled in.
 
 /** @import {App} from "../state.js" */
 /** @import {Store} from "../shell/store.js" */
@@ -13,8 +13,10 @@ import { MAX_BATCH_CHARS } from "../log/values.js";
 import { showsWelcome } from "../shell/welcome.js";
 import { styledValue } from "../stage/parts.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { codeDialog } from "./code.js";
+import { algorithmDialog } from "./dialog.js";
 import { currentRule, variantName } from "./current.js";
+import { multiRules, singleRules } from "./rule_words.js";
+import { ruleLabel, ruleText } from "./rule_text.js";
 import { RULES } from "./state.js";
 import { algorithmWords as words } from "./words.js";
 
@@ -55,28 +57,29 @@ export function makeAlgorithm({ get, update }) {
     set({ open });
   }
 
-  const show = (/** @type {Rule | null} */ code) => set({ code });
+  const show = (/** @type {Algorithm["dialog"]} */ dialog) => set({ dialog });
 
   return {
     /** @param {App} app */
     view(app) {
       const name = variantName(app);
-      const bug = app.algorithm.sources?.variants.find((one) => one.name === name) ?? null;
-      return [isOffered(app) ? panel(app, bug, { toggle, show }) : nothing, codeDialog(app.algorithm, bug, { show, retry: () => void load() })];
+      const isMulti = Boolean(app.timeline?.multi);
+      const bug = app.algorithm.sources?.[isMulti ? "multi_variants" : "variants"].find((one) => one.name === name) ?? null;
+      return [isOffered(app) ? panel(app, bug, { toggle, show }) : nothing, algorithmDialog(app.algorithm, isMulti, bug, { show, retry: () => void load() })];
     },
     /** Call after each render. algorithm.json is loaded only when it is first needed. @param {App} app */
     drawn(app) {
-      const { code } = app.algorithm;
-      if (!requested && (code !== null || (isOffered(app) && variantName(app) !== null))) void load();
+      const hasDialog = app.algorithm.dialog !== null;
+      if (!requested && (hasDialog || (isOffered(app) && variantName(app) !== null))) void load();
       const dialog = /** @type {HTMLDialogElement | null} */ (document.getElementById("algorithm-code"));
-      if (dialog === null || dialog.open === (code !== null)) return;
-      if (code === null) dialog.close();
-      else dialog.showModal();
+      if (dialog === null || dialog.open === hasDialog) return;
+      if (hasDialog) dialog.showModal();
+      else dialog.close();
     },
   };
 }
 
-/** @param {App} app @param {Bug | null} bug @param {{toggle: () => void, show: (rule: Rule) => void}} act */
+/** @param {App} app @param {Bug | null} bug @param {{toggle: () => void, show: (rule: Rule | "all") => void}} act */
 function panel(app, bug, act) {
   const open = isOpen(app);
   const current = open ? currentRule(app) : null;
@@ -88,7 +91,7 @@ function panel(app, bug, act) {
           <svg viewBox="0 0 12 12" aria-hidden="true"><path d="M4 2l4 4-4 4" /></svg>${words.title}
         </button>
         ${open
-          ? html`<span class="algorithm-phases" aria-hidden="true">${RULES.map((rule) => html`<span class=${classes(rule)}>${words.rules[rule].phase || words.rules[rule].role}</span>`)}</span>
+          ? html`<button class="algorithm-python algorithm-all" aria-haspopup="dialog" @click=${() => act.show("all")}>${words.allRules}</button>
               ${app.timeline?.multi
                 ? nothing
                 : html`<button class="algorithm-python" aria-haspopup="dialog" @click=${() => act.show(current?.rule ?? bug?.rules[0] ?? RULES[0])}>${words.showPython}</button>`}`
@@ -106,12 +109,12 @@ function panel(app, bug, act) {
 /** @param {App} app @param {Rule} rule @param {Current | null} current @param {Bug | null} bug */
 function row(app, rule, current, bug) {
   const timeline = /** @type {Timeline} */ (app.timeline);
-  const { phase, role, text } = (timeline.multi?.words ?? words).rules[rule];
+  const printed = (timeline.multi ? multiRules : singleRules)[rule];
   const styled = (/** @type {Current["parts"][number]} */ part) => (typeof part === "string" ? part : styledValue(timeline, part.value, timeline.multi ? MAX_BATCH_CHARS : MAX_VALUE_CHARS));
   return html`
-    <b>${phase}</b> <b>${role}</b>
+    <b>${ruleLabel(printed)}.</b>
     <div>
-      <p>${text} ${bug !== null && bug.rules.indexOf(rule) > 0 ? html`<strong class="algorithm-bug">${words.changed}</strong>` : nothing}</p>
+      <p>${ruleText(printed.text, bug?.clauses[rule])} ${bug !== null && bug.rules.indexOf(rule) > 0 ? html`<strong class="algorithm-bug">${words.changed}</strong>` : nothing}</p>
       ${bug?.rules[0] === rule ? html`<p class="algorithm-bug"><strong>${words.changedBy(bug.name)}</strong> ${bug.change}</p>` : nothing}
       ${current?.rule === rule && current.parts.length > 0 ? html`<p class="algorithm-now">${words.nowAt(current.node)} ${current.parts.map(styled)}</p>` : nothing}
     </div>

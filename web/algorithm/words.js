@@ -1,17 +1,14 @@
-// The texts of the algorithm panel. `{name}` is replaced with a value from the current event.
+// The texts around the rules of the algorithm panel. `{name}` is replaced with a value from the current event.
 
 export const algorithmWords = {
   title: "The algorithm",
   hide: "Hide the algorithm",
   show: "Show the algorithm",
   showPython: "Show the Python",
-  rules: {
-    "1a": { phase: "1a", role: "Proposer", text: "Pick a new, higher ballot (proposal number) b. Send Prepare(b) to all. If b fails, back off and retry." },
-    "1b": { phase: "1b", role: "Acceptor", text: "Unless it promised a higher ballot: write b to disk, reply Promise(b,\u00a0last accepted proposal)." },
-    "2a": { phase: "2a", role: "Proposer", text: "With Promises from a majority: send Accept(b,\u00a0v). v is the value of the highest ballot reported, or the client’s if none was." },
-    "2b": { phase: "2b", role: "Acceptor", text: "Unless it promised a higher ballot: write (b,\u00a0v) to disk, reply Accepted(b,\u00a0v)." },
-    learn: { phase: "", role: "Learner", text: "With Accepted(b,\u00a0v) from a majority: v is chosen. Report it to the other nodes and the client." },
-  },
+  allRules: "All rules",
+  commonQuestions: "See also the common questions.",
+  singleTitle: "The rules of single-decree Paxos",
+  multiTitle: "The rules of Multi-Paxos",
 
   // The current values
   /** @param {string} node */

@@ -1,4 +1,4 @@
-// Generated from docs/reference/glossary.md by `make glossary`. Do not edit.
+// Generated from docs/reference/glossary.md by `make web-texts`. Do not edit.
 
 /** @type {{term: string, meaning: string, paper?: string}[]} */
 export const glossary = [

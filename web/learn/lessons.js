@@ -18,7 +18,7 @@ export function lessonList(app, acts) {
         <span class="spacer"></span>
         <button class="guide-close" @click=${() => acts.update(left)}>${words.leave}</button>
       </div>
-      <p class="muted">${words.lessonsIntro}</p>
+      <p class="muted">${words.lessonsIntro} <a href="questions.html">${words.commonQuestions}</a></p>
       <h3>${words.singleLessons}</h3>
       <ol class="plain gallery-cards lesson-list">
         ${SINGLE_LESSONS.map(({ id }, index) => card(app, acts, id, index + 1))}

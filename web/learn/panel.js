@@ -34,7 +34,7 @@ export function learnPanel(app, acts) {
       </section>
       <section aria-labelledby="contents-exhibits">
         <h3 id="contents-exhibits">${words.lessonsTitle}</h3>
-        <p class="small muted">${words.lessonsIntro}</p>
+        <p class="small muted">${words.lessonsIntro} <a href="questions.html">${words.commonQuestions}</a></p>
         <ol class="plain contents-list">
           ${LESSONS.map(({ id }) => {
             const current = page === "exhibit" && guideId === id;

@@ -60,14 +60,6 @@ export const multiWords = {
     upkeepBefore: "The slots before this one hold only renewals and pulses, and are left out",
     epochEnd: "A new disk was admitted, so a new epoch starts here",
   },
-  /** The rules of the algorithm panel, as they apply to a slot. */
-  rules: {
-    "1a": { phase: "1a", role: "Candidate", text: "Pick a higher ballot b. Send one Prepare(b) for all slots that are not applied here." },
-    "1b": { phase: "1b", role: "Acceptor", text: "Unless it promised a higher ballot: promise b for all slots, on disk. Report what it accepted." },
-    "2a": { phase: "2a", role: "Leader", text: "For each slot, send Accept(b,\u00a0v). v is the highest report, else a no-op in a gap, else new commands." },
-    "2b": { phase: "2b", role: "Acceptor", text: "Unless it promised a higher ballot: write (b,\u00a0v) to disk for this slot, reply Accepted(b)." },
-    learn: { phase: "", role: "Learner", text: "With Accepted(b) from a majority: v is chosen. Inform the others, and apply slots in order." },
-  },
   informed: "v = {value}, as another node reports",
   opened: "it opens this slot for {value}",
 };

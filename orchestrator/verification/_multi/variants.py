@@ -1,6 +1,6 @@
 """``variants``, ``variant`` and the reference page, for the broken variants of Multi-Paxos.
 
-A variant needs only its entry in :data:`VARIANTS` and ``scenarios/broken-multi/NAME.yaml``.
+A variant needs an entry in :data:`VARIANTS`, a clause, and ``scenarios/broken-multi/NAME.yaml``.
 """
 
 import inspect
@@ -33,6 +33,7 @@ from paxos.events._multi.rules import LOG_RULES
 from paxos.events.rules import RULEBOOK, rule_label
 from paxos.simulator._multi.fuzz import run_seed
 from paxos.simulator.player import play
+from paxos.variants._clauses import contradiction
 from paxos.variants._multi import VARIANTS
 
 SEED_LIMIT: Final = 300
@@ -152,6 +153,7 @@ def describe(name: str) -> None:
     console.rule(Text(f"{name}, a broken variant of Multi-Paxos", "bold"), align="left")
     paragraph(console, f"{variant.title}.", "bold")
     paragraph(console, variant.consequence)
+    paragraph(console, f"{contradiction(name)} See docs/explanation/multi-paxos.md.")
     console.print()
     for row in diff(name):
         console.print(Text(row, _DIFF_STYLES.get(row[0], "")), soft_wrap=True)
@@ -185,7 +187,8 @@ def markdown() -> str:
         rows.append(f"| [{name}](#{name}) | {variant.title} | {rules} |")
     for name, variant in VARIANTS.items():
         scenario = read_scenario(find_scenario(name))
-        rows += ["", f"### {name}", "", f"{variant.title}. {variant.consequence}", ""]
+        rows += ["", f"### {name}", "", f"{variant.title}. {variant.consequence}"]
+        rows += [contradiction(name, "../explanation/multi-paxos.md"), ""]
         rows += [f"Scenario: {scenario.predict}", "", scenario.notice or "", ""]
         rows += ["```diff", *diff(name), "```"]
     return "\n".join(rows) + "\n"

@@ -9,47 +9,30 @@ from typing import Any, Final
 from orchestrator.utils.resources import CODE
 from orchestrator.web.assets.stories import variants_json
 from paxos.protocol.acceptor import Acceptor
+from paxos.protocol.instance import Instance
 from paxos.protocol.learner import Learner
 from paxos.protocol.proposer import Proposer
+from paxos.variants._clauses import CLAUSES, RULES
 
 _HANDLERS: Final[dict[str, tuple[Callable[..., object], ...]]] = {
-    "1a": (Proposer.begin,),
+    "1a": (Proposer.begin, Proposer.on_nack, Proposer.on_patience),
     "1b": (Acceptor.on_prepare,),
     "2a": (Proposer.on_promise, Proposer._push, Proposer.highest_report),
     "2b": (Acceptor.on_accept,),
-    "learn": (Learner.on_accepted, Learner.on_learn),
+    "learn": (Learner.on_accepted, Learner.on_learn, Proposer.on_give_up),
+    "restart": (Instance.recovered,),
 }
 """The methods that implement each rule, in reading order."""
 
-_RULES_BY_PART: Final = {
-    "acceptors": ("1b", "2b"),
-    "proposers": ("1a",),
-    "learners": ("learn",),
-    "answers": ("learn",),
-    # Both acceptor rules require that the state is on disk before the reply.
-    "drivers": ("1b", "2b"),
-    "storages": ("1b", "2b"),
-}
-"""The rules that a variant changes, by its group in ``paxos.variants.GROUPS``."""
-
-_RULES_BY_FUNCTION: Final = {
-    "on_prepare": ("1b",),
-    "forget_promise": ("1b",),
-    "on_promise": ("2a",),
-    "highest_report": ("2a",),
-    "quorum": ("2a", "learn"),
-    "on_accept": ("2b",),
-    "forget_accepted": ("2b",),
-}
-"""The rules that a variant changes, by its broken function. Overrides ``_RULES_BY_PART``."""
-
 
 def algorithm_json() -> dict[str, Any]:
-    """Return the handlers of each rule, and the rules that each variant changes."""
+    """Return the handlers of each rule, and the clauses that each variant contradicts."""
+    listed = variants_json()
     return {
         "v": 1,
         "rules": {rule: [*map(_handler, methods)] for rule, methods in _HANDLERS.items()},
-        "variants": [_variant(variant) for variant in variants_json()["variants"]],
+        "variants": [_variant(variant) for variant in listed["variants"]],
+        "multi_variants": [_variant(variant) for variant in listed["multi_variants"]],
     }
 
 
@@ -64,6 +47,9 @@ def _handler(method: Callable[..., object]) -> dict[str, Any]:
 
 
 def _variant(variant: dict[str, Any]) -> dict[str, Any]:
-    function = variant["handlers"][0]["name"] if variant["handlers"] else ""
-    rules = _RULES_BY_FUNCTION.get(function, _RULES_BY_PART[variant["part"]])
-    return {"rules": [*rules], **{key: variant[key] for key in ("name", "change", "where", "diff")}}
+    clauses = {rule.lower(): text for rule, text in CLAUSES[variant["name"]] if rule in RULES}
+    return {
+        "rules": [*clauses],
+        "clauses": clauses,
+        **{key: variant.get(key) for key in ("name", "change", "where", "diff")},
+    }

@@ -10,6 +10,9 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from orchestrator.web.assets._algorithm import algorithm_json
+from orchestrator.web.assets._docs import table_rows
+from paxos.variants._clauses import CLAUSES
+from tests.support.paths import ROOT
 from tests.support.thorough import THOROUGH
 from tests.support.web.accessibility import assert_accessible
 from tests.support.web.drawing import SVG
@@ -25,7 +28,7 @@ class TestPanel:
     def test_the_highlighted_rule_follows_the_caption(self, visit: Visit) -> None:
         page = visit("#story=late-proposer", **CALM)
         active = page.locator(".algorithm-rules .active")
-        expect(page.locator(".algorithm-rules li")).to_have_count(5)
+        expect(page.locator(".algorithm-rules li")).to_have_count(6)
         expect(active).to_have_count(0)
         for _ in range(2):
             page.keyboard.press("ArrowRight")
@@ -60,13 +63,27 @@ class TestPanel:
         expect(page.get_by_role("button", name="Show the Python")).to_be_focused()
         assert say(page).inner_text() == caption
 
+    @pytest.mark.parametrize(
+        ("variant", "document"),
+        [("promise-not-raised", "paxos.md"), ("commit-any-ballot", "multi-paxos.md")],
+    )
+    def test_all_rules_are_those_of_the_docs_with_the_clause_marked(self, visit, variant, document):
+        page = visit(f"#variant={variant}", viewport={"width": 1366, "height": 650}, **CALM)
+        rules = [text for *_, text in table_rows(ROOT / "docs/explanation" / document, "The rules")]
+        page.locator(".algorithm-all").click()
+        for place in (".algorithm-rules", ".algorithm-list"):
+            expect(page.locator(f"{place} [data-rule]")).to_contain_text(rules)
+            expect(page.locator(f"{place} mark")).to_have_text(CLAUSES[variant][0].text)
+        expect(page.locator(".algorithm-list [data-rule]").last).to_be_in_viewport(ratio=1)
+        assert_accessible(page)
+
     def test_a_failed_download_can_be_repeated(self, visit: Visit) -> None:
         page = visit("#story=basic", **CALM)
         page.route("**/algorithm.json", lambda route: route.fulfill(body="{"), times=1)
         page.get_by_role("button", name="Show the Python").click()
         expect(page.get_by_role("alert")).to_contain_text("Could not load the Python source")
         page.get_by_role("button", name="Try again").click()
-        expect(page.locator("dialog code")).to_contain_text("def begin")
+        expect(page.locator("dialog code").first).to_contain_text("def begin")
 
     def test_the_panel_stays_hidden_after_a_reload(self, visit: Visit) -> None:
         page = visit("#story=basic", **CALM)
@@ -83,7 +100,7 @@ class TestPanel:
         toggle = page.get_by_role("button", name="The algorithm")
         expect(toggle).to_have_attribute("aria-expanded", "false")
         toggle.click()
-        expect(page.locator(".algorithm-rules li:visible")).to_have_count(5)
+        expect(page.locator(".algorithm-rules li:visible")).to_have_count(6)
         assert page.evaluate("document.documentElement.scrollWidth") == SIZES["phone"]["width"]
 
     @pytest.mark.parametrize("size", ["laptop", "projector"] if THOROUGH else ["laptop"])

@@ -2,18 +2,10 @@
 
 import pytest
 
-from orchestrator.web import PAGE
-from orchestrator.web.assets._glossary import module_text
 from tests.support.paths import ROOT
 from tests.support.web.nodejs import ask_node
 
 DOCUMENT = (ROOT / "docs/reference/glossary.md").read_text("utf-8")
-
-
-def test_the_generated_module_is_up_to_date() -> None:
-    """Run ``make glossary`` if this fails."""
-    generated = (PAGE / "learn/glossary_words.js").read_text("utf-8")
-    assert generated == module_text(DOCUMENT)
 
 
 def test_every_entry_is_a_row_of_the_docs() -> None:
