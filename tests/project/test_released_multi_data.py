@@ -16,7 +16,8 @@ from paxos.events._multi.slots import parse_slot
 from paxos.judging import judge_path
 from tests.released.lab_home import install_runs, lab, live_cluster
 from tests.released.played import as_released, recorded
-from tests.released.played_multi import recipe_outcome, scenario_outcome
+from tests.released.played_multi import recipe_outcome, scenario_outcome, served_store
+from tests.support.multi.etcdctl import etcdctl, need_etcd
 from tests.support.multi.nodes import get, multi_cluster, put, state, verdict_of
 from tests.support.paths import RELEASED
 from tests.support.web.nodejs import ask_node
@@ -102,6 +103,23 @@ def test_up_continues_from_a_cluster_with_a_replaced_disk(release, tmp_path):
     assert as_released(then["entries"], now["store"]["entries"]) == then["entries"]
 
 
+@since_0_4
+@pytest.mark.parametrize(
+    ("name", "tag"), [("leases", b'"acceptor_v4"'), ("leases-checkpoint", b'"version":4')]
+)
+def test_nodes_serve_stored_leases_and_binary_keys(release, name, tag, tmp_path):
+    need_etcd()
+    then = recorded(release, "served")[name]
+    disks = unpack_disks(release, name, tmp_path / "state" / "local" / "3-multi")
+    assert any(tag in segment.read_bytes() for segment in disks.glob("n1/segment-*"))
+    with live_cluster(tmp_path, "--protocol", "multi", down_exit_codes=(0, 3)) as port:
+        assert served_store(port) == then
+        for lease in then["leases"]:
+            etcdctl(port, "lease", "revoke", lease)
+        left = served_store(port)["keys"]
+    assert left == [entry for entry in then["keys"] if "lease" not in entry] != then["keys"]
+
+
 # --- runs ----------------------------------------------------------------------------------
 
 
@@ -136,6 +154,12 @@ def test_exported_logs_get_the_same_verdict(release):
         now = judge_path(release / "exported" / name).as_json()
         assert_same_findings(then, now, name)
         assert now["verdict"] == then["verdict"], name
+
+
+@since_0_4
+@pytest.mark.parametrize(("name", "exit_code"), [("passed", 0), ("failed", 1)])
+def test_histories_get_the_same_verdict(release, name, exit_code, tmp_path):
+    lab(tmp_path, "check", str(release / "histories" / f"{name}.edn"), exit_codes=(exit_code,))
 
 
 def test_web_ui_shows_every_chosen_slot_and_violation(runs):
