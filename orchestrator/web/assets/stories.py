@@ -157,6 +157,11 @@ def _names() -> dict[str, _Story]:
         _Story(f"broken--{name}", "counterexample", BROKEN / f"{name}.yaml")
         for name in broken_names()
     ]
+    # These violate no rule, so they are apart from the scenarios that `paxos-lab broken` runs.
+    found += [
+        _Story(f"broken--{path.stem}", "counterexample", path)
+        for path in sorted((BROKEN / LIVENESS).glob("*.yaml"))
+    ]
     found += [
         _Story(f"{name}--{variant}", "exhibit", FOLDER / f"{name}.yaml", VARIANTS[variant])
         for name, variant in _VARIED

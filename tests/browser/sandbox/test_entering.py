@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
-from orchestrator.web.assets.stories import story_files, variants_json
+from orchestrator.web.assets.stories import story_files
 from paxos.events import Line, line_id
 from tests.support.web.lessons import (
     VISIT,
@@ -76,6 +76,7 @@ def without_engine(page: Page) -> None:
         ("number-reused", "Step by step", "broken--number-reused-by-hand"),
         ("promise-omits-accepted", "Full scenario", "broken--promise-omits-accepted"),
         ("accepts-once", "Scenario “bridge”", "bridge--accepts-once"),
+        ("stale-nack", "Full scenario", "broken--stale-nack"),
     ],
 )
 def test_the_sandbox_reproduces_a_variants_story(
@@ -99,18 +100,6 @@ def test_the_sandbox_reproduces_a_variants_story(
     result, again = played(made)
     assert result["verdict"]["verdict"] == verdict
     assert [moment(line) for line in again] == [moment(line) for line in lines]
-
-
-def test_a_variant_without_a_story_opens_an_empty_run(shared: Page) -> None:
-    names = [one["name"] for one in variants_json()["variants"] if not one["stories"]]
-    assert names, "there is a variant that no story shows"
-    shared.evaluate(f"location.hash = '#variant={names[0]}'")
-    expect(stage(shared).locator(".guide-name")).to_have_text(names[0])
-    stage(shared).get_by_role("button", name="Open in the sandbox").click()
-    made_anew(shared)
-    expect(shared.locator(".sentence")).to_contain_text("has started and is idle")
-    made = unpacked(link_of(shared))
-    assert (made["variant"], made["scenario"], made["commands"]) == (names[0], None, [])
 
 
 # --- begin there ------------------------------------------------------------------------

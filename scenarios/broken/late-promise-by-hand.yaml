@@ -1,0 +1,47 @@
+# yaml-language-server: $schema=../schema.json
+version: 1
+title: A ballot's value must never change
+variant: late-promise
+breaks: R3
+manual: true
+predict: >-
+  n3 has sent Accept for pear, and a majority has accepted it. Then a late
+  Promise reports apple. What must n3 do with that report?
+nodes: 3
+instances: [fruit]
+steps:
+  - say: n1 proposes apple, but its Accept reaches only n1.
+    propose: {name: apple, at: n1, value: apple}
+  - deliver: {kind: prepare, from: n1, to: n1, ballot: 1.n1}
+  - deliver: {kind: prepare, from: n1, to: n2, ballot: 1.n1}
+  - deliver: {kind: promise, from: n1, to: n1, ballot: 1.n1, accepted: none}
+  - deliver: {kind: promise, from: n2, to: n1, ballot: 1.n1, accepted: none}
+  - deliver: {kind: accept, from: n1, to: n1, ballot: 1.n1, value: apple}
+  - say: n3 proposes pear. The Promise from n1 is delayed, and n2 and n3 accept pear.
+    propose: {name: pear, at: n3, value: pear}
+  - deliver: {kind: prepare, from: n3, to: n1, ballot: 1.n3}
+  - deliver: {kind: prepare, from: n3, to: n2, ballot: 1.n3}
+  - deliver: {kind: prepare, from: n3, to: n3, ballot: 1.n3}
+  - deliver: {kind: promise, from: n2, to: n3, ballot: 1.n3, accepted: none}
+  - deliver: {kind: promise, from: n3, to: n3, ballot: 1.n3, accepted: none}
+  - deliver: {kind: accept, from: n3, to: n2, ballot: 1.n3, value: pear}
+  - deliver: {kind: accept, from: n3, to: n3, ballot: 1.n3, value: pear}
+  - say: The late Promise reports apple, and n3 proposes apple in the same ballot.
+    deliver: {kind: promise, from: n1, to: n3, ballot: 1.n3, accepted: 1.n1}
+  - deliver: {kind: accept, from: n3, to: n1, ballot: 1.n3, value: apple}
+  - deliver: {kind: accept, from: n3, to: n2, ballot: 1.n3, value: apple}
+  - deliver: {kind: accepted, from: n1, to: n3, ballot: 1.n3, value: apple}
+  - deliver: {kind: accepted, from: n2, to: n3, ballot: 1.n3, value: apple}
+  - await: pear
+expectations:
+  - answer: {of: pear, outcome: ok, value: apple, yours: false}
+    fact: one client gets the reply that apple is chosen
+must_happen:
+  - fact: n3 proposed two values in one ballot
+    lines:
+      - {event: accept_sent, node: n3, ballot: 1.n3, value: pear}
+      - {event: accept_sent, node: n3, ballot: 1.n3, value: apple}
+notice: >-
+  The first two Promises already showed that no lower ballot can choose a
+  value. n3 must ignore the late one, because pear may be chosen at any time
+  after the Accepts are sent.
