@@ -1,21 +1,24 @@
 """Checking of a user's fix for a broken variant.
 
-There are three checks: the variant's recorded counterexample is run again, the model checker
-searches the small model that exposes the variant, and the fuzzer runs the seeds that expose it.
-A handler that rejects everything would pass all three, because it violates no rule. The fix is
-therefore accepted only if values are still chosen.
+A wrong fix often replaces one known mistake with another, so it is not enough that the variant's
+own counterexample passes. The checks are all recorded counterexamples, directed tests, and the
+models and seeds that expose any variant of the same handler. The first failure ends the checking.
 """
 
-from collections.abc import Mapping
-from dataclasses import asdict, replace
+from collections.abc import Iterator, Sequence
+from dataclasses import asdict, dataclass, replace
 from typing import Any, Final
 
-from paxos.checker import merge
-from paxos.events import encode
-from paxos.events.rules import rule_label
-from paxos.explorer import Model, explore
+from paxos.checker import Violation, check_lines, merge
+from paxos.events import encode, line_id
+from paxos.events.rules import OWN_CLASSES, rule_label
+from paxos.explorer import ALWAYS, Explored, Model, Tables, explore
+from paxos.explorer.latecomer import LatecomerSearch
+from paxos.explorer.schedule import told_move
 from paxos.judging import verdict_and_why
 from paxos.parts import accused_of
+from paxos.protocol import ROLES
+from paxos.sandbox._handler_tests import TESTS, HandlerTestFailed, healthy_cluster_decides
 from paxos.sandbox.handler import repaired_parts, told
 from paxos.sandbox.logs import table_of
 from paxos.sandbox.play import Play
@@ -31,8 +34,26 @@ STATES: Final = 100_000
 """The state limit. Once past it, the model checker finishes its current depth and stops."""
 SEED: Final = 7
 """The seed with which the counterexamples, like all other stories, were recorded."""
-_SUFFIXES: Final = ("-shortest", "-by-hand", "")
+_SIBLING_STATES: Final = 2_000
+"""The state limit for the models of other variants, which keeps the check quick in a browser."""
+_THREE_BALLOTS: Final = Model(proposing=1, values=1, ballots=3, whole_steps=True)
+_COMMON_SEEDS: Final = range(1, 21)
 _CHOSEN: Final = "a value was chosen"
+
+
+@dataclass(frozen=True, slots=True)
+class _Check:
+    """The result of one check.
+
+    Attributes:
+        report: its entry in the result of :func:`repair`.
+        failure: why the fix is wrong; empty if it passed.
+        evidence: the events or steps that show the failure.
+    """
+
+    report: dict[str, Any] | None
+    failure: str = ""
+    evidence: Sequence[str] = ()
 
 
 def variants() -> dict[str, Any]:
@@ -58,8 +79,8 @@ def repair(name: str, source: str, stories: Stories | None = None) -> dict[str, 
         stories: the recorded counterexamples. Defaults to the bundled ones.
 
     Returns:
-        ``repaired``, a ``sentence`` for the user, and the result of each check. The checks
-        are described in ``docs/reference/recipes.md``.
+        ``repaired``, a ``sentence`` for the user with its ``evidence``, and the result of each
+        check. The checks are described in ``docs/reference/recipes.md``.
 
     Raises:
         SandboxError: the variant is unknown, or the source is unusable. The message has the
@@ -69,38 +90,89 @@ def repair(name: str, source: str, stories: Stories | None = None) -> dict[str, 
         variant = load(name)
     except UnknownVariant as unknown:
         raise SandboxError(str(unknown)) from unknown
-    parts = repaired_parts(variant, source)
+    # This name makes the checkers require only what the paper requires, as for a user's classes.
+    parts = replace(repaired_parts(variant, source), name=OWN_CLASSES)
+    known = bundled_stories() if stories is None else stories
+    reports: dict[str, Any] = dict.fromkeys(("counterexample", "tests", "model", "seeds"))
     try:
-        counterexample = _replayed(
-            variant, parts, bundled_stories() if stories is None else stories
-        )
-        # Each check runs only if the previous one found no violation.
-        model = seeds = None
-        if counterexample is None or counterexample["violation"] is None:
-            model = _explored(variant, parts)
-            if model is None or not model["broken"]:
-                seeds = _fuzzed(variant, parts)
+        for key, check in _checks(variant, parts, known):
+            reports[key] = check.report
+            if check.failure:
+                break
     except BaseException as error:
         # Exceptions from the user's handler propagate through the core. Even SystemExit must
         # not stop the tab's Python.
         raise SandboxError(told(error)) from error
-    return _result(name, counterexample, model, seeds)
+    return _result(name, reports, check)
 
 
-def _replayed(variant: Variant, parts: Parts, stories: Stories) -> dict[str, Any] | None:
-    names = (f"broken/{variant.name}{suffix}" for suffix in _SUFFIXES)
-    story = next((name for name in names if name in stories), None)
-    if story is None:
-        return None
+def _checks(variant: Variant, parts: Parts, stories: Stories) -> Iterator[tuple[str, _Check]]:
+    """Run the checks one at a time, the quick ones first."""
+    if variant.keeping is KEEPING:
+        yield "counterexample", _replayed(variant, parts, stories)
+        yield "tests", _tested(parts)
+    else:
+        # Event IDs depend on the storage, so a broken one can make a run's log misleading.
+        yield "tests", _tested(parts)
+        yield "counterexample", _replayed(variant, parts, stories)
+    yield "model", _explored(variant, parts)
+    yield "seeds", _fuzzed(variant, parts)
+
+
+def _siblings(variant: Variant) -> list[Variant]:
+    """Return the other variants that change the same handler."""
+    others = (other for other in VARIANTS.values() if other is not variant)
+    return [other for other in others if _handler(other) == _handler(variant)]
+
+
+def _handler(variant: Variant) -> object:
+    """Identify the method, hook or setting that a variant changes."""
+    if variant.shown is None:
+        return set(variant.settings)
+    return variant.shown[0] or (variant.roles.recover is ROLES.recover, variant.keeping is KEEPING)
+
+
+def _violated(report: dict[str, Any], subject: str, violation: Violation) -> _Check:
+    failure = f"{subject} violates {rule_label(violation.rule)}: {violation.sentence}"
+    evidence = [f"{violation.tell(line)} ({line_id(line)})" for line in violation.lines]
+    return _Check(report, failure, evidence)
+
+
+def _replayed(variant: Variant, parts: Parts, stories: Stories) -> _Check:
+    """Run every recorded counterexample, starting with the variant's own and its siblings'."""
+    siblings = {other.name for other in _siblings(variant)}
+
+    def rank(story: str) -> tuple[bool, ...]:
+        owner = stories[story].get("variant")
+        return owner != variant.name, owner not in siblings, not story.endswith("-shortest")
+
+    names = sorted((name for name in stories if name.startswith("broken/")), key=rank)
+    for count, story in enumerate(names, start=1):
+        play = _played(story, parts, stories)
+        if violations := check_lines(play.lines, trusted=True).violations:
+            owner = stories[story].get("variant")
+            subject = "The counterexample " + ("still" if owner == variant.name else f"of {owner}")
+            return _violated(_replay_report(story, play, count), subject, violations[0])
+    if not names:
+        return _Check(None)
+    return _Check(_replay_report(names[0], _played(names[0], parts, stories), len(names)))
+
+
+def _played(story: str, parts: Parts, stories: Stories) -> Play:
     node_count = parse(story, stories[story]).node_counts[0]
     recipe = read_recipe({"v": 1, "seed": SEED, "nodes": node_count, "scenario": story}, stories)
     play = Play(replace(recipe, parts=parts))
     play.perform()
+    return play
+
+
+def _replay_report(story: str, play: Play, count: int) -> dict[str, Any]:
     merged = merge(play.lines)
     table = table_of(play)
     judged = verdict_and_why(merged, table, trusted=True)
     first = next(iter(judged["verdict"]["violations"]), None)
     return {
+        "count": count,
         "story": story,
         "violation": None if first is None else {"rule": first["rule"], "text": first["sentence"]},
         "stopped": play.failure,
@@ -110,88 +182,79 @@ def _replayed(variant: Variant, parts: Parts, stories: Stories) -> dict[str, Any
     }
 
 
-def _explored(variant: Variant, parts: Parts) -> dict[str, Any] | None:
-    size = variant.exposed_by
-    if size is None or variant.keeping is not KEEPING:
+def _tested(parts: Parts) -> _Check:
+    for count, test in enumerate(TESTS, start=1):
+        try:
+            test(parts)
+        except HandlerTestFailed as failure:
+            can_choose = test is not healthy_cluster_decides
+            return _Check({"count": count, "passed": False, "can_choose": can_choose}, str(failure))
+    return _Check({"count": len(TESTS), "passed": True, "can_choose": True})
+
+
+def _searches(variant: Variant, parts: Parts) -> Iterator[Explored]:
+    """Search the models that concern a variant's handler. The variant's own model is last."""
+    if variant.keeping is not KEEPING:
         # The model checker has its own disk model, which does not run edited storage code.
-        return None
-    model = Model(**asdict(size), whole_steps=True)
-    found = explore(model, accused_of(parts), engine="plain", limit=STATES)
-    return {
-        "bounds": found.model.bounds,
-        "distinct": found.distinct,
-        "complete": found.complete,
-        "broken": [name for name, verdict in found.verdicts.items() if verdict == "broken"],
-        "chosen": found.verdicts.get("chosen", "unknown"),
-    }
+        return
+    accused = accused_of(parts)
+    if variant.roles.acceptor is not ROLES.acceptor:
+        yield LatecomerSearch(Tables(_THREE_BALLOTS, accused)).run(ALWAYS, _SIBLING_STATES, None)
+    sizes = (other.exposed_by for other in _siblings(variant))
+    limits = {size: _SIBLING_STATES for size in sizes if size != variant.exposed_by}
+    for size, limit in (*limits.items(), (variant.exposed_by, STATES)):
+        if size is not None:
+            model = Model(**asdict(size), whole_steps=True)
+            yield explore(model, accused, engine="plain", until=ALWAYS, limit=limit)
 
 
-def _fuzzed(variant: Variant, parts: Parts) -> dict[str, Any]:
-    seeds = range(variant.first_seed, variant.seeds + 1)
+def _explored(variant: Variant, parts: Parts) -> _Check:
+    report = None
+    for found in _searches(variant, parts):
+        report = {
+            "bounds": found.model.bounds,
+            "distinct": found.distinct,
+            "complete": found.complete,
+            "broken": [name for name, verdict in found.verdicts.items() if verdict == "broken"],
+            "chosen": found.verdicts.get("chosen", "unknown"),
+        }
+        if rule := found.first_broken:
+            failure = f"The model checker found an interleaving that violates {rule_label(rule)}"
+            return _Check(report, failure, [told_move(move) for move in found.traces[rule]])
+    return _Check(report)
+
+
+def _fuzzed(variant: Variant, parts: Parts) -> _Check:
+    ranges = (range(one.first_seed, one.seeds + 1) for one in (variant, *_siblings(variant)))
+    seeds = sorted(set(_COMMON_SEEDS).union(*ranges))
     tally = Tally()
     outcome = find(seeds, parts, tally=tally)
-    return {
+    report = {
         "count": len(seeds),
         "found": None if outcome is None else outcome.rule,
         "seed": None if outcome is None else outcome.plan.seed,
         "chosen": tally.seen[_CHOSEN],
     }
+    if outcome is None:
+        return _Check(report)
+    subject = f"A run with random faults (seed {outcome.plan.seed})"
+    if outcome.verdict.violations:
+        return _violated(report, subject, outcome.verdict.violations[0])
+    stall = "after all faults are healed, not every running node learns a value within the limit"
+    return _Check(report, f"{subject} is safe, but stalls: {stall}")
 
 
-def _result(
-    name: str,
-    counterexample: Mapping[str, Any] | None,
-    model: Mapping[str, Any] | None,
-    seeds: Mapping[str, Any] | None,
-) -> dict[str, Any]:
-    violation = None if counterexample is None else counterexample["violation"]
-    never = model is not None and model["chosen"] == "never"
-    can_choose = None if seeds is None else bool(seeds["chosen"]) and not never
-    repaired = False
-    gone = "The recorded counterexample no longer violates a rule"
-    if counterexample is None:
-        gone = "There is no recorded counterexample"
-    if violation is not None:
-        rule = rule_label(violation["rule"])
-        sentence = f"The counterexample still violates {rule}: {violation['text']}"
-    elif model is not None and model["broken"]:
-        broken = " and ".join(map(rule_label, model["broken"]))
-        sentence = f"{gone}, but with {model['bounds']} some interleaving violates {broken}"
-    elif not can_choose:
-        sentence = "No rule is violated, but no value can be chosen any more, so this is not a fix"
-    elif seeds is not None and seeds["found"] is not None:
-        sentence = f"{gone}, but seed {seeds['seed']} violates {rule_label(seeds['found'])}"
-    else:
-        repaired = True
-        sentence = _success(gone, model, seeds)
+def _result(name: str, reports: dict[str, Any], last: _Check) -> dict[str, Any]:
+    counterexample, tests, model = reports["counterexample"], reports["tests"], reports["model"]
+    sentence = last.failure or "No check found a violation, and values are still chosen"
     return {
         "variant": name,
-        "repaired": repaired,
-        "sentence": sentence if sentence.endswith(".") else f"{sentence}.",
-        "violation": violation,
-        "explored": None
-        if model is None
-        else {
-            "states": model["distinct"],
-            "bounds": model["bounds"],
-            "complete": model["complete"],
-        },
-        "can_choose": can_choose,
-        "counterexample": counterexample,
-        "model": model,
-        "seeds": seeds,
+        "repaired": not last.failure,
+        "sentence": f"{sentence.removesuffix('.')}.",
+        "evidence": list(last.evidence),
+        "violation": counterexample and counterexample["violation"],
+        "explored": model
+        and {"states": model["distinct"], "bounds": model["bounds"], "complete": model["complete"]},
+        "can_choose": tests and tests["can_choose"],
+        **reports,
     }
-
-
-def _success(gone: str, model: Mapping[str, Any] | None, seeds: Mapping[str, Any] | None) -> str:
-    parts = [gone]
-    if model is not None:
-        states = f"{model['distinct']:,} states"
-        parts.append(
-            f"no interleaving with {model['bounds']} ({states}) violates one"
-            if model["complete"]
-            else f"none of the first {states} with {model['bounds']} violates one"
-        )
-    if seeds is not None:
-        parts.append(f"none of {seeds['count']} seeds violates a rule, and values are still chosen")
-    return ", ".join(parts)

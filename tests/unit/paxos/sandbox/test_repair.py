@@ -13,6 +13,7 @@ from paxos.sandbox import SandboxError, repair
 from paxos.sandbox.handler import _home, repaired_parts
 from paxos.storage import Storage
 from paxos.variants import VARIANTS
+from tests.support.core.fixes import FIXES
 from tests.support.core.sandbox_recipes import ACCEPT
 from tests.support.thorough import THOROUGH
 
@@ -125,27 +126,48 @@ class TestStillBroken:
 
     def test_handler_that_rejects_everything_is_not_a_repair(self) -> None:
         """It violates no rule, but no value can be chosen."""
-        found = tried("promise-omits-accepted", REFUSES)
+        found = tried("accept-below-promise", REFUSES)
         assert not found["repaired"]
         assert found["violation"] is None
-        assert found["model"]["chosen"] == "never"
         assert found["can_choose"] is False
-        assert "no value can be chosen any more" in found["sentence"]
 
     def test_repair_for_one_interleaving_is_caught_by_the_model_checker(
         self, monkeypatch: pytest.MonkeyPatch
     ) -> None:
         """The recorded interleaving is one of many."""
         look_at(monkeypatch)
-        source = ACCEPT.replace(
-            "message.ballot < self.promised",
-            "message.ballot < self.promised and self.accepted is None",
-        )
-        assert source != ACCEPT
+        source = FIXES["accept-below-promise"].wrong["raises only the first promise"]
         found = tried("accept-below-promise", source)
         assert not found["repaired"], found["sentence"]
         assert found["violation"] is None
-        assert found["model"]["broken"] == ["R1"]
+        assert found["model"]["broken"] == ["R2"]
+        assert found["evidence"]
+
+
+def fixes(kind: str) -> list[tuple[str, str]]:
+    """Return the variants with the names of their fixes: all of them, or a sample."""
+    cases = [(variant, name) for variant in VARIANTS for name in getattr(FIXES[variant], kind)]
+    always = ("ignore-accepted", "written-in-place")
+    return [one for one in cases if THOROUGH or one in cases[::12] or one[0] in always]
+
+
+class TestPlausibleFixes:
+    @pytest.mark.parametrize(("variant", "fix"), fixes("wrong"))
+    def test_wrong_fix_is_rejected(self, variant, fix, monkeypatch) -> None:
+        monkeypatch.setattr(importlib.import_module("paxos.sandbox.repair"), "STATES", 2_000)
+        assert not tried(variant, FIXES[variant].wrong[fix])["repaired"]
+
+    @pytest.mark.parametrize(("variant", "fix"), fixes("correct"))
+    def test_correct_fix_unlike_ours_is_accepted(self, variant, fix, monkeypatch) -> None:
+        if not THOROUGH:
+            look_at(monkeypatch, *FEW)
+        found = tried(variant, FIXES[variant].correct[fix])
+        assert found["repaired"], found["sentence"]
+
+    def test_mistake_of_a_sibling_is_shown_by_its_counterexample(self) -> None:
+        found = tried("ignore-accepted", FIXES["ignore-accepted"].wrong["lowest"])
+        assert found["counterexample"]["story"] == "broken/lowest-report-by-hand"
+        assert found["evidence"]
 
 
 class TestRefused:
