@@ -9,7 +9,7 @@ import * as change from "./state.js";
 import { compareDrawn } from "./compare/index.js";
 import { learnDrawn } from "./learn/drawn.js";
 import { startTour } from "./learn/index.js";
-import { openKnownBugs, openLessons } from "./learn/list.js";
+import { openVariants, openLessons } from "./learn/list.js";
 import { MULTI_LESSONS } from "./learn/multi/lessons.js";
 import { guided, left } from "./learn/state.js";
 import { drawn } from "./field.js";
@@ -96,7 +96,7 @@ const pageActs = {
         update((now) => change.sheetToggled(now, "runs"));
         if (get().sheet === "runs") void opener.refreshRuns();
       },
-      bugs: () => openKnownBugs(acts),
+      bugs: () => openVariants(acts),
     },
     sheet: (sheet) => update((now) => change.sheetToggled(now, sheet)),
     run: (name) => pageActs.choose.run(name),

@@ -9,6 +9,7 @@ import { ALGORITHM_FIRST } from "./algorithm/state.js";
 import { COMMAND_FIRST } from "./command/state.js";
 import { COMPARE_FIRST } from "./compare/state.js";
 import { FIND_FIRST } from "./find/state.js";
+import { harmAndCause } from "./learn/harm.js";
 import { LEARN_FIRST } from "./learn/state.js";
 import { LIVE_FIRST } from "./live/state.js";
 import { SANDBOX_FIRST } from "./sandbox/state.js";
@@ -161,14 +162,15 @@ export function opened(app, { timeline, name, source, notice, meta, recipe = nul
 }
 
 /**
- * Return the event at which a run opens: the one in the link, else the first violation, else the
- * first main event.
+ * Return the event at which a run opens: the one in the link, else the harm that a violation did,
+ * else the first violation, else the first main event.
  * @param {Timeline} timeline @param {Moment} moment
  */
 function firstCursor(timeline, { at }) {
   const place = typeof at === "string" ? timeline.at(at) : (at ?? -1);
   if (place >= 0) return place;
-  const violation = timeline.points.find((point) => point.kind === "violation");
+  const harm = timeline.multi === null ? harmAndCause(timeline).harm : undefined;
+  const violation = harm ?? timeline.points.find((point) => point.kind === "violation");
   return violation?.at ?? Math.max(timeline.rank.indexOf(0), 0);
 }
 

@@ -28,7 +28,7 @@ export const words = {
   closeWelcome: "Close the welcome message",
 
   // Header and sheets
-  sections: { tour: "Tour", lessons: "Lessons", sandbox: "Sandbox", live: "Live cluster", runs: "Runs", bugs: "Known bugs" },
+  sections: { tour: "Tour", lessons: "Lessons", sandbox: "Sandbox", live: "Live cluster", runs: "Runs", bugs: "Broken variants" },
   header: {
     navigation: "Main",
     latest: "Latest run",
@@ -51,7 +51,7 @@ export const words = {
   dark: "Dark theme",
   light: "Light theme",
   close: "Close",
-  sheets: { runs: "Choose a run", share: "Export or share this moment", compare: "Two runs side by side", latency: "Request latency over time", learn: "Lessons and known bugs", help: "Shortcuts and legend" },
+  sheets: { runs: "Choose a run", share: "Export or share this moment", compare: "Two runs side by side", latency: "Request latency over time", learn: "Lessons and broken variants", help: "Shortcuts and legend" },
   panels: { do: "Commands", verdict: "Verdict", learn: "Learn", find: "Find" },
   panelsLabel: "Panels",
   worlds: /** @type {Record<string, string>} */ ({
@@ -77,7 +77,7 @@ export const words = {
   brokenStories: (count) => `${counted(count, "run")} of broken variants`,
   brokenSingleTitle: "Broken variants of Paxos",
   brokenMultiTitle: "Broken variants of Multi-Paxos",
-  counterexamplesTitle: "Counterexamples for the known bugs",
+  counterexamplesTitle: "Counterexamples for the broken variants",
   pickFiles: "Pick files…",
   noRuns: "There are no recorded runs yet. To record some, run “paxos-lab demo”, or “make demo” in a clone.",
   noServer: "The list of runs is not available. Drop a run's folder or a .jsonl log on this page, or start the server with “paxos-lab web” (“make web” in a clone).",

@@ -25,7 +25,7 @@ const MAX_VALUE_CHARS = 12;
 
 /** Whether the stage has the panel at all, open or folded. @param {App} app */
 function isOffered(app) {
-  // The details view needs the space, and the list of known bugs has no run of its own.
+  // The details view needs the space, and the list of broken variants has no run of its own.
   if (app.timeline === null || app.details || app.learn.page === "variants") return false;
   // A newcomer reads the welcome card first.
   if (showsWelcome(app)) return false;

@@ -6,7 +6,7 @@
 
 import { cursorIn, framed, isShown, refitted, staged } from "./scenes.js";
 import { learned, sceneOf } from "./state.js";
-import { storyOf, variantOf, violationAt } from "./variants.js";
+import { aspectShown, storyOf, variantOf } from "./variants.js";
 import { words } from "./words.js";
 
 /** The longest animation of the cursor to a moment. */
@@ -103,7 +103,7 @@ function glide(acts, key, from, to) {
   gliding = requestAnimationFrame(step);
 }
 
-/** Show a newly opened variant at its first violation. @param {App} app @param {Acts} acts */
+/** Show a newly opened variant at its harm. @param {App} app @param {Acts} acts */
 function showVariant(app, acts) {
   const { arrived, variant } = app.learn;
   const story = storyOf(app);
@@ -111,9 +111,9 @@ function showVariant(app, acts) {
   if (arrived === key || opening !== "" || variantOf(app) === undefined || story === null) return;
   if (!isShown(app, story)) return open(acts, story, key);
   acts.update((now) => {
-    if (now.timeline === null) return now;
-    const last = now.timeline.length - 1;
-    const moved = { ...now, cursor: violationAt(now), instance: 0, playing: false };
+    const moved = aspectShown(now, "harm");
+    if (moved.timeline === null) return now;
+    const last = moved.timeline.length - 1;
     return learned(framed(moved, [0, last]), { arrived: key, trouble: null });
   });
 }

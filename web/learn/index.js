@@ -1,4 +1,4 @@
-// Entry points of the tours, lessons and known bugs.
+// Entry points of the tours, lessons and broken variants.
 
 /** @import {App} from "../state.js" */
 /** @import {Acts} from "../shell/actions.js" */
@@ -14,7 +14,7 @@ import { followed, guided, learned, left, predicted, mayGoOn, turned } from "./s
 import { variantStage } from "./variant.js";
 import { storyOf } from "./variants.js";
 
-/** Render the open guide, list, known bug or challenge. @param {App} app @param {Acts} acts */
+/** Render the open guide, list, broken variant or challenge. @param {App} app @param {Acts} acts */
 export function learnStage(app, acts) {
   switch (app.learn.page) {
     case "tour":
@@ -39,10 +39,10 @@ export function startTour(app) {
 }
 
 /**
- * Follow a link to a guide, list or known bug. Any other link closes the one that is open.
+ * Follow a link to a guide, list or broken variant. Any other link closes the one that is open.
  * @param {URLSearchParams} fields of the hash
  * @param {Acts} acts
- * @returns {Promise<boolean>} whether the link was one of these; for known bugs, it resolves once they are loaded
+ * @returns {Promise<boolean>} whether the link was one of these; for broken variants, it resolves once they are loaded
  */
 export async function follow(fields, acts) {
   if (followed(acts.get(), fields) === null) {

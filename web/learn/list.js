@@ -1,4 +1,4 @@
-// The list of known bugs with its filter, and the actions that open the two lists.
+// The list of broken variants with its filter, and the actions that open the two lists.
 
 /** @import {App} from "../state.js" */
 /** @import {Acts} from "../shell/actions.js" */
@@ -17,8 +17,8 @@ export function openLessons(acts) {
   openList(acts, "lessons");
 }
 
-/** Open the list of known bugs, and load it if necessary. Its link is `#variants`. @param {Acts} acts */
-export function openKnownBugs(acts) {
+/** Open the list of broken variants, and load it if necessary. Its link is `#variants`. @param {Acts} acts */
+export function openVariants(acts) {
   openList(acts, "variants");
   void readVariants(acts);
 }
@@ -29,9 +29,10 @@ function openList(acts, page) {
   scrollTo({ top: 0 });
 }
 
-/** Return whether the open page has no run to show, and so fills the window: a list, or a variant without a story. @param {App} app */
+/** Return whether the open page has no run to show, and so fills the window: a list, the editor, or a variant without a story. @param {App} app */
 export function isList(app) {
-  const { page, variants } = app.learn;
+  const { page, variants, repair } = app.learn;
+  if (page === "variant" && repair.open) return true;
   return page === "lessons" || page === "variants" || (page === "variant" && variants !== null && storyOf(app) === null);
 }
 
@@ -53,7 +54,7 @@ export async function readVariants(acts) {
 export function openVariant(acts, variant, story = "") {
   acts.update((now) => {
     const { repair } = now.learn;
-    return learned(now, { page: "variant", variant, story, arrived: "", trouble: null, repair: { ...repair, answer: null, error: null } });
+    return learned(now, { page: "variant", variant, story, arrived: "", trouble: null, repair: { ...repair, open: false, answer: null, error: null } });
   });
   // The list may have been scrolled down.
   scrollTo({ top: 0 });

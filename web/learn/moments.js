@@ -110,7 +110,7 @@ export function numberOf(timeline, name) {
 }
 
 /** Return the last event of the broadcast that an event belongs to. @param {Timeline} timeline @param {number} at */
-function endOfBroadcast(timeline, at) {
+export function endOfBroadcast(timeline, at) {
   let last = at;
   for (let next = at + 1; next < timeline.length && next <= at + 16; next += 1) {
     if (timeline.head[next] === timeline.head[at]) last = next;

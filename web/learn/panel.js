@@ -1,4 +1,4 @@
-// The Learn tab: a table of contents for the tour, the lessons and the known bugs.
+// The Learn tab: a table of contents for the tour, the lessons and the broken variants.
 
 /** @import {App} from "../state.js" */
 /** @import {Acts} from "../shell/actions.js" */
@@ -6,7 +6,7 @@
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { LESSONS, MAIN_TOUR, placeIndex, stepsOf } from "./guides.js";
 import { guided, placeOf } from "./state.js";
-import { openKnownBugs } from "./list.js";
+import { openVariants } from "./list.js";
 import { words } from "./words.js";
 
 /** @param {App} app @param {Acts} acts */
@@ -51,7 +51,7 @@ export function learnPanel(app, acts) {
       <section aria-labelledby="contents-variants">
         <h3 id="contents-variants">${words.variantsTitle}</h3>
         <p class="small muted">${words.variantsIntro}</p>
-        <button aria-expanded=${page === "variants"} @click=${() => openKnownBugs(acts)}>${words.openVariants}</button>
+        <button aria-expanded=${page === "variants"} @click=${() => openVariants(acts)}>${words.openVariants}</button>
       </section>
     </div>
   `;

@@ -23,57 +23,56 @@ function change(acts, step) {
   });
 }
 
-/** @param {App} app @param {Acts} acts @param {SingleVariant} variant */
-export function repairButton(app, acts, variant) {
-  if (!repairable(variant)) return html`<p class="small muted">${words.noRepair}</p>`;
-  const { open } = app.learn.repair;
-  const toggle = () => {
-    change(acts, (was) => ({ open: !was.open, answer: null, error: null }));
-    if (!open) scrollToElement(".repair");
-  };
-  return html`<p class="guide-ways">
-    <button aria-expanded=${open} @click=${toggle}>
-      ${open ? words.repairClose : words.repairStart}
-    </button>
-  </p>`;
+/** Open or close the editor. It replaces the run, so the focus must move. @param {Acts} acts @param {boolean} open */
+function setOpen(acts, open) {
+  change(acts, () => ({ open, answer: null, error: null }));
+  scrollTo({ top: 0 });
+  requestAnimationFrame(() => document.getElementById(open ? "guide-title" : "repair-start")?.focus());
+}
+
+/** @param {Acts} acts @param {SingleVariant} variant */
+export function repairButton(acts, variant) {
+  if (!repairable(variant)) return nothing;
+  return html`<button id="repair-start" class="primary" @click=${() => setOpen(acts, true)}>
+    ${words.repairStart}
+  </button>`;
 }
 
 /** @param {App} app @param {Acts} acts @param {SingleVariant} variant */
 export function repair(app, acts, variant) {
   const { repair: now } = app.learn;
-  if (!now.open || !repairable(variant)) return nothing;
   const source = now.sources[variant.name] ?? brokenSource(variant);
   const setting = isSetting(variant);
+  const intro = setting ? words.settingIntro : words.repairIntro;
   const canRun = canRunCode(app);
   // An edit invalidates the previous result.
   const put = (/** @type {string} */ text) =>
     change(acts, (was) => ({ sources: { ...was.sources, [variant.name]: text }, answer: null, error: null }));
   return html`
-    <section class="repair" aria-labelledby="repair-title">
-      <h3 id="repair-title">${words.repairTitle}</h3>
-      ${canRun ? html`<p class="small">${setting ? words.settingIntro : words.repairIntro}</p>` : html`<p class="reveal warn needs-pyodide">${prose(words.needsPyodide)}</p>`}
-      <label for="repair-source">${setting ? words.settingEditor : words.editor}</label>
+    <section class="repair" aria-label=${words.repairStart}>
+      <label class="visually-hidden" for="repair-source">${setting ? words.settingEditor : words.editor}</label>
       <textarea
         id="repair-source"
         class="editor"
-        rows=${Math.min(Math.max(source.split("\n").length + 1, setting ? 2 : 8), 26)}
         spellcheck="false"
         autocapitalize="off"
         autocomplete="off"
-        wrap="off"
         aria-describedby="repair-help"
         .value=${source}
         @input=${(/** @type {Event} */ event) => put(typed(event))}
         @keydown=${onKey}
         @blur=${() => (tabLeaves = false)}
       ></textarea>
-      <p id="repair-help" class="small muted">${words.editorHelp}</p>
       <p class="guide-ways">
         <button class="primary" ?disabled=${!canRun} aria-disabled=${now.running || !canRun} @click=${() => now.running || void run(acts, variant, source)}>${now.running ? words.running : words.run}</button>
         ${now.running ? html`<button @click=${() => stopping?.abort()}>${words.stopRepair}</button>` : nothing}
         <button @click=${() => put(brokenSource(variant))}>${words.reset}</button>
         <button @click=${() => put(correctSource(variant))}>${words.showCorrect}</button>
+        <button @click=${() => setOpen(acts, false)}>${words.repairClose}</button>
       </p>
+      ${canRun
+        ? html`<p id="repair-help" class="small muted">${intro} ${words.editorHelp}</p>`
+        : html`<p id="repair-help" class="reveal warn needs-pyodide">${prose(words.needsPyodide)}</p>`}
       <div role="status" aria-live="polite">
         ${now.running && now.progress !== "" ? html`<p class="small muted">${now.progress}</p>` : nothing}
         ${now.error === null ? nothing : html`<p class="reveal bad">${now.error}</p>`} ${now.answer === null ? nothing : answer(now.answer)}
@@ -115,17 +114,12 @@ function onKey(event) {
   editor.dispatchEvent(new Event("input", { bubbles: true }));
 }
 
-/**
- * Scroll to an element that appeared below a button, often outside the viewport.
- * The focus stays on the button for the next attempt.
- * @param {string} selector
- */
-function scrollToElement(selector) {
+/** Scroll to the result, which is below the editor on a phone. The focus stays on Run for the next attempt. */
+function showAnswer() {
   const behavior = matchMedia("(prefers-reduced-motion: reduce)").matches ? "auto" : "smooth";
-  requestAnimationFrame(() => document.querySelector(selector)?.scrollIntoView({ block: "nearest", behavior }));
+  const result = () => document.querySelector(".repair [role=status]");
+  requestAnimationFrame(() => result()?.scrollIntoView({ block: "nearest", behavior }));
 }
-
-const showAnswer = () => scrollToElement(".repair [role=status]");
 
 /** @param {Acts} acts @param {SingleVariant} variant @param {string} source */
 async function run(acts, variant, source) {
@@ -160,15 +154,17 @@ function storeResult(acts, variant, source, what) {
 
 /** Render the engine's result. @param {any} found */
 function answer(found) {
-  const { counterexample, model, seeds } = found;
+  const { counterexample, tests, model, seeds, evidence = [] } = found;
+  const steps = evidence.map((/** @type {string} */ step) => html`<li>${step}</li>`);
   return html`
     <div class="answer-card ${found.repaired ? "ok" : "violated"}">
       <h4>${words.answerTitle}: <span class=${found.repaired ? "good" : "bad"}>${found.repaired ? `✓ ${model?.complete === false ? words.repairedSoFar : words.repaired}` : `✗ ${words.notRepaired}`}</span></h4>
       <p>${found.sentence}</p>
+      ${steps.length === 0 ? nothing : html`<ol class="small repair-evidence">${steps}</ol>`}
       <dl class="checks">
         ${counterexample ? row(words.checks.counterexample, played(counterexample)) : nothing}
+        ${tests ? row(words.checks.tests, [words.checks.tested(tests.count, tests.passed), tests.passed]) : nothing}
         ${model ? row(model.complete === false ? words.checks.modelPart : words.checks.model, searched(model)) : nothing}
-        ${typeof found.can_choose === "boolean" ? row(words.checks.choose, [found.can_choose ? words.checks.chosen : words.checks.neverChosen, found.can_choose]) : nothing}
         ${seeds ? row(words.checks.seeds, seeds.found ? [words.checks.found(seeds.seed, seeds.found), false] : [words.checks.quiet(seeds.count), true]) : nothing}
       </dl>
     </div>
@@ -184,15 +180,14 @@ function row(name, [text, good]) {
 }
 
 /** @param {any} counterexample @returns {[string, boolean]} */
-function played({ violation, stopped }) {
-  if (violation) return [words.checks.still(violation.rule), false];
-  return [stopped ? words.checks.otherWay(stopped) : words.checks.gone, true];
+function played({ violation, story, count }) {
+  return violation ? [words.checks.violated(story, violation.rule), false] : [words.checks.gone(count), true];
 }
 
 /** @param {any} model @returns {[string, boolean]} */
 function searched({ bounds, distinct, complete, broken }) {
   const size = typeof bounds === "string" ? bounds : Object.entries(bounds ?? {}).map(([name, count]) => `${count} ${name.replace("_", " ")}`).join(", ");
   const found = broken.length === 0 ? words.checks.clean : words.checks.broken(broken);
-  const whole = complete === false ? `; ${words.checks.incomplete}` : "";
+  const whole = complete === false && broken.length === 0 ? `; ${words.checks.incomplete}` : "";
   return [`${words.checks.explored(size, distinct)}: ${found}${whole}`, broken.length === 0];
 }

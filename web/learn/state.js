@@ -1,4 +1,4 @@
-// The state of the tours, lessons and known bugs, and its transitions.
+// The state of the tours, lessons and broken variants, and its transitions.
 
 /** @import {App} from "../state.js" */
 /** @import {Scene} from "./scenes.js" */
@@ -31,6 +31,7 @@ import { lessonAfter, lessonOf, placeIndex, placesOf } from "./guides.js";
  * @property {{text: string, rule: string, insight: string}} filter of the list of variants
  * @property {string} variant the one that is open
  * @property {string} story of that variant: which of its stories is shown
+ * @property {"harm" | "cause"} aspect of that story: which of the two is explained
  * @property {Repair} repair
  */
 
@@ -47,6 +48,7 @@ export const LEARN_FIRST = {
   filter: { text: "", rule: "", insight: "" },
   variant: "",
   story: "",
+  aspect: "harm",
   repair: { open: false, sources: {}, running: false, progress: "", answer: null, error: null },
 };
 
@@ -160,6 +162,6 @@ export function followed(app, fields) {
   const variant = fields.get("variant");
   if (variant === null) return null;
   // The result of one variant's repair must not be shown for another.
-  const repair = { ...app.learn.repair, answer: null, error: null };
+  const repair = { ...app.learn.repair, open: false, answer: null, error: null };
   return learned(app, { page: "variant", variant, story: "", arrived: "", trouble: null, repair });
 }

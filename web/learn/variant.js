@@ -1,4 +1,4 @@
-// The page of one known bug: its diff, where it occurred, its runs and the
+// The page of one broken variant: its harm, its diff, where it occurred, its runs and the
 // evidence of the violation. It is shown beside the ring.
 
 /** @import {App} from "../state.js" */
@@ -9,11 +9,11 @@
 import { narrate } from "../log/narration.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { intoSandbox } from "./guide.js";
-import { facts, offered, openKnownBugs, openVariant } from "./list.js";
+import { facts, offered, openVariants, openVariant } from "./list.js";
 import { repair, repairButton } from "./repair.js";
 import { isShown } from "./scenes.js";
 import { guided, left } from "./state.js";
-import { storyOf, variantOf, violationAt } from "./variants.js";
+import { aspectShown, defaultStory, spotsOf, storyOf, variantOf } from "./variants.js";
 import { words } from "./words.js";
 
 /** @param {App} app @param {Acts} acts */
@@ -23,7 +23,7 @@ export function variantStage(app, acts) {
   return html`
     <section class="card stage variant-stage" aria-labelledby="guide-title">
       <div class="guide-head">
-        <button @click=${() => openKnownBugs(acts)}>← ${words.backToVariants}</button>
+        <button @click=${() => openVariants(acts)}>← ${words.backToVariants}</button>
         <h2 id="guide-title" tabindex="-1"><span class="guide-name">${variant?.name ?? name}</span></h2>
         <button class="guide-close" aria-label=${words.leave} title=${words.leaveTitle} @click=${() => acts.update(left)}>✕</button>
       </div>
@@ -39,11 +39,18 @@ export function variantStage(app, acts) {
 /** @param {App} app @param {Acts} acts @param {Variant} variant */
 function description(app, acts, variant) {
   const isMulti = variant.protocol === "multi";
+  const headline = html`<p class="variant-change">${variant.change}</p>`;
+  if (!isMulti && app.learn.repair.open) return html`${headline} ${repair(app, acts, variant)}`;
   return html`
-    <p class="variant-change">${variant.change}</p>
+    ${headline}
+    <p class="guide-ways">
+      ${aspectButton(app, acts, "harm")} ${aspectButton(app, acts, "cause")}
+      ${isMulti ? nothing : repairButton(acts, variant)}
+    </p>
+    ${explanation(app, variant)}
     <p class="small variant-facts">${facts(variant)}</p>
     <div class="variant-columns">
-      <div>${change(variant)} ${isMulti ? nothing : [repairButton(app, acts, variant), repair(app, acts, variant)]}</div>
+      <div>${change(variant)}</div>
       <div>
         ${isMulti ? html`<h3>${words.consequenceTitle}</h3><p class="small">${variant.consequence}</p>` : html`<h3>${words.seenIn} ${variant.seen_in}</h3>`}
         <p class="small">${variant.story}</p>
@@ -52,6 +59,32 @@ function description(app, acts, variant) {
       <div>${stories(app, acts, variant)} ${evidence(app, acts)} ${isMulti ? nothing : modelResults(variant)}</div>
     </div>
   `;
+}
+
+/** @param {App} app @param {Acts} acts @param {App["learn"]["aspect"]} aspect */
+function aspectButton(app, acts, aspect) {
+  return html`<button
+    data-aspect=${aspect}
+    aria-pressed=${app.learn.aspect === aspect}
+    ?disabled=${!isShown(app, storyOf(app) ?? "")}
+    @click=${() => acts.update((now) => aspectShown(now, aspect))}
+  >${words.aspects[aspect]}</button>`;
+}
+
+/** Describe the harm or the cause in the displayed run. @param {App} app @param {Variant} variant */
+function explanation(app, variant) {
+  if (!isShown(app, storyOf(app) ?? "")) return nothing;
+  const { aspect } = app.learn;
+  const described = storyOf(app) === defaultStory(variant.stories) ? words.described[variant.name] : undefined;
+  const spot = spotsOf(app)[aspect];
+  const text = described?.[aspect] ?? spot?.text ?? (aspect === "harm" ? words.noHarmYet : variant.change);
+  return html`<p class="variant-aspect" aria-live="polite" data-at=${spot?.at ?? nothing}>${asSentence(text)}</p>`;
+}
+
+/** Turn the checker's text into a sentence without event IDs, which the evidence lists. @param {string} text */
+function asSentence(text) {
+  const plain = text.replaceAll(/ \(n\d+\/\d[^)]*\)/g, "").replace(/\.?$/, ".");
+  return plain.replace(/^[a-z](?!\d)/, (letter) => letter.toUpperCase());
 }
 
 /** @param {Acts} acts @param {string} lesson its ID */
@@ -116,9 +149,8 @@ function stories(app, acts, variant) {
     <p class="guide-ways">
       ${shown === null || !isShown(app, shown)
         ? nothing
-        : html`<button @click=${() => acts.go(0)}>${words.atStart}</button>
-            <button @click=${() => acts.go(violationAt(app))}>${variant.breaks === "liveness" ? words.atEnd : words.atViolation}</button>`}
-      <button class="primary" data-learn="sandbox" ?disabled=${shown !== null && app.stories === null} @click=${() => void intoSandbox(acts, recipeOf(app, variant, shown))}>${words.forkIt}</button>
+        : html`<button @click=${() => acts.go(0)}>${words.atStart}</button>`}
+      <button data-learn="sandbox" ?disabled=${shown !== null && app.stories === null} @click=${() => void intoSandbox(acts, recipeOf(app, variant, shown))}>${words.forkIt}</button>
     </p>
   `;
 }

@@ -2,7 +2,8 @@
 
 /** @import {App} from "../state.js" */
 
-import { find } from "./moments.js";
+import { harmAndCause, placeOf } from "./harm.js";
+import { learned } from "./state.js";
 
 /** @typedef {["same" | "add" | "del", string]} DiffRow */
 /** @typedef {{nodes: number, proposing: number, values: number, ballots: number, crashes: number, disk_faults: number}} Bounds */
@@ -48,27 +49,33 @@ export function variantOf(app) {
 export function storyOf(app) {
   const { story } = app.learn;
   const stories = variantOf(app)?.stories ?? [];
-  return stories.includes(story) ? story : (best(stories) ?? null);
+  return stories.includes(story) ? story : (defaultStory(stories) ?? null);
 }
 
 /**
- * Pick the default story. A step-by-step story continues until two values are chosen. A shortest
- * counterexample may end before any acceptor has a ballot, which leaves the ring empty.
+ * Pick the default story, which shows the harm. A shortest counterexample usually ends at the cause.
  * @param {string[]} stories
  */
-function best(stories) {
-  return stories.find((name) => name.endsWith("-by-hand")) ?? stories.find((name) => name.endsWith("-shortest")) ?? stories[0];
+export function defaultStory(stories) {
+  const complete = stories.filter((name) => !name.endsWith("-shortest"));
+  return complete.find((name) => name.endsWith("-by-hand")) ?? complete[0] ?? stories[0];
+}
+
+/** Return the harm and the cause in the open variant's story, which must be shown. @param {App} app */
+export function spotsOf(app) {
+  return app.timeline === null ? {} : harmAndCause(app.timeline, storyOf(app) ?? "");
 }
 
 /**
- * Return the position of the first violation, or of the last event if there is none. If the
- * violation starts a broadcast, the stage goes to its last message, so that the ring shows it.
- * @param {App} app
+ * Show the harm or the cause in the open variant's story. If it has no event, go to the other one's.
+ * @param {App} app @param {App["learn"]["aspect"]} aspect @returns {App}
  */
-export function violationAt({ timeline, details }) {
-  if (timeline === null) return 0;
-  const at = find(timeline, { point: "violation", only: details });
-  return at < 0 ? timeline.length - 1 : at;
+export function aspectShown(app, aspect) {
+  const spots = spotsOf(app);
+  const spot = spots[aspect] ?? spots.harm ?? spots.cause;
+  const isExact = app.details || aspect === "harm";
+  const place = app.timeline === null || spot === undefined ? {} : placeOf(app.timeline, spot, isExact);
+  return learned({ ...app, ...place, instance: 0, proof: -1, playing: false }, { aspect });
 }
 
 /**

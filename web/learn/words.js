@@ -1,5 +1,5 @@
 // The texts around the tour and the lessons. Their captions are in tour_words.js
-// and lesson_words.js, and the texts of the known bugs are in variant_words.js.
+// and lesson_words.js, and the texts of the broken variants are in variant_words.js.
 
 import { words as base } from "../words.js";
 import { challenges } from "./challenge/words.js";

@@ -3,6 +3,7 @@
 /** @import {Branch} from "./state.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 
+import { harmAndCause } from "../learn/harm.js";
 import { restOf } from "../log/timeline.js";
 import { eventCount, kindAt, violationsOf } from "./positions.js";
 
@@ -13,7 +14,8 @@ const SEEN_WITHIN = 60;
 /** Return the event at which a run opens if the link names none. @param {Branch} branch */
 export function firstMoment(branch) {
   const { timeline, recipe } = branch;
-  const [violation] = violationsOf(timeline);
+  const harm = recipe.scenario === null ? undefined : harmAndCause(timeline).harm;
+  const violation = harm?.at ?? violationsOf(timeline)[0];
   if (violation !== undefined) return violation;
   // A scenario opens at its start, and any other run at its end.
   if (recipe.scenario !== null) return 0;

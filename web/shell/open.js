@@ -6,6 +6,7 @@
 /** @import {Catalogue} from "../log/types.d.ts" */
 /** @import {Store} from "./store.js" */
 
+import { describedHarm } from "../learn/harm.js";
 import { COMPANIONS, LogError, MERGED } from "../log/files.js";
 import { MEMORY_BYTES, openAt, openDropped } from "../log/open.js";
 import { droppedFiles, folderOf, getJson, named } from "../log/source.js";
@@ -58,6 +59,9 @@ export function makeOpener({ get, update }, catalogue) {
     update((now) => ({ ...now, playing: false, sheet: kept(now), busy: words.loading(what), progress: 0, trouble: null }));
     try {
       const loaded = await load();
+      if (kind === "story" && (moment?.at ?? moment?.slot ?? moment?.instance) === undefined) {
+        moment = { at: describedHarm(loaded.timeline, loaded.name) };
+      }
       const slot = await loaded.timeline.multi?.run.locate(moment ?? {});
       const read = slot === undefined ? loaded : { ...loaded, timeline: slot.timeline, notice: slot.notice ?? loaded.notice };
       // A newer request has superseded this one.

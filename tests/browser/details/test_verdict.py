@@ -54,7 +54,7 @@ class TestVerdict:
 
     def test_the_expected_behaviour_is_stated_by_the_rule_alone(self, shared: Page) -> None:
         """n3 logs that it must propose the lower report, which the headline must not repeat."""
-        page = reopened(shared, "#story=broken--lowest-report-by-hand")
+        page = reopened(shared, "#story=broken--lowest-report-by-hand&at=n3/1/24")
         violations = page.locator(".violations > li")
         expect(violations).to_have_count(1)
         expect(violations).to_contain_text("the highest-ballot value in the Promises")

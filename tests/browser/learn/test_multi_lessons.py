@@ -1,4 +1,4 @@
-"""The Multi-Paxos lessons, stories and known bugs in a browser."""
+"""The Multi-Paxos lessons, stories and broken variants in a browser."""
 
 import re
 

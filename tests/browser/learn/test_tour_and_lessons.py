@@ -471,7 +471,7 @@ def test_the_learn_tab_lists_the_tour_lessons_and_variants(
     contents.locator('[data-lesson="schemes"]').click()
     expect_lesson(page, "schemes")
     page.keyboard.press("Escape")
-    contents.get_by_role("button", name="See the known bugs").click()
+    contents.get_by_role("button", name="See the broken variants").click()
     expect(stage(page)).to_contain_text(f"{len(VARIANTS) + len(MULTI_VARIANTS)} variants")
 
 

@@ -1,4 +1,4 @@
-"""The known bugs and the repair exercise, in a browser."""
+"""The broken variants and the repair exercise, in a browser."""
 
 import contextlib
 import json
@@ -41,7 +41,6 @@ def repairing(page: Page, name: str = "promise-omits-accepted") -> Page:
     expect(stage(page).locator(".guide-name")).to_have_text(name)
     if page.locator("#repair-source").count() == 0:
         stage(page).get_by_role("button", name="Fix the bug").click()
-        # The editor scrolls into view by itself.
         expect(page.locator("#repair-source")).to_be_in_viewport()
     stage(page).get_by_role("button", name="Reset").click()
     return page
@@ -78,6 +77,8 @@ def test_a_variant_shows_its_change_at_the_violation(wide: Page) -> None:
         expect(rows.locator(".visually-hidden").first).to_have_text(f"{word}:")
     expect(stage(page)).to_contain_text("Violates R2 (honest promise)")
     expect(stage(page)).to_contain_text(f"Shortest counterexample: {variant['steps']} steps")
+    stage(page).get_by_role("button", name="Shortest counterexample").click()
+    expect(page.locator(".variant-aspect")).to_contain_text("ends before")
     expect(page.locator("#now-title")).to_contain_text("Violation")
     proof = stage(page).locator(".violations").locator(".link")
     expect(proof.first).to_contain_text("n2 has written to disk")
@@ -85,7 +86,7 @@ def test_a_variant_shows_its_change_at_the_violation(wide: Page) -> None:
     expect(page.locator(".sentence")).to_contain_text("n2 has written to disk")
     stage(page).get_by_role("button", name="Go to the start").click()
     at_event(page, 0)
-    stage(page).get_by_role("button", name="Go to the violation").click()
+    stage(page).locator("[data-aspect=cause]").click()
     expect(page.locator("#now-title")).to_contain_text("Violation")
     stage(page).get_by_role("button", name="Full scenario").click()
     expect(page.locator("#now-title")).to_contain_text("of 185")
@@ -106,6 +107,7 @@ def test_number_reused_shows_its_diff_and_the_reused_ballot(visit: Callable[...,
     page = visit("#variant=number-reused", details=False, **VISIT)
     expect(stage(page).locator(".diff-row.del code")).to_have_text("return stored")
     expect(stage(page).locator(".diff-note")).to_contain_text("recover() at each restart")
+    stage(page).locator("[data-aspect=cause]").click()
     for name in ("n2", "n3"):
         expect(page.locator(f"#ring .node[aria-label^={name}]")).to_contain_text("1.n1")
     expect(page.locator("#ring")).to_contain_text("Prepare(1.n1)")
@@ -116,19 +118,24 @@ def test_number_reused_shows_its_diff_and_the_reused_ballot(visit: Callable[...,
 def test_a_reused_ballot_counts_only_promises_since_the_restart(visit: Callable[..., Page]) -> None:
     """The Promises that n1 received for 1.n1 before its crash are lost with its memory."""
     page = visit("#variant=number-reused", details=False, **VISIT)
+    stage(page).locator("[data-aspect=cause]").click()
     proposer = page.locator("#ring .node[aria-label^=n1]")
     expect(proposer).to_have_attribute("aria-label", re.compile(r"Promises for 1\.n1: 0 received"))
     page.evaluate("location.hash = '#story=broken--number-reused-by-hand&at=n1/2/13'")
     expect(proposer).to_have_attribute("aria-label", re.compile(r"Promises for 1\.n1: 1 received"))
 
 
-def test_variant_without_a_story_shows_no_unrelated_run(wide: Page) -> None:
-    """The previous run would seem to demonstrate this bug."""
-    page = go(wide, "#variant=number-reused")
-    expect(page.locator("#ring")).to_be_visible()
-    page.evaluate("location.hash = '#variant=stale-nack'")
-    expect(stage(page)).to_contain_text("This bug has no recorded run.")
-    expect(page.locator("#ring")).to_have_count(0)
+@pytest.mark.parametrize("size", [(1366, 650), (390, 664)])
+def test_editor_and_run_need_no_scrolling(visit: Callable[..., Page], size) -> None:
+    viewport = {"width": size[0], "height": size[1]}
+    page = visit("#variant=skips-phase-1", details=False, **{**VISIT, "viewport": viewport})
+    expect(page.locator("#ring .result-broken")).to_be_visible()
+    expect(page.locator("#repair-start")).to_be_in_viewport(ratio=1)
+    page.locator("#repair-start").click()
+    expect(stage(page).get_by_role("button", name="Run", exact=True)).to_be_in_viewport(ratio=1)
+    assert page.locator("#repair-source").evaluate("one => one.scrollWidth <= one.clientWidth")
+    stage(page).get_by_role("button", name="Close the editor").click()
+    expect(page.locator("#ring .result-broken")).to_be_visible()
 
 
 def test_repair_on_the_server_engine_says_how_to_get_pyodide(visit: Callable[..., Page]) -> None:
@@ -141,20 +148,67 @@ def test_repair_on_the_server_engine_says_how_to_get_pyodide(visit: Callable[...
     stage(page).get_by_role("button", name="Fix the bug").click()
     expect(stage(page).locator(".needs-pyodide code")).to_have_text("make pyodide")
     expect(stage(page).get_by_role("button", name="Run", exact=True)).to_be_disabled()
+    stage(page).get_by_role("button", name="Close the editor").click()
     stage(page).get_by_role("button", name="Open in the sandbox").click()
     expect(page).to_have_url(re.compile("#sandbox="))
+    expect(page.locator("#ring .result-broken")).to_be_visible()
     expect(page.locator(".run-bar")).to_contain_text("number-reused")
 
 
-def test_every_variant_can_be_opened(wide: Page) -> None:
-    page = go(wide, "#variants")
-    for variant in variants_json()["variants"][:: 1 if THOROUGH else 4]:
-        page.evaluate(f"location.hash = '#variant={variant['name']}'")
-        expect(stage(page).locator(".guide-name")).to_have_text(variant["name"])
+NOT_TWO_CHOSEN = {
+    "n1 replied to its client": "answer-when-promised unknown-as-failed",
+    "n2 replied to its client": "own-value-told",
+    "but the chosen value is": "small-quorum accepted-counted-twice across-ballots applied-slot-reused",
+    "learned apple, and n4 pear": "half-quorum",
+    "Stale read": "leader-reads-alone",
+    "Write applied twice": "no-sessions snapshot-without-sessions",
+    "Lost write": "commit-any-ballot",
+    "the lock": "expire-ignores-renewal expire-without-log",
+    "skipped the change": "watch-skips-gap",
+}
+"""The unsafe variants whose harm is not two chosen values, by a phrase that describes it."""
+HARMS = {name: phrase for phrase, names in NOT_TWO_CHOSEN.items() for name in names.split()}
+
+
+def test_every_variant_opens_on_its_harm_with_the_cause_in_view(visit: Callable[..., Page]) -> None:
+    page = visit(
+        "#variants", details=False, **{**VISIT, "viewport": {"width": 1366, "height": 650}}
+    )
+    sentence, cause = page.locator(".variant-aspect"), page.locator("[data-aspect=cause]")
+    for variant in ALL_VARIANTS:
+        name = variant["name"]
+        page.evaluate(f"location.hash = '#variant={name}'")
+        expect(stage(page).locator(".guide-name")).to_have_text(name)
+        expect(page.locator("[data-aspect=harm][aria-pressed=true]")).to_be_enabled()
         expect(stage(page).locator(".diff-row")).to_have_count(len(variant["diff"]))
-        expect(stage(page).get_by_role("button", name="Fix the bug")).to_be_visible()
-        if variant["stories"]:
-            expect(stage(page).get_by_role("button", name="Go to the start")).to_be_visible()
+        if name in HARMS:
+            expect(sentence).to_contain_text(HARMS[name])
+        elif variant["breaks"] != "liveness":
+            expect(page.locator("#ring .result-broken"), name).to_be_visible()
+        expect(sentence, name).to_have_attribute("data-at", re.compile(r"\d"))
+        expect(sentence, name).to_be_in_viewport(ratio=0.9)
+        harm = sentence.inner_text()
+        cause.click()
+        expect(sentence).not_to_have_text(harm)
+        expect(sentence).not_to_have_text(variant["change"])
+        # A wrong reply to a client can be its own cause.
+        if variant["breaks"] not in {"R7", "L3", "L6"} or name.startswith("expire"):
+            expect(sentence, name).to_have_attribute("data-at", re.compile(r"\d"))
+
+
+@pytest.mark.parametrize(
+    ("story", "result"),
+    [
+        ("broken--stale-promises-by-hand", "agreement is violated"),
+        ("broken--answer-when-promised", "pear"),
+        ("broken-multi--expire-ignores-renewal", "account=B"),
+    ],
+)
+def test_link_to_a_broken_story_opens_on_its_harm(
+    visit: Callable[..., Page], story, result
+) -> None:
+    page = visit(f"#story={story}", details=False, **VISIT)
+    expect(page.locator("#ring .results")).to_contain_text(result)
 
 
 def test_editor_indents_on_tab_and_is_no_keyboard_trap(wide: Page) -> None:
@@ -283,6 +337,8 @@ def test_result_is_discarded_if_the_source_or_variant_changed(
         page.evaluate("location.hash = '#variants'")
         stage(page).locator(".variant-list button").filter(has_text="number-shared").click()
         expect(stage(page).locator(".guide-name")).to_have_text("number-shared")
+    if meanwhile in {"a link", "the list"}:
+        page.locator("#repair-start").click()
     model = {"bounds": "3 nodes", "distinct": 1, "complete": True, "broken": []}
     found = {"repaired": True, "sentence": "This was found.", "model": model}
     page.evaluate("found => window.answerNow(found)", found)
@@ -291,6 +347,7 @@ def test_result_is_discarded_if_the_source_or_variant_changed(
         expect(answer).to_contain_text("This was found.")
         page.evaluate("location.hash = '#variant=number-reused'")
         expect(stage(page).locator(".guide-name")).to_have_text("number-reused")
+        page.locator("#repair-start").click()
     expect(answer).to_be_empty()
 
 
@@ -359,7 +416,7 @@ def test_a_correct_repair_is_accepted(engine: Page) -> None:
         ),
     )
     expect(answer.locator("h4")).to_contain_text("✓ Fixed")
-    expect(answer).to_contain_text("replays without a violation")
+    expect(answer).to_contain_text("recorded runs")
     expect(answer).to_contain_text("): no violation")
 
 
@@ -400,6 +457,7 @@ def test_wrong_repair_is_rejected(python: Page) -> None:
     answer = repaired(python, lambda text: text.replace("None)", "None and self.accepted)"))
     expect(answer.locator("h4")).to_contain_text("✗ Not fixed")
     expect(answer).to_contain_text("still violates R2")
+    expect(answer.locator(".repair-evidence li").first).to_be_visible()
 
 
 def test_refusing_everything_is_no_repair(python: Page) -> None:
@@ -409,7 +467,7 @@ def test_refusing_everything_is_no_repair(python: Page) -> None:
         lambda text: text.replace("if message.ballot < self.promised:", "if True:"),
     )
     expect(answer.locator("h4")).to_contain_text("✗ Not fixed")
-    expect(answer).to_contain_text("rejecting every message is safe, but makes no progress")
+    expect(answer).to_contain_text("to a healthy cluster")
 
 
 def test_syntax_error_is_reported_with_its_line(python: Page) -> None:

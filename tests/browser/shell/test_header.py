@@ -16,7 +16,7 @@ from tests.support.web.page import (
 from tests.support.web.server import recorded, serving, write_run
 from tests.support.web.stage import CALM, SIZES, sizes
 
-SECTIONS = ["Tour", "Lessons", "Sandbox", "Live cluster", "Runs", "Known bugs"]
+SECTIONS = ["Tour", "Lessons", "Sandbox", "Live cluster", "Runs", "Broken variants"]
 
 
 @pytest.fixture(scope="module")
@@ -49,7 +49,7 @@ def test_each_section_opens_with_one_click_and_is_marked(visit: Visit) -> None:
         "Tour": ".guide",
         "Live cluster": "main.mode-live",
         "Runs": ".chooser",
-        "Known bugs": ".variant-list",
+        "Broken variants": ".variant-list",
         "Lessons": ".contents-list, .lesson-list",
         "Sandbox": "main.mode-sandbox",
     }
@@ -64,7 +64,7 @@ def test_a_link_marks_its_section(visit: Visit) -> None:
     page = visit("#story=basic", **CALM)
     for link, name in {
         "#exhibit=binding": "Lessons",
-        "#variant=number-reused": "Known bugs",
+        "#variant=number-reused": "Broken variants",
         "#story=partition": "Runs",
     }.items():
         page.evaluate("link => { location.hash = link; }", link)

@@ -77,7 +77,7 @@ def test_details_show_the_same_moment_and_stay_open_after_a_reload(visit: Visit)
 
 
 def test_the_stage_opens_at_a_violation_and_numbers_its_evidence(visit: Visit) -> None:
-    page = visit("#story=tour--ignore-accepted", **CALM)
+    page = visit("#story=broken--ignore-accepted-shortest", **CALM)
     expect(page.locator(".verdict-sign")).to_have_text("Safety violated")
     expect(say(page)).to_contain_text("its Promises do not justify")
     for _ in range(2):

@@ -1,5 +1,5 @@
 // Where a Multi-Paxos lesson shows the grid and the clients' operations. A question, or the page of a
-// known bug, fills the column beside the ring, so the grid goes below the ring instead. A phone has
+// broken variant, fills the column beside the ring, so the grid goes below the ring instead. A phone has
 // one column, in which the grid follows the text.
 
 /** @import {App} from "../../state.js" */
