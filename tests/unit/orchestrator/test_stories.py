@@ -169,10 +169,9 @@ class TestVariants:
                 shown = stories[name]
                 assert shown["variant"] == one["name"] or one["settings"], (one["name"], name)
 
-    def test_all_variants_but_one_have_a_story(self) -> None:
-        """Acting on a stale Nack shows only with rare seeds."""
+    def test_every_variant_has_a_story(self) -> None:
         without = [one["name"] for one in variants_json()["variants"] if not one["stories"]]
-        assert without == ["stale-nack"]
+        assert without == []
 
 
 def test_story_checked_again_gets_the_same_verdict() -> None:
