@@ -230,7 +230,7 @@ RIGHT_ANSWERS = {
     "log.5": "It forwards the write to n1",
     "gaps.2": "No, it must wait for slot 2",
     "gaps.4": "A value that changes nothing",
-    "gaps.7": "The no-op",
+    "gaps.7": "It is never applied",
     "reads.3": "apple",
     "reads.5": "It waits",
     "lock.5": "It sets the balance to 110",
