@@ -385,12 +385,12 @@ except {error}:
     return open_storage(*arguments)"""
 
 
-for variants, function in (
-    ("disk-reformatted promises-copied", "open_or_format"),
+for variant, function in (
+    ("disk-reformatted", "open_or_format"),
     ("corrupt-skipped", "open_leaving_out"),
 ):
     add(
-        variants,
+        variant,
         f"def {function}(*arguments)",
         {"reads again": _open("StorageError", "pass")},
         {
@@ -400,6 +400,14 @@ for variants, function in (
             "always formats": "format_again(*arguments)\nreturn open_storage(*arguments)",
         },
     )
+
+# This exercise has a second function to fix.
+COPIES_NOTHING = "def copy_promises(storage, recovered, peers):\n    return recovered\n"
+OPENING = FIXES["disk-reformatted"]
+FIXES["promises-copied"] = Fixes(
+    {name: source + COPIES_NOTHING for name, source in OPENING.correct.items()},
+    OPENING.wrong | {"only stops copying": COPIES_NOTHING},
+)
 
 REWRITE = """\
 held = self._files.read(self._name)
