@@ -94,7 +94,7 @@ function panel(app, bug, act) {
           ? html`<button class="algorithm-python algorithm-all" aria-haspopup="dialog" @click=${() => act.show("all")}>${words.allRules}</button>
               ${app.timeline?.multi
                 ? nothing
-                : html`<button class="algorithm-python" aria-haspopup="dialog" @click=${() => act.show(current?.rule ?? bug?.rules[0] ?? RULES[0])}>${words.showPython}</button>`}`
+                : html`<button class="algorithm-python" aria-haspopup="dialog" @click=${() => act.show(bug?.rules[0] ?? current?.rule ?? RULES[0])}>${words.showPython}</button>`}`
           : nothing}
       </div>
       ${open
