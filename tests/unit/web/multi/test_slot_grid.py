@@ -65,6 +65,17 @@ def test_a_slot_behind_a_gap_is_learned_but_not_applied():
     assert (before["n1"]["leads"], after["n1"]["leads"]) == ("1.n1", None)
 
 
+def test_only_a_cas_whose_comparison_fails_is_marked():
+    cluster = steady(["plum"])
+    for expected in ("apple", "plum", "plum"):
+        cluster.request(1, "cas", "fruit", "pear", compare="value", expected=expected)
+        cluster.flush()
+    [grid] = ask("grids", cluster.lines)
+    failed = {"count": 1, "isAll": True}
+    for cells in (grid["chosen"], grid["n1"]["cells"]):
+        assert [cell.get("failures") for cell in cells] == [None, failed, None, failed]
+
+
 def test_a_slot_that_was_chosen_before_the_log_starts_is_no_gap():
     lines = steady(["plum", "pear"]).lines
     started = [line for line in lines if line["event"] == "node_started"]
