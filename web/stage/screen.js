@@ -2,7 +2,7 @@
 // rules scroll in the space that is left. In full screen nobody can scroll, so the panel shows only
 // the current rule, and the text shrinks as well.
 
-import { limitHeight, mainRule, scrollToMainRule } from "../algorithm/scroll.js";
+import { limitHeight, mainRule, scrollToMainRule, showsVariant } from "../algorithm/scroll.js";
 
 /** The screen size that the full-screen styles are written for. */
 const [WIDTH_PX, HEIGHT_PX] = [1920, 1080];
@@ -54,9 +54,8 @@ function fitWindow(column, rules) {
   if (rules === null) return hasGrid ? fitGrid(column) : undefined;
   const { scrollTop } = rules;
   const mainRulePx = Math.max(mainRule(rules)?.offsetHeight ?? 0, MIN_RULES_PX);
-  // The page of a broken variant is made to scroll, and the changed rule is its subject.
-  const isVariant = document.body.dataset.learn === "sheet";
-  const minPx = isVariant ? Math.min(mainRulePx, column.clientHeight / 4) : MIN_RULES_PX;
+  // The page of a broken variant is made to scroll, so it leaves more room.
+  const minPx = showsVariant() ? Math.min(mainRulePx, column.clientHeight / 4) : MIN_RULES_PX;
   if (hasGrid) {
     // The grid's rows make room for the current rule, but not for the others.
     limitHeight(rules, mainRulePx);

@@ -43,8 +43,6 @@ def test_every_step_and_answer_is_in_view_with_the_current_rule(visit: Visit, an
         if answer_count > 0:
             page.locator(".guess").nth(answer).click()
             awaited(page, "document.querySelector('.reveal strong')")
-            # A term below the pointer would open its tooltip over the text.
-            page.mouse.move(0, 0)
             hidden += hidden_at(page, key)
     assert not hidden, "\n".join(hidden)
 
@@ -64,3 +62,11 @@ def test_the_rules_that_do_not_fit_can_be_scrolled_into_view(visit: Visit) -> No
     page.keyboard.press("]")
     settled(page)
     expect(rules.first).to_be_in_viewport(ratio=0.95)
+
+
+def test_the_page_of_a_variant_shows_the_clause_that_it_contradicts(visit: Visit) -> None:
+    page = visit("#variant=ignore-accepted")
+    ready(page)
+    page.keyboard.press("End")
+    expect(page.locator(".algorithm-rules .active:not(.changed)")).to_have_count(1)
+    expect(page.locator(".algorithm-rules .algorithm-clause")).to_be_in_viewport(ratio=0.95)

@@ -20,7 +20,9 @@ OUT_OF_VIEW = """() => {
     return [...document.querySelectorAll(`${parts}, .algorithm-rules .active p:first-child`)]
         .filter(one => {
             const { left, width, top, bottom } = one.getBoundingClientRect();
-            const isSeen = y => one.contains(document.elementFromPoint(left + width / 2, y));
+            // A term that ends up below the pointer opens its tooltip.
+            const isSeen = y => one.contains(document.elementsFromPoint(left + width / 2, y)
+                .find(hit => hit.closest(".term-tip") === null) ?? null);
             return !isSeen(top + 2) || !isSeen(bottom - 2);
         })
         .map(one => `${location.hash}: ${one.innerText.slice(0, 40)}`);
