@@ -121,6 +121,7 @@ const pageActs = {
   stage: (app) => (app.mode === "live" ? live.stage(app) : app.mode === "sandbox" ? sandbox.stage(app) : ""),
   /** A usage hint for the current mode, if it needs one. */
   hint: sandbox.hint,
+  challenge: sandbox.challenge,
   /** @param {App} app */
   branches: (app) => (app.mode === "sandbox" ? sandbox.branches(app) : ""),
 };

@@ -10,6 +10,7 @@ import { COMMAND_FIRST } from "./command/state.js";
 import { COMPARE_FIRST } from "./compare/state.js";
 import { FIND_FIRST } from "./find/state.js";
 import { harmAndCause } from "./learn/harm.js";
+import { shownChallenge } from "./learn/challenges.js";
 import { LEARN_FIRST } from "./learn/state.js";
 import { LIVE_FIRST } from "./live/state.js";
 import { SANDBOX_FIRST } from "./sandbox/state.js";
@@ -49,6 +50,7 @@ export const FIRST = {
   // Progress of the first screen: "fresh" until the user steps through the run, then "touched", and
   // "closed" once the welcome card is closed. Null for a run that was opened any other way.
   /** @type {"fresh" | "touched" | "closed" | null} */ welcome: null,
+  hasOpenedRun: false, // whether the user opened the recorded run, rather than the first screen or a guide
   /** @type {string | null} */ toast: null, // brief feedback on the last action
   /** @type {RunEntry[] | null} */ runs: null, // null until the server has answered, or if there is no server
   /** @type {StoryEntry[] | null} */ stories: null,
@@ -157,6 +159,7 @@ export function opened(app, { timeline, name, source, notice, meta, recipe = nul
     future: app.future || app.welcome !== null,
     peeked: false,
     welcome: null,
+    hasOpenedRun: tabOf(mode) === "replay" ? app.learn.page === null : app.hasOpenedRun,
   };
   return followed(refitted(shown));
 }
@@ -204,6 +207,8 @@ export function slotExit({ timeline, cursor, staysInSlot }) {
 
 /** Jump to an event, but stop at the first violation on the way. @param {App} app @param {number} to @returns {App} */
 export function rushed(app, to) {
+  // A challenge's goal, such as two chosen values, often comes after the first violation.
+  if (isStaged(app) && shownChallenge(app)?.guide) return moved(app, to);
   const wrong = app.timeline === null ? Infinity : violationAfter(app.timeline, app.cursor, app.instance);
   return wrong <= to ? { ...moved(app, wrong), playing: false, panel: panelOfWrong(app) } : moved(app, to);
 }

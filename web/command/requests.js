@@ -25,8 +25,8 @@ const SHOWN_CHARS = 24;
 /** Return what an input holds: the user's text, or else what a challenge asks for. Any other write gets the next number. @param {App} app @param {string} name */
 function inputValue(app, name) {
   const { command, recipe } = app;
-  const { key = FIRST_KEY, value } = shownChallenge(app)?.inputs ?? {};
-  if (name !== "value") return command.fields[name] ?? (name === "key" ? key : "");
+  const { key = FIRST_KEY, value, expected = "" } = shownChallenge(app)?.inputs ?? {};
+  if (name !== "value") return command.fields[name] ?? (name === "key" ? key : expected);
   /** @type {{value: string}[]} */
   const writes = (recipe?.commands ?? []).flatMap((/** @type {{do: Step}} */ one) => one.do.put ?? one.do.cas ?? []);
   const asked = writes.some((write) => write.value === value) ? undefined : value;

@@ -6,6 +6,8 @@
 /** @import {Step} from "./state.js" */
 /** @import {CommandActs, World} from "./steps.js" */
 
+import { shownChallenge } from "../learn/challenges.js";
+import { releaseSteps } from "../sandbox/held.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { asking, reply } from "./panel.js";
 import { REQUESTS, requestInputs, requestStep } from "./requests.js";
@@ -21,10 +23,11 @@ const NODE_TOOLS = {
   propose: (node, isDown, app) => (isDown ? null : proposeStep(node, nextValue(app))),
   put: (node, isDown, app) => (isDown ? null : requestStep("put", node, app)),
   get: (node, isDown, app) => (isDown ? null : requestStep("get", node, app)),
+  cas: (node, isDown, app) => (isDown ? null : requestStep("cas", node, app)),
   kill: (node, isDown) => (isDown ? null : { kill: node }),
   start: (node, isDown) => (isDown ? { start: node } : null),
 };
-const TOOLS = [...Object.keys(NODE_TOOLS), "partition"];
+const TOOLS = [...Object.keys(NODE_TOOLS), "release", "partition"];
 /** The buttons that act at once, and their steps. @type {Record<string, Step>} */
 const AT_ONCE = { heal: { heal: "all" }, by_hand: { by_hand: true }, automatic: { automatic: true } };
 
@@ -41,7 +44,7 @@ const openTool = ({ command, node }) => TOOLS.find((tool) => node === null && fo
  */
 export function applyTool(app, state, world, act, node) {
   const tool = openTool(app);
-  if (tool === undefined || !world.members.includes(node)) return false;
+  if (tool === undefined || tool === "release" || !world.members.includes(node)) return false;
   if (tool === "partition") {
     act.mark(node);
     return true;
@@ -57,10 +60,10 @@ export function applyTool(app, state, world, act, node) {
  * @param {unknown} status shown instead of the hint while no tool is open
  */
 export function toolbar(app, state, world, act, status) {
-  const tools = TOOLS.filter(world.knows);
+  const tools = TOOLS.filter((tool) => world.knows(tool) && isNeeded(tool, app, world));
   const open = openTool(app);
   const isDown = (/** @type {string} */ node) => state.nodes[node]?.status === "down";
-  const isUsable = (/** @type {string} */ tool) => tool === "partition" || tool in REQUESTS || world.members.some((node) => NODE_TOOLS[tool](node, isDown(node), app) !== null);
+  const isUsable = (/** @type {string} */ tool) => !(tool in NODE_TOOLS) || tool in REQUESTS || world.members.some((node) => NODE_TOOLS[tool](node, isDown(node), app) !== null);
   // Only Multi-Paxos can return to automatic delivery, so only its toolbar has the switch.
   const switches = world.protocol === "multi" ? ["by_hand", "automatic"].filter(world.knows) : [];
   const canHeal = state.cuts.length > 0 || world.faults.length > 0;
@@ -73,6 +76,7 @@ export function toolbar(app, state, world, act, status) {
   function secondRow() {
     if (app.command.asking !== null && app.node === null) return asking(app, world, act);
     if (open === "partition") return sidePicker(app, world, act);
+    if (open === "release") return heldPicker(app, world, act);
     if (open !== undefined) return nodePicker(app, world, act, open, isDown);
     const latest = reply(app);
     if (status === nothing && latest === nothing) return html`<p class="muted" data-hint=${world.knows("partition") ? "drag" : "click"}>${world.knows("partition") ? texts.dragHint : texts.clickHint}</p>`;
@@ -87,6 +91,25 @@ export function toolbar(app, state, world, act, status) {
     </div>
     <div class="toolbar-row">${secondRow()}</div>
   `;
+}
+
+/** Most runs need neither Release nor CAS. @param {string} tool @param {App} app @param {World} world */
+function isNeeded(tool, app, world) {
+  if (tool === "release") return app.mode === "sandbox" && world.faults.some(({ held }) => held);
+  return tool !== "cas" || (shownChallenge(app)?.solution.some((step) => tool in step) ?? false);
+}
+
+/** @param {App} app @param {World} world @param {CommandActs} act */
+function heldPicker(app, world, act) {
+  const steps = releaseSteps(app);
+  const button = (/** @type {Step} */ step) => html`<button
+    data-held="${step.release.from[0]} ${step.release.kinds[0]}"
+    @click=${() => finish("release", step, world, act)}
+  >${texts.heldGroup(step.release)}</button>`;
+  return html`<div class="tool-nodes" role="group" aria-labelledby="tool-prompt">
+    <span id="tool-prompt">${steps.length === 0 ? texts.nothingHeld : texts.toolPrompts.release}</span>
+    ${steps.map(button)}
+  </div>`;
 }
 
 /** Give a tool's command. The focus returns to the tool's button, because its row closes. @param {string} tool @param {Step | null} step @param {World} world @param {CommandActs} act */

@@ -4,18 +4,23 @@ import { words } from "../words.js";
 
 const { joined } = words;
 
+/** @type {Record<string, string>} */
+const HELD_NAMES = { prepare: "Prepares", promise: "Promises", accept: "Accepts", nack: "Nacks", learn: "Learns" };
+
 export const command = {
   /** Moves the unit from the label to the value. @param {string} label @param {string} value */
   setting: (label, value) => `${label.replace(" (ms)", "").toLowerCase()} to ${value}${label.endsWith("(ms)") ? " ms" : ""}`,
   toolbar: "Common commands",
   tools: /** @type {Record<string, string>} */ ({
-    ...{ propose: "Propose", put: "Put", get: "Get", kill: "Kill", start: "Start" },
+    ...{ propose: "Propose", put: "Put", get: "Get", cas: "CAS", kill: "Kill", start: "Start", release: "Release" },
     ...{ partition: "Partition", heal: "Heal", by_hand: "Manual", automatic: "Automatic" },
   }),
   toolHints: /** @type {Record<string, string>} */ ({
     propose: "Send a client request to a node. Each request has a new value.",
     put: "Set a key to a value. For delete and compare-and-swap, click a node.",
     get: "Read a key.",
+    cas: "Compare-and-swap: set a key only if it has the expected value.",
+    release: "Deliver one sender's held messages. Its later messages are held again.",
     by_hand: "Switch to manual delivery: deliver or drop each message yourself.",
     automatic: "Switch to automatic delivery: the pending messages arrive, and timers fire again.",
     kill: "Kill a node. It loses its memory and keeps its disk.",
@@ -23,7 +28,13 @@ export const command = {
     partition: "Split the network into two groups that cannot reach each other.",
     heal: "Remove every partition and other network fault.",
   }),
-  toolPrompts: /** @type {Record<string, string>} */ ({ put: "Put at:", get: "Get at:", kill: "Kill which node?", start: "Start which node?", partition: "Select one side:" }),
+  toolPrompts: /** @type {Record<string, string>} */ ({
+    ...{ put: "Put at:", get: "Get at:", cas: "at:", kill: "Kill which node?", start: "Start which node?" },
+    ...{ partition: "Select one side:", release: "Release which held messages?" },
+  }),
+  nothingHeld: "No messages are held at this moment.",
+  /** @param {{from: string[], kinds: string[]}} release */
+  heldGroup: ({ from: [sender], kinds: [kind] }) => `${sender}'s ${HELD_NAMES[kind] ?? `${kind} messages`}`,
   /** @param {string} value */
   proposeAt: (value) => `Propose “${value}” at:`,
   apply: "Apply",

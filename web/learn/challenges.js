@@ -1,47 +1,52 @@
-// The sandbox challenges that end the tour and each lesson: which challenge the
-// current sandbox run belongs to, and how a link names it.
+// The sandbox's challenges: which one the current run belongs to, whether it is solved, and how a link names it.
+// challenge/ has their definitions, texts and card.
 
 /** @import {App} from "../state.js" */
-/** @import {Recipe} from "../sandbox/state.js" */
+/** @import {Step} from "../command/state.js" */
+/** @import {Branch, Recipe} from "../sandbox/state.js" */
+/** @import {Goal} from "./challenge/goals.js" */
 
 import { equal } from "../log/lines.js";
+import { shownBranch } from "../sandbox/state.js";
+import { keep, kept } from "../storage.js";
 import { MULTI_CHALLENGES } from "./challenge/multi.js";
 import { SINGLE_CHALLENGES } from "./challenge/single.js";
 import { TOURS, placesOf } from "./guides.js";
 
 /**
  * @typedef {object} Definition
- * @property {any} recipe
- * @property {{key: string, value?: string}} [inputs] what Put and Get offer during the challenge
- * @property {(run: import("../multi/run.js").MultiRun, at: number) => boolean} [isSolved]
+ * @property {Recipe} recipe the initial run
+ * @property {Recipe} [formerRecipe] the run that older links to this challenge contain
+ * @property {Goal} goal
+ * @property {Step[]} solution steps that the toolbar can give
+ * @property {{key: string, value?: string, expected?: string}} [inputs] what the fields of a request offer
+ */
+
+/**
+ * `guide` is the place in a tour or lesson that offers the challenge.
+ * @typedef {Definition & {id: string, guide: {page: "tour" | "exhibit", place: number} | null}} Challenge
  */
 
 export const CHALLENGES = { ...SINGLE_CHALLENGES, ...MULTI_CHALLENGES };
 
-/**
- * @typedef {object} Challenge a sandbox exercise at the end of the tour or of a lesson
- * @property {string} id "tour", or a lesson's ID
- * @property {"tour" | "exhibit"} page
- * @property {string} stepId the tour step or lesson that holds its text
- * @property {number} place the position in the guide at which it is shown
- * @property {Recipe} recipe its initial run
- * @property {Definition["inputs"]} inputs
- * @property {Definition["isSolved"]} isSolved
- */
+const FIRST_CLOSED_KEY = "first-challenge";
 
-/**
- * Return the challenge of the tour or of a lesson.
- * @param {string} id "tour", or a lesson's ID
- * @returns {Challenge | undefined} undefined if the id is unknown
- */
+/** @param {string} id @returns {Challenge | undefined} undefined if the ID is unknown */
 export function challengeOf(id) {
+  if (!Object.hasOwn(CHALLENGES, id)) return undefined;
   const page = TOURS.has(id) ? "tour" : "exhibit";
-  const places = placesOf(page, id);
-  const place = places.findIndex(({ beat }) => beat.open !== undefined);
-  if (place < 0) return undefined;
-  const { recipe, inputs, isSolved } = CHALLENGES[id];
-  return { id, page, stepId: places[place].id, place, recipe, inputs, isSolved };
+  const place = placesOf(page, id).findIndex(({ beat }) => beat.open !== undefined);
+  return { ...CHALLENGES[id], id, guide: place < 0 ? null : { page, place } };
 }
+
+/** Whether a new run offers the first challenge. @param {Recipe} recipe */
+export function offersFirstChallenge({ scenario, commands, variant, manual, protocol }) {
+  const isEmpty = protocol !== "multi" && scenario === null && commands.length === 0 && variant === null && !manual;
+  return isEmpty && kept("localStorage", FIRST_CLOSED_KEY) === null;
+}
+
+/** Do not offer the first challenge again in this browser. */
+export const rememberFirstClosed = () => keep("localStorage", FIRST_CLOSED_KEY, "closed");
 
 /** The recipe fields that, with the commands, determine how a run starts. */
 const BEGINNING = /** @type {const} */ (["seed", "nodes", "protocol", "variant", "manual", "scenario", "settings"]);
@@ -51,11 +56,33 @@ const BEGINNING = /** @type {const} */ (["seed", "nodes", "protocol", "variant",
  * @param {App} app
  */
 export function shownChallenge(app) {
-  const challenge = challengeOf(app.learn.challenge);
-  if (challenge === undefined || app.mode !== "sandbox") return undefined;
-  const { opening, branches } = app.sandbox;
+  if (app.mode !== "sandbox") return undefined;
+  const named = challengeOf(app.learn.challenge);
+  if (runsFrom(app, named?.recipe) || runsFrom(app, named?.formerRecipe)) return named;
+  return app.sandbox.challenge ? challengeOf("first") : undefined;
+}
+
+/** Whether the sandbox's run, or one of its branches, begins like a recipe. @param {App} app @param {Recipe} [first] */
+function runsFrom({ sandbox: { opening, branches } }, first) {
   const recipes = opening === null ? branches.map((branch) => branch.recipe) : [opening];
-  return recipes.some((recipe) => beginsLike(recipe, challenge.recipe)) ? challenge : undefined;
+  return first !== undefined && recipes.some((recipe) => beginsLike(recipe, first));
+}
+
+/** Whether the run comes from an older link, so that the challenge's goal does not apply to it. @param {App} app */
+export const isFormerRun = (app) => runsFrom(app, shownChallenge(app)?.formerRecipe);
+
+/** @type {WeakMap<Branch, {goal: Goal, at: number}>} */
+const results = new WeakMap();
+
+/** Return the position at which the current branch solves its challenge, or Infinity. @param {App} app */
+export function solvedAt(app) {
+  const [branch, goal] = [shownBranch(app), shownChallenge(app)?.goal];
+  // While a run is being opened, the branch is still that of the previous run.
+  if (branch === null || goal === undefined || app.sandbox.opening !== null || isFormerRun(app)) return Infinity;
+  const known = results.get(branch);
+  const at = known?.goal === goal ? known.at : goal(branch.timeline);
+  results.set(branch, { goal, at });
+  return at < 0 ? Infinity : at;
 }
 
 /**
@@ -71,5 +98,5 @@ export function beginsLike(recipe, first) {
 /** Return the challenge parameter of a sandbox link, or an empty string. @param {App} app */
 export function challengeField(app) {
   const challenge = shownChallenge(app);
-  return challenge === undefined ? "" : `&challenge=${challenge.id}`;
+  return challenge?.guide ? `&challenge=${challenge.id}` : "";
 }

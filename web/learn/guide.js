@@ -160,7 +160,8 @@ function brokenSoFar(app) {
 
 /** Show the paper's section and the challenge for the sandbox. @param {Acts} acts @param {Place} here @param {import("./tour_words.js").StepWords} text @param {string} challenge the guide's name */
 function opening(acts, here, text, challenge) {
-  const { recipe } = CHALLENGES[challenge];
+  const { recipe, formerRecipe } = CHALLENGES[challenge];
+  const { variant } = formerRecipe ?? recipe;
   const { story } = /** @type {import("./scenes.js").Opening} */ (here.beat.open);
   return html`
     ${text.section === undefined ? nothing : html`<p class="small muted">${words.paper} ${text.section}</p>`}
@@ -168,9 +169,9 @@ function opening(acts, here, text, challenge) {
       <p><strong>${words.challenge}:</strong> ${words.challenges[challenge].goal}</p>
       <p class="guide-ways">
         <button class="primary" data-learn="sandbox" @click=${() => intoSandbox(acts, recipe, challenge)}>${words.openSandbox}</button>
-        ${recipe.variant === null
+        ${variant === null
           ? html`<button @click=${() => openWholeRun(acts, story)}>${words.openWhole}</button>`
-          : html`<button @click=${() => openVariant(acts, recipe.variant)}>${words.seeChange}</button>`}
+          : html`<button @click=${() => openVariant(acts, variant)}>${words.seeChange}</button>`}
       </p>
     </div>
   `;

@@ -5,7 +5,7 @@
 
 import { isStaged } from "../state.js";
 import { belongsTo } from "../keys.js";
-import { challengeCard } from "./challenge.js";
+import { nothing } from "../vendor/lit-html/lit-html.js";
 import { guide } from "./guide.js";
 import { lessonList } from "./lessons.js";
 import { isList, list, readVariants } from "./list.js";
@@ -14,7 +14,7 @@ import { followed, guided, learned, left, predicted, mayGoOn, turned } from "./s
 import { variantStage } from "./variant.js";
 import { storyOf } from "./variants.js";
 
-/** Render the open guide, list, broken variant or challenge. @param {App} app @param {Acts} acts */
+/** Render the open guide, list or broken variant. @param {App} app @param {Acts} acts */
 export function learnStage(app, acts) {
   switch (app.learn.page) {
     case "tour":
@@ -27,7 +27,7 @@ export function learnStage(app, acts) {
     case "variant":
       return variantStage(app, acts);
     default:
-      return challengeCard(app, acts);
+      return nothing;
   }
 }
 

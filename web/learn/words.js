@@ -55,11 +55,7 @@ export const words = {
   /** @param {string} term */
   inThePaper: (term) => `In “Paxos Made Simple”: ${term}`,
   challenge: "Your turn",
-  solved: "✓ Solved",
   openSandbox: "Open it in the sandbox",
-  backToLesson: "Back to the lesson",
-  backToTour: "Back to the tour",
-  closeChallenge: "Hide the challenge",
   openWhole: "See the whole run",
   seeChange: "See the change in the code",
   sandboxLater: "The sandbox could not be opened. Try again in a moment.",

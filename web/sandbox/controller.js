@@ -8,18 +8,22 @@
 /** @import {Branch, Recipe, Sandbox} from "./state.js" */
 
 import { restOf, withVerdict, withWhy } from "../log/timeline.js";
+import { equal } from "../log/lines.js";
 import { openShort } from "../log/open.js";
 import { loadMulti } from "../log/protocol.js";
 import { sentenceOf } from "../shell/actions.js";
 import { compareWith } from "../compare/actions.js";
+import { challengeCard } from "../learn/challenge/card.js";
+import { solvedRecipe } from "../learn/challenge/solution.js";
+import { offersFirstChallenge, rememberFirstClosed, shownChallenge, solvedAt } from "../learn/challenges.js";
 import { readVariants } from "../learn/list.js";
+import { guided, learned } from "../learn/state.js";
 import * as change from "../state.js";
 import { branchBar, branchRows } from "./branches.js";
 import { makeEngine } from "./engine_loader.js";
 import { exploration } from "./explore.js";
-import { firstChallenge, offersChallenge, rememberClosed } from "./first-challenge.js";
 import { deliveryOf, heldList, messageSteps } from "./manual_delivery.js";
-import { afterOf, firstMoment, lengthOf, seenAt } from "./places.js";
+import { afterOf, firstMoment, lastAtSameTime, lengthOf, seenAt } from "./places.js";
 import { positionOf, positionOfEvent, runOf, violationsOf } from "./positions.js";
 import { forked, isByHand, kept, rewound } from "./recipe.js";
 import { recipeOf, recipeOfForm } from "./recipes.js";
@@ -138,16 +142,18 @@ export function makeSandbox(acts, catalogue, give) {
     const ticket = latest;
     // Clear the forms, so that values typed for the previous run do not apply to this one.
     update((now) => ({ ...change.modeChanged(now, "sandbox"), trouble: null, sheet: null, command: { ...now.command, fields: {} } }));
-    set({ making: false, opening: recipe });
+    set({ making: false, opening: recipe, help: null });
     try {
       const { branch } = await computeBranch(recipe, texts.running, { parent: null, at: -1, name: texts.first });
       // A later request has replaced this one.
       if (ticket !== latest) return;
       const { mode } = get();
       const left = positionOf(mode === "sandbox" ? get() : (get().parked.sandbox ?? { timeline: null, cursor: 0 }));
-      set({ ...replaced(get().sandbox, branch, left), challenge: offersChallenge(recipe) });
+      set({ ...replaced(get().sandbox, branch, left), challenge: offersFirstChallenge(recipe) });
       const place = typeof at === "string" ? Math.max(positionOfEvent(branch.timeline, at), 0) : at;
-      const cursor = place ?? firstMoment(branch);
+      // A challenge starts after its set-up, even if that already violates a rule.
+      const isSetUp = equal(recipe, shownChallenge(get())?.recipe);
+      const cursor = place ?? (isSetUp ? lengthOf(branch) - 1 : firstMoment(branch));
       const ofViolation = place === undefined ? branch.timeline.multi?.run.opening()?.slot : undefined;
       const slot = multi?.parseSlot(slotName ?? "") || ofViolation;
       if (mode !== "sandbox") return void arrive(branch, cursor, branch.id, slot);
@@ -167,7 +173,7 @@ export function makeSandbox(acts, catalogue, give) {
     const next = broughtBack(sandbox, positionOf(get()));
     const branch = currentBranch(next);
     if (branch === null) return;
-    set({ ...next, challenge: false });
+    set({ ...next, challenge: false, help: null });
     show(branch, sandbox.before?.cursor ?? 0);
   }
 
@@ -267,6 +273,9 @@ export function makeSandbox(acts, catalogue, give) {
   function goOn(branch) {
     const { id, timeline } = branch;
     const from = positionOf(get());
+    // The stage stops where a challenge is solved, so that the caption and the ring show the result.
+    const solved = change.isStaged(get()) && solvedAt(get()) > from ? solvedAt(get()) : Infinity;
+    if (!timeline.multi && solved < Infinity) return acts.playOn(lastAtSameTime(branch, solved));
     if (!timeline.multi) acts.playOn(restOf(timeline));
     // The end of a slot's timeline stands for the end of the run. A jump must choose its slot itself.
     else if (!calm.matches) acts.playOn((get().timeline ?? timeline).length - 1);
@@ -369,11 +378,34 @@ export function makeSandbox(acts, catalogue, give) {
   /** @param {Branch} branch @param {number} [cursor] */
   const switchTo = (branch, cursor = positionOf(get())) => show(branch, cursor, true);
 
-  function closeChallenge() {
-    rememberClosed();
-    set({ challenge: false });
-    document.getElementById("tool-propose")?.focus();
+  /** Play a challenge's solution in a new run. @param {import("../learn/challenges.js").Challenge} challenge */
+  async function showSolution(challenge) {
+    latest += 1;
+    const ticket = latest;
+    const place = { parent: null, at: -1, name: texts.first };
+    const compute = async (/** @type {Recipe} */ one) => (await computeBranch(one, texts.running, place)).branch;
+    const { recipe, from } = await solvedRecipe(challenge, compute);
+    if (ticket !== latest || get().mode !== "sandbox") return;
+    await open(recipe, from);
+    const branch = shownBranch(get());
+    if (branch?.recipe !== recipe) return;
+    set({ help: "solution", challenge: challenge.guide === null });
+    goOn(branch);
   }
+
+  /** @type {import("../learn/challenge/card.js").ChallengeActs} */
+  const challengeActs = {
+    hint: () => set({ help: get().sandbox.help === "hint" ? null : "hint" }),
+    show: (challenge) => void showSolution(challenge).catch((error) => acts.trouble(sentenceOf(error))),
+    restart: ({ recipe }) => void open(recipe),
+    back: ({ id, guide }) => guide && update((now) => guided(now, guide.page, id, guide.place)),
+    close({ guide }) {
+      if (guide === null) rememberFirstClosed();
+      update((now) => learned(now, { challenge: "" }));
+      set({ challenge: false });
+      /** @type {HTMLElement | null} */ (document.querySelector(".toolbar button"))?.focus();
+    },
+  };
 
   /** @param {number} id */
   function drop(id) {
@@ -453,7 +485,7 @@ export function makeSandbox(acts, catalogue, give) {
     /** @param {App} app */
     branchBar: (app) => branchBar(app, branchActs),
     /** @param {App} app */
-    challenge: (app) => firstChallenge(app, closeChallenge),
+    challenge: (app) => challengeCard(app, challengeActs),
     /** @param {App} app */
     held: (app) => heldList(app, { give, rewind }),
     /** @param {App} app @param {number} flight */

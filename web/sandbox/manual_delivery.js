@@ -7,6 +7,7 @@
 import { stateAt } from "../log/timeline.js";
 import { slotName } from "../multi/slots.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
+import { releaseOf } from "./held.js";
 import { positionOf } from "./positions.js";
 import { isByHand, isByHandAt } from "./recipe.js";
 import { recipeOf } from "./recipes.js";
@@ -109,6 +110,8 @@ export function messageSteps(app, place, give) {
     const drop = app.timeline.multi ? [[texts.dropMessage, () => give({ drop_message: flight.id })]] : [];
     return buttons([[texts.deliverMessage, () => give(step)], ...drop]);
   }
+  const release = releaseOf(app, flight.id);
+  if (release !== null) return buttons([[texts.releaseMessage, () => give(release)]]);
   // Apply the command at the cursor if the message is in flight there, or else right after it was sent.
   const cursor = app.cursor >= flight.sent && app.cursor < flight.ended ? app.cursor : flight.sent;
   return buttons([

@@ -27,6 +27,14 @@ export function lengthOf({ timeline, closing }) {
   return eventCount(timeline) - closing;
 }
 
+/** Return the last event with the same timestamp, in a single-decree run. @param {Branch} branch @param {number} at */
+export function lastAtSameTime(branch, at) {
+  const { ms } = branch.timeline;
+  let last = at;
+  while (last + 1 < lengthOf(branch) && ms[last + 1] === ms[at]) last += 1;
+  return last;
+}
+
 /** Count the events that precede a command given at the cursor. @param {Branch} branch @param {number} cursor */
 export function afterOf(branch, cursor) {
   return Math.min(cursor + 1, lengthOf(branch));

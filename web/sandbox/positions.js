@@ -23,3 +23,14 @@ export const runOf = (timeline) => timeline?.multi?.run ?? timeline;
 export function violationsOf({ multi, points }) {
   return (multi?.run.findings ?? points.filter((point) => point.kind === "violation")).map(({ at }) => at).filter((at) => at >= 0);
 }
+
+/** Return the event at a position. @param {Timeline} timeline @param {number} position */
+export const eventAt = (timeline, position) => timeline.multi?.run.log.event(position) ?? timeline.line(position);
+
+/** List the events of some kinds, each with its position. @param {Timeline} timeline @param {string[]} kinds */
+export function eventsOfKind(timeline, ...kinds) {
+  const positions = Array.from({ length: eventCount(timeline) }, (_, at) => at);
+  return positions
+    .filter((at) => kinds.includes(kindAt(timeline, at)))
+    .map((at) => ({ at, line: eventAt(timeline, at) }));
+}

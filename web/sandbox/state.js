@@ -58,6 +58,7 @@ export const SANDBOX_FIRST = {
   /** @type {Branch[]} */ branches: [],
   current: -1, // the id of the branch that is shown; -1 for none
   challenge: false, // whether the first challenge is shown
+  /** @type {"hint" | "solution" | null} */ help: null, // what a challenge's card shows below its goal
   making: false, // whether the form for a new run is open
   /** @type {Recipe | null} */ opening: null, // the recipe of the run that is being computed
   /** @type {{branches: Branch[], current: number, cursor: number} | null} */ before: null, // the previous run, which the user can return to

@@ -41,7 +41,7 @@ export function sandboxBeside(app, act) {
 function back({ sandbox: { before, busy } }, act) {
   if (before === null) return nothing;
   const { branches } = before;
-  return html`<button class="back" title=${texts.backHint(branches.length)} ?disabled=${busy !== null} @click=${act.back}>${texts.back(branches[0].recipe.seed)}</button>`;
+  return html`<button class="back" title=${texts.backHint(branches.length)} ?disabled=${busy !== null} @click=${act.back}>${texts.back}</button>`;
 }
 
 /** @param {App} app @param {SandboxActs} act */

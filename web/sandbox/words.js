@@ -25,8 +25,7 @@ export const sandbox = {
   /** @param {number} last the number of its last event @param {string} stopped why the run ends there */
   wentOn: (last, stopped) => `The run continued to event ${last.toLocaleString("en")}. ${stopped}`,
   newRun: "New run…",
-  /** @param {number} seed */
-  back: (seed) => `Back to seed ${seed}`,
+  back: "Previous run",
   /** @param {number} branches */
   backHint: (branches) => `Show the previous run, ${branches > 1 ? `with its ${counted(branches, "branch", "branches")}` : "as you left it"}. The current run is kept.`,
   openingTitle: "Preparing your run",
@@ -72,15 +71,6 @@ export const sandbox = {
   forkedAfter: (at) => `forked after event ${(at + 1).toLocaleString("en")}`,
   /** @param {string} parent */
   backToParent: (parent) => `Back to ${parent}`,
-  challengeTitle: "Challenge: can you get two values chosen?",
-  challengePartition: "Step 1 of 3: partition the network. Drag a line across the ring, or use Partition.",
-  challengePropose: "Step 2 of 3: propose a different value on each side of the partition.",
-  challengeHeal: "Step 3 of 3: see how far each proposer gets, then heal the partition.",
-  challengeWatch: "Watch until every node has learned a value. If nothing moves, propose again.",
-  challengeSolved: "✓ Solved: it cannot be done.",
-  /** @param {string} value */
-  challengeResult: (value) => `Only “${value}” was chosen. That takes a majority, and any two majorities share an acceptor.`,
-  challengeClose: "Close the challenge",
   goFork: "Go to the fork",
   goDifference: "Go to the first difference",
   held: "Held messages and timers",
@@ -110,6 +100,7 @@ export const sandbox = {
   dropMessage: "Drop it",
   delayMessage: "Delay it by 50 ms",
   duplicateMessage: "Duplicate it",
+  releaseMessage: "Release it",
   deliverMessage: "Deliver it now",
   fork: "Fork into the sandbox",
   forkHint: "The sandbox simulates the same run, so that you can give commands at any of its events.",

@@ -149,7 +149,7 @@ export function makeCommands(acts, live, sandbox) {
     const status = statusLine(app);
     if (state === null || (world === null && status === nothing)) return nothing;
     if (world === null) return html`<div class="stage-controls">${status}</div>`;
-    return html`<div class="stage-controls">${status} ${sandbox.challenge(app)} ${toolbar(app, state, world, { ...act, tool }, sandbox.branchBar(app))} ${listsHeld(app, world) ? sandbox.held(app) : nothing}</div>`;
+    return html`<div class="stage-controls">${status} ${toolbar(app, state, world, { ...act, tool }, sandbox.branchBar(app))} ${listsHeld(app, world) ? sandbox.held(app) : nothing}</div>`;
   }
 
   /** Apply the open tool to a clicked node, and return whether it applied. @param {string} node */

@@ -28,7 +28,7 @@ function begun(app) {
   const window = played(app);
   if (window === null) return app;
   const [from, to] = window;
-  return framed({ ...app, welcome: "fresh", future: false, cursor: from }, [from, to + Math.round((to - from) * MARGIN)]);
+  return framed({ ...app, welcome: "fresh", hasOpenedRun: false, future: false, cursor: from }, [from, to + Math.round((to - from) * MARGIN)]);
 }
 
 /**

@@ -53,6 +53,8 @@ export function attentionOf(app, view, moving) {
   const dims = !showsAll && line.event !== "propose_received";
   return {
     mentions({ flight, held, obsolete, place }) {
+      // In the sandbox, held requests wait for the user. Held Learn messages would only hide them.
+      if (held && app.mode === "sandbox" && !byEvent) return flight.kind !== "learn";
       if (place === timeline.flightAt[at] || (ballot !== undefined && flight.ballot === ballot && !obsolete)) return true;
       if (held) return beat === undefined && flight.holds.some(({ from }) => from >= turn.at && from <= app.cursor);
       return showsAll || (!obsolete && (subjects.includes(flight.source) || subjects.includes(flight.to)));

@@ -51,7 +51,7 @@ export function header(app, act, headline) {
       <div class="run-row">
         <p class="title" data-run=${app.source?.name ?? ""} title=${title}><span class="run-title">${title}</span></p>
         ${headline !== undefined && guideTitle(app) === null && marksAt(app).mark === "violated" ? headline : nothing}
-        ${tabOf(app.mode) === "replay" ? nothing : html`<button class="wide" @click=${act.replay}>${texts.replay}</button>`}
+        ${tabOf(app.mode) === "replay" || !app.hasOpenedRun ? nothing : html`<button class="wide" @click=${act.replay}>${texts.replay}</button>`}
         ${verdict(app, act)}
         <button aria-pressed=${app.details} @click=${act.details}>${texts.details} <kbd>d</kbd></button>
         ${hasLatency(app) ? sheet("latency", texts.latency) : nothing} ${hasTools(app) ? [sheet("share", texts.export), sheet("compare", texts.compare)] : nothing}
@@ -109,7 +109,7 @@ function menu(app, act, theme) {
     <div class="veil" @click=${act.menu}></div>
     <div class="menu">
       ${latest === null ? nothing : item(texts.latest, () => act.run(latest.run))}
-      ${tabOf(app.mode) === "replay" ? nothing : item(texts.replay, act.replay)}
+      ${tabOf(app.mode) === "replay" || !app.hasOpenedRun ? nothing : item(texts.replay, act.replay)}
       ${hasLatency(app) ? item(texts.latency, () => act.sheet("latency")) : nothing}
       ${hasTools(app) ? [item(texts.export, () => act.sheet("share")), item(texts.compare, () => act.sheet("compare"))] : nothing}
       ${item(words.sheets.help, () => act.sheet("help"))}

@@ -45,10 +45,17 @@ export function messagesOf(timeline, cursor, state, instance, { ms, now }, isMan
   const view = instanceOf(state, instance);
   const known = { ...view, proposers: proposersOf(view) };
   const flying = [...flightsNow(timeline, state, cursor).flying, ...(withLate ? arrivingLate(timeline, cursor) : [])];
+  const heldKeys = new Set();
   return flying.flatMap(({ place, flight, held }) => {
     if (!timeline.lanes.includes(flight.source) || !timeline.lanes.includes(flight.to)) return [];
     if (flight.instance !== null && flight.instance !== 0 && flight.instance !== instance) return [];
     const manual = isManual(place);
+    if (held !== null && !manual && flight.kind === "learn") {
+      // A node repeats its Learn until it gets a reply. One arrow represents all the held copies.
+      const key = `${flight.source}>${flight.to} ${flight.ballot}`;
+      if (heldKeys.has(key)) return [];
+      heldKeys.add(key);
+    }
     // A log recorded from the wire does not show what a proposer is still waiting for.
     const obsolete = !timeline.witnessed && isObsolete(flight, known);
     const isRequest = flight.kind === "prepare" || flight.kind === "accept";

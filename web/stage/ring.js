@@ -87,7 +87,7 @@ function drawArrow({ geo: { font } }, route, look) {
 function messageDot({ app, timeline, messages, geo }, message, act) {
   const { dot, flight, place, held, text } = message;
   const { font } = geo;
-  const label = texts.messageLabel(flight, text, held);
+  const label = texts.messageLabel(flight, text, held ? texts.held(app.mode) : "");
   // The clickable area ends halfway to the next message, and at a node's edge.
   const reach = Math.min(
     font * 1.1,

@@ -64,13 +64,15 @@ export const ring = {
   reports: (ballot, value) => `reports (${ballot}, ${value})`,
   /** @param {string} ballot */
   hasPromised: (ballot) => `promised ${ballot}`,
-  delayed: "delayed",
+  /** The sandbox uses the name of its fault. Captions of recorded runs describe a slow network. @param {string} mode */
+  held: (mode) => (mode === "sandbox" ? "held" : "delayed"),
   stale: "stale ballot",
-  staleAndDelayed: "stale, delayed",
-  /** @param {Flight} flight @param {string} text of its label @param {boolean} held */
-  messageLabel: ({ kind, source, to }, text, held) => `${words.messageTitle(words.kinds[kind], source, to)}: ${text}${held ? ", delayed" : ""}`,
-  /** @param {number} delayed @param {number} flying */
-  collapsed: (delayed, flying) => (delayed === 0 ? `${words.counted(flying, "message")} in flight` : `${words.counted(delayed, "message")} delayed${flying > 0 ? `, ${flying} in flight` : ""}`),
+  /** @param {string} held */
+  staleAnd: (held) => `stale, ${held}`,
+  /** @param {Flight} flight @param {string} text of its label @param {string} held */
+  messageLabel: ({ kind, source, to }, text, held) => `${words.messageTitle(words.kinds[kind], source, to)}: ${text}${held ? `, ${held}` : ""}`,
+  /** @param {number} delayed @param {number} flying @param {string} held */
+  collapsed: (delayed, flying, held) => (delayed === 0 ? `${words.counted(flying, "message")} in flight` : `${words.counted(delayed, "message")} ${held}${flying > 0 ? `, ${flying} in flight` : ""}`),
   /** @param {number} count */
   collapse: (count) => `hide ${words.counted(count, "message")}`,
   collapsedHow: "Show or hide the messages that the caption does not mention",
@@ -105,7 +107,7 @@ export const ring = {
     ["dot on an arrow", "one message; click it to select it"],
     ["reports (1.n1, apple)", "the highest proposal that the sender of a Promise has accepted"],
     ["stale ballot", "a receiver has already promised a higher ballot"],
-    ["delayed, dashed arrow", "the network is holding the message back"],
+    ["delayed or held, dashed arrow", "the network is holding the message back"],
     ["4 messages delayed", "messages that the caption does not mention; click to show them"],
     ["promised, accepted", "the acceptor's state; dashed while it is not on disk yet"],
     ["learned", "this node knows which value is chosen"],

@@ -67,7 +67,7 @@ export function sceneFor(app, geo, clock, { isManual, expanded }) {
   space.circles.push(...badges.filter(({ timer }) => timer !== null).map(({ spot }) => ({ ...spot, r: spot.r * 1.08 })));
   const lines = [...routed.map((one) => one.route.points), ...evidence.flatMap(({ routes }) => routes.map(({ points }) => points)), partition?.points ?? []];
 
-  const count = others.length === 0 ? null : placeCount(others, expanded, space);
+  const count = others.length === 0 ? null : placeCount(others, expanded, space, texts.held(app.mode));
   const partitionLabel = partition === null ? null : placePartitionLabel(partition, space, lines);
   const placedEvidence = evidence.map((item) => ({ ...item, ...placeEvidence(item, space, lines) }));
   const outlined = majorities.map((majority) => ({ ...majority, placed: placeMajority(majority, shared, space, lines) }));
@@ -76,7 +76,7 @@ export function sceneFor(app, geo, clock, { isManual, expanded }) {
   // Messages that wait for a click need their dots more than their labels.
   const early = new Map(routed.filter(({ manual }) => manual).map((message) => [message, placeDot(message, space)]));
   const labels = grouped(routed.filter(({ place }) => !inProof.includes(place))).flatMap((group) => {
-    const placed = placeGroup(group, space, lines);
+    const placed = placeGroup(group, space, lines, texts.held(app.mode));
     return placed === null ? [] : [{ ...placed, messages: group }];
   });
   const progress = active.flatMap((badge, index) => outside[index] ?? placeProgress(badge, space, false) ?? []);
@@ -124,11 +124,11 @@ function grouped(messages) {
   return [...groups.values()];
 }
 
-/** @param {Routed[]} group @param {Space} space @param {Point[][]} lines @returns {Placed | null} */
-function placeGroup(group, space, lines) {
+/** @param {Routed[]} group @param {Space} space @param {Point[][]} lines @param {string} heldText @returns {Placed | null} */
+function placeGroup(group, space, lines, heldText) {
   const { geo } = space;
   const [late, held] = [group.some((one) => one.late), group.every((one) => one.held && !one.manual)];
-  const note = late && held ? texts.staleAndDelayed : late ? texts.stale : held ? texts.delayed : "";
+  const note = late && held ? texts.staleAnd(heldText) : late ? texts.stale : held ? heldText : "";
   const shapes = [false, true].map((narrow) => measured([...messageRows(group[0].flight, geo, narrow), ...(note === "" ? [] : [{ text: note, minor: true }])], geo.font));
   return placeOnRoutes(shapes, group.map((one) => one.route), spotOf(geo, hubOf(group[0])), space, lines);
 }
@@ -202,11 +202,11 @@ function placePartitionLabel({ rows, anchor, points }, space, lines) {
   return null;
 }
 
-/** The count of collapsed messages, in the bottom left corner. @param {Message[]} messages @param {boolean} expanded @param {Space} space @returns {(Placed & {delayed: number}) | null} */
-function placeCount(messages, expanded, space) {
+/** The count of collapsed messages, in the bottom left corner. @param {Message[]} messages @param {boolean} expanded @param {Space} space @param {string} heldText @returns {(Placed & {delayed: number}) | null} */
+function placeCount(messages, expanded, space, heldText) {
   const { font, height } = space.geo;
   const delayed = messages.filter(({ held }) => held).length;
-  const text = expanded ? texts.collapse(messages.length) : texts.collapsed(delayed, messages.length - delayed);
+  const text = expanded ? texts.collapse(messages.length) : texts.collapsed(delayed, messages.length - delayed, heldText);
   const label = measured([{ text }], font * 0.92);
   const box = space.takeNear(label, { x: label.width / 2 + 4, y: height - label.height / 2 - 2 });
   return box === null ? null : { label, box, leader: null, delayed };

@@ -9,6 +9,8 @@ const PROPOSER_TIMERS = new Set(["patience", "retry"]);
 const TIMER_EVENTS = new Set(["timer_set", "timer_cancelled", "timeout_fired"]);
 /** Limits the work per frame. A timer that was set more events ago is not shown. */
 const LOOK_BACK = 2000;
+/** A run sets a timeout this long in order to switch it off, so it is not shown. */
+const NEVER_MS = 600_000;
 
 /** @param {Timeline} timeline @param {number} cursor @param {number} instance @param {string} node @returns {Timer | null} */
 export function runningTimer(timeline, cursor, instance, node) {
@@ -20,7 +22,7 @@ export function runningTimer(timeline, cursor, instance, node) {
     if (pending) return null;
     if (!PROPOSER_TIMERS.has(timer)) continue;
     if (event !== "timer_set") ended.add(`${timer} ${token}`);
-    else if (ended.has(`${timer} ${token}`) || !(totalMs > 0)) return null;
+    else if (ended.has(`${timer} ${token}`) || !(totalMs > 0) || totalMs >= NEVER_MS) return null;
     else return { timer, totalMs, leftMs: Math.min(Math.max(totalMs - (timeline.ms[cursor] - timeline.ms[at]), 0), totalMs) };
   }
   return null;

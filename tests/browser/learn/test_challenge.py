@@ -4,17 +4,18 @@ from playwright.sync_api import Page, expect
 
 from tests.support.web.lessons import (
     go,
-    lesson_words,
     stage,
 )
 from tests.support.web.page import awaited, choose
 from tests.support.web.sandbox import do, done, still
 
+GOAL = "async id => (await import('./learn/words.js')).words.challenges[id].goal"
+
 
 def test_challenge_stays_visible_and_links_back(sandbox: Page) -> None:
     with still(sandbox) as page:
         go(page, "#exhibit=two-phases.4")
-        challenge = lesson_words(page, "two-phases")["challenge"]
+        challenge = page.evaluate(GOAL, "two-phases")
         expect(stage(page).locator(".challenge")).to_contain_text(challenge)
         stage(page).locator("[data-learn=sandbox]").click()
         card = page.locator(".challenge-card")

@@ -266,7 +266,7 @@ class TestTime:
 
     def test_other_modes_keep_the_live_run(self, tab: Tab) -> None:
         before = events(tab)
-        choose(tab, "Back to the recorded run")
+        tab.evaluate("location.hash = '#story=tour'")
         expect(tab.locator(".run-title")).to_contain_text("survives rivals")
         choose(tab, "Live cluster")
         expect(tab.locator(".run-bar .now")).to_be_visible()

@@ -11,7 +11,7 @@ class TestEngine:
         self, browser: Browser, sandbox_address: str
     ) -> None:
         with visiting(browser, sandbox_address) as visit:
-            page = visit()
+            page = visit("#story=tour")
             expect(page.locator(".sentence")).to_be_visible()
             choose(page, "Sandbox")
             expect(page.get_by_role("progressbar")).to_be_visible()

@@ -126,10 +126,9 @@ def test_the_welcome_screen_reports_a_missing_engine(visit: Callable[..., Page])
     page = visit(prepare=without_engine)
     action(page, "sandbox").click()
     expect(page.get_by_text("Pyodide is not there.").first).to_be_visible()
-    choose(page, "Back to the recorded run")
-    expect(page.locator(".run-title")).to_have_text(
-        "A chosen value survives rivals, a partition and a crash"
-    )
+    expect(page.get_by_role("button", name="Back to the recorded run")).to_have_count(0)
+    choose(page, "Tour")
+    expect(page.locator(".guide[data-arrived]")).to_be_visible()
 
 
 # --- judging ----------------------------------------------------------------------------

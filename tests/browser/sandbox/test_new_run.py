@@ -63,11 +63,11 @@ class TestNewRun:
         action(page, "make-run").click()
         expect(page.locator(".run-bar")).to_contain_text("Seed 36")
         expect(branches(page)).to_have_count(0)
-        page.get_by_role("button", name="Back to seed 35").click()
+        page.get_by_role("button", name="Previous run").click()
         expect(branches(page)).to_have_count(2)
         expect(page.locator(".ring .node.down")).to_have_count(1)
         assert place(page) == at
-        page.get_by_role("button", name="Back to seed 36").click()
+        page.get_by_role("button", name="Previous run").click()
         expect(page.locator(".run-bar")).to_contain_text("Seed 36")
 
     def test_a_broken_variant_is_offered_by_its_description(self, sandbox: Page) -> None:

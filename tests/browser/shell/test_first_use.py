@@ -86,37 +86,3 @@ def test_phone_shows_the_grid_and_the_buttons_of_a_lesson(visit, step):
     page.evaluate("location.hash = '#exhibit=reads.4'")
     expect(page.locator(".bars")).to_be_visible()
     expect(page.locator(".guide > .guide-ways button").last).to_be_in_viewport(ratio=1)
-
-
-def test_challenge_offers_its_key_and_value_and_announces_success(visit):
-    page = visit("#exhibit=reads.7", **CALM)
-    page.locator("[data-learn=sandbox]").click()
-    card, nodes = page.locator(".challenge-card"), page.locator(".tool-nodes")
-    expect(page.locator(".mode-sandbox .slot-grid")).to_be_visible(timeout=180_000)
-    page.keyboard.press("End")
-    page.locator("#tool-partition").click()
-    nodes.get_by_role("button", name="n1").click()
-    nodes.get_by_role("button", name="Apply").click()
-    page.locator("#tool-put").click()
-    nodes.get_by_role("button", name="n2").click()
-    expect(page.locator(".reply")).to_have_text("put fruit=pear at n2: done")
-    expect(card).not_to_have_attribute("data-solved", "")
-    page.locator("#tool-get").click()
-    nodes.get_by_role("button", name="n1").click()
-    expect(card).to_have_attribute("data-solved", "")
-
-
-@pytest.mark.parametrize(("step", "tool"), [("gaps.8", "get"), ("log.8", "put")])
-def test_challenge_of_a_new_leader_announces_success(visit, step, tool):
-    page = visit(f"#exhibit={step}", **CALM)
-    page.locator("[data-learn=sandbox]").click()
-    card, nodes = page.locator(".challenge-card"), page.locator(".tool-nodes")
-    expect(page.locator(".mode-sandbox .slot-grid")).to_be_visible(timeout=180_000)
-    page.keyboard.press("End")
-    page.locator("#tool-kill").click()
-    nodes.get_by_role("button", name="n1").click()
-    expect(page.locator("#ring .node.down")).to_have_count(1)
-    expect(card).not_to_have_attribute("data-solved", "")
-    page.locator(f"#tool-{tool}").click()
-    nodes.get_by_role("button", name="n2").click()
-    expect(card).to_have_attribute("data-solved", "")

@@ -208,20 +208,15 @@ def test_the_controls_fit_every_screen(sandbox: Page) -> None:
         assert sandbox.locator(".stage-controls").evaluate(overlaps) == 0, size
 
 
-def test_the_first_challenge_notices_when_it_is_solved(sandbox: Page) -> None:
-    """Two proposals on the same side of the partition do not count."""
-    challenge = sandbox.locator(".first-challenge")
-    expect(challenge).to_contain_text("Step 1 of 3")
+def test_the_first_challenge_is_solved_and_stays_closed(sandbox: Page) -> None:
+    challenge = sandbox.locator(".challenge-card")
     click(sandbox, "#tool-partition", "n4", "n5", "Apply")
-    expect(challenge).to_contain_text("Step 2 of 3")
     click(sandbox, "#tool-propose", "n4")
     click(sandbox, "#tool-propose", "n5")
-    expect(challenge).to_contain_text("Step 2 of 3")
     click(sandbox, "#tool-propose", "n1")
-    expect(challenge).to_contain_text("Step 3 of 3")
+    expect(challenge).not_to_contain_text("Solved")
     click(sandbox, "#tool-heal")
     expect(challenge).to_contain_text("Solved")
-    expect(challenge).to_contain_text("Only “cherry” was chosen")
-    click(sandbox, "Close the challenge")
+    challenge.locator("[data-action=close]").click()
     open_recipe(sandbox, recipe(nodes=5))
     expect(challenge).to_have_count(0)

@@ -1,8 +1,7 @@
 // Reports which challenge the web UI shows beside a sandbox run. Reads the guide that the user came
 // from, the mode and the sandbox's recipes as JSON from standard input.
 import { readFileSync } from "node:fs";
-import { challengeField, challengeOf, shownChallenge } from "../../../web/learn/challenges.js";
-import { LESSONS } from "../../../web/learn/guides.js";
+import { CHALLENGES, challengeField, challengeOf, shownChallenge } from "../../../web/learn/challenges.js";
 import { LEARN_FIRST } from "../../../web/learn/state.js";
 
 /** @param {{challenge: string, mode: string, opening: any, recipes: any[]}} about */
@@ -13,7 +12,7 @@ function shown({ challenge, mode, opening, recipes }) {
 }
 
 const request = JSON.parse(readFileSync(0, "utf-8"));
-const ids = ["intro", "tour", ...LESSONS.map(({ id }) => id)];
+const ids = Object.keys(CHALLENGES);
 process.stdout.write(
   JSON.stringify({
     challenges: Object.fromEntries(ids.map((id) => [id, challengeOf(id) ?? null])),

@@ -125,7 +125,7 @@ def step_words(page: Page, step: str) -> dict[str, Any]:
 
 
 def lesson_words(page: Page, lesson: str) -> dict[str, Any]:
-    """Return the title, captions, questions and challenge of a lesson, by the lesson's ID."""
+    """Return the title, captions and questions of a lesson, by the lesson's ID."""
     found: dict[str, Any] = text_from(page, "learn/words.js", f"words.lessons.{lesson}")
     return found
 

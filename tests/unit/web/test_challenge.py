@@ -5,6 +5,7 @@ from typing import Any
 import pytest
 
 from tests.support.multi.stories import MULTI_LESSONS
+from tests.support.web.challenges import LINKED_RECIPES
 from tests.support.web.lessons import EXHIBITS
 from tests.support.web.nodejs import ask_node
 
@@ -42,6 +43,11 @@ def test_challenge_is_shown_beside_its_run_and_its_branches(challenge: str) -> N
     )
     wanted = {"id": challenge, "field": f"&challenge={challenge}"}
     assert found["shown"] == [wanted] * 4
+
+
+def test_released_links_keep_their_challenge() -> None:
+    found = ask(*(sandbox(name, recipe) for name, recipe in LINKED_RECIPES.items()))
+    assert [one["id"] for one in found["shown"]] == list(LINKED_RECIPES)
 
 
 def test_a_challenge_is_not_shown_beside_another_run() -> None:

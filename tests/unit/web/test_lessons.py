@@ -12,6 +12,7 @@ import pytest
 from orchestrator.web.assets.core_archive import scenario_data
 from orchestrator.web.assets.stories import variants_json
 from paxos.sandbox import run
+from tests.support.web.challenges import LINKED_RECIPES
 from tests.support.web.lessons import EXHIBITS, places_of, told, write_stories
 
 TOURS = ("intro", "tour")
@@ -97,95 +98,10 @@ def test_every_recipe_runs_without_a_refusal(room: dict[str, Any]) -> None:
             assert place["linked"] == place["open"]["recipe"], place["key"]
 
 
-def wish(node: str, value: str) -> dict[str, Any]:
-    """A client asks a node for a value."""
-    return {"propose": {"name": value, "at": node, "value": value}}
-
-
-def go(name: str, node: str) -> dict[str, Any]:
-    """One round of a node's held requests, one to each acceptor, goes on."""
-    return {"release": {"name": name, "first": 5, "from": node}}
-
-
-RESTARTS = [{verb: node} for verb in ("kill", "start") for node in ("n1", "n2", "n3")]
-FORGOTTEN = [*RESTARTS, go("accepts", "n4"), go("accepts", "n5")]
-SPLIT = {"partition": [["n1", "n2"], ["n3", "n4", "n5"]]}
-TURNS: dict[str, tuple[list[dict[str, Any]], set[str]]] = {
-    "two-phases": ([wish("n1", "apple"), wish("n5", "pear")], {"apple", "pear"}),
-    "one-value": ([wish("n5", "pear"), {"release": {"name": "accepts"}}], {"apple", "pear"}),
-    "binding": ([wish("n1", "apple"), wish("n5", "pear")], {"apple", "pear"}),
-    "majorities": ([wish("n1", "apple"), wish("n4", "pear")], {"apple", "pear"}),
-    "minority": ([SPLIT, wish("n5", "pear")], {"apple", "pear"}),
-    "persistence": (FORGOTTEN, {"apple", "pear"}),
-    "numbers": ([{"kill": "n1"}, {"start": "n1"}, wish("n1", "pear")], set()),
-    "schemes": ([wish(f"n{number}", f"v{number}") for number in range(1, 5)], set()),
-    "retries": (
-        [wish("n1", "apple"), wish("n5", "pear"), *[go("slow", one) for one in ("n1", "n5") * 3]],
-        set(),
-    ),
-    "degradation": (
-        [{"kill": "n3"}, {"kill": "n4"}, {"kill": "n5"}, wish("n1", "apple"), {"start": "n3"}],
-        {"apple"},
-    ),
-}
-"""What each challenge asks for, given without haste, and the values that are learned then."""
-
-
-def turned(room: dict[str, Any], exhibit: str, count: int | None = None) -> list[dict[str, Any]]:
-    """The lines of a challenge's run after so many of its commands (all by default)."""
-    (recipe,) = [
-        place["open"]["recipe"]
-        for place in room["places"]
-        if place["open"] and place["key"].startswith(f"exhibit/{exhibit}/")
-    ]
-    # Each comes when the run has come to rest, as somebody's would who looks at it first.
-    given = [{"after": 9_999, "do": one} for one in TURNS[exhibit][0][:count]]
-    result = run({**recipe, "commands": [*recipe["commands"], *given]}, scenario_data())
-    assert result["refused"] == []
-    return [json.loads(row) for row in result["lines"].splitlines()]
-
-
-def learned(lines: list[dict[str, Any]]) -> set[str]:
-    """The values that anybody calls chosen."""
-    return {line["value"] for line in lines if line["event"] == "value_learned"}
-
-
-@pytest.mark.parametrize("exhibit", EXHIBITS)
-def test_challenge_reaches_what_its_text_promises(room: dict[str, Any], exhibit: str) -> None:
-    """The challenge's commands make two values learned, and one command fewer does not."""
-    steps, values = TURNS[exhibit]
-    assert learned(turned(room, exhibit)) == values
-    if values:
-        assert learned(turned(room, exhibit, len(steps) - 1)) < values
-
-
-def test_challenge_on_numbers_makes_one_ballot_carry_two_values(room: dict[str, Any]) -> None:
-    """n1 starts 1.n1 again after its restart, with another value."""
-    lines = turned(room, "numbers")
-    asked = {(line["ballot"], line["value"]) for line in lines if line["event"] == "accept_sent"}
-    assert asked == {("1.n1", "apple"), ("1.n1", "pear")}
-
-
-def test_challenge_on_schemes_blocks_all_four_clients(room: dict[str, Any]) -> None:
-    answers = [line for line in turned(room, "schemes") if line["event"] == "propose_answered"]
-    assert [line["node"] for line in answers] == ["n1", "n2", "n3", "n4"]
-    assert all("is blocked by 4000.n5" in line["reason"] for line in answers)
-
-
-def test_challenge_on_retries_preempts_each_proposer_three_times(room: dict[str, Any]) -> None:
-    hopeless = [line for line in turned(room, "retries") if line.get("hopeless")]
-    given_up = [line["node"] for line in hopeless if line["event"] == "nack_received"]
-    assert given_up == ["n1", "n5"] * 3
-
-
 @pytest.mark.parametrize("tour", TOURS)
-def test_the_tours_run_breaks_when_one_line_is_changed(room: dict[str, Any], tour: str) -> None:
+def test_the_tours_run_breaks_when_one_line_is_changed(tour: str) -> None:
     """The sandbox shows what the last step shows: R4 and agreement are violated."""
-    (recipe,) = [
-        place["open"]["recipe"]
-        for place in room["places"]
-        if place["open"] and place["key"].startswith(f"{tour}/")
-    ]
+    recipe = LINKED_RECIPES[tour]
     broken = {one["rule"] for one in run(recipe, scenario_data())["verdict"]["violations"]}
     assert broken == {"R4", "R7", "agreement"}
     whole = run({**recipe, "variant": None}, scenario_data())["verdict"]

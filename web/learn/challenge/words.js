@@ -1,57 +1,148 @@
-// The texts of the challenges.
+// The texts of the challenges. `solved` must be true of every run that reaches the goal, not only of our solution.
 
-/** @type {Record<string, {goal: string, solved?: string}>} */
+export const card = {
+  solved: "✓ Solved",
+  hint: "Hint",
+  show: "Show me",
+  solution: "Steps of the solution",
+  start: "Start the challenge",
+  restart: "Start over",
+  formerRun: "This is the tour's last run, to which you can add your own faults. The challenge has a run of its own.",
+  backToLesson: "Back to the lesson",
+  backToTour: "Back to the tour",
+  close: "Hide the challenge",
+  /** What follows a tool's name in a step of a solution. @type {Record<string, (body: any) => string>} */
+  targets: {
+    propose: ({ value, at }) => `${value} at ${at}`,
+    put: ({ key, value, at }) => `${key}=${value} at ${at}`,
+    get: ({ key, at }) => `${key} at ${at}`,
+    cas: ({ expected, value, at }) => `from ${expected} to ${value} at ${at}`,
+    kill: (node) => node,
+    start: (node) => node,
+    partition: ([side]) => `${side.join(" and ")} from the rest`,
+    heal: () => "",
+  },
+};
+
+const afterTour = {
+  title: "One acceptor is enough",
+  goal:
+    "The sandbox runs correct Paxos. n1, n2 and n3 have chosen apple, and only n1 knows it. " +
+    "Kill two of the three, then get a proposer with another value through phase 1.",
+  hint: "Kill n1 and n2, and propose at n5. Watch which value its Accept carries.",
+  solved:
+    "The proposer had to propose apple instead of its client's value, " +
+    "because every majority includes one of the three acceptors that chose apple.",
+};
+
+// The default title is the lesson's.
+/** @type {Record<string, {title?: string, goal: string, hint: string, solved: string}>} */
 export const challenges = {
-  intro: {
-    goal: "Open this run in the sandbox and add your own faults. Then switch to correct Paxos, and try to get two values chosen.",
+  first: {
+    title: "Can a partition break agreement?",
+    goal:
+      "Partition the network, and propose a different value on each side. " +
+      "Then heal it, so that all nodes learn a value.",
+    hint: "Use Partition, then Propose once on each side, then Heal. If nothing moves after that, propose again.",
+    solved: "Both sides proposed, but only one value was chosen, because any two majorities share an acceptor.",
   },
-  tour: {
-    goal: "Open this run in the sandbox and add your own faults. Then switch to correct Paxos, and try to get two values chosen.",
-  },
+  intro: afterTour,
+  tour: afterTour,
   "two-phases": {
-    goal: "In a new cluster of five, proposers skip phase 1, and Learn messages are held. Propose apple at n1, then pear at n5, and see two values chosen.",
+    goal: "Get two different values chosen. In the sandbox, proposers skip phase 1, and Learn messages are held.",
+    hint: "Propose at n1, and wait until its value is chosen. Then propose at a node with a higher ballot, such as n5.",
+    solved: "Two values were chosen: without phase 1, a proposer does not find out what the acceptors have accepted.",
   },
   "one-value": {
-    goal: "In a new run, acceptors ignore their promises, and n1's Accepts are held. Propose pear at n5, then release the held Accepts.",
+    goal:
+      "Get two different values chosen. " +
+      "In the sandbox, acceptors ignore their promises, and n1's Accepts for apple are held.",
+    hint: "Propose at n5, and wait until its value is chosen. Then use Release to deliver n1's Accepts.",
+    solved: "Two values were chosen: if acceptors ignore their promises, an old Accept can overwrite a chosen value.",
   },
   binding: {
-    goal: "With a different bug, proposers ignore the reports in Promises. Learn messages are held. Get two values chosen with two proposals.",
+    goal:
+      "Get two different values chosen. " +
+      "In the sandbox, proposers ignore the reports in Promises, and Learn messages are held.",
+    hint: "Propose at n1, and wait until its value is chosen. Then propose at a node that has not learned it.",
+    solved: "Two values were chosen: phase 1 does not protect a chosen value if the proposer ignores the reports.",
   },
   majorities: {
-    goal: "Four nodes are partitioned into two pairs, and a pair counts as a quorum. Propose apple at n1 and pear at n4.",
+    goal:
+      "Make two nodes learn different values. " +
+      "In the sandbox, four nodes are partitioned into two pairs, and a pair counts as a quorum.",
+    hint: "Each pair can finish both phases alone. Propose once on each side.",
+    solved: "Two nodes learned different values: unlike two majorities, two halves need not share an acceptor.",
   },
   minority: {
-    goal: "In a new run, learners treat two Accepted replies as a quorum, and only n1 and n2 have accepted apple. Partition n1 and n2 from the rest, then propose pear at n5.",
+    goal:
+      "Make two nodes learn different values. In the sandbox, learners treat two Accepted replies as a quorum. " +
+      "n1 has learned apple, which only n1 and n2 accepted.",
+    hint: "Partition n1 and n2 from the rest, so that no Promise reports apple. Then propose on the larger side.",
+    solved: "Two nodes learned different values: two Accepted replies out of five do not show that a value is chosen.",
   },
   persistence: {
-    goal: "With a different bug, acceptors forget their promise when they restart. All five have promised n5's ballot, and the Accepts of n4 (apple) and n5 (pear) are held. Kill and restart n1, n2 and n3, then release n4's Accepts, then n5's.",
+    goal:
+      "Get two different values chosen. In the sandbox, acceptors forget their promise when they restart. " +
+      "All have promised n5's ballot, and the Accepts of n4 and n5 are held.",
+    hint: "Kill and start n1, n2 and n3. Release n4's Accepts, wait until apple is chosen, and then release n5's.",
+    solved:
+      "Two values were chosen: an acceptor that forgets its promise can accept a ballot that it promised to reject.",
   },
   numbers: {
-    goal: "In a new run, n1 forgets its ballots when it restarts, and only n2 has accepted apple. Kill n1, restart it and propose pear there. Compare the ballots of the two Accepts.",
+    goal:
+      "Make one ballot carry two different values. In the sandbox, proposers forget their ballots when they restart. " +
+      "n1 has sent Accept(1.n1, apple), and only n2 has accepted it.",
+    hint: "Kill n1, start it, and propose there again. Kill n2 first, so that it cannot report apple.",
+    solved: "A proposer sent Accepts for two values in one ballot, so that ballot no longer identifies one proposal.",
   },
   schemes: {
-    goal: "Ballots come from fixed ranges, and n5 crashed after a majority promised its ballot. Try to get a value chosen without restarting n5.",
+    goal:
+      "Make a proposer run out of ballots while a majority is up. " +
+      "In the sandbox, each node owns a fixed range of ballots, and n5 crashed after a majority promised 4000.n5.",
+    hint: "n1 owns the ballots 0 to 999. Propose there, and watch its reply to the client.",
+    solved: "A proposer gave up although a majority was up, because its range has no ballot above the promised one.",
   },
   retries: {
-    goal: "Back-off is off, and Accepts are held. Propose apple at n1 and pear at n5. Then release the Accepts of the proposer with the lower ballot, three times for each proposer.",
+    goal:
+      "Make two proposers each lose two ballots to Nacks before any value is chosen. " +
+      "In the sandbox, back-off is off, and all Accepts are held until you release them.",
+    hint:
+      "Propose at n1 and at n5. Whenever the Accepts of both are held, release those with the lower ballot. " +
+      "Do that four times.",
+    solved: "Two proposers were each preempted twice with nothing chosen: Paxos alone does not guarantee progress.",
   },
   degradation: {
-    goal: "Kill three nodes and propose apple at n1. How many of them must restart before apple is chosen?",
+    goal:
+      "Kill so many nodes that a proposal times out. Then get a value chosen by starting as few of them as possible.",
+    hint: "Kill three nodes, propose at a fourth, and wait for its timeout. Then start one node.",
+    solved:
+      "The proposal timed out with fewer than three of the five nodes up, and three were enough to choose a value.",
   },
   log: {
-    goal: "In a correct cluster, n1 is the leader. Put a value at n3, and see that the ballot stays 1.n1. Then kill n1 and put a value at n2, which must run phase 1.",
-    solved: "n2 ran phase 1 with a higher ballot, and is now the leader.",
+    goal: "Make another node the leader. In the sandbox, n1 leads with ballot 1.n1.",
+    hint: "A put at n3 is only forwarded to n1, and the ballot stays the same. Kill n1, and then put at n2.",
+    solved: "Another node became the leader by running phase 1 with a higher ballot.",
   },
   gaps: {
-    goal: "In a new run, n1's Accepts of y=2 in slot 2 are held, and z=3 is chosen in slot 3. Kill n1, then get z at n2, and see slot 2 filled with a no-op.",
-    solved: "The new leader filled slot 2 with a no-op, so slot 3 can be applied.",
+    goal:
+      "Get a no-op chosen in slot 2. " +
+      "In the sandbox, n1's Accepts for y=2 in slot 2 are held, and z=3 is chosen in slot 3.",
+    hint: "Only n1 has accepted y=2. Kill it, and then get z at n2.",
+    solved: "No Promise in the new leader's quorum reported y=2, so it filled slot 2 with a no-op.",
   },
   reads: {
-    goal: "In a new run, leaders answer reads alone, and n1 has written fruit=apple. Partition n1 from the others, put fruit=pear at n2, then get fruit at n1.",
-    solved: "A read returned an old value after a newer write had finished. That is not linearizable.",
+    goal:
+      "Make a read return an outdated value. " +
+      "In the sandbox, leaders answer reads alone, and n1 has written fruit=apple.",
+    hint: "Partition n1 from the rest, and put fruit=pear at n2. When that is done, get fruit at n1.",
+    solved: "A read missed a write that had already taken effect, which is not linearizable.",
   },
   lock: {
-    goal: "A compare-and-swap (CAS) also stops a late write. In a new run, A's lease has expired and B has written 150. Click a node, open More, and try CAS from 100 to 110. Then use CAS to add A's 10 correctly.",
-    solved: "The balance is 160, so both updates count. Like a token, CAS checks and writes in one step.",
+    goal:
+      "Add A's 10 to the balance with a compare-and-swap (CAS), without losing B's update. " +
+      "Client A has read 100. Then its lease expired, and B wrote 150.",
+    hint: "A CAS from 100 to 110 fails, because the balance has changed. Expect the current balance instead.",
+    solved: "The CAS from 150 to 160 kept B's update, but CAS prevents lost updates only if every writer uses it.",
   },
 };

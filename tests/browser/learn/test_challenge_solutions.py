@@ -1,0 +1,144 @@
+"""Every challenge can be solved on a small laptop, with Details closed and without scrolling."""
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.support.web.accessibility import assert_accessible
+from tests.support.web.challenges import CHALLENGES, LINKED_RECIPES, definitions
+from tests.support.web.page import settled, visiting
+from tests.support.web.sandbox import packed, recipe
+from tests.support.web.stage import CALM, control, labels, open_recipe, say
+
+SOLVED = ".challenge-card[data-solved]"
+
+
+@pytest.fixture(scope="module")
+def page(browser, sandbox_address):
+    with visiting(browser, sandbox_address) as visit:
+        tab = visit(f"#sandbox={packed(recipe())}", viewport={"width": 1366, "height": 650}, **CALM)
+        expect(say(tab)).to_be_visible(timeout=180_000)
+        yield tab
+
+
+def computed(page):
+    settled(page)
+    expect(page.locator(".busy-chip")).to_have_count(0)
+    settled(page)
+
+
+def click(target):
+    """Click with the mouse, which cannot reach a control that is covered or out of view."""
+    expect(target).to_be_in_viewport(ratio=0.99)
+    box = target.bounding_box()
+    target.page.mouse.click(box["x"] + box["width"] / 2, box["y"] + box["height"] / 2)
+    computed(target.page)
+
+
+def card_button(page, action):
+    return page.locator(f".challenge-card [data-action={action}]")
+
+
+def open_challenge(page, name, linked=None):
+    link = packed(linked or definitions()[name]["recipe"])
+    field = "" if name == "first" else f"&challenge={name}"
+    open_recipe(page, recipe(seed=1, manual=True))
+    page.evaluate("hash => { location.hash = hash; }", f"#sandbox={link}{field}")
+    expect(page.locator(".challenge-card")).to_have_attribute("data-challenge", name)
+    computed(page)
+
+
+def perform(page, step):
+    """Give a step through the toolbar. Only a CAS needs typing."""
+    ((verb, body),) = step.items()
+    click(control(page, f"#tool-{verb}"))
+    if verb == "cas":
+        for field in ("expected", "value"):
+            click(control(page, f"#command-{field}"))
+            control(page, f"#command-{field}").fill(body[field])
+    if verb == "release":
+        click(page.locator(f'[data-held="{body["from"][0]} {body["kinds"][0]}"]'))
+    elif verb == "partition":
+        for name in (*body[0], "Apply"):
+            click(control(page, name))
+    elif verb != "heal":
+        click(control(page, body if isinstance(body, str) else body["at"]))
+
+
+def expect_card_caption_and_play(page):
+    for selector in (".challenge-card", "#say", ".go .primary"):
+        expect(page.locator(selector)).to_be_in_viewport(ratio=0.99)
+
+
+@pytest.mark.parametrize("name", CHALLENGES)
+def test_challenge_is_solved_through_the_toolbar_and_by_show_me(page, name):
+    open_challenge(page, name)
+    page.keyboard.press("End")
+    settled(page)
+    expect(page.locator(SOLVED)).to_have_count(0)
+    click(card_button(page, "restart"))
+    click(card_button(page, "hint"))
+    expect(page.locator("p.challenge-help")).not_to_be_empty()
+    for step in definitions()[name]["solution"]:
+        expect(page.locator(SOLVED)).to_have_count(0)
+        perform(page, step)
+        expect_card_caption_and_play(page)
+    expect(page.locator(SOLVED)).to_be_visible()
+    expect(page.locator(".branch-bar")).to_have_count(0)
+
+    click(card_button(page, "restart"))
+    expect(page.locator(SOLVED)).to_have_count(0)
+    click(card_button(page, "show"))
+    expect(page.locator(f"{SOLVED} li").last).to_have_attribute("aria-current", "step")
+    expect_card_caption_and_play(page)
+
+
+def test_animation_plays_past_the_first_violation_to_the_goal(page):
+    open_challenge(page, "two-phases")
+    page.emulate_media(reduced_motion="no-preference")
+    try:
+        for _ in range(2):
+            click(page.locator(".stage-speed button").last)
+        click(card_button(page, "show"))
+        expect(page.locator(SOLVED)).to_be_visible()
+    finally:
+        page.emulate_media(reduced_motion="reduce")
+    assert_accessible(page)
+
+
+def test_ring_shows_held_accepts_and_releases_one(page):
+    open_challenge(page, "one-value")
+    perform(page, definitions()["one-value"]["solution"][0])
+    assert labels(page) == ["Accept(1.n1, apple) / stale, held"]
+    expect(page.locator("#ring .collapsed")).to_have_attribute("data-delayed", "4")
+    expect(page.locator("#ring")).not_to_contain_text("phase timeout")
+    accepts = page.locator("#ring .flight.held.accept")
+    expect(accepts).to_have_count(5)
+    click(accepts.last)
+    click(page.locator("#at .message-acts button"))
+    expect(accepts).to_have_count(4)
+
+
+def test_release_works_for_a_hold_on_several_links(page):
+    open_challenge(page, "minority")
+    perform(page, {"release": {"from": ["n1"], "kinds": ["accept"]}})
+    expect(page.locator("#ring .flight.held.accept")).to_have_count(0)
+
+
+def test_released_link_of_the_tour_keeps_its_card_and_leads_to_the_challenge(page):
+    open_challenge(page, "tour", LINKED_RECIPES["tour"])
+    page.keyboard.press("End")
+    settled(page)
+    expect(page.locator(SOLVED)).to_have_count(0)
+    click(card_button(page, "restart"))
+    expect(card_button(page, "hint")).to_be_visible()
+
+
+def test_sandbox_offers_no_way_back_to_a_run_that_only_a_lesson_opened(page):
+    page.evaluate("location.hash = '#exhibit=degradation.3'")
+    expect(page.locator(".guide[data-arrived]")).to_be_visible()
+    page.locator("[data-learn=sandbox]").click()
+    expect(page.locator(".challenge-card")).to_have_attribute("data-challenge", "degradation")
+    expect(page.get_by_role("button", name="Back to the recorded run")).to_have_count(0)
+    computed(page)
+    click(card_button(page, "close"))
+    expect(page.locator(".challenge-card")).to_have_count(0)

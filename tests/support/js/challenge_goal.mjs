@@ -1,0 +1,20 @@
+// Reports where a run reaches a challenge's goal. Reads the challenge's ID and the sandbox's result
+// as JSON from standard input.
+import { readFileSync } from "node:fs";
+import { CHALLENGES } from "../../../web/learn/challenges.js";
+import { openTexts } from "../../../web/log/open.js";
+import { openFiles } from "../../../web/log/files.js";
+
+// lit-html and the stage's modules look at the browser when they are loaded.
+globalThis.document ??= { createTreeWalker: () => ({}) };
+globalThis.matchMedia ??= () => ({ matches: false });
+const { openLines } = await import("../../../web/multi/open.js");
+
+const { id, result } = JSON.parse(readFileSync(0, "utf-8"));
+const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));
+const files = new Map([["events.jsonl", result.lines]]);
+for (const part of ["run", "verdict"]) files.set(`${part}.json`, JSON.stringify(result[part]));
+const { timeline } = CHALLENGES[id].recipe.protocol === "multi"
+  ? await openLines(catalogue, openFiles(catalogue, files, id), files, id)
+  : openTexts(catalogue, files, id);
+process.stdout.write(JSON.stringify(CHALLENGES[id].goal(timeline)));

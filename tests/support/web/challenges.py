@@ -1,0 +1,21 @@
+"""The web UI's challenges, as data."""
+
+import functools
+import json
+from typing import Any, Final
+
+from tests.support.multi.stories import MULTI_LESSONS
+from tests.support.paths import ROOT
+from tests.support.web.lessons import EXHIBITS
+from tests.support.web.nodejs import ask_node
+
+CHALLENGES: Final = ("first", "intro", "tour", *EXHIBITS, *MULTI_LESSONS)
+LINKED_RECIPES: Final = json.loads((ROOT / "tests/data/challenge_links.json").read_text("utf-8"))
+"""The recipe in each released link to a challenge."""
+
+
+@functools.cache
+def definitions() -> dict[str, Any]:
+    """Return each challenge's recipe and solution, by its ID."""
+    found: dict[str, Any] = ask_node("challenge.mjs", [])["challenges"]
+    return found
