@@ -47,7 +47,7 @@ export function stage(app, act, { picker, grid, gridPlace, clients, headline, as
         ${controls}
       </div>
       ${gridPlace === "below" && grid !== nothing ? html`<div class="below-ring">${grid}</div>` : nothing}
-      <div class="says">${aside === nothing ? challenge : nothing}${aside === nothing ? sentence(app, act, hint || (act.heals(app) && challenge === nothing ? texts.healHow : ""), clients, headline) : aside} ${gridPlace === "beside" ? grid : nothing} ${act.algorithm(app)} <div class="beside">${guessed(app.timeline)}${beside}</div></div>
+      <div class="says">${aside === nothing ? challenge : nothing}${aside === nothing ? sentence(app, act, hint || (act.heals(app) ? texts.healHow : ""), clients, headline) : aside} ${gridPlace === "beside" ? grid : nothing} ${act.algorithm(app)} <div class="beside">${guessed(app.timeline)}${beside}</div></div>
       <div class="stage-foot">${strip(app, act)} ${app.details ? nothing : speedControl(app, act.speed)}</div>
     </section>
   `;
