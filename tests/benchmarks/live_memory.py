@@ -96,7 +96,6 @@ def measure(daemon: LiveClient, propose: Callable[[int], bool], count: int) -> N
 
 
 def main() -> None:
-    """Run the benchmark."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--decisions", type=int, default=2_000)
     parser.add_argument("--nodes", type=int, default=5)

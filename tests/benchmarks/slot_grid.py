@@ -74,7 +74,6 @@ def measure(page: Page, log: Path, slot_count: int) -> str:
 
 
 def main() -> None:
-    """Measure and print."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--slots", type=int, nargs="+", default=[1_000, 100_000])
     slot_counts = parser.parse_args().slots

@@ -96,7 +96,6 @@ class Moves:
 
 
 def main() -> None:
-    """Measure and print."""
     asked = argparse.ArgumentParser(description=__doc__)
     asked.add_argument("--sizes", type=int, nargs="*", default=list(SIZES))
     asked.add_argument("--rounds", type=int, default=3)

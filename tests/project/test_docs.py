@@ -1,4 +1,4 @@
-"""The documents say what is so."""
+"""The docs match the code."""
 
 import re
 import subprocess

@@ -24,7 +24,7 @@ LIMIT_S = 120
 
 @pytest.fixture(scope="module")
 def python(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A Python that knows the lab from its wheel alone, and its libraries from here."""
+    """A Python with the installed wheel, which uses this environment's dependencies."""
     folder = tmp_path_factory.mktemp("installed")
     build = [sys.executable, "-m", "hatchling", "build", "-t", "wheel", "-d", str(folder)]
     subprocess.run(build, cwd=CODE, check=True, capture_output=True, timeout=LIMIT_S)
@@ -40,7 +40,7 @@ def python(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 def lab(python: Path, empty: Path, *words: str) -> subprocess.CompletedProcess[str]:
-    """Run the command line in a folder, with nothing of one's own but that folder."""
+    """Run the installed command line, isolated in a folder."""
     known = {"PATH": os.environ["PATH"], "HOME": str(empty / "home"), "LANG": "C.UTF-8"}
     command = [str(python), "-m", "orchestrator", *words]
     return subprocess.run(

@@ -34,7 +34,6 @@ def pins(lock: Path) -> dict[str, str]:
 
 @pytest.fixture(scope="module")
 def project(root: Path) -> dict[str, Any]:
-    """The content of pyproject.toml."""
     return tomllib.loads((root / "pyproject.toml").read_text(encoding="utf-8"))
 
 
@@ -129,7 +128,7 @@ class TestLocking:
     """`.ci/lock`, with a fake uv that records its arguments."""
 
     def lock(self, root: Path, folder: Path, **environment: str) -> tuple[int, list[str]]:
-        """Run it in a tree of its own; its exit code, and what uv was asked."""
+        """Run the script in a separate tree, and return its exit code and uv's arguments."""
         (folder / ".ci").mkdir()
         shutil.copy(root / ".ci" / "lock", folder / ".ci")
         python = folder / "python3"
@@ -202,7 +201,7 @@ class TestVirtualEnvironment:
         return tree
 
     def set_up(self, tree: Path, level: str = "run", **environment: str) -> tuple[int, str, str]:
-        """Run the set-up; its exit code, what Python was asked, what was said."""
+        """Run the set-up, and return its exit code, Python's arguments and the output."""
         record = tree.parent / "record"
         record.unlink(missing_ok=True)
         path = f"{tree.parent / 'bin'}:/usr/bin:/bin"
@@ -393,7 +392,6 @@ class TestVirtualEnvironment:
 class TestImportContracts:
     @pytest.fixture
     def contract(self, monkeypatch: pytest.MonkeyPatch, root: Path) -> Any:
-        """The contract's class, which lies beside the checks that use it."""
         monkeypatch.syspath_prepend(str(root / ".ci"))
         import import_contracts  # noqa: PLC0415 - on the path from here on
 

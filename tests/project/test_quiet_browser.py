@@ -1,4 +1,4 @@
-"""The tests' browser hears nothing of the machine's networks."""
+"""The tests' browser does not notice changes of the machine's networks."""
 
 import subprocess
 import sys

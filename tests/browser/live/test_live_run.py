@@ -1,10 +1,4 @@
-"""The Live cluster section in a browser: watching and controlling an active run.
-
-Most of it on local processes, which a page of ``paxos-lab web`` starts and
-ends; the exact resume on simulated lines, of which every one is counted; and
-the one thing that matters most on real containers: *kill* kills, and the page
-says so.
-"""
+"""The Live cluster section in a browser: watching and controlling an active run."""
 
 import json
 import re

@@ -116,7 +116,6 @@ def is_shown(page: Page, lines: list[Line]) -> None:
 
 
 def show(source: str, page: Page) -> Shown:
-    """Open a source as a person would."""
     if source == "run":
         lines = recorded("local-partition")
         go(page, f"#run={PARTITION}")

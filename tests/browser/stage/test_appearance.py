@@ -1,4 +1,4 @@
-"""The look: colour for values only, one typeface, whole lines, and the verdict said once."""
+"""The stage's appearance: colours, typeface, unclipped lines and a single verdict."""
 
 import pytest
 from playwright.sync_api import Page, Route, expect

@@ -1,4 +1,4 @@
-"""The stage in a real browser: what everybody sees first."""
+"""Playback on the stage, in a browser."""
 
 import pytest
 from playwright.sync_api import expect

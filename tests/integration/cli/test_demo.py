@@ -30,7 +30,6 @@ pytestmark = pytest.mark.timeout(600)
 def lab(
     *words: str, home: Path, cwd: Path = ROOT, user: int | None = None, **variables: str
 ) -> "subprocess.CompletedProcess[str]":
-    """Run the command line, and wait for its end."""
     kept = {name: text for name, text in os.environ.items() if name not in {"NO_COLOR", "WORLD"}}
     return subprocess.run(
         [sys.executable, "-m", "orchestrator", *words],
@@ -52,7 +51,7 @@ Called = Callable[..., tuple[int, str, str]]
 def call(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> Called:
-    """Run the command line in this process: its exit code, and what it printed on both ways."""
+    """Run the command line in this process, and return its exit code and both output streams."""
     monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
     monkeypatch.delenv("WORLD", raising=False)
 
@@ -87,7 +86,6 @@ def first(copy: Path) -> "subprocess.CompletedProcess[str]":
 
 
 def instances_of(home: Path) -> list[int]:
-    """The instances of every run."""
     tables = [json.loads(path.read_text()) for path in home.glob("logs/2*/run.json")]
     return [number for table in tables for number in table["instances"].values()]
 

@@ -44,15 +44,12 @@ KEYS = {
 
 @pytest.fixture(autouse=True)
 def home(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """A lab of its own: what is played is kept there."""
     monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
     return tmp_path
 
 
 @dataclass(frozen=True)
 class Result:
-    """How a command ended, and what it printed."""
-
     exit_code: int
     output: str
     errors: str
@@ -63,8 +60,6 @@ Call = Callable[..., Result]
 
 @pytest.fixture
 def call(capsys: pytest.CaptureFixture[str]) -> Call:
-    """The whole command line, in this process."""
-
     def run(*words: str) -> Result:
         with pytest.raises(SystemExit) as ended:
             main(words)

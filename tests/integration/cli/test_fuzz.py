@@ -14,12 +14,11 @@ from paxos.simulator.fuzz import SOMETIMES
 
 
 def small_order(**changes: object) -> FuzzOrder:
-    """A small fuzz."""
     return replace(FuzzOrder(1, 40, (), None, None, 1), **changes)  # type: ignore[arg-type]
 
 
 def ignore(_: FuzzResult) -> None:
-    """Nobody looks."""
+    """Discard a progress report."""
 
 
 def test_result_does_not_depend_on_process_count() -> None:
@@ -50,7 +49,6 @@ def test_fuzzing_stops_at_time_limit() -> None:
 
 @pytest.fixture
 def runner(tmp_path: Path) -> CliRunner:
-    """A command line with a home of its own."""
     return CliRunner(env={HOME_VARIABLE: str(tmp_path)})
 
 

@@ -169,10 +169,7 @@ def test_closed_pipe_does_not_exit_like_a_violation(tmp_path: Path, words: tuple
 
 
 class Terminal(io.StringIO):
-    """Somebody sits there."""
-
     def isatty(self) -> bool:
-        """They do."""
         return True
 
 

@@ -18,7 +18,7 @@ OLD, NEW, LIVE = "20260101-120000-basic", "20260102-120000-duel", "20260103-1200
 
 @pytest.fixture
 def logs(tmp_path: Path) -> Path:
-    """Two runs, one that is written, what is no run, and ``latest``."""
+    """Two finished runs, an active one, an entry that is not a run, and ``latest``."""
     logs = tmp_path / "logs"
     for name, verdict in ((OLD, "ok"), (NEW, "violated"), (LIVE, None)):
         folder = logs / name

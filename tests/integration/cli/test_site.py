@@ -100,7 +100,7 @@ class TestFolder:
 class TestBuild:
     @pytest.fixture
     def bare(self, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Path:
-        """Where a site is made with no stories, for they take seconds."""
+        """A site directory. The stories are left out, because they take seconds."""
         monkeypatch.setattr(static_site, "_write_stories", lambda _out: 0)
         return tmp_path / "site"
 

@@ -34,7 +34,7 @@ __all__ = ["terminal"]
 
 @pytest.fixture(scope="module")
 def up(tmp_path_factory):
-    """Three nodes, started by two commands at once; each test leaves them whole."""
+    """Three nodes, started by two commands at once. Each test leaves them healthy."""
     with terminal_in(tmp_path_factory.mktemp("home")) as found:
         for process in [found.begin(UP), found.begin(UP)]:
             ended(process)

@@ -28,7 +28,6 @@ def home(tmp_path: Path) -> Path:
 
 
 def call(home: Path, *words: str) -> Result:
-    """Call the command line."""
     return CliRunner(env={HOME_VARIABLE: str(home)}).invoke(app, list(words))
 
 

@@ -25,19 +25,18 @@ SECOND_NS = 10**9
 
 
 def line(name: str, event: str, at_s: float = 0, **fields: Any) -> Line:
-    """A line by its name, with the time on its writer's own clock."""
+    """Return an event with this ID, and a timestamp from its writer's own clock."""
     node, incarnation, seq = name.split("/")
     header = {"v": 1, "node": node, "incarnation": int(incarnation), "seq": int(seq)}
     return {**header, "at_ns": int((1000 + at_s) * SECOND_NS), "event": event, **fields}
 
 
 def step(seq: int, *behind: str) -> Line:
-    """The lab begins a step, when it has read so far."""
+    """Return the event that starts a step, after the orchestrator has read this far."""
     return line(f"{LAB}/1/{seq}", "step_started", step=seq, say="go", behind=list(behind))
 
 
 def names(lines: list[Line]) -> list[str]:
-    """The lines' names."""
     return [line_id(one) for one in lines]
 
 

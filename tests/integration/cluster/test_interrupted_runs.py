@@ -37,7 +37,7 @@ def opened(home: Path, unsafe: Unsafe) -> Iterator[tuple[LocalCluster, Clients]]
 
 
 def play(cluster: LocalCluster, clients: Clients, home: Path, name: str) -> tuple[bool, Result]:
-    """Play a scenario and keep it; whether it was interrupted."""
+    """Run and save a scenario, and return whether it was interrupted."""
     with braked() as brake:
         played = Runner(cluster, clients).play(
             read_scenario(FOLDER / f"{name}.yaml"), name, brake=brake
@@ -46,7 +46,7 @@ def play(cluster: LocalCluster, clients: Clients, home: Path, name: str) -> tupl
 
 
 def interrupt(monkeypatch: pytest.MonkeyPatch, at: int, question: int) -> None:
-    """Press Ctrl-C in a step, before the lab asks a node for the nth time there; 0: at once."""
+    """Press Ctrl-C in a step, before its nth call to a node. 0 means at once."""
     left: list[int] = []
     perform, ask = Stage.perform, Clients.call_control
 

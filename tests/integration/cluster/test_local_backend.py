@@ -76,7 +76,7 @@ notice: nothing.
 
 
 class Boom(Exception):
-    """Something unforeseen in the middle of a step."""
+    """An unexpected error in the middle of a step."""
 
 
 @pytest.fixture(scope="module")
@@ -90,7 +90,6 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LocalCluster]:
 
 @pytest.fixture(scope="module")
 def clients(cluster: LocalCluster) -> Iterator[Clients]:
-    """Channels to them, once they serve."""
     found = Clients(cluster)
     with contextlib.closing(found):
         make_whole(cluster, found)
@@ -98,35 +97,29 @@ def clients(cluster: LocalCluster) -> Iterator[Clients]:
 
 
 class Told:
-    """The lab's lines, as a run would take them."""
-
     def __init__(self) -> None:
         self.lines: list[Line] = []
 
     def __call__(self, lines: list[Line]) -> None:
-        """Take lines."""
         self.lines.extend(lines)
 
     def of(self, event: str) -> list[Line]:
-        """The lines of one event."""
         return [line for line in self.lines if line["event"] == event]
 
 
 @pytest.fixture
 def told() -> Told:
-    """What the lab says."""
     return Told()
 
 
 @pytest.fixture
 def faults(cluster: LocalCluster, clients: Clients, told: Told) -> Faults:
-    """The faults of a run on three sound nodes."""
     make_whole(cluster, clients)
     return Faults(cluster, clients, Journal(told), {"fruit": 1}, lambda _node: None)
 
 
 def inject_and_raise(faults: Faults) -> None:
-    """Apply a fault of every kind, and then meet something unforeseen."""
+    """Inject a fault of every kind, and then raise an unexpected error."""
     faults.network.rule(GateRule("hold", "late", sources=("n1",), kinds=("accept",)))
     faults.network.rule(GateRule("delay", "slow", delay_ms=5, delay_most_ms=9))
     faults.network.cut(Cut("partition", "split", (("n1",), ("n2", "n3"))))
@@ -137,7 +130,7 @@ def inject_and_raise(faults: Faults) -> None:
 
 
 def is_sound(cluster: LocalCluster, clients: Clients) -> bool:
-    """Whether every node runs, every link is up, and nothing is in force."""
+    """Return whether every node runs, every link is up, and no fault is active."""
     for node in cluster.members:
         if cluster.condition(node) is not Condition.RUNNING:
             return False
@@ -407,7 +400,7 @@ def test_two_runs_cannot_share_the_disks_of_one_cluster(cluster: LocalCluster) -
 
 
 def begin_waiting(home: Path) -> "subprocess.Popen[str]":
-    """A lab that has paused n2 and waits for ever."""
+    """Start an orchestrator that pauses n2 and then waits forever."""
     file = home / "waits.yaml"
     file.write_text(WAITS, encoding="utf-8")
     lab = subprocess.Popen(
@@ -427,7 +420,7 @@ def begin_waiting(home: Path) -> "subprocess.Popen[str]":
 
 
 def nodes_of(lab: int) -> list[int]:
-    """The processes that were started by a lab, alive or paused: children of its one child."""
+    """Return an orchestrator's node processes, which are the children of its fork server."""
     return [node for server in _children(lab) for node in _children(server)]
 
 

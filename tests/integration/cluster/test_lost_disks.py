@@ -36,7 +36,7 @@ def disks(tmp_path):
 
 @pytest.fixture
 def lab(tmp_path, monkeypatch, capsys):
-    """Runs a command about them, sees its exit code, and returns its words in one row."""
+    """A function that runs a command, checks its exit code and returns its output as one line."""
     monkeypatch.setenv(HOME_VARIABLE, str(tmp_path))
 
     def call(*words, code=0, nodes="3"):

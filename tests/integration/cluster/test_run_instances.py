@@ -47,7 +47,6 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LocalCluster]:
 
 @pytest.fixture(scope="module")
 def clients(cluster: LocalCluster) -> Iterator[Clients]:
-    """Channels to them."""
     found = Clients(cluster)
     with contextlib.closing(found):
         make_whole(cluster, found)
@@ -55,7 +54,6 @@ def clients(cluster: LocalCluster) -> Iterator[Clients]:
 
 
 def play(cluster: LocalCluster, clients: Clients, folder: Path, text: str) -> Result:
-    """Play a scenario and judge it."""
     file = folder / "scenario.yaml"
     file.write_text(text, encoding="utf-8")
     played = Runner(cluster, clients).play(read_scenario(file), "run")

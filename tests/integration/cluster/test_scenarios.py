@@ -56,11 +56,7 @@ def measures_less(path: Path, folder: Path) -> Path:
 
 
 def on_processes() -> list[str]:
-    """The broken scenarios that are played: all, or a sample of what only a process shows.
-
-    Nodes that move by themselves; and, by hand, each broken disk. Any other variant is
-    the core's alone, which is the same in every world.
-    """
+    """Return all broken scenarios, or only a sample whose bugs depend on real processes."""
     if THOROUGH:
         return broken_names()
     disks = {variant.name for variant in GROUPS["storages"]}
@@ -73,7 +69,7 @@ def on_processes() -> list[str]:
 
 
 def told(result: Result) -> str:
-    """What is said of a run that went wrong."""
+    """Describe a failed run, for assertion messages."""
     unmet = [f"{finding.expectation}: {finding.evidence}" for finding in result.unmet]
     return "\n".join([result.verdict.as_text(), *unmet, str(result.folder)])
 

@@ -122,7 +122,7 @@ def test_a_real_node_that_was_paused_gets_the_settings_that_it_missed(runs):
 
 
 class Bare(VirtualWorld):
-    """A world with nothing but what the port demands."""
+    """A world with only the methods that the interface requires."""
 
     name = "bare"
     links, control, disks, hand = World.links, World.control, World.disks, World.hand
@@ -130,7 +130,6 @@ class Bare(VirtualWorld):
 
 
 def world_of(kind):
-    """Three nodes that serve."""
     cluster = simulator.World(1, 3)
     cluster.run()
     return kind(cluster, {"fruit": 1})

@@ -27,7 +27,6 @@ FULL_BYTES = (20 if THOROUGH else 12) * BATCH_BYTES
 
 @pytest.fixture
 def feed(tmp_path: Path) -> Iterator[Feed]:
-    """A feed that holds nothing yet."""
     found = Feed(tmp_path / "feed.jsonl", Bells())
     yield found
     found.close()
@@ -120,7 +119,6 @@ class TestMessage:
 
 @pytest.fixture(scope="module")
 def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """Where simulated lines are kept."""
     return tmp_path_factory.mktemp("feed")
 
 

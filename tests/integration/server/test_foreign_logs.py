@@ -46,7 +46,7 @@ def recorded() -> list[Line]:
 
 
 def written(lines: list[Line]) -> str:
-    """Lines as a file, whether they are of the format or not."""
+    """Write events to a file without validating them."""
     return "".join(f"{json.dumps(line)}\n" for line in lines)
 
 
@@ -84,7 +84,7 @@ def fault(**detail: Any) -> Line:
 
 
 def gate(*rules: Any) -> Line:
-    """What a node's gate was told."""
+    """Return an event that sets a node's filter rules."""
     header = {"v": 1, "node": "n1", "incarnation": 1, "seq": 2, "at_ns": 6}
     return {**header, "event": "gate_changed", "rules": list(rules)}
 
@@ -302,7 +302,7 @@ def test_syntax_error_without_a_line_number_is_reported() -> None:
 
 
 def answered(app: ASGIApp, path: str) -> tuple[int, dict[str, str], bytes]:
-    """What an application answers to a GET, where no server stands between."""
+    """Send a GET directly to the application, without a server."""
     sent: list[Message] = []
 
     async def send(message: Message) -> None:

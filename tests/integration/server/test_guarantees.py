@@ -29,7 +29,7 @@ MADE: Final = ("why.json", "columns.bin")
 class TestGet:
     @pytest.fixture
     def kept(self, tmp_path: Path) -> Iterator[tuple[Page, Path]]:
-        """A server of one run, of which nothing has been made yet, and its folder."""
+        """A server with one run that has no derived files yet, and the run's folder."""
         folder = write_run(tmp_path, RUN, recorded("local-partition"))
         with serving(tmp_path) as url:
             yield Page(url), folder
@@ -94,12 +94,12 @@ class TestToken:
 
 
 class _Leaping(selectors.DefaultSelector):
-    """Waits for no clock: where nothing is ready its time is later at once."""
+    """A selector that advances a virtual clock instead of waiting."""
 
     now_s = 0.0
 
     def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
-        """What is ready; without anything, the time that was asked for has passed."""
+        """Return the ready events. If there are none, advance the clock by the timeout."""
         found = super().select(0 if timeout is not None else None)
         if not found and timeout:
             self.now_s += timeout
@@ -107,7 +107,7 @@ class _Leaping(selectors.DefaultSelector):
 
 
 class _Loop(asyncio.SelectorEventLoop):
-    """An event loop whose clock stands still while anything happens."""
+    """An event loop with a virtual clock."""
 
     def __init__(self) -> None:
         self._leaping = _Leaping()
@@ -139,11 +139,7 @@ class TestBatching:
 
 
 def stream(folder: Path, lines: list[bytes], every_s: float) -> list[tuple[float, bytes]]:
-    """What a listener is sent while lines come at a rate, by a clock that leaps.
-
-    Returns:
-        For each message with lines: when it was sent, in seconds, and those lines.
-    """
+    """Stream events at a rate in virtual time. Return each message's time in s and its events."""
     controller = LiveController(NoWorld("Nothing is up."))
     live = Live("a run", Feed(folder / "feed.jsonl", controller.bells))
     sent: list[tuple[float, bytes]] = []

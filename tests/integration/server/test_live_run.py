@@ -34,13 +34,12 @@ pytestmark = pytest.mark.timeout(600)
 
 @pytest.fixture(scope="module")
 def home(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """Where state and logs of these tests are."""
     return tmp_path_factory.mktemp("home")
 
 
 @pytest.fixture(scope="module")
 def site(home: Path) -> Iterator[Page]:
-    """The page's server in this process, with five local processes to be live on."""
+    """A web server in this process, whose live runs use five local processes."""
     places = Places(home)
     with serving_controller(places.logs, LiveController(LabWorld(places, "local", None))) as found:
         yield found
@@ -54,7 +53,7 @@ def run(site: Page) -> Iterator[str]:
 
 
 def ended(site: Page, home: Path) -> tuple[dict[str, Any], Path]:
-    """End the run; what was said, and its folder."""
+    """End the run, and return the reply and the run's folder."""
     status, told = site.post("live/end", {})
     assert status == 200, told
     return told, home / "logs" / told["run"]
@@ -163,7 +162,7 @@ def exit_code(*words: str) -> int:
 
 
 def played_again(folder: Path, home: Path, world: str, *words: str) -> dict[str, str]:
-    """Play what a live run left, which must end well; which value each instance chose."""
+    """Run a live run's exported scenario, which must pass. Return each instance's value."""
     file = folder / "scenario.yaml"
     with patch.dict(os.environ, {HOME_VARIABLE: str(home / "again")}):
         assert exit_code("scenario", str(file), "--world", world, *words) == 0

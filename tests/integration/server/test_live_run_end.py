@@ -24,13 +24,12 @@ UNDONE = "every fault was undone in the end"
 
 @pytest.fixture(scope="module")
 def home(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """Where state and logs of these tests are."""
     return tmp_path_factory.mktemp("home")
 
 
 @pytest.fixture(scope="module")
 def site(home: Path) -> Iterator[Page]:
-    """The page's server in this process, with three local processes to be live on."""
+    """A web server in this process, whose live runs use three local processes."""
     places = Places(home)
     with serving_controller(places.logs, LiveController(LabWorld(places, "local", 3))) as found:
         yield found
@@ -44,7 +43,7 @@ def run(site: Page) -> Iterator[str]:
 
 
 def ended(site: Page, home: Path) -> tuple[str, Path]:
-    """End the run; the sentence, and its folder."""
+    """End the run, and return the reply and the run's folder."""
     status, told = site.post("live/end", {})
     assert status == 200, told
     assert told["is_undone"] is True
@@ -52,14 +51,13 @@ def ended(site: Page, home: Path) -> tuple[str, Path]:
 
 
 def expectation(folder: Path) -> tuple[bool, str]:
-    """Whether every fault was undone, and by what that is seen."""
+    """Return whether every fault was undone, and the evidence."""
     found = json.loads((folder / "verdict.json").read_bytes())["expectations"][0]
     assert found["expectation"] == UNDONE
     return found["met"], found["evidence"]
 
 
 def lines_of(folder: Path) -> list[Line]:
-    """The run's merged log."""
     return [json.loads(row) for row in (folder / "events.jsonl").read_text("utf-8").splitlines()]
 
 
@@ -73,7 +71,7 @@ def begin_and_learn(site: Page) -> None:
 
 
 def still_down(lines: list[Line]) -> set[str]:
-    """The nodes whose last end no start follows."""
+    """Return the nodes that have not restarted since their last exit."""
     down: set[str] = set()
     for line in lines:
         if line["event"] == "node_exited":

@@ -44,7 +44,6 @@ def local_cluster(workers, threads=1):
 
 @pytest.fixture(scope="module")
 def client():
-    """The test's own way to a cluster of two workers."""
     # Dask sets variables for its workers in the process that starts them.
     with (
         mock.patch.dict(os.environ),
@@ -56,14 +55,12 @@ def client():
 
 @pytest.fixture
 def address(client):
-    """Where its scheduler is."""
     client.wait_for_workers(2)
     return client.scheduler.address
 
 
 @pytest.fixture
 def lab(tmp_path):
-    """A command line with a home of its own."""
     return partial(CliRunner(env={HOME_VARIABLE: str(tmp_path)}).invoke, app)
 
 

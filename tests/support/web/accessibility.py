@@ -1,4 +1,4 @@
-"""Whether everybody can use a page: axe finds nothing, in light and in dark."""
+"""Accessibility checks with axe, in the light and dark themes."""
 
 from typing import Any, Final
 
@@ -40,7 +40,7 @@ def assert_accessible(page: Page) -> None:
 
 
 def assert_clean(page: Page, theme: str) -> None:
-    """What axe has to say of a page that wears a theme: in dark, of its colours alone."""
+    """Assert that axe finds nothing. In the dark theme, check only the colours."""
     if page.evaluate("window.axe === undefined"):
         page.evaluate(AXE_SCRIPT)
     options = {"resultTypes": ["violations"], **_RULES[theme]}

@@ -1,8 +1,4 @@
-"""What the page draws of a log: its modules draw in Node, on a canvas that only writes down.
-
-Colours are names there (``tests/support/js/drawing.mjs``), so that a test reads which
-one was taken.
-"""
+"""The web UI's drawing of a log, recorded on a fake canvas in Node.js, with names for colours."""
 
 from dataclasses import dataclass
 from functools import reduce
@@ -39,7 +35,6 @@ class Drawing:
         return [one for one in self.items if wanted.items() <= one.items()]
 
     def texts(self) -> list[str]:
-        """All that is written."""
         return [one["text"] for one in self.items if one["how"] == "text"]
 
     def about(self, flight: Any) -> list[Item]:
@@ -61,7 +56,7 @@ class Drawing:
         ][count - 1]
 
     def on_lane(self, at: int, *, near: float = 12) -> list[Item]:
-        """What stands on the lane of a line, at its place."""
+        """Return the shapes on an event's lane, at the event's position."""
         x, y = self.x[at], self.lanes[self.lines[at]["node"]]
         return [
             one
@@ -79,7 +74,7 @@ class Drawing:
 def drawn(
     lines: list[Line], *, verdict: Any = None, flights: bool = True, **change: Any
 ) -> Drawing:
-    """What the page draws of a log; everything is over, unless a cursor says otherwise."""
+    """Draw a log. The cursor is at the end by default."""
     about = {"ask": "view", "lines": lines, "verdict": verdict, "flights": flights}
     found = ask_node(SCRIPT, {**about, "change": change})
     return Drawing(lines=lines, **found)
@@ -91,12 +86,10 @@ def folded(lines: list[Line]) -> Any:
 
 
 def place_of(lines: list[Line], name: str) -> int:
-    """Where the line of a name stands."""
     return next(at for at, line in enumerate(lines) if line_id(line) == name)
 
 
 def is_cross(item: Item) -> bool:
-    """Whether a stroke is a cross."""
     return item["how"] == "stroke" and [part[0] for part in item["path"]] == ["M", "L", "M", "L"]
 
 
@@ -106,7 +99,6 @@ def is_head(item: Item) -> bool:
 
 
 def middle(item: Item) -> tuple[float, float]:
-    """The middle of a sign."""
     points = [part for part in item["path"] if part[0] in "ML"]
     return (
         sum(part[1] for part in points) / len(points),
@@ -115,7 +107,7 @@ def middle(item: Item) -> tuple[float, float]:
 
 
 def long_run(count: int) -> list[Line]:
-    """At least so many lines of a simulated run, two rivals in each instance."""
+    """Return at least this many simulated events, with two proposers in each instance."""
     world = World(1)
     instance = 0
     while len(world.lines) < count:

@@ -12,12 +12,7 @@ PATIENCE_MS = 800
 
 
 def shown(*moments: list[Line], ends: bool = False) -> list[list[Line]]:
-    """What is shown when so many lines arrive at each moment, one millisecond after the other.
-
-    Args:
-        moments: what arrives at each.
-        ends: whether nothing comes after the last.
-    """
+    """Return the events shown when these batches arrive, one millisecond apart."""
     asked: list[dict[str, Any]] = [{"at": at, "lines": lines} for at, lines in enumerate(moments)]
     if ends:
         asked[-1]["at"] = None
@@ -26,17 +21,14 @@ def shown(*moments: list[Line], ends: bool = False) -> list[list[Line]]:
 
 
 def line(node: str, seq: int, at_ns: int, **more: Any) -> Line:
-    """Some line."""
     return {"node": node, "incarnation": 1, "seq": seq, "at_ns": at_ns, **more}
 
 
 def named(lines: list[Line]) -> list[str]:
-    """The lines' names."""
     return [f"{line['node']}/{line['seq']}" for line in lines]
 
 
 def mixed(lines: list[Line]) -> list[Line]:
-    """The same in another order."""
     return random.Random(7).sample(lines, len(lines))
 
 

@@ -1,8 +1,4 @@
-"""The rules by which other programs take an export apart, as these programs apply them.
-
-ShiViz and Perfetto cannot be asked themselves. What is checked here is what
-their own readers insist on, and what they would silently show wrongly.
-"""
+"""Format checks for exports, which stand in for the parsers of ShiViz and Perfetto."""
 
 import json
 from collections import Counter, defaultdict
@@ -18,11 +14,10 @@ SUFFIXES = {"proposer": 1, "acceptor": 2, "learner": 3}
 
 
 def shiviz_events(text: str) -> list[Event]:
-    """The events as ShiViz takes them from a file.
+    """Parse a file as ShiViz does.
 
-    The first line is the expression that it matches against everything behind
-    the second one, which would part executions. It is matched by the same
-    engine as there, in which a dot takes no line separator of Unicode.
+    Line 1 is a regular expression for the text after line 2, the delimiter of executions.
+    As in ShiViz, a dot does not match a Unicode line separator.
     """
     (taken,) = ask("taken", texts=[text])
     return _events(taken)
@@ -85,7 +80,7 @@ def happened_before(lines: list[Line]) -> list[int]:
 
 
 def below(one: dict[str, int], other: dict[str, int]) -> bool:
-    """Whether what has the one clock happened before what has the other."""
+    """Return whether the first vector clock precedes the second."""
     return one != other and all(other.get(host, 0) >= count for host, count in one.items())
 
 
@@ -100,7 +95,7 @@ def clocks_tell(lines: list[Line], clocks: list[dict[str, int]]) -> bool:
 
 
 def causes_are_below(lines: list[Line], clocks: list[dict[str, int]]) -> bool:
-    """Whether each receipt knows all that its message's sender knew."""
+    """Return whether each receive event's clock includes that of its send event."""
     sent = {line_id(line): clock for line, clock in zip(lines, clocks, strict=True)}
     return all(
         below(sent[line["cause"]], clock)
@@ -121,7 +116,7 @@ def trace_faults(trace: dict[str, Any]) -> list[str]:
 
 
 def _shape_faults(events: list[dict[str, Any]]) -> list[str]:
-    """Each event has what its phase needs, and its time before any text of a stranger."""
+    """Check that each event has its phase's fields, and its time before any untrusted text."""
     needs = {
         "M": {"name", "args"},
         "X": {"ts", "dur", "name", "cat", "args"},

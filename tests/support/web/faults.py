@@ -1,8 +1,4 @@
-"""Every fault of the page: which controls are pressed for it, and the step that comes of them.
-
-One table for both worlds that take commands: a live run and the sandbox have
-the same panel and read the same steps.
-"""
+"""The controls and the resulting step of each fault, for both a live run and the sandbox."""
 
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
@@ -26,17 +22,17 @@ MARK: Final = "mark"
 
 @dataclass(frozen=True, slots=True)
 class Fault:
-    """One way through the panel, in a cluster of three nodes with n2 selected.
+    """A fault injected through the panel, in a cluster of three nodes with n2 selected.
 
     Attributes:
-        name: for the test's own name.
-        press: controls, in order.
-        step: the command that they make.
-        tells: fields of lines that the run must write because of it, in any order.
-        before: what has been commanded already.
-        ready: fields of lines that must have come of that, in a world that goes on by itself.
-        then: what is commanded afterwards, to see what it does.
-        shows: fields of lines that come of that.
+        name: the test's ID.
+        press: the controls, in order.
+        step: the resulting command.
+        tells: fields of the events that the command must cause, in any order.
+        before: commands to give first.
+        ready: fields of the events to await after those, in a live run.
+        then: commands that show the fault's effect.
+        shows: fields of the events that those must cause.
     """
 
     name: str
@@ -50,7 +46,6 @@ class Fault:
 
 
 def applied(fault: str, /, *targets: str, **detail: Any) -> Step:
-    """The line that tells of a fault."""
     found: Step = {"event": "fault_applied", "fault": fault}
     if targets:
         found["targets"] = list(targets)
@@ -58,14 +53,13 @@ def applied(fault: str, /, *targets: str, **detail: Any) -> Step:
 
 
 def undone(fault: str) -> Step:
-    """The line that tells of a fault's end."""
     return {"event": "fault_undone", "fault": fault}
 
 
 def message(
     verb: str, kind: str = "", way: tuple[str, str] = ("", ""), **more: str
 ) -> tuple[Press, ...]:
-    """The way through the form for messages; what is filled in stays for the next one."""
+    """Return the controls for a message fault. The form keeps its values between uses."""
     fields = (("Kind", kind), ("From", way[0]), ("To", way[1]), *more.items())
     return ("Messages…", ("Fault", verb), *fields, "Apply")
 
@@ -258,7 +252,7 @@ def press(page: Page, controls: Iterable[Press], *, by_keys: bool = False) -> No
 
 
 def holds(wanted: Any, found: Any) -> bool:
-    """Whether a line has these fields; of fields in fields as well."""
+    """Return whether an event has these fields, including nested ones."""
     if isinstance(wanted, Mapping):
         return isinstance(found, Mapping) and all(
             name in found and holds(value, found[name]) for name, value in wanted.items()

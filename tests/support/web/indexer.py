@@ -7,12 +7,11 @@ from tests.support.web.nodejs import ask_node
 
 
 def page(ask: str, **request: Any) -> Any:
-    """What the page's modules answer, run in Node."""
     return ask_node("columns.mjs", {"ask": ask, **request})
 
 
 def theirs(data: bytes, folder: Path, piece: int = 1 << 20, members: Any = None) -> bytes | str:
-    """The page's index of a log, or its sentence."""
+    """Return the web UI's index of a log, or its error message."""
     (folder / "log").write_bytes(data)
     request = {"from": str(folder / "log"), "to": str(folder / "index"), "piece": piece}
     sentence = page("index", **request, members=members)

@@ -1,4 +1,4 @@
-"""The learning room for its tests: what it says, where its moments are, and how it is visited."""
+"""Helpers for tests of the tour and the lessons."""
 
 import re
 from pathlib import Path
@@ -77,7 +77,7 @@ STORIES = (
 
 
 def told(folder: Path) -> dict[str, Any]:
-    """What the room says, and where its moments are in the stories of a folder."""
+    """Return the lessons' texts, and the positions of their moments in a folder's stories."""
     found: dict[str, Any] = ask_node("learn.mjs", {"folder": str(folder)})
     return found
 
@@ -91,7 +91,7 @@ def write_story(folder: Path, name: str) -> None:
 
 
 def write_stories(folder: Path) -> Path:
-    """Put the stories that the room opens into a folder."""
+    """Write the stories that the lessons use into a folder."""
     for name in STORIES:
         write_story(folder, name)
     return folder
@@ -103,11 +103,7 @@ def stage(page: Page) -> Any:
 
 
 def go(page: Page, hash_: str) -> Page:
-    """Follow a link to the room in a page that is open, from its top and with the room closed.
-
-    Returns:
-        The same page, for tests that share one.
-    """
+    """Close the open lesson, scroll to the top, follow a link, and return the page."""
     close = stage(page).locator(".guide-close")
     if close.count():
         # A click would leave the mouse above something.
@@ -144,10 +140,10 @@ def expect_lesson(page: Page, lesson: str) -> None:
 
 
 def at_event(page: Page, place: int) -> None:
-    """Wait until the page stands at a line of its story."""
+    """Wait until the cursor is at this event of the story."""
     expect(page.locator("#now-title")).to_contain_text(f"event {place + 1:,} of ")
 
 
 def places_of(room: dict[str, Any], guide: str) -> list[dict[str, Any]]:
-    """The places of the tour or of one exhibit."""
+    """Return the moments of the tour or of one lesson."""
     return [place for place in room["places"] if place["key"].startswith(f"{guide}/")]

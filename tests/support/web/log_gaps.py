@@ -9,22 +9,18 @@ Row = dict[str, Any]
 
 
 def story(name: str) -> list[Row]:
-    """The log of a story."""
     return [json.loads(row) for row in story_files(name)["events.jsonl"].splitlines()]
 
 
 def named(row: Row) -> str:
-    """The name of a line."""
     return f"{row['node']}/{row['incarnation']}/{row['seq']}"
 
 
 def text(rows: list[Row]) -> str:
-    """The bytes of a log."""
     return "".join(json.dumps(row) + "\n" for row in rows)
 
 
 def without(rows: list[Row], *names: str) -> list[Row]:
-    """The log without some of its lines."""
     left = [row for row in rows if named(row) not in names]
     assert len(left) == len(rows) - len(names)
     return left

@@ -22,12 +22,11 @@ ODD: Final[list[dict[str, Any]]] = [
 
 
 def text_of(lines: list[Line]) -> str:
-    """The lines as a file."""
     return b"".join(map(encode, lines)).decode()
 
 
 def with_proposer(odd: dict[str, Any]) -> tuple[list[Line], int]:
-    """A run one of whose proposers remembers otherwise, and at which line."""
+    """Return a run in which one proposer state is changed, and where."""
     at = next(
         at
         for at, line in enumerate(LINES)

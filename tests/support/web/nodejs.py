@@ -20,7 +20,7 @@ _KEPT_LIMIT_BYTES: Final = 8_000_000
 
 
 def without(reason: str) -> NoReturn:
-    """Skip for want of something, and fail under CI=true, where it has to be there."""
+    """Skip the test because a tool is missing, or fail it if CI=true."""
     if os.environ.get("CI") == "true":
         pytest.fail(f"CI=true, and {reason}", pytrace=False)
     pytest.skip(reason)
@@ -48,11 +48,10 @@ class _Host:
 
     @property
     def is_worn(self) -> bool:
-        """Whether it has ended, or keeps too much: no module that was run is ever forgotten."""
+        """Whether the process has exited or grown too large. Node.js never unloads a module."""
         return self._process.poll() is not None or self._asked_bytes > _KEPT_LIMIT_BYTES
 
     def ask(self, text: str) -> str:
-        """What the script writes for a request."""
         assert self._process.stdin is not None
         assert self._process.stdout is not None
         self._asked_bytes += len(text)
@@ -70,7 +69,6 @@ class _Host:
         return str(written)
 
     def close(self) -> None:
-        """End it."""
         self._process.kill()
         self._process.communicate()
         self._complaints.close()
@@ -88,12 +86,9 @@ atexit.register(_end_hosts)
 
 
 def ask_node(script: str, request: Any, *, alone: bool = False) -> Any:
-    """Hand a request to a script in ``tests/support/js/`` as JSON; its answer is JSON, too.
+    """Send a JSON request to a script in ``tests/support/js/``, and return its JSON reply.
 
-    Args:
-        script: the name of its file, as ``fold.mjs``.
-        request: what JSON can hold.
-        alone: in a process that nobody has asked before, for what changes the page's modules.
+    ``alone`` uses a new process, for requests that modify the web UI's modules.
     """
     # One at a time: a file of tests asks one script, mostly.
     if alone or not _hosts or _hosts[0].script != script or _hosts[0].is_worn:

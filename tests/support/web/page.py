@@ -167,12 +167,7 @@ def visiting(browser: Browser, address: str, *, complains: bool = True) -> Itera
 
 
 def hear(context: BrowserContext, complaints: list[str]) -> None:
-    """Note every error and warning that the pages of a context and their workers write.
-
-    Args:
-        context: before its first page.
-        complaints: grows by the text of each, and of each error that nobody caught.
-    """
+    """Collect a context's errors and warnings in ``complaints``. Call it before opening a page."""
 
     def listen(message: ConsoleMessage) -> None:
         # A browser reports each refusal; the page says it in a sentence.
@@ -250,7 +245,7 @@ def expect_verdict(page: Page, verdict: str, **options: float) -> None:
 
 
 def in_both_themes(page: Page) -> Iterator[str]:
-    """Show the page in light, then in dark: a page that is loaded once is judged in both."""
+    """Switch the page to the light theme and then to the dark one, without reloading it."""
     themes: tuple[Literal["light", "dark"], ...] = ("light", "dark")
     for theme in themes:
         page.emulate_media(color_scheme=theme)
@@ -317,11 +312,7 @@ def click_an_arrow(page: Page, below: int, *, apart: int = 6) -> None:
 
 
 def line_begun(page: Page) -> tuple[float, float]:
-    """Press at the left of the ring and draw a line too short to part anything.
-
-    Returns:
-        Where a line from there must end to part the network: x and y.
-    """
+    """Start dragging at the left of the ring. Return the end point that makes a partition."""
     ring = page.locator("#ring")
     # A drawing that is due might move it.
     settled(page)
@@ -368,7 +359,7 @@ _SIGHT = """() => {
 
 
 def watching_sight(page: Page) -> None:
-    """Keep what is in sight, for :func:`sight`; to be done before the page is loaded."""
+    """Record the visible range for :func:`sight`. Call this before the page loads."""
     page.add_init_script(f"({_SIGHT})()")
 
 
@@ -380,5 +371,4 @@ def sight(page: Page) -> tuple[float, float]:
 
 
 def node(page: Tab, name: str) -> Locator:
-    """A node of the ring."""
     return page.locator(".ring .node", has_text=name)

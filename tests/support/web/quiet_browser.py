@@ -1,15 +1,10 @@
 #!/usr/bin/env python3
-"""Start a Chromium that hears nothing of changes in the machine's networks.
+"""Start a Chromium that does not notice changes of the machine's networks.
 
-When any network of the machine changes, as while containers start, Chromium
-fails what it has asked for and not got yet, this machine's own pages included,
-and no option of its own stops that. It learns of changes from the kernel by a
-socket; here the kernel refuses that one, and Chromium takes the networks to
-stay as they are. Only Linux has such sockets; elsewhere this starts the browser
-as it is.
-
-The browser's path is in ``PAXOS_LAB_TEST_BROWSER``: Playwright gives a program
-that it starts nothing but its own arguments.
+Chromium aborts its pending requests, even on loopback, whenever a network changes, as when
+containers start. No option prevents that, so on Linux the kernel is made to refuse the socket
+that reports such changes. The browser's path is in ``PAXOS_LAB_TEST_BROWSER``, because
+Playwright passes only its own arguments.
 """
 
 import ctypes
@@ -38,7 +33,7 @@ class _Program(ctypes.Structure):
 
 
 def hear_no_networks() -> None:
-    """Have the kernel refuse this process, and all that it starts, the socket that tells of networks."""
+    """Deny this process and its children the socket that reports network changes."""
     machine = _SOCKET_CALLS.get(platform.machine())
     if sys.platform != "linux" or machine is None:
         return

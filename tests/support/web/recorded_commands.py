@@ -11,14 +11,14 @@ from tests.support.web.server import Page
 
 @pytest.fixture(scope="module")
 def served(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Page, Simulated]]:
-    """A page whose live run notes what it is commanded."""
+    """A server whose live run records the commands that it receives."""
     with serving_feed(tmp_path_factory.mktemp("feed"), 0, 100) as (site, run):
         yield site, run
 
 
 @pytest.fixture
 def site(served: tuple[Page, Simulated]) -> Iterator[Page]:
-    """The page's server; a test ends with nothing commanded unless it says so."""
+    """The server. No recorded command may remain at the end of a test."""
     found, run = served
     run.commands.clear()
     yield found
@@ -27,5 +27,4 @@ def site(served: tuple[Page, Simulated]) -> Iterator[Page]:
 
 @pytest.fixture
 def commands(served: tuple[Page, Simulated]) -> list[Any]:
-    """What was carried out."""
     return served[1].commands

@@ -11,7 +11,6 @@ FIVE = ["n1", "n2", "n3", "n4", "n5"]
 
 
 def page(ask: str, lines: list[Any]) -> Any:
-    """What the page's modules answer, run in Node."""
     return ask_node("fold.mjs", {"ask": ask, "lines": lines})
 
 
@@ -46,7 +45,7 @@ def ends(builder: LogBuilder) -> None:
 
 
 def walls() -> list[Line]:
-    """A log with what the recorded runs don't have: every kind of wall, loss, crash and guest."""
+    """Return a log with every kind of partition, loss, crash and guest."""
     builder = LogBuilder()
     builder.start(5)
 

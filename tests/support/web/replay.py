@@ -1,4 +1,4 @@
-"""A recorded run on the page, for tests of whatever it shows: links to it, and what is said and drawn."""
+"""Helpers that open a recorded run in the web UI, and read its texts and drawings."""
 
 from collections.abc import Iterator
 
@@ -22,7 +22,7 @@ def sentence(page: Page) -> str:
 
 
 def said(lines: list[Line], at: int) -> str:
-    """What Python says at that line; of a fan-out, of all of it that has happened."""
+    """Return Python's sentence for an event, or for its broadcast so far."""
     first = at
     while first and len(list(bundled(lines[first - 1 : at + 1]))) == 1:
         first -= 1
@@ -88,14 +88,10 @@ _BETWEEN = "#story=broken--number-shared-shortest"
 
 
 def reopened(page: Page, hash_: str) -> Page:
-    """Follow a link in a page that is open, which costs a tenth of a visit: the run stands there anew.
+    """Reopen a run in an open page, which is ten times faster than loading it. Return the page.
 
-    Nothing is chosen, filtered or open then. The theme, the speed, the axis,
-    the tab at the side and the level of detail stay, as does a future that was
-    hidden: whoever changes them in a page that others use changes them back.
-
-    Returns:
-        The same page.
+    Selections, filters and sheets are reset. A test must itself restore the theme, speed, axis,
+    side tab, level of detail and hiding of future events.
     """
     page.mouse.move(0, 0)
     page.keyboard.press("Escape")

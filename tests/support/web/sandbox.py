@@ -26,7 +26,7 @@ LINK = re.compile(r"#sandbox=([A-Za-z0-9_-]+)")
 
 
 def recipe(*steps: dict[str, Any], **part: Any) -> Recipe:
-    """A recipe of three nodes as the page writes it; each step comes when the run rests."""
+    """Build a recipe for three nodes in which each step comes when the cluster is idle."""
     return {
         "v": 1,
         "seed": 7,
@@ -41,12 +41,12 @@ def recipe(*steps: dict[str, Any], **part: Any) -> Recipe:
 
 
 def propose(value: str, at: str = "n1", after: int = 0) -> dict[str, Any]:
-    """A command of a recipe: a client's wish, which nobody waits for."""
+    """Return a step that proposes in the background."""
     return {"after": after, "do": {"propose": {"at": at, "value": value, "background": True}}}
 
 
 def packed(made: Recipe) -> str:
-    """A recipe as it stands in a link."""
+    """Encode a recipe for a link."""
     squeeze = zlib.compressobj(wbits=-15)
     raw = squeeze.compress(json.dumps(made).encode()) + squeeze.flush()
     return base64.urlsafe_b64encode(raw).rstrip(b"=").decode()
@@ -62,7 +62,7 @@ def unpacked(link: str) -> Recipe:
 
 
 def played(made: Recipe) -> tuple[dict[str, Any], list[Line]]:
-    """What Python makes of a recipe, and the lines of its log; nothing of it may be refused."""
+    """Run a recipe in which no command may be refused. Return the result and its events."""
     result = run(made, scenario_data())
     assert result["refused"] == []
     return result, [json.loads(row) for row in result["lines"].splitlines()]
@@ -86,7 +86,7 @@ def engine_started(browser: Browser, address: str, **settings: Any) -> Iterator[
 
 @contextlib.contextmanager
 def still(page: Page) -> Iterator[Page]:
-    """While this lasts, nothing plays by itself in a page that others use, too."""
+    """Disable automatic playback in a shared page during the block."""
     page.emulate_media(reduced_motion="reduce")
     try:
         yield page
@@ -98,11 +98,7 @@ def still(page: Page) -> Iterator[Page]:
 
 
 def open_recipe(page: Page, made: Recipe, at: str = "") -> Page:
-    """Open a recipe at a line or where its run rests.
-
-    Returns:
-        The same page, for tests that share one.
-    """
+    """Open a recipe at an event, or where its cluster is idle, and return the page."""
     page.keyboard.press("Escape")
     shown = " ".join(page.locator(".run-bar").all_inner_texts())
     if re.search(rf"Seed {made['seed']}\b", shown):
@@ -122,7 +118,7 @@ def open_recipe(page: Page, made: Recipe, at: str = "") -> Page:
 
 
 def at_rest(page: Page) -> None:
-    """What comes of the last command has been played."""
+    """Wait until the last command's events have been played."""
     expect(page.locator(".commands > .sent li.pending")).to_have_count(0)
     settled(page)
     expect(page.locator(".controls button").first).to_contain_text("Play")
@@ -130,7 +126,7 @@ def at_rest(page: Page) -> None:
 
 
 def link_of(page: Page) -> str:
-    """The address once it names what is shown; a command changes it a moment after its answer."""
+    """Wait for the URL to match the run. It changes shortly after a command's answer."""
     # A link goes when the page moves on.
     at_rest(page)
     choose(page, "Export")
@@ -150,12 +146,12 @@ def answer(page: Page) -> Locator:
 
 
 def done(page: Page, text: str = "") -> None:
-    """The last command has been carried out, and this is in its words or in what was answered."""
+    """Assert that the last command succeeded, with this text in its description or answer."""
     _became(page, "done", text)
 
 
 def refused(page: Page, text: str = "") -> None:
-    """The last command has been refused, and this is in its words or in what was answered."""
+    """Assert that the last command was refused, with this text in its description or answer."""
     _became(page, "refused", text)
 
 
@@ -167,7 +163,6 @@ def _became(page: Page, state: str, text: str) -> None:
 
 
 def select(page: Page, node: str) -> None:
-    """Choose a node for the buttons."""
     button = page.locator(".commands > .pick-node").get_by_role("button", name=node, exact=True)
     settled(page)
     if button.get_attribute("aria-pressed") != "true":
@@ -177,12 +172,11 @@ def select(page: Page, node: str) -> None:
 
 
 def do(page: Page, name: str) -> None:
-    """Press a button of the panel."""
     page.locator(".commands").get_by_role("button", name=name, exact=True).click()
 
 
 def wish(page: Page) -> None:
-    """Have the form for a proposal open; a cluster that rests opens it by itself."""
+    """Open the proposal form, unless an idle cluster has already opened it."""
     settled(page)
     if page.locator(".form").count() == 0:
         do(page, "Propose…")
@@ -190,7 +184,7 @@ def wish(page: Page) -> None:
 
 @contextlib.contextmanager
 def slow_engine(page: Page) -> Iterator[Callable[[], None]]:
-    """While this lasts the engine gets nothing to do, until what comes with it is called."""
+    """Hold the engine's requests until the yielded function is called."""
     page.evaluate(
         """() => {
             const post = Worker.prototype.postMessage;
@@ -225,11 +219,11 @@ def place(page: Page) -> int:
 
 
 def branches(page: Page) -> Locator:
-    """The rows of the list of branches; there is none of a run with one alone."""
+    """Return the rows of the branch list, which is absent if there is only one branch."""
     return page.locator(".branches li")
 
 
 def nothing_ran(page: Page) -> None:
-    """No element came of any stranger's text."""
+    """Assert that no untrusted text became an element."""
     assert page.locator("#page img, #page script").count() == 0
     assert page.title() == "Paxos Lab"

@@ -82,8 +82,6 @@ class _KeptByBrowsers:
         self._app = app
 
     async def __call__(self, scope: Any, receive: Any, send: Any) -> None:
-        """Answer as the page's server does, but for one header."""
-
         async def send_on(message: Any) -> None:
             if message["type"] == "http.response.start":
                 message["headers"] = [
@@ -144,7 +142,6 @@ class Page:
         return told
 
     def get(self, path: str, **headers: str) -> tuple[int, http.client.HTTPMessage, bytes]:
-        """What an address answers."""
         connection = http.client.HTTPConnection(self.host, timeout=120)
         with contextlib.closing(connection):
             connection.request("GET", f"/{path}", headers=headers)
@@ -236,10 +233,7 @@ class Listener:
                 self._lines = found.lines
 
     def until_all(self, *wanted: dict[str, Any]) -> None:
-        """Read on until each of these has been met by a line, in any order.
-
-        Lines of several nodes come each by its own way: which is first is nobody's choice.
-        """
+        """Read until each pattern has matched an event. Different nodes' events come in any order."""
         left = list(wanted)
         while left:
             while self._lines and left:
@@ -300,7 +294,7 @@ def lab_web(
 
 @contextlib.contextmanager
 def live_run(site: Page) -> Iterator[str]:
-    """Begin a live run; it is ended in the end, unless somebody has."""
+    """Start a live run, and end it afterwards if it is still active."""
     status, told = site.post("live/begin", {})
     assert status == 200, told
     yield told["run"]
@@ -326,7 +320,6 @@ def write_run(logs: Path, run: str, lines: list[Line], *, title: str = "") -> Pa
 
 
 def text_of(lines: Iterable[Line]) -> str:
-    """A log as its file has it."""
     return b"".join(map(encode, lines)).decode()
 
 

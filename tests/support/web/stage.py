@@ -111,7 +111,7 @@ def walk(page: Page) -> list[str]:
 
 
 def guided(page: Page) -> Iterator[str]:
-    """Stop at each caption of the tour or exhibit that is open, and after each answer. Its name."""
+    """Stop at each caption of the open guide and after each answer, and yield the stop's name."""
     guide = page.locator(".guide[data-arrived]")
     first = None
     while True:
@@ -198,10 +198,9 @@ def expect_moment(page: Page, kind: str, value: str = "") -> None:
 
 
 def say(page: Page) -> Locator:
-    """The sentence."""
+    """Return the stage's caption."""
     return page.locator(".show .say")
 
 
 def node(page: Page, name: str) -> Locator:
-    """A node on the ring."""
     return page.locator(f'#ring .node[data-node="{name}"]')

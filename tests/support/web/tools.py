@@ -1,4 +1,4 @@
-"""The page's share, compare and find rooms: run in Node, and visited in a browser."""
+"""Helpers for tests of sharing, comparing and searching, in Node.js and in a browser."""
 
 import contextlib
 import json
@@ -24,7 +24,6 @@ LATE: Final = "20260104-late"
 
 
 def ask(what: str, **about: Any) -> Any:
-    """What the page's modules answer, run in Node."""
     return ask_node("rooms.mjs", {"ask": what, **about})
 
 
@@ -37,7 +36,7 @@ def judged(lines: list[Line]) -> Any:
 
 
 def simulated(seed: int) -> list[Line]:
-    """Two rivals in virtual time on a lossy network, with a wall, a kill and a restart."""
+    """Simulate two proposers on a lossy network, with a partition, a kill and a restart."""
     world = World(seed, conditions=Conditions(loss_percent=10, duplicate_percent=10))
     world.propose(1, 1, "apple")
     world.propose(3 + seed % 7, 5, "pear")
@@ -50,7 +49,7 @@ def simulated(seed: int) -> list[Line]:
 
 
 def on_a_real_day(lines: Iterable[Line]) -> list[Line]:
-    """Virtual times made those of a day: in nanoseconds, no browser's number holds them."""
+    """Shift virtual times to real timestamps, which JavaScript's numbers cannot hold exactly."""
     dated: list[Line] = [{**line, "at_ns": line["at_ns"] + 2**60 + 1} for line in lines]
     assert any(int(float(line["at_ns"])) != line["at_ns"] for line in dated)
     return dated
@@ -71,7 +70,7 @@ def write_runs(logs: Path) -> None:
 
 @contextlib.contextmanager
 def served(logs: Path) -> Iterator[str]:
-    """Serve runs, the stories played already: the first who asks for them waits long."""
+    """Serve runs, with the stories generated in advance because that is slow."""
     with serving(logs) as url:
         with urllib.request.urlopen(f"{url}stories.json", timeout=120) as answer:  # noqa: S310
             assert answer.status == 200

@@ -46,7 +46,7 @@ def document(layout: Layout) -> dict[str, Any]:
 
 @cache
 def read_once(node_count: int) -> dict[str, Any]:
-    """To read the file takes longer than any question to it; each test has a copy."""
+    """Parse the file only once, because that is slow. Each test gets a copy."""
     document = parse(compose_document(node_count))
     # These tests are about the cluster. The opt-in service has its own, in test_lab_service.py.
     del document["services"]["lab"], document["networks"]["lab"]

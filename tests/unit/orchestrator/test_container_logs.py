@@ -16,7 +16,6 @@ LIMIT_S = 60.0
 
 
 def line(incarnation: int, seq: int) -> Line:
-    """Some line of n1."""
     return {
         "v": 1,
         "node": "n1",
@@ -32,7 +31,7 @@ ALL = [line(1, seq) for seq in range(1, 1200)] + [line(2, seq) for seq in range(
 
 
 class Stream:
-    """A stream that gives what it is told to, then waits until it is closed or ended."""
+    """A stream that yields the given lines, and then blocks until it is closed or ended."""
 
     def __init__(self, pieces: list[bytes], ended: threading.Event) -> None:
         self.given = threading.Event()
@@ -45,7 +44,6 @@ class Stream:
         self._ended.wait(LIMIT_S)
 
     def close(self) -> None:
-        """Nobody reads any more."""
         self._ended.set()
 
 
@@ -67,7 +65,6 @@ class Engine:
     def logs(
         self, _container: str, *, tail: int | str, stream: bool = False, **_others: bool
     ) -> bytes | Stream:
-        """The last lines, or a stream."""
         if self.gone:
             raise APIError("the engine is gone")
         if stream:
@@ -76,7 +73,6 @@ class Engine:
         return b"".join(map(encode, self.kept[-count:]))
 
     def inspect_container(self, _container: str) -> dict[str, Any]:
-        """It has ended."""
         return {"State": {"Running": False}}
 
 
@@ -84,7 +80,7 @@ class Engine:
 def following(
     engine: Engine, last_count: int = 100
 ) -> Iterator[tuple[ContainerFollower, list[Line]]]:
-    """A follower, and what it brings."""
+    """Return a log follower and the events that it delivers."""
     lines: list[Line] = []
     api = cast("docker.APIClient", engine)
     follower = ContainerFollower(api, {"n1": "c"}, lines.extend, last_count)

@@ -23,7 +23,6 @@ from tests.support.fakes import pretended_engine
 
 @pytest.fixture
 def engine() -> Iterator[str]:
-    """The address of a pretended engine."""
     with pretended_engine() as engine:
         yield engine.address
 

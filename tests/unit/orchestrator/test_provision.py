@@ -63,7 +63,7 @@ def programs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Programs:
 
 @pytest.fixture
 def sound_disks(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A pretended Compose runs nothing that could look at them."""
+    """Skip the inspection of disks, which a fake Compose cannot run."""
     found = Survey("", tuple(Finding(number, Health.SOUND, votes=True) for number in (1, 2, 3)))
     monkeypatch.setattr(provision, "make_disks_ready", lambda *_: found)
 
@@ -86,13 +86,11 @@ def labels(made_of: str = "new") -> dict[str, str]:
 
 
 def removed(engine: Engine) -> list[str]:
-    """The containers that were removed."""
     found = [change.split("/")[1] for change in engine.changes if change.startswith("DELETE cont")]
     return sorted(found)
 
 
 def refusal(tmp_path: Path) -> str:
-    """Why a cluster does not come up."""
     with pytest.raises(LabError) as caught:
         bring_up(Places(tmp_path), 3, print)
     return str(caught.value)

@@ -35,7 +35,6 @@ def stories() -> dict[str, dict[str, Any]]:
 
 
 def lines_of(name: str) -> list[dict[str, Any]]:
-    """The log of a story."""
     return [decode(raw) for raw in story_files(name)["events.jsonl"].splitlines()]
 
 

@@ -25,25 +25,21 @@ def line(node: str, seq: int, event: str, **fields: object) -> Line:
 
 
 def learned(node: str, seq: int, value: str) -> Line:
-    """A node learns a value."""
     return line(node, seq, "value_learned", value=value, ballot="1.n1", acceptors=["n1", "n2"])
 
 
 def gives_up(seq: int) -> Line:
-    """n1 gives up one more ballot."""
     fields = {"source": "n2", "ballot": f"{seq}.n1", "promised": f"{seq}.n2"}
     return line("n1", seq, "nack_received", refused_by=["n2", "n3"], hopeless=True, **fields)
 
 
 def killed(node: str, seq: int) -> Line:
-    """The runner has killed a node."""
     found = line("orchestrator", seq, "fault_applied", fault="kill", targets=[node], detail={})
     del found["instance"]
     return found | {"mechanism": "signal", "evidence": "exit code 137 (SIGKILL)", "elapsed_ms": 1}
 
 
 def told(*lines: Line, room: int = 20) -> str:
-    """The rows of these lines, joined."""
     found = digest(lines, [1], room, 80)
     assert len(found.rows) <= room
     return "\n".join(row for row, _ in found.rows)
@@ -81,7 +77,6 @@ def story(name: str) -> list[Line]:
 
 
 def rows_of(lines: list[Line], room: int) -> list[str]:
-    """What is told of a run."""
     begin = next(line for line in lines if line["event"] == "run_started")
     return [row.strip() for row, _ in digest(lines, begin["instances"].values(), room, 80).rows]
 

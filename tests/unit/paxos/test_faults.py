@@ -17,7 +17,7 @@ TWICE = Rule("twice", Action.DUPLICATE, percent=100, copies=1)
 
 
 def decided(*rules: Rule) -> tuple[list[str], int, int | None]:
-    """The events that are told of an accept, how often it goes on, and how late."""
+    """Return the filter's events for an Accept, its number of copies, and its delay."""
     fate = gate.fate_of(ACCEPT, rules, Chance(1))
     return [line["event"] for line in fate.lines], fate.count, fate.delay_ms
 

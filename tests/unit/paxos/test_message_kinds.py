@@ -36,7 +36,7 @@ SAMPLES = {
 
 
 def filled(kind: str) -> Message:
-    """A message with something in every field, so that one which is left behind is missed."""
+    """Return a message with every field set, so that a dropped field is noticed."""
     return kinds.KINDS[kind](5, *(SAMPLES[type_] for type_ in kinds.FIELDS[kind].values()))
 
 

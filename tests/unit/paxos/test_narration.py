@@ -32,7 +32,6 @@ def got(kind: str, source: str, **fields: Any) -> Line:
 
 
 def fired(timer: str, **fields: Any) -> Line:
-    """A timer of n1."""
     return line("timeout_fired", instance=1, timer=timer, token=1, reachable=[], **fields)
 
 

@@ -60,7 +60,6 @@ def changing(kind, **fields):
 
 
 def broken(lines, table=None):
-    """The rules that are broken."""
     return {violation.rule for violation in check_lines(lines, table).violations}
 
 

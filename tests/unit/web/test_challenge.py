@@ -1,4 +1,4 @@
-"""The challenge of an exhibit stays beside the run in the sandbox that it is about."""
+"""A lesson's challenge stays beside its run in the sandbox."""
 
 from typing import Any
 

@@ -18,20 +18,18 @@ from tests.support.web.tools import (
 
 
 def story(name: str) -> list[Line]:
-    """The log of a story."""
     text = story_files(name)["events.jsonl"].decode("utf-8")
     return [json.loads(row) for row in text.splitlines()]
 
 
 def is_alignment(a: list[str], b: list[str], rows: list[list[int]]) -> bool:
-    """Whether every entry of both stands in one row, in order."""
+    """Return whether each entry of both sequences is in exactly one row, in order."""
     left = [one for one, _ in rows if one >= 0]
     right = [other for _, other in rows if other >= 0]
     return left == list(range(len(a))) and right == list(range(len(b)))
 
 
 def longest_common(a: list[str], b: list[str]) -> int:
-    """The length of the longest common sequence."""
     best = [0] * (len(b) + 1)
     for one in a:
         before = 0

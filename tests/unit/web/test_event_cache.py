@@ -1,8 +1,4 @@
-"""Old lines come back, whatever becomes of the worker that packs them or of the connection.
-
-Of a live run only the newest lines stay as they are; older ones lie packed in
-the page (``web/log/compressed_store.js``). Of a long recorded run the server has them.
-"""
+"""Old events can be loaded again, even if the compression worker or the connection fails."""
 
 from typing import Any
 
@@ -14,7 +10,6 @@ TEXTS = [f"{'so ' * 4_000}{number} ä\n" for number in range(6)]
 
 
 def page(ask: str, **request: Any) -> Any:
-    """What the page's modules answer, run in Node."""
     return ask_node("old_lines.mjs", {"ask": ask, **request}, alone=True)
 
 

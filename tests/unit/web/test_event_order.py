@@ -1,4 +1,4 @@
-"""The page puts lines in the order of the merged log, however they come, live ones too."""
+"""The web UI shows events in the order of the merged log, however they arrive."""
 
 import itertools
 import json
@@ -18,8 +18,6 @@ from tests.support.web.nodejs import ask_node
 
 
 class TestPythonAndJavaScript:
-    """Python's order and the page's."""
-
     @pytest.mark.parametrize("seed", [3, 11, 25])
     def test_simulated_logs_are_merged_alike(self, seed: int) -> None:
         """In virtual time, many events have the same timestamp."""

@@ -1,10 +1,4 @@
-"""What is made of a run for other programs: ShiViz, Perfetto, the lab itself.
-
-The files are checked for what they are for: clocks tell exactly what happened
-before what, a trace keeps the rules of its format, a scenario is read by the
-lab's own reader, a log is the bytes that were read. Each check is shown to
-fail on a file with a planted fault.
-"""
+"""Exports for ShiViz, Perfetto and Paxos Lab. Each check is also tried on a planted fault."""
 
 import json
 from collections import Counter
@@ -130,7 +124,6 @@ class TestShiViz:
 
 
 def trace_of(lines: list[Line]) -> dict[str, Any]:
-    """The trace of one run."""
     (trace,) = ask("traces", runs=[lines])
     made: dict[str, Any] = trace
     return made
@@ -370,10 +363,9 @@ class TestLog:
 
 
 def long_log() -> list[Line]:
-    """More lines than stay as they are in the page, which are 33 chunks of 1,024.
+    """Return more events than the web UI keeps uncompressed: 33 chunks of 1,024.
 
-    The same run again and again, each time in instances and incarnations of its own: to
-    simulate them all would take longer than what is asked of them.
+    One run is repeated with new instances and incarnations, which is faster than simulating.
     """
     once = list(log_lines(3_000))
     count = 1 + max(line["incarnation"] for line in once)

@@ -1,4 +1,4 @@
-"""Keys, wheel, drag and touch: what each gesture does, and whom a key belongs to."""
+"""Keys, wheel, drag and touch: what each does, and which element handles a key."""
 
 from typing import Any, Final
 

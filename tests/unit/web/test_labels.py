@@ -1,4 +1,4 @@
-"""The words of the space-time view: what is chosen is told where there is room, and no word lies on a sign."""
+"""The labels of the space-time view fit the available space, and cover no symbol."""
 
 import itertools
 
@@ -94,7 +94,7 @@ ANSWERED = """
 class TestRequests:
     @staticmethod
     def told(lines: list[Line]) -> tuple[float, float]:
-        """How high above its lane a wish is told, and how high the sign of an answer reaches."""
+        """Return the heights of a request's label and of its reply's symbol above the lane."""
         drawing = drawn(lines)
         (wish,) = [one for one in drawing.items if one.get("text") == "request: apple"]
         return drawing.lanes["n1"] - wish["y"], 15

@@ -1,7 +1,4 @@
-"""What keeps the page quick: what it does not draw, does not read and does not keep.
-
-How quick it is tests/benchmarks/web_ui.py measures; here stands what that rests on.
-"""
+"""The web UI avoids needless drawing, reading and caching."""
 
 import asyncio
 import socket

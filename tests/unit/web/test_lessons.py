@@ -1,4 +1,4 @@
-"""What the learning room holds, without a browser: its moments, words and recipes."""
+"""The lessons' moments, texts and recipes, without a browser."""
 
 import json
 import re
@@ -20,13 +20,13 @@ TOURS = ("intro", "tour")
 
 @pytest.fixture(scope="module")
 def stories(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """The stories that the room opens."""
+    """The stories that the lessons use."""
     return write_stories(tmp_path_factory.mktemp("stories"))
 
 
 @pytest.fixture(scope="module")
 def room(stories: Path) -> dict[str, Any]:
-    """All that it says, with the places of its moments."""
+    """The lessons' texts, and the positions of their moments."""
     return told(stories)
 
 

@@ -9,7 +9,6 @@ from tests.support.web.nodejs import ask_node
 
 
 def notices(*logs: list[Row]) -> list[str | None]:
-    """What the page says at its top about each."""
     found: list[str | None] = ask_node("gaps.mjs", [text(log) for log in logs])
     return found
 

@@ -1,4 +1,4 @@
-"""What is under way and what is lost: the lanes and the ring say the same, at each moment."""
+"""The lanes and the ring agree on which messages are in flight and which are lost."""
 
 from typing import Any
 
@@ -31,7 +31,6 @@ def of(drawing: Drawing, to: str) -> list[Item]:
 
 
 def crosses(items: list[Item]) -> list[Item]:
-    """Those of them that are crosses."""
     return [one for one in items if is_cross(one)]
 
 

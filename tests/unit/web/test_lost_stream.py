@@ -1,4 +1,4 @@
-"""A live run one of whose nodes' lines are lost for good: the others' are shown all the same."""
+"""A live run shows the other nodes' events if one node's events are lost."""
 
 from tests.support.web.event_order import PATIENCE_MS, line, named, shown
 

@@ -1,4 +1,4 @@
-"""Odd files: whatever stands in them the page shows, or says in a sentence, and blames the right one."""
+"""The web UI displays an unusual file, or reports an error that names the cause."""
 
 import base64
 import gzip
@@ -16,7 +16,6 @@ from tests.support.web.nodejs import ask_node
 
 
 def ask(what: str, **more: Any) -> Any:
-    """An answer of the page's modules."""
     return ask_node("odd.mjs", {"ask": what, **more})
 
 
@@ -167,7 +166,6 @@ def log() -> bytes:
 
 @pytest.fixture(scope="module")
 def right(log: bytes) -> bytes:
-    """Its index."""
     return encode_columns(log, [], "events.jsonl")
 
 

@@ -1,4 +1,4 @@
-"""The page opens a log in which a node was recovered and passes wishes on, through gates."""
+"""The web UI opens a log in which a non-voting node forwards client requests."""
 
 import json
 from functools import reduce

@@ -156,7 +156,7 @@ class TestStrip:
 
 
 def pictured(items: list[Item], signs: Any) -> set[tuple[float, str]]:
-    """Which signs stand where on the strip, told by their shapes alone."""
+    """Return the symbols on the strip and their positions, identified by shape."""
     paths = [one for one in items if one["how"] in {"fill", "stroke"} and one["path"]]
     found = set()
     for kind, sign in signs.items():

@@ -1,10 +1,4 @@
-"""Python and the page make the same of a log: states, sentences, complaints.
-
-``paxos/events/fold.py`` and ``web/log/reducer.js`` are twins, and so are
-``narration.py``, ``lines.py`` and their namesakes in ``web/``. The page's
-half runs in Node here; where that is missing these tests are skipped, and
-under CI=true they fail instead.
-"""
+"""Python and its JavaScript port derive the same states, sentences and errors from a log."""
 
 import json
 from functools import reduce
@@ -34,12 +28,10 @@ SCRIPTS = sorted((DATA / "logs").glob("*.txt"))
 
 
 def recorded(path: Path) -> list[Line]:
-    """The lines of a fixture."""
     return [json.loads(row) for row in path.read_text("utf-8").splitlines()]
 
 
 def after(lines: list[Line]) -> dict[str, Any]:
-    """The state after all lines."""
     return reduce(fold, lines, empty())
 
 

@@ -30,7 +30,6 @@ def sends(lines: list[Line], *kinds: str) -> list[Line]:
 
 
 def names(lines: list[Line]) -> list[str]:
-    """The names of lines."""
     return [line_id(line) for line in lines]
 
 

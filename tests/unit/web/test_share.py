@@ -1,7 +1,4 @@
-"""The share sheet: pictures and a report of a run, and in a browser all that it hands over.
-
-What is made for other programs has its own tests, in tests/unit/web/test_exports.py.
-"""
+"""The exported pictures and report of a run. See ``test_exports.py`` for other formats."""
 
 import base64
 import hashlib
@@ -40,7 +37,7 @@ STROKES = {
 
 
 def arrows(picture: str) -> Counter[str]:
-    """How many arrows of each kind a picture has, told by their strokes."""
+    """Count a picture's arrows by kind, identified by their strokes."""
     palette = ask("palette")
     kinds = {
         (colour, width, dash): kind
@@ -131,7 +128,6 @@ class TestCanvas:
     """The object that writes down what is drawn on it."""
 
     def drawn(self, *calls: list[Any]) -> ET.Element:
-        """The picture of these calls and settings."""
         root: ET.Element = ET.fromstring(ask("drawn", calls=calls))  # noqa: S314
         return root
 
@@ -339,7 +335,7 @@ class TestReport:
 
 
 class TestClosingLines:
-    """Disks that are read half a minute after all else say nothing of how long a run took."""
+    """A late disk read at the end of a log does not count towards the run's duration."""
 
     @pytest.fixture
     def lines(self) -> list[Line]:
@@ -382,18 +378,15 @@ class Elements(HTMLParser):
 
     @classmethod
     def of(cls, page: str) -> Counter[str]:
-        """How many of each kind there are."""
         parser = cls()
         parser.feed(page)
         return parser.counts
 
     def handle_starttag(self, tag: str, _attributes: list[tuple[str, str | None]]) -> None:
-        """One more."""
         self.counts[tag] += 1
 
 
 def escape(text: str) -> str:
-    """As the report writes it."""
     for sign, entity in (
         ("&", "&amp;"),
         ("<", "&lt;"),

@@ -1,8 +1,4 @@
-"""What the space-time view draws: each sign of its legend, and that it is absent where its cause is.
-
-Each sign is looked for in a log that has its cause, and missed in the same
-log or moment without it.
-"""
+"""The space-time view draws each symbol of its legend exactly when the log has its cause."""
 
 from typing import Final
 
@@ -138,7 +134,7 @@ def gated(event: str, kind: str) -> list[Line]:
 
 
 def parted(*, wall: bool) -> list[Line]:
-    """n1 asks n2 and n3; with a wall between n2 and n3 what n3 is asked is lost there."""
+    """Return a log in which n1 sends to n2 and n3, and a partition may cut n3 off."""
     builder = LogBuilder()
     builder.start()
     about = {"mechanism": "gate", "evidence": "seen", "elapsed_ms": 1}
@@ -174,7 +170,7 @@ def parted(*, wall: bool) -> list[Line]:
 class TestLost:
     @staticmethod
     def end(drawing: Drawing, kind: str, to: str) -> tuple[float, float]:
-        """Where a lost message ends: its cross stands there, and it has no head."""
+        """Return the end of a lost message, which has a cross and no arrowhead."""
         (flight,) = [
             one
             for one in drawing.flights

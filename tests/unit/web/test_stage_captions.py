@@ -1,4 +1,4 @@
-"""What the stage says, against what it shows: every story of the lab, without a browser."""
+"""The stage's captions match its picture in every story. No browser is needed."""
 
 import itertools
 import re
@@ -18,7 +18,6 @@ NUMBERS: Final = CATALOGUE["turns"]["numbers"]
 
 @pytest.fixture(scope="module")
 def stories(tmp_path_factory: pytest.TempPathFactory) -> list[dict[str, Any]]:
-    """What is told of each story."""
     folder = tmp_path_factory.mktemp("stories")
     names = [story["name"] for story in single_decree_stories()]
     for name in names:

@@ -1,4 +1,4 @@
-"""The page's English stands in its files of words, so that it can be translated; and all of it is used."""
+"""The web UI's texts are all in its words files, for translation, and all are used."""
 
 import re
 from pathlib import Path
@@ -31,13 +31,12 @@ COMMAND: Final = "paxos-lab whatif \0 --at \0"
 
 @pytest.fixture(scope="module")
 def found() -> dict[str, Any]:
-    """The texts of the page's modules, and its words."""
     told: dict[str, Any] = ask_node("texts.mjs", {"root": str(PAGE)})
     return told
 
 
 def english(texts: list[dict[str, str]]) -> list[tuple[str, str]]:
-    """What of these texts people would have to read, with the file that it stands in."""
+    """Return the texts that users would read, each with its file."""
     return [
         (one["file"], one["text"])
         for one in texts

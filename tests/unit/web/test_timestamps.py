@@ -1,4 +1,4 @@
-"""Times on the page: however late a run begins, what happens at two times reads as two times."""
+"""Different times are displayed differently, however late a run begins."""
 
 import itertools
 import re

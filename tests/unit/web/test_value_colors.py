@@ -20,7 +20,6 @@ def luminance(colour: str) -> float:
 
 
 def contrast(one: str, other: str) -> float:
-    """From 1 to 21."""
     light, dark = sorted((luminance(one), luminance(other)), reverse=True)
     return (light + 0.05) / (dark + 0.05)
 
@@ -28,7 +27,6 @@ def contrast(one: str, other: str) -> float:
 class TestValues:
     @staticmethod
     def told(*runs: list[Any]) -> Any:
-        """How the values of each run are told apart."""
         return ask_node(SCRIPT, {"ask": "values", "runs": list(runs)})
 
     def test_colours_are_the_okabe_ito_palette_and_contrast_with_black(self) -> None:

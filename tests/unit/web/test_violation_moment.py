@@ -1,4 +1,4 @@
-"""From which line on the page counts a rule as broken: from the one that the checker calls the breach."""
+"""The web UI shows a rule as violated from the event that the checker names."""
 
 import itertools
 from typing import Any
@@ -25,7 +25,6 @@ def asked(lines: list[Line], verdict: Any) -> Any:
 
 
 def story(name: str) -> list[Line]:
-    """Its lines."""
     return [decode(row) for row in story_files(name)["events.jsonl"].splitlines()]
 
 

@@ -69,7 +69,7 @@ BOTH: list[tuple[Model, str | None]] = [
 
 
 def told(found: Explored) -> dict[str, object]:
-    """All that a search says but how long it took."""
+    """Return a search's result without its duration."""
     progress = found.progress
     return {
         "ended": found.ended,
@@ -135,7 +135,6 @@ class TestStops:
 
     @pytest.fixture(params=["plain", "arrays"])
     def engine(self, request: pytest.FixtureRequest) -> str:
-        """Each engine."""
         return str(request.param)
 
     def test_search_stops_at_state_limit(self, engine: str) -> None:

@@ -66,7 +66,7 @@ def specification(acceptors: int, values: int, ballots: int) -> tuple[int, int, 
 
 
 def counts(acceptors: int, values: int, ballots: int) -> tuple[int, int, int]:
-    """The same of the core's handlers; every rule holds on the way."""
+    """Return the same counts for the core's handlers, and assert that every rule holds."""
     found = explore_messages(acceptors, values, ballots)
     assert found.complete
     assert found.verdicts == dict.fromkeys(RULES, "holds") | {CHOSEN: "reached"}

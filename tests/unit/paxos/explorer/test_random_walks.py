@@ -84,7 +84,7 @@ class RealNode:
         self.feed(Started(INSTANCE))
 
     def feed(self, *given: Input) -> None:
-        """One input after the other, and their effects behind each other."""
+        """Feed the inputs in order, and queue their effects."""
         assert self.memory is not None
         for one in given:
             self.memory, effects = self.memory.step(one)
@@ -103,7 +103,7 @@ class RealNode:
                     pass
 
     def drop_repeated(self) -> None:
-        """What was sent before is in the network, and sending it is no step."""
+        """Drop messages that are already in the network, because resending is not a model step."""
         if not self.model.whole_steps:
             while self.pending and self.is_repeated(self.pending[0]):
                 self.pending.pop(0)
@@ -119,7 +119,6 @@ class RealNode:
             self.was_durable.add(stored.accepted)
 
     def carry_out(self) -> None:
-        """The next effect."""
         effect = self.pending.pop(0)
         if isinstance(effect, Send):
             self.sent[effect.to, effect.message] = None
@@ -165,7 +164,7 @@ def without_small_talk(instance: Instance) -> Instance:
 
 
 class Cluster:
-    """All nodes, what was used up, and the actions of the model upon them."""
+    """A cluster of real objects that takes the model's actions and counts them against its bounds."""
 
     def __init__(self, model: Model, accused: Accused) -> None:
         self.model = model
@@ -238,7 +237,7 @@ class Cluster:
                 node.dies(verb)
 
     def talk(self, node: RealNode, chance: Random) -> None:
-        """Something that happens to a real node, and makes no difference to the model."""
+        """Feed a node an input that the model omits."""
         others = tuple(n for n in self.model.members if n != node.node_id)
         heard = [
             Received(other.node_id, message)
@@ -269,7 +268,7 @@ def beginning(node: RealNode, value: object) -> Iterator[Input]:
 
 
 class Inside:
-    """What was explored, to be asked by the state of a cluster."""
+    """The explored states, for looking up a cluster's state."""
 
     def __init__(self, found: ArraySearch) -> None:
         self.found = found
@@ -296,7 +295,6 @@ class Inside:
 
 
 def told_part(tables: Tables, position: int, number: int) -> Told:
-    """A node of the explorer in the terms of :meth:`RealNode.told`."""
     table = tables.nodes[position]
     part = table.parts.items[number]
     local = table.locals.items[part.local]
@@ -308,7 +306,7 @@ def told_part(tables: Tables, position: int, number: int) -> Told:
 
 
 def walk(model: Model, accused: Accused, chance: Random, steps: int) -> Iterator[Cluster]:
-    """A cluster after each of so many steps, chosen by chance; news arrives rather than not."""
+    """Yield the cluster after each random step. New messages are preferred."""
     cluster = Cluster(model, accused)
     arrived: set[tuple[int, int, Message]] = set()
     yield cluster

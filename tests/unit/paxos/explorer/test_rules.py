@@ -59,7 +59,6 @@ class PromisesBelow(Acceptor):
     __slots__ = ()
 
     def on_prepare(self, source: NodeId, message: Prepare) -> tuple[Acceptor, list[Effect]]:
-        """Promise below a promise, too."""
         if message.ballot < self.promised:
             return self, [Send(source, Promise(self.instance, message.ballot, self.accepted))]
         return super().on_prepare(source, message)
@@ -71,7 +70,6 @@ class KeepsPromises(Proposer):
     __slots__ = ()
 
     def begin(self) -> tuple[Proposer, list[Effect]]:
-        """Forget nothing."""
         begun, effects = super().begin()
         return replace(begun, promises=self.promises), effects
 
@@ -82,7 +80,6 @@ class Alters(Acceptor):
     __slots__ = ()
 
     def on_accept(self, source: NodeId, message: Accept) -> tuple[Acceptor, list[Effect]]:
-        """Accept it in capitals."""
         return super().on_accept(source, replace(message, value=message.value.upper()))
 
 
@@ -105,7 +102,6 @@ class Invents(Acceptor):
     __slots__ = ()
 
     def on_prepare(self, source: NodeId, message: Prepare) -> tuple[Acceptor, list[Effect]]:
-        """Promise with a report out of thin air."""
         after, effects = super().on_prepare(source, message)
         pair = Proposal(Ballot(0, 1), "quince")
         return after, [
@@ -122,11 +118,9 @@ class NeverRefuses(Acceptor):
     __slots__ = ()
 
     def on_prepare(self, source: NodeId, message: Prepare) -> tuple[Acceptor, list[Effect]]:
-        """Promise, or keep silent."""
         return self._silent(*super().on_prepare(source, message))
 
     def on_accept(self, source: NodeId, message: Accept) -> tuple[Acceptor, list[Effect]]:
-        """Accept, or keep silent."""
         return self._silent(*super().on_accept(source, message))
 
     @staticmethod
@@ -171,17 +165,13 @@ class Mishears(Learner):
     __slots__ = ()
 
     def on_accepted(self, source: NodeId, message: Accepted) -> tuple[Learner, list[Effect]]:
-        """Learn a value that nobody accepted."""
         return super().on_accepted(source, replace(message, value="pear"))
 
 
 class DoesNothing(Proposer):
-    """It never begins."""
-
     __slots__ = ()
 
     def begin(self) -> tuple[Proposer, list[Effect]]:
-        """Begin nothing."""
         return self, []
 
 
@@ -203,7 +193,6 @@ def without_records(kind: Callable[[AcceptorRecord], bool]) -> Accused:
 
 
 def forget_all(_: Stored) -> Stored:
-    """A start from nothing."""
     return Stored()
 
 
@@ -330,7 +319,6 @@ def by_sending(
 
 
 def disk(promised: str, pair: str | None = None) -> Stored:
-    """What an acceptor wrote."""
     return Stored(ballot(promised), None if pair is None else proposal(pair))
 
 

@@ -45,7 +45,7 @@ GRANULAR = (
 
 
 def played(trace: Trace, model: Model, variant: str | None, seed: int = 1) -> SimulatedRun:
-    """The run of a trace in the simulator; every step of it came to its end."""
+    """Run a trace in the simulator, and assert that every step completed."""
     accused = accused_of(variant)
     breaks = None if variant is None else VARIANTS[variant].breaks
     data = scenario(trace, model, accused, title="As the explorer has it", breaks=breaks)
@@ -111,7 +111,6 @@ def assert_in_the_same_state(found: SimulatedRun, locals_: list[Local]) -> None:
 
 
 def locals_of(found: PlainSearch, state: tuple[int, ...]) -> list[Local]:
-    """The nodes of a state."""
     return [
         table.locals.items[table.parts.items[part].local]
         for table, part in zip(found.tables.nodes, state, strict=False)

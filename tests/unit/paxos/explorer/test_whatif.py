@@ -195,7 +195,7 @@ class TestChoices:
 
 @pytest.mark.slow
 class TestAgainstWholeNodes:
-    """The small search leaves much out; that of whole nodes leaves nothing out."""
+    """The reduced search is compared with the search over complete nodes."""
 
     @staticmethod
     def moments() -> Iterator[tuple[list[Line], int]]:
@@ -334,15 +334,9 @@ class TestVariants:
 
 
 def audit(log: Log, cut: int, instance: int, accused: Accused) -> int:
-    """Go on from the reconstructed memories with the run's own inputs.
+    """Replay the run's later inputs on the reconstructed states, and compare with the log.
 
-    Each state that a node logs afterwards must be the one that the memory comes to.
-
-    Returns:
-        How many states were compared.
-
-    Raises:
-        AssertionError: one is another.
+    Return the number of states compared.
     """
     lines = merge(log[0])
     moment = find_moment(lines, cut, log[1], instance)
@@ -370,9 +364,9 @@ def audit(log: Log, cut: int, instance: int, accused: Accused) -> int:
 
 
 def audit_disks(log: Log, cut: int, instance: int, accused: Accused) -> int:
-    """What a start behind a cut finds on its disk must be what the reconstruction says.
+    """Compare each reconstructed disk with what the node's next start recovers.
 
-    Looked at for nodes that are down at the cut, or that do nothing between it and their end.
+    This covers nodes that are down at the cut, or idle from then until they exit.
     """
     lines = merge(log[0])
     moment = find_moment(lines, cut, log[1], instance)
@@ -592,7 +586,7 @@ def audit_from(after: tuple[Line, ...], name: str, memory: Instance) -> None:
 
 
 def by_hand(*steps: dict[str, Any]) -> Log:
-    """Three nodes; n1 asks n1 and n3 for apple, is promised, and then these steps."""
+    """Run these steps after n1 and n3 have promised n1's ballot for apple."""
 
     def deliver(kind: str, source: str, to: str) -> dict[str, Any]:
         return {"deliver": {"kind": kind, "from": source, "to": to, "ballot": "1.n1"}}
@@ -626,7 +620,7 @@ def without(log: Log, **fields: Any) -> Log:
 
 
 class TestMissingLines:
-    """What the checker calls unknown for missing lines cannot be answered from."""
+    """A log with missing events gets no answer if the checker calls it unknown."""
 
     def test_gap_in_stopped_acceptor_gives_unknown(self) -> None:
         """n1 and n3 accepted apple, so the choice is invisible without n3's events."""
@@ -723,7 +717,6 @@ class TestMissingLines:
 
 
 def torn_at(log: Log, at: str) -> tuple[list[Line], str, Any, int]:
-    """What a moment is found by."""
     return log[0], at, log[1], 1
 
 

@@ -24,7 +24,7 @@ Used = tuple[int, ...]
 
 
 def at_rest(search: PlainSearch) -> set[tuple[Nodes, Used]]:
-    """The states without pending effects, in terms that no search's numbers are part of."""
+    """Return the states without pending effects, independent of a search's numbering."""
     count = search.model.nodes
     told: list[dict[int, Hashable]] = []
     for table in search.tables.nodes:
@@ -41,7 +41,7 @@ def at_rest(search: PlainSearch) -> set[tuple[Nodes, Used]]:
 
 
 def thriftiest(states: set[tuple[Nodes, Used]]) -> set[tuple[Nodes, Used]]:
-    """Without those that have the same nodes as another, and have used up more."""
+    """Of the states with equal nodes, drop those that have used more of the bounds."""
     ways: dict[Nodes, set[Used]] = {}
     for nodes, used in states:
         ways.setdefault(nodes, set()).add(used)

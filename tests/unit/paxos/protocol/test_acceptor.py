@@ -37,7 +37,6 @@ from tests.support.core.protocol_cases import (
 
 
 def record(promised: str, pair: str | None = None) -> AcceptorRecord:
-    """What an acceptor writes."""
     return AcceptorRecord(INSTANCE, ballot(promised), None if pair is None else proposal(pair))
 
 
@@ -183,20 +182,18 @@ class TestStableStorage:
 
 @st.composite
 def acceptors(draw: st.DrawFn) -> Acceptor:
-    """Any memory that an acceptor can have: what it accepted it has promised."""
+    """Generate an acceptor state whose promise is at least its accepted ballot."""
     promised, pair = draw(ballots), draw(st.none() | proposals)
     return Acceptor(INSTANCE, promised if pair is None else max(promised, pair.ballot), pair)
 
 
 def requests() -> st.SearchStrategy[Prepare | Accept]:
-    """Any request to an acceptor."""
     return st.builds(Prepare, st.just(INSTANCE), ballots) | st.builds(
         Accept, st.just(INSTANCE), ballots, values
     )
 
 
 def answer(acceptor: Acceptor, request: Prepare | Accept) -> tuple[Acceptor, list[Effect]]:
-    """Hand a request to its handler."""
     if isinstance(request, Prepare):
         return acceptor.on_prepare(4, request)
     return acceptor.on_accept(4, request)

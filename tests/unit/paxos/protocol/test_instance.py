@@ -145,11 +145,10 @@ class TestLaws:
 
 
 class OneInstance(RuleBasedStateMachine):
-    """One node, fed anything at all, killed between any two effects.
+    """One node with arbitrary inputs, which may be killed between any two effects.
 
-    Whatever comes: each client is answered at most once, and exactly once if
-    the node lives until its time is up; FAILED is certain; exactly the timers
-    run that are waited for.
+    Each client is answered at most once, and exactly once if the node lives until the request's
+    timeout. FAILED is definite. Exactly the timers that the state waits for are running.
     """
 
     def __init__(self) -> None:
@@ -217,14 +216,12 @@ class OneInstance(RuleBasedStateMachine):
 
     @rule(data=st.data(), cut=st.sampled_from((None,) * 9 + (0, 1, 2, 3, 5, 8)))
     def anything(self, data: st.DataObject, cut: int | None) -> None:
-        """A message, a timer, a link, a start."""
         given_ = data.draw(inputs(self.node, 0))
         if not isinstance(given_, ProposeRequested):
             self.take(given_, cut)
 
     @rule(data=st.data())
     def something_that_runs(self, data: st.DataObject) -> None:
-        """A timer that is really running."""
         if self.timers.running:
             timer, token = data.draw(st.sampled_from(sorted(self.timers.running)))
             reachable = data.draw(st.sampled_from(((), (2,), (2, 3))))
@@ -246,7 +243,6 @@ class OneInstance(RuleBasedStateMachine):
 
     @rule()
     def restart(self) -> None:
-        """A kill between two steps."""
         self._recover()
 
     @invariant()

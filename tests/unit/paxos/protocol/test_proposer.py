@@ -107,10 +107,7 @@ class TestPhase2:
         assert node.state.proposer.reported is None
 
     def test_reported_value_must_be_proposed(self) -> None:
-        """§2.2, 2(a): "the value of the highest-numbered proposal among the responses".
-
-        Wanted pear, must push apple: were it free to choose, two values could be chosen.
-        """
+        """§2.2, 2(a): "the value of the highest-numbered proposal among the responses"."""
         node = Node(1, disk=stored(round=1)).wishes("pear")
         node.hears(1, promise("2.n1")).hears(2, promise("2.n1", "1.n2 apple"))
         node.assert_sends(accept("2.n1 apple"), 1, 2, 3)

@@ -53,12 +53,10 @@ def recorded(node: Node, given_: Input, cause: str | None = None) -> Recorded:
 
 
 def heard(node: Node, source: int, message: Message, cause: str | None = None) -> Line:
-    """The line of a message that comes in."""
     return recorded(node, Received(source, message), cause).given
 
 
 def sends(node: Node, given_: Input) -> list[Line]:
-    """The lines of what a step sends."""
     lines = recorded(node, given_).effects
     return [line for line in lines if line is not None and line["event"].endswith("_sent")]
 
@@ -156,7 +154,7 @@ class TestEveryStep:
 
 
 def _walk(chance: Chance, seen: Counter[str]) -> None:
-    """A node on a random way, with sensible replies; counts the events of its lines."""
+    """Feed a node random but plausible inputs, and count the types of its events."""
     node = Node(1)
     for _ in range(16):
         at = node.state.proposer.ballot

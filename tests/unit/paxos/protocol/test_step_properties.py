@@ -72,17 +72,17 @@ def some_of(draw: st.DrawFn, members: tuple[int, ...], most: int) -> tuple[int, 
 
 @st.composite
 def acceptors(draw: st.DrawFn) -> Acceptor:
-    """What it accepted it has promised."""
+    """Generate an acceptor state whose promise is at least its accepted ballot."""
     promised, pair = draw(ballots), draw(st.none() | proposals)
     return Acceptor(INSTANCE, promised if pair is None else max(promised, pair.ballot), pair)
 
 
 @st.composite
 def proposers(draw: st.DrawFn, config: Config, *, has_learned: bool) -> Proposer:
-    """Any phase, with whatever can be known in it.
+    """Generate a proposer in any phase.
 
-    The ballot under way is the last that was begun, a quorum of promises ends
-    phase 1, and a ballot without hope is over: all else is possible.
+    Its ballot is the last one started, a quorum of Promises ends phase 1, and a ballot that can
+    no longer reach a quorum is abandoned. Nothing else is constrained.
     """
     work = [Phase.PREPARING, Phase.ACCEPTING, Phase.BACKING_OFF]
     # A node that learned and started again is idle.
@@ -120,7 +120,7 @@ def proposers(draw: st.DrawFn, config: Config, *, has_learned: bool) -> Proposer
 
 @st.composite
 def learners(draw: st.DrawFn, config: Config) -> Learner:
-    """It counts, or knows; it tells, or asks."""
+    """Generate a learner in any state."""
     if draw(st.booleans()):
         known = draw(proposals)
         quorum = config.members[: config.quorum]
@@ -159,11 +159,7 @@ class TestAllStates:
 
     @given(states(), received)
     def test_duplicate_message_has_no_further_effect(self, state: Instance, one: Received) -> None:
-        """So a network may duplicate, and the explorer's network may be a set.
-
-        Neither state nor disk changes, no timer does, and what is said was
-        said the first time.
-        """
+        """The model checker can therefore treat the network as a set."""
         once, first = state.step(one)
         twice, second = once.step(one)
         assert twice == once
@@ -215,11 +211,7 @@ class TestAllStates:
 
     @given(states(), st.data())
     def test_values_are_opaque(self, state: Instance, data: st.DataObject) -> None:
-        """Other values in the same order make the same step: so two or three stand for all.
-
-        That is why a long value may stand in a log as its digest, and why a
-        model with few values says something of every client's.
-        """
+        """A model with few values therefore covers all, and a log may hold a value's digest."""
         one: Input = data.draw(inputs(state, NEXT_REQUEST))
         after, effects = state.step(one)
         renamed, told = rename(state).step(rename(one))
@@ -238,7 +230,6 @@ class TestAllStates:
 
 
 def reachable(one: Input) -> tuple[int, ...]:
-    """The peers that an input names."""
     named: tuple[int, ...] = getattr(one, "reachable", ())
     peer: int | None = getattr(one, "peer", None)
     return named if peer is None else (peer,)

@@ -48,29 +48,27 @@ def shared(a: dict[str, Any], b: dict[str, Any]) -> int:
 
 
 def told(result: dict[str, Any]) -> list[dict[str, Any]]:
-    """The lines of a run."""
     return [json.loads(line) for line in result["lines"].splitlines()]
 
 
 @cache
 def parent_of(name: str) -> dict[str, Any]:
-    """The run of a recipe that moves by itself, by its name."""
+    """Run the named recipe, which has automatic delivery."""
     return run(TIMED[name], scenario_data())
 
 
 def gone(answer: dict[str, Any]) -> dict[str, Any]:
-    """The run that an answer's branch is."""
+    """Run the branch that an answer offers."""
     assert answer["branch"] is not None, answer["no_branch"]
     return run(answer["branch"]["recipe"], scenario_data())
 
 
 def promised(answer: dict[str, Any]) -> str:
-    """The rule that an answer says to break."""
+    """Return the rule that an answer's counterexample claims to violate."""
     return next(str(name) for name, state in answer["properties"].items() if state == "broken")
 
 
 def broken(result: dict[str, Any]) -> set[str]:
-    """The rules that are broken in a run."""
     return {one["rule"] for one in result["verdict"]["violations"]}
 
 
@@ -172,7 +170,7 @@ class TestTakingOver:
 def ways(
     limit: int, moments: tuple[int, ...] = (4, 20, 40, 60), **more: Any
 ) -> Iterator[dict[str, Any]]:
-    """Answers with a way, from a few moments of a run that moves by itself."""
+    """Return the answers that have a counterexample, at a few moments of a run."""
     made = recipe((4, FIG), (14, KIWI), nodes=3, seed=3, **more)
     for at in moments:
         found = whatif({"recipe": made, "at": at, "limit": limit}, scenario_data())

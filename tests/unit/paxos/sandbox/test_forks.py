@@ -73,7 +73,7 @@ def length(result: Mapping[str, Any]) -> int:
 
 
 def cut(name: str, at: int) -> tuple[list[str], dict[str, Any]]:
-    """A run's first lines, and its fork behind those: the log, which nobody judges here."""
+    """Return a run's first events, and the unchecked log of a fork after them."""
     parent = whole(name)
     play = played(read_recipe(forked(ALL[name], parent, at, QUINCE), scenario_data()))
     merged = merge(play.lines)
@@ -82,7 +82,7 @@ def cut(name: str, at: int) -> tuple[list[str], dict[str, Any]]:
 
 
 def between(fork: Mapping[str, Any], at: int) -> Iterator[dict[str, Any]]:
-    """The lines behind a cut that stand before those of the fork's own command."""
+    """Return the events between the fork point and the fork's own command."""
     for line in fork["lines"].splitlines()[at : fork["stood"][-1]]:
         yield json.loads(line)
 

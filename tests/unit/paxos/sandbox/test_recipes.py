@@ -23,7 +23,6 @@ LINK_ONLY = {"one message", "one", "by hand from there"}
 
 
 def told(result: dict[str, Any]) -> list[dict[str, Any]]:
-    """The lines of a run."""
     return [json.loads(line) for line in result["lines"].splitlines()]
 
 
@@ -483,7 +482,6 @@ class TestOpenedLogs:
 
 class TestWhatIf:
     def asked(self, **request: Any) -> dict[str, Any]:
-        """What the border answers."""
         text, _ = answer(json.dumps({"do": "whatif", **request}), scenario_data())
         told: dict[str, Any] = json.loads(text)
         return told

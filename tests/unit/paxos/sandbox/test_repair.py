@@ -29,10 +29,9 @@ def on_accept(self, source, message):
 
 
 def look_at(monkeypatch: pytest.MonkeyPatch, *seeds: int) -> None:
-    """Have the judges look no further than it takes to convict what is still broken.
+    """Limit the search to what is needed to catch a variant that is still broken.
 
-    How far the correct protocol is safe is a fact of its own. All variants but ignore-accepted,
-    which its counterexample convicts, break their rule within so many states.
+    The exception is ignore-accepted, which its recorded counterexample catches.
     """
     # By its name in the package it is the function.
     judges = importlib.import_module("paxos.sandbox.repair")
@@ -46,7 +45,6 @@ FEW = (1, 2, 3)
 
 
 def tried(variant: str, source: str) -> dict[str, Any]:
-    """What becomes of a repair."""
     return repair(variant, source, scenario_data())
 
 

@@ -19,12 +19,10 @@ def line(event: str, seq: int, node: str = "n1", **fields: Any) -> Line:
 
 
 def prepare(seq: int, ballot: str, node: str = "n1", instance: int = 7) -> Line:
-    """A Prepare of n1 at a ballot."""
     return line("prepare_sent", seq, node, instance=instance, to="n2", ballot=ballot)
 
 
 def learned(seq: int, node: str, value: str = "apple", instance: int = 7) -> Line:
-    """A value that a node learned."""
     return line(
         "value_learned", seq, node, instance=instance, ballot="1.n1", value=value, acceptors=[]
     )

@@ -24,7 +24,6 @@ def by_hand(node_count: int = 3) -> tuple[World, Stage]:
 
 
 def do_all(stage: Stage, *actions: do.Action) -> None:
-    """Carry out steps."""
     for number, action in enumerate(actions, start=1):
         stage.perform(number, Step(action))
 

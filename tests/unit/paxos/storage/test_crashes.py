@@ -73,7 +73,7 @@ def as_json(records: list[AcceptorRecord]) -> list[Any]:
 
 @dataclass
 class Node:
-    """A node that writes, and the memory of what it was promised."""
+    """A node that writes records, and tracks which of them must survive."""
 
     files: VirtualFiles = field(default_factory=VirtualFiles)
     handed_over: list[AcceptorRecord] = field(default_factory=list)
@@ -85,7 +85,6 @@ class Node:
     storage: Storage | None = None
 
     def append(self, *sizes: int) -> None:
-        """Hand over a batch."""
         assert self.storage is not None
         first = len(self.handed_over)
         batch = [record(first + index, size) for index, size in enumerate(sizes)]
@@ -94,13 +93,12 @@ class Node:
         self.appended = len(self.handed_over)
 
     def sync(self) -> None:
-        """Make all of it durable."""
         assert self.storage is not None
         self.storage.sync()
         self.durable = self.appended
 
     def start(self) -> None:
-        """Recover, and hold the law."""
+        """Recover, and assert the invariant."""
         self.storage, recovered = open_storage(self.files, "lab", 1, (1, 2, 3))
         survivors = on_disk(self.files)
         count = len(survivors)
@@ -118,7 +116,6 @@ class Node:
         self.appended = self.durable = count
 
     def format(self) -> None:
-        """Make the directory."""
         format_directory(self.files, "lab", 1, (1, 2, 3))
 
 
@@ -131,7 +128,7 @@ def formatted() -> Node:
 
 
 def life(node: Node) -> None:
-    """All that a disk sees: batches, new segments, large ones, a start after a kill."""
+    """Write batches, new segments and large records, and restart after a kill."""
     node.append(10, 2_000)
     node.sync()
     for _ in range(4):
@@ -214,7 +211,7 @@ class TestEveryPoint:
 
 
 def killed_at_every_verb(part: int) -> Iterator[Node]:
-    """One node for each verb of a life at which the process can end."""
+    """Kill one node at each file operation in turn."""
     return map(deepcopy, _killed_at_every_verb(part))
 
 
@@ -345,13 +342,13 @@ class TestFailure:
 
 
 def life_with_a_new_segment(node: Node) -> None:
-    """Every verb once at least."""
+    """Use every file operation at least once."""
     node.append(9_000)
     node.sync()
 
 
 class Life(RuleBasedStateMachine):
-    """Lives by chance, with crashes and failures in the middle of anything."""
+    """Random operations, with crashes and failures at any point."""
 
     SIZES = st.lists(st.sampled_from([0, 1, 30, 3_000, 9_000, 40_000]), max_size=4)
 
@@ -361,12 +358,10 @@ class Life(RuleBasedStateMachine):
 
     @rule(sizes=SIZES)
     def append(self, sizes: list[int]) -> None:
-        """Hand over a batch."""
         self.node.append(*sizes)
 
     @rule()
     def sync(self) -> None:
-        """Sync."""
         self.node.sync()
 
     @rule()
@@ -378,7 +373,7 @@ class Life(RuleBasedStateMachine):
 
     @rule(data=st.data())
     def power_loss(self, data: st.DataObject) -> None:
-        """Cut the power, and let chance keep what it likes."""
+        """Cut the power, keeping a random part of the unsynced data."""
         self.node.files.power_loss(lambda count: data.draw(st.integers(0, count)))
         self.node.start()
 

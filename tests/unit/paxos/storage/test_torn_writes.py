@@ -39,7 +39,7 @@ class Filmed(VirtualFiles):
         super().write(name, offset, data)
 
     def sync(self, name):
-        """End a scene: all files, this one's name, and its states."""
+        """Record all files, and this file's name and states since its last sync."""
         if name in self._states:
             self.scenes.append((contents(self), name, [*self._states.pop(name), self.read(name)]))
         super().sync(name)
@@ -68,7 +68,7 @@ def blocks_of(states, size):
 
 
 def comes_back(disk, records, told_count):
-    """It starts with a first part of the records, all that was told of among them, and goes on."""
+    """Assert that a start recovers a prefix with every acknowledged record, and can continue."""
     files = VirtualFiles(disk)
     storage, found = opened(files)
     kept = records[: max(told_count, len(found.instances))]

@@ -31,7 +31,7 @@ BROKEN = {
 
 
 class Disk:
-    """A node's directory under some keeping."""
+    """A node's directory with a given storage implementation."""
 
     def __init__(self, keeping: Keeping = KEEPING) -> None:
         self.files = VirtualFiles()
@@ -39,7 +39,6 @@ class Disk:
         keeping.format(self.files, "lab", 1, MEMBERS)
 
     def start(self) -> tuple[Storage, Recovered]:
-        """The next incarnation."""
         return self.keeping.open(self.files, "lab", 1, MEMBERS)
 
     def used(self) -> Storage:
@@ -53,7 +52,6 @@ class Disk:
 
 @pytest.fixture(params=BROKEN)
 def broken(request: pytest.FixtureRequest) -> Disk:
-    """Each broken storage in turn."""
     return Disk(BROKEN[request.param])
 
 

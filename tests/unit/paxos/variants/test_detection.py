@@ -90,10 +90,7 @@ class TestExplorer:
     @pytest.mark.parametrize("name", IN_MESSAGES)
     @pytest.mark.slow
     def test_message_set_model_matches_documented_figures(self, name: str) -> None:
-        """The figures that were found before there was any code; and what is still safe.
-
-        Two values at three ballots take seconds, and are looked for in CI only.
-        """
+        """Finding two values at three ballots takes seconds, so the short list omits it."""
         variant = VARIANTS[name]
         bounds = variant.in_messages
         assert bounds is not None

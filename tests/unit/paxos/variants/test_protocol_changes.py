@@ -13,7 +13,6 @@ from tests.support.core.adversary import Broken, Chaos
 
 @pytest.fixture(params=VARIANTS)
 def variant(request: pytest.FixtureRequest) -> Variant:
-    """Each variant in turn."""
     return VARIANTS[request.param]
 
 
