@@ -1,6 +1,6 @@
 """Assembly of a Multi-Paxos node.
 
-A client's command passes through ``kv_service`` to the ``driver``, which steps the replica. The
+A client's command passes through ``etcd_api`` to the ``driver``, which steps the replica. The
 ``executor`` writes the disk and the event log, answers clients, and passes messages to ``network``
 and ``streams``. A peer's message arrives through ``streams``, ``network`` and ``codec``.
 """
@@ -15,14 +15,14 @@ from grpc_reflection.v1alpha import reflection
 
 from node._base_node import BaseNode
 from node._multi.driver import Driver
-from node._multi.kv_calls import Submitter
-from node._multi.kv_service import DEFAULT_TIMEOUT_S, KvService
-from node._multi.lease_service import LeaseService
+from node._multi.etcd_api.kv_calls import Submitter
+from node._multi.etcd_api.kv_service import DEFAULT_TIMEOUT_S, KvService
+from node._multi.etcd_api.lease_service import LeaseService
+from node._multi.etcd_api.pulse import Pulse
+from node._multi.etcd_api.watch_service import WatchService
 from node._multi.manual import ManualTransport
 from node._multi.network import Network
-from node._multi.pulse import Pulse
 from node._multi.services import MultiControl, paxos_behaviours
-from node._multi.watch_service import WatchService
 from node.config import Config
 from node.rpc.control_service import CONTROL
 from node.rpc.paxos_service import PAXOS, handlers

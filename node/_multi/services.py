@@ -9,8 +9,8 @@ from typing import Any, Final
 import grpc
 
 from node._multi.driver import Driver
+from node._multi.etcd_api.kv_service import DEFAULT_TIMEOUT_S
 from node._multi.inputs import OTHER_INPUTS, OutcomeUnknown
-from node._multi.kv_service import DEFAULT_TIMEOUT_S
 from node._multi.manual import ManualTransport
 from node._multi.network import Network
 from node.codec import NUMBER_LIMIT, WireError

@@ -6,7 +6,7 @@ The messages of the Multi-Paxos client API, a subset of etcd's v3 API.
 They have etcd's field numbers, so the bytes on the wire are etcd's. The package is not
 etcd's, because one process cannot load two definitions of a name, and a program may use both
 this lab and an etcd client. For the same reason this file declares no service.
-node/_multi/kv_service.py serves these methods under etcd's names:
+node/_multi/etcd_api/kv_service.py serves these methods under etcd's names:
 
   /etcdserverpb.KV/Range            RangeRequest        -> RangeResponse
   /etcdserverpb.KV/Put              PutRequest          -> PutResponse

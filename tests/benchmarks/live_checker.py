@@ -17,7 +17,7 @@ from tempfile import TemporaryDirectory
 
 import grpc
 
-from node._multi.kv_names import PUT
+from node._multi.etcd_api.kv_names import PUT
 from node.wire._kv_pb2 import PutRequest
 from orchestrator.admin.live_client import run_owners
 from orchestrator.utils.paths import Places

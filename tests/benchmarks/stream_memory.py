@@ -9,8 +9,8 @@ import tempfile
 from functools import partial
 from pathlib import Path
 
-from node._multi.kv_streams import MAX_STREAM_COUNT
-from node._multi.watch_service import MAX_WATCH_COUNT
+from node._multi.etcd_api.kv_streams import MAX_STREAM_COUNT
+from node._multi.etcd_api.watch_service import MAX_WATCH_COUNT
 from node.wire import _kv_pb2 as kv
 from node.wire import _kv_streams_pb2 as wire
 from paxos._multi.data import MAX_VALUE_BYTES

@@ -38,7 +38,7 @@ from node import ending
 from node.__main__ import USAGE
 from node.__main__ import main as node_main
 from node._multi import codec as multi_codec
-from node._multi import kv_names
+from node._multi.etcd_api import kv_names
 from node.config import BadConfiguration, Config, setting_docs
 from node.wire import _kv_pb2, control_pb2, paxos_pb2, peers_pb2
 from orchestrator.__main__ import app

@@ -12,7 +12,7 @@ import sys
 
 import grpc
 
-from node._multi import kv_names
+from node._multi.etcd_api import kv_names
 
 
 async def _answer(_request: bytes, _context: object) -> bytes:

@@ -12,7 +12,7 @@ from typing import Any, Final
 
 import grpc
 
-from node._multi import kv_names
+from node._multi.etcd_api import kv_names
 from node.wire import _kv_pb2 as wire
 from orchestrator.backends.local.cluster import LocalCluster
 from orchestrator.backends.rpc import CHANNEL_OPTIONS, Clients

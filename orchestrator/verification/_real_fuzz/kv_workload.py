@@ -10,7 +10,7 @@ from typing import Any, Final
 
 import grpc
 
-from node._multi import kv_names
+from node._multi.etcd_api import kv_names
 from node.wire import _kv_pb2 as wire
 from orchestrator.backends._multi.client import call_store, replica_state
 from orchestrator.backends.rpc import Clients, at_once

@@ -12,7 +12,7 @@ from typing import Any, Final
 import grpc
 from google.protobuf.message import Message
 
-from node._multi import kv_names
+from node._multi.etcd_api import kv_names
 from node.wire import _kv_pb2 as kv
 from node.wire import _kv_streams_pb2 as streams
 from paxos.chance import Chance

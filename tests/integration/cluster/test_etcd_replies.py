@@ -10,7 +10,7 @@ from collections import Counter
 import grpc
 import pytest
 
-from node._multi import kv_names
+from node._multi.etcd_api import kv_names
 from node.wire import _kv_pb2 as wire
 from node.wire import _kv_streams_pb2 as streams
 from orchestrator.backends.rpc import CHANNEL_OPTIONS

@@ -6,8 +6,8 @@ import time
 import grpc
 import pytest
 
-from node._multi import kv_names
-from node._multi.reply_budget import MAX_RUNNING_RANGE_COUNT
+from node._multi.etcd_api import kv_names
+from node._multi.etcd_api.reply_budget import MAX_RUNNING_RANGE_COUNT
 from node.wire import _kv_pb2 as kv
 from node.wire import _kv_streams_pb2 as wire
 from node.wire import control_pb2 as control

@@ -5,9 +5,9 @@ import random
 import grpc
 import pytest
 
-from node._multi.kv_streams import MAX_STREAM_COUNT
-from node._multi.lease_service import MAX_RENEWAL_COUNT
-from node._multi.watch_service import MAX_UNSENT_BYTES, MAX_WATCH_COUNT
+from node._multi.etcd_api.kv_streams import MAX_STREAM_COUNT
+from node._multi.etcd_api.lease_service import MAX_RENEWAL_COUNT
+from node._multi.etcd_api.watch_service import MAX_UNSENT_BYTES, MAX_WATCH_COUNT
 from node.wire import _kv_pb2 as kv
 from node.wire import _kv_streams_pb2 as wire
 from node.wire import control_pb2 as control

@@ -9,7 +9,7 @@ from google.protobuf import descriptor_pool
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from node._multi import kv_names, text_bounds
+from node._multi.etcd_api import kv_names, text_bounds
 from node.wire import _kv_pb2 as wire
 from orchestrator.backends._multi import kv_client
 from paxos._multi.commands import Command, Status, decode_batch, encode_batch

@@ -6,9 +6,13 @@ import functools
 import grpc
 import pytest
 
-from node._multi import kv_names
-from node._multi.kv_responses import MAX_TXN_REPLY_BYTES
-from node._multi.reply_budget import MAX_REPLY_BYTES, MAX_RUNNING_RANGE_COUNT, SMALL_REPLY_BYTES
+from node._multi.etcd_api import kv_names
+from node._multi.etcd_api.kv_responses import MAX_TXN_REPLY_BYTES
+from node._multi.etcd_api.reply_budget import (
+    MAX_REPLY_BYTES,
+    MAX_RUNNING_RANGE_COUNT,
+    SMALL_REPLY_BYTES,
+)
 from node.wire import _kv_pb2 as wire
 from paxos._multi.commands import Command
 from paxos._multi.data import MAX_KEY_BYTES, MAX_VALUE_BYTES

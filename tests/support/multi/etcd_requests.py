@@ -2,7 +2,7 @@
 
 import random
 
-from node._multi import kv_names
+from node._multi.etcd_api import kv_names
 from node.wire import _kv_pb2 as wire
 from node.wire import _kv_streams_pb2 as streams
 from paxos._multi.data import MAX_KEY_BYTES

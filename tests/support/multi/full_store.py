@@ -4,7 +4,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import grpc
 
-from node._multi import kv_names
+from node._multi.etcd_api import kv_names
 from node.wire import _kv_pb2 as wire
 from orchestrator.backends.rpc import CHANNEL_OPTIONS
 from paxos._multi.data import MAX_VALUE_BYTES

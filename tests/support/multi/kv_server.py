@@ -6,8 +6,8 @@ import threading
 
 import grpc
 
-from node._multi.kv_calls import Submitter
-from node._multi.kv_service import DEFAULT_TIMEOUT_S, KvService
+from node._multi.etcd_api.kv_calls import Submitter
+from node._multi.etcd_api.kv_service import DEFAULT_TIMEOUT_S, KvService
 from orchestrator.backends.rpc import CHANNEL_OPTIONS
 from paxos._multi.calls import Calls
 from paxos._multi.context import Context

@@ -3,8 +3,8 @@
 import queue
 from contextlib import contextmanager
 
-from node._multi import kv_names
 from node._multi.codec import encode
+from node._multi.etcd_api import kv_names
 from node.wire import _kv_pb2 as kv
 from node.wire import control_pb2
 from node.wire.peers_pb2 import Batch, OneWay, Parcel

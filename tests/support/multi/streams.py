@@ -4,7 +4,7 @@ import queue
 
 import grpc
 
-from node._multi import kv_names
+from node._multi.etcd_api import kv_names
 from node.wire import _kv_pb2 as kv
 from node.wire import _kv_streams_pb2 as wire
 from tests.support.multi.full_store import OPTIONS

@@ -12,9 +12,16 @@ from typing import Any, Final, Generic, TypeVar
 import grpc
 from google.protobuf.message import Message
 
+from node._multi.etcd_api.kv_calls import (
+    CALL_ERRORS,
+    CallError,
+    Context,
+    abort,
+    check_known_fields,
+    parse,
+)
+from node._multi.etcd_api.pulse import Pulse
 from node._multi.inputs import OutcomeUnknown
-from node._multi.kv_calls import CALL_ERRORS, CallError, Context, abort, check_known_fields, parse
-from node._multi.pulse import Pulse
 from node.rpc.outbox import STREAM_ENDED
 from node.runtime.shutdown import Tasks
 from paxos._multi.calls import CallRefused

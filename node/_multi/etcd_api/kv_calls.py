@@ -21,7 +21,7 @@ import grpc
 from google.protobuf.message import DecodeError, Message
 from google.protobuf.unknown_fields import UnknownFieldSet
 
-from node._multi import kv_names
+from node._multi.etcd_api import kv_names
 from node._multi.inputs import OutcomeUnknown
 from node.wire import _kv_pb2 as wire
 from paxos._multi.calls import CallRefused, TooManyCalls

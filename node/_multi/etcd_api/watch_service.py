@@ -10,12 +10,12 @@ from collections.abc import AsyncIterator, Container
 from dataclasses import dataclass
 from typing import Any, Final
 
-from node._multi import kv_names
 from node._multi.driver import Driver
-from node._multi.kv_calls import Context, Submitter, check_known_fields
-from node._multi.kv_responses import key_value
-from node._multi.kv_streams import Send, Streams
-from node._multi.pulse import PULSE, Pulse
+from node._multi.etcd_api import kv_names
+from node._multi.etcd_api.kv_calls import Context, Submitter, check_known_fields
+from node._multi.etcd_api.kv_responses import key_value
+from node._multi.etcd_api.kv_streams import Send, Streams
+from node._multi.etcd_api.pulse import PULSE, Pulse
 from node.log import Log
 from node.runtime.shutdown import Tasks
 from node.wire import _kv_pb2 as kv_wire

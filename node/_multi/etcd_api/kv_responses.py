@@ -6,9 +6,9 @@ from typing import Final
 import grpc
 from google.protobuf.message import Message
 
-from node._multi import kv_names
-from node._multi.kv_calls import CallError, Unsupported
-from node._multi.kv_codec import Part, Request, bounds, branches
+from node._multi.etcd_api import kv_names
+from node._multi.etcd_api.kv_calls import CallError, Unsupported
+from node._multi.etcd_api.kv_codec import Part, Request, bounds, branches
 from node.wire import _kv_pb2 as wire
 from paxos._multi.commands import WRITES, Command, Entry, Found, Result, Status
 from paxos._multi.data import Data, bytes_of, covers

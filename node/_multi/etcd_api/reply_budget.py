@@ -19,9 +19,9 @@ from typing import Final
 
 from google.protobuf.message import Message
 
-from node._multi.kv_calls import Context
-from node._multi.kv_codec import Part, Request, bounds, branches
-from node._multi.kv_responses import MAX_TXN_REPLY_BYTES, reply_lost, reply_too_large
+from node._multi.etcd_api.kv_calls import Context
+from node._multi.etcd_api.kv_codec import Part, Request, bounds, branches
+from node._multi.etcd_api.kv_responses import MAX_TXN_REPLY_BYTES, reply_lost, reply_too_large
 from node.wire import _kv_pb2 as wire
 from paxos._multi.calls import CallRefused
 from paxos._multi.commands import WRITES, Command, Result

@@ -15,8 +15,8 @@ import contextlib
 from collections.abc import AsyncIterator
 from typing import Final
 
+from node._multi.etcd_api.kv_calls import Driver
 from node._multi.inputs import OutcomeUnknown
-from node._multi.kv_calls import Driver
 from paxos._multi.calls import CallRefused, TooManyCalls
 from paxos._multi.commands import WRITES, Command, Result
 

@@ -6,9 +6,9 @@ from typing import Any, Final, TypeVar
 import grpc
 from google.protobuf.message import Message
 
-from node._multi import kv_codec, kv_names, kv_responses
-from node._multi.kv_calls import Context, Submitter, Unsupported, abort, unary_handler
-from node._multi.reply_budget import Guard, ReplyBudget
+from node._multi.etcd_api import kv_codec, kv_names, kv_responses
+from node._multi.etcd_api.kv_calls import Context, Submitter, Unsupported, abort, unary_handler
+from node._multi.etcd_api.reply_budget import Guard, ReplyBudget
 from node.rpc._etcd_refusal import ETCD_PACKAGES
 from node.wire import _kv_pb2 as wire
 from paxos._multi.commands import Command, Result

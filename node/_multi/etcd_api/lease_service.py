@@ -10,9 +10,8 @@ from typing import Any, Final
 import grpc
 from google.protobuf.message import Message
 
-from node._multi import kv_names
-from node._multi.inputs import OutcomeUnknown
-from node._multi.kv_calls import (
+from node._multi.etcd_api import kv_names
+from node._multi.etcd_api.kv_calls import (
     CallError,
     Context,
     Submitter,
@@ -20,9 +19,10 @@ from node._multi.kv_calls import (
     check_known_fields,
     unary_handler,
 )
-from node._multi.kv_streams import Streams
-from node._multi.pulse import Pulse
-from node._multi.reply_budget import ReplyBudget
+from node._multi.etcd_api.kv_streams import Streams
+from node._multi.etcd_api.pulse import Pulse
+from node._multi.etcd_api.reply_budget import ReplyBudget
+from node._multi.inputs import OutcomeUnknown
 from node.runtime.shutdown import Tasks
 from node.wire import _kv_streams_pb2 as wire
 from paxos._multi.commands import MAX_TTL_S, MIN_TTL_S, Command, Result, Status

@@ -12,8 +12,8 @@ from typing import Final
 
 from google.protobuf.message import Message
 
-from node._multi.kv_calls import Unsupported, check_known_fields
-from node._multi.text_bounds import first_key_from, text_prefix
+from node._multi.etcd_api.kv_calls import Unsupported, check_known_fields
+from node._multi.etcd_api.text_bounds import first_key_from, text_prefix
 from node.wire import _kv_pb2 as wire
 from paxos._multi.commands import COMPARED, Command
 from paxos._multi.data import (
