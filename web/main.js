@@ -1,40 +1,41 @@
 // The entry point: creates the store, renders the page and connects the features. Actions are in
-// shell/, live/, sandbox/ and command/; state transitions are in state.js.
+// app/, live/, sandbox/ and command/; state transitions are in state/.
 
-/** @import {App} from "./state.js" */
+/** @import {App} from "./state/app.js" */
 /** @import {Catalogue} from "./log/types.d.ts" */
 
 import { setVerbs } from "./command/verbs.js";
-import * as change from "./state.js";
+import * as change from "./state/app.js";
 import { compareDrawn } from "./compare/index.js";
 import { learnDrawn } from "./learn/drawn.js";
 import { startTour } from "./learn/index.js";
 import { openVariants, openLessons } from "./learn/list.js";
-import { MULTI_LESSONS } from "./learn/multi/lessons.js";
-import { guided, left } from "./learn/state.js";
-import { drawn } from "./field.js";
+import { MULTI_LESSONS } from "./lessons/multi_lessons.js";
+import { guided, left } from "./state/learn.js";
+import { drawn } from "./utils/field.js";
 import { makeLive } from "./live/controller.js";
 import { LogError } from "./log/files.js";
 import { getJson } from "./log/source.js";
-import { IN_DETAILS, inView } from "./keys.js";
-import { keep, kept } from "./storage.js";
-import { takeToken } from "./link.js";
-import { recipe } from "./sandbox/recipes.js";
+import { IN_DETAILS, inView } from "./utils/keys.js";
+import { keep, kept } from "./utils/storage.js";
+import { takeToken } from "./utils/link.js";
+import { recipe } from "./recipe/recipes.js";
 import { makeSandbox } from "./sandbox/controller.js";
-import { plainActs, sentenceOf } from "./shell/actions.js";
-import { canvasActs, paintCanvases } from "./shell/canvas.js";
-import { makeCommands } from "./shell/commands.js";
-import { listenToKeys, listenToFiles } from "./shell/input.js";
-import { makeAddress } from "./shell/address.js";
-import { makeOpener } from "./shell/open.js";
-import { page } from "./shell/page.js";
-import { CHANGES, STEPS, makePlayer } from "./shell/playing.js";
-import { makePanels } from "./shell/panels.js";
-import { makeStore } from "./shell/store.js";
-import { revealRow, announce } from "./shell/announce.js";
-import { touched, welcome, welcomed } from "./shell/welcome.js";
-import { firstTheme, followSystem } from "./shell/theme.js";
-import { makeStage } from "./stage/controller.js";
+import { plainActs, sentenceOf } from "./state/actions.js";
+import { canvasActs, paintCanvases } from "./app/canvas.js";
+import { makeCommands } from "./app/commands.js";
+import { listenToKeys, listenToFiles } from "./app/input.js";
+import { makeAddress } from "./app/address.js";
+import { makeOpener } from "./open/run.js";
+import { page } from "./app/page.js";
+import { CHANGES, STEPS, makePlayer } from "./app/playing.js";
+import { makePanels } from "./app/panels.js";
+import { makeStore } from "./state/store.js";
+import { revealRow, announce } from "./app/announce.js";
+import { welcome } from "./app/welcome.js";
+import { touched, welcomed } from "./state/welcome.js";
+import { firstTheme, followSystem } from "./app/theme.js";
+import { makeStage } from "./app/ring_controller.js";
 import { render } from "./vendor/lit-html/lit-html.js";
 import { words } from "./words.js";
 
@@ -61,7 +62,7 @@ const base = {
 const player = makePlayer(store);
 const live = makeLive(base, () => catalogue);
 const sandbox = makeSandbox({ ...base, playOn: player.on }, () => catalogue, (step, cursor) => void commands.give(step, cursor));
-/** @type {import("./shell/actions.js").Acts} */
+/** @type {import("./state/actions.js").Acts} */
 const acts = { ...base, engine: sandbox.engine, fork: sandbox.fork, openSandbox: sandbox.open, judge: () => void sandbox.judge(), link: () => address.link() };
 const address = makeAddress(acts, live, () => offers, () => welcome(store, player.on));
 const commands = makeCommands(acts, live, sandbox);
@@ -75,7 +76,7 @@ const pageActs = {
   tour: () => update((now) => ({ ...startTour(welcomed(now)), panel: /** @type {const} */ ("learn") })),
   multiPaxos: () => update((now) => guided(welcomed(now), "exhibit", MULTI_LESSONS[0].id, 0)),
   breakIt: () => void acts.openSandbox(recipe({})),
-  /** @type {import("./view/frame.js").ChooserActs} */
+  /** @type {import("./app/frame.js").ChooserActs} */
   choose: {
     run: (name) => void elsewhere(() => acts.openRun(name)),
     story: (name) => void elsewhere(() => acts.openStory(name)),
@@ -84,7 +85,7 @@ const pageActs = {
   obey,
   node: (/** @type {string} */ node) => update((now) => change.nodePicked(now, node)),
   show: show.acts,
-  /** @type {import("./stage/header.js").HeaderActs} */
+  /** @type {import("./app/header.js").HeaderActs} */
   header: {
     menu: () => update((now) => ({ ...now, menu: !now.menu })),
     sections: {
@@ -166,7 +167,7 @@ function draw(app) {
 
 /* --- user actions ------------------------------------------------------------------- */
 
-/** @param {import("./keys.js").Command} key */
+/** @param {import("./utils/keys.js").Command} key */
 function obey(key) {
   const command = inView(key, change.isStaged(get()));
   update(touched);

@@ -1,6 +1,6 @@
 // The script of questions.html. It only applies the user's theme.
 
-import { firstTheme, followSystem } from "./shell/theme.js";
+import { firstTheme, followSystem } from "./app/theme.js";
 
 /** @param {"light" | "dark"} theme */
 function applyTheme(theme) {

@@ -264,7 +264,7 @@ def _page() -> Found:
         if name.endswith(".js") and not name.startswith(("vendor/", "pyodide/")):
             for key in re.findall(r'\bfields\.(?:get|has)\("(\w+)"\)', _text(path)):
                 yield f"#{key}", ""
-    for lessons in ("learn/single_lessons.js", "learn/multi/lessons.js"):
+    for lessons in ("lessons/single_lessons.js", "lessons/multi_lessons.js"):
         for name in re.findall(r'^    id: "([\w-]+)"', _text(files[lessons]), re.MULTILINE):
             yield f"#exhibit={name}", ""
     for story in list_stories():

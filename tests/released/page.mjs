@@ -1,7 +1,7 @@
 // Writes and reads links, and reads runs, with the web UI's own modules.
 // Input (JSON on stdin): moments to write as links, links to read, and runs to read. Output: JSON.
 import { readFileSync } from "node:fs";
-import { hashOf, momentHash, momentOf } from "../../web/link.js";
+import { hashOf, momentHash, momentOf } from "../../web/utils/link.js";
 import { problem } from "../../web/log/lines.js";
 import { empty, fold } from "../../web/log/reducer.js";
 import { packRecipe, unpackRecipe } from "../../web/sandbox/recipe.js";

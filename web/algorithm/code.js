@@ -1,11 +1,11 @@
 // The Python source of a rule. The server reads it from paxos/protocol/.
 
-/** @import {Algorithm, Bug, Handler, Rule} from "./state.js" */
+/** @import {Algorithm, Bug, Handler, Rule} from "../state/algorithm.js" */
 
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { ruleLabel, ruleText } from "./rule_text.js";
 import { singleRules } from "./rule_words.js";
-import { RULES } from "./state.js";
+import { RULES } from "../state/algorithm.js";
 import { algorithmWords as words } from "./words.js";
 
 /** @typedef {{show: (rule: Rule | null) => void, retry: () => void}} CodeActs */

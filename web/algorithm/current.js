@@ -1,15 +1,15 @@
 // Finds the rule of the algorithm that the current event belongs to, and the values to show with it.
 // Every search is bounded, so the cost does not grow with the log.
 
-/** @import {App} from "../state.js" */
+/** @import {App} from "../state/app.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Line, Proposal} from "../log/types.d.ts" */
-/** @import {Part, Turn} from "../stage/key_moments.js" */
-/** @import {Rule} from "./state.js" */
+/** @import {Part, Turn} from "../ring/key_moments.js" */
+/** @import {Rule} from "../state/algorithm.js" */
 
 import { SHAPES } from "../log/columns.js";
 import { compareBallots } from "../log/lines.js";
-import { broadcastOf, turnAt, turnsOf } from "../stage/key_moments.js";
+import { broadcastOf, turnAt, turnsOf } from "../ring/key_moments.js";
 import { algorithmWords as words } from "./words.js";
 
 /** @typedef {{rule: Rule, node: string, parts: Part[]}} Current `parts` is empty while the event's fields are still loading */

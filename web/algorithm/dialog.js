@@ -2,13 +2,13 @@
 // the panel may have no room.
 
 /** @import {CodeActs} from "./code.js" */
-/** @import {Algorithm, Bug, Rule} from "./state.js" */
+/** @import {Algorithm, Bug, Rule} from "../state/algorithm.js" */
 
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { codeView } from "./code.js";
 import { ruleLabel, ruleText } from "./rule_text.js";
 import { definitions, multiRules, singleRules } from "./rule_words.js";
-import { RULES } from "./state.js";
+import { RULES } from "../state/algorithm.js";
 import { algorithmWords as words } from "./words.js";
 
 /** @param {Algorithm} state @param {boolean} isMulti @param {Bug | null} bug @param {CodeActs} act */

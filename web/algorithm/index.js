@@ -1,23 +1,23 @@
 // The algorithm panel: the rules of Paxos, with the current one highlighted and filled in.
 
-/** @import {App} from "../state.js" */
-/** @import {Store} from "../shell/store.js" */
+/** @import {App} from "../state/app.js" */
+/** @import {Store} from "../state/store.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Current} from "./current.js" */
-/** @import {Algorithm, Bug, Rule} from "./state.js" */
+/** @import {Algorithm, Bug, Rule} from "../state/algorithm.js" */
 
-import { keep, kept } from "../storage.js";
-import { sceneOf } from "../learn/state.js";
+import { keep, kept } from "../utils/storage.js";
+import { sceneOf } from "../state/learn.js";
 import { getJson } from "../log/source.js";
 import { MAX_BATCH_CHARS } from "../log/values.js";
-import { showsWelcome } from "../shell/welcome.js";
-import { styledValue } from "../stage/parts.js";
+import { showsWelcome } from "../state/welcome.js";
+import { styledValue } from "../ring/parts.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { algorithmDialog } from "./dialog.js";
 import { currentRule, variantName } from "./current.js";
 import { multiRules, singleRules } from "./rule_words.js";
 import { ruleLabel, ruleText } from "./rule_text.js";
-import { RULES } from "./state.js";
+import { RULES } from "../state/algorithm.js";
 import { algorithmWords as words } from "./words.js";
 
 const phone = matchMedia("(max-width: 760px)");

@@ -1,4 +1,4 @@
-// The height and the scroll position of the algorithm panel's rules. stage/screen.js decides how much room they get.
+// The height and the scroll position of the algorithm panel's rules. app/screen.js decides how much room they get.
 
 /** The rule and the height for which each list was last scrolled. @type {WeakMap<HTMLElement, string>} */
 const scrolledFor = new WeakMap();

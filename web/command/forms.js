@@ -1,13 +1,14 @@
 // The forms of the commands that need input.
 
-/** @import {App} from "../state.js" */
+/** @import {App} from "../state/app.js" */
 /** @import {World, CommandActs} from "./steps.js" */
 /** @import {Offer} from "./verbs.js" */
 
-import { typed } from "../field.js";
+import { typed } from "../utils/field.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { requestInputs, requestStep } from "./requests.js";
-import { cutStep, formStep, freeName, keyOf, optionsOf, order, partitionStep, proposeStep, whileOpen } from "./steps.js";
+import { cutStep, formStep, freeName, keyOf, optionsOf, order, partitionStep, whileOpen } from "./steps.js";
+import { proposeStep } from "../recipe/steps.js";
 import { nextValue } from "./values.js";
 import { offers } from "./verbs.js";
 import { command as texts } from "./words.js";
@@ -51,7 +52,7 @@ function form(submit, body) {
   return html`<form class="form" @submit=${send}>${body}</form>`;
 }
 
-/** @param {import("./state.js").Step | null} step @param {CommandActs} act */
+/** @param {import("../state/command.js").Step | null} step @param {CommandActs} act */
 function giveIf(step, act) {
   if (step !== null) act.give(step);
 }

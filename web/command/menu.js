@@ -1,6 +1,6 @@
 // A node's menu on the stage: the common commands first, and the others under "More".
 
-/** @import {App} from "../state.js" */
+/** @import {App} from "../state/app.js" */
 /** @import {State} from "../log/types.d.ts" */
 /** @import {CommandActs, World} from "./steps.js" */
 

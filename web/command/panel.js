@@ -1,13 +1,13 @@
 // The command panel, shared by containers, local processes and the sandbox. A button builds a step, and the
 // caller executes it.
 
-/** @import {App} from "../state.js" */
+/** @import {App} from "../state/app.js" */
 /** @import {State} from "../log/types.d.ts" */
 /** @import {CommandActs, World} from "./steps.js" */
 /** @import {Offer} from "./verbs.js" */
 
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { prose } from "../shell/prose.js";
+import { prose } from "../utils/prose.js";
 import { formOf, forms } from "./forms.js";
 import { latestRequest } from "./requests.js";
 import { formStep, order, targetsOf } from "./steps.js";
@@ -119,7 +119,7 @@ export function reply(app) {
 
 const SIGNS = { pending: "…", done: "✓", refused: "✕" };
 
-/** @param {import("./state.js").Sent} sent */
+/** @param {import("../state/command.js").Sent} sent */
 function answer({ text, state, answer: reply }) {
   return html`<li class=${state}>
     <span class="mark" aria-hidden="true">${SIGNS[state]}</span>

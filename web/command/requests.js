@@ -1,12 +1,12 @@
 // Requests to the key-value store of a Multi-Paxos cluster: their inputs, their steps, and the latest reply.
 
-/** @import {App} from "../state.js" */
+/** @import {App} from "../state/app.js" */
 /** @import {Line} from "../log/types.d.ts" */
-/** @import {Step} from "./state.js" */
+/** @import {Step} from "../state/command.js" */
 /** @import {CommandActs} from "./steps.js" */
 
-import { typed } from "../field.js";
-import { shownChallenge } from "../learn/challenges.js";
+import { typed } from "../utils/field.js";
+import { shownChallenge } from "../state/challenges.js";
 import { briefText, shortData } from "../log/commands.js";
 import { valueText } from "../log/values.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";

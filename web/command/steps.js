@@ -1,11 +1,11 @@
 // Builds scenario steps (docs/reference/scenario-format.md) from form values. The live server and the sandbox
 // accept the same steps.
 
-/** @import {App} from "../state.js" */
-/** @import {Step} from "./state.js" */
+/** @import {App} from "../state/app.js" */
+/** @import {Step} from "../state/command.js" */
 /** @import {Field, Input, Offer, Option} from "./verbs.js" */
 
-import { parseSlot } from "../multi/slots.js";
+import { parseSlot } from "../log/slots.js";
 import { verbOf } from "./verbs.js";
 
 /**
@@ -54,15 +54,6 @@ export function targetsOf(step) {
   if (typeof body === "string") return [body];
   if (Array.isArray(body)) return body.flat().filter((one) => typeof one === "string");
   return [body?.node ?? body?.at].filter((one) => typeof one === "string");
-}
-
-/**
- * @param {string} at @param {string} value
- * @param {string} [instance] the current one when left out
- * @returns {Step}
- */
-export function proposeStep(at, value, instance) {
-  return { propose: { at, value, background: true, ...(instance ? { instance } : {}) } };
 }
 
 /** @param {string[]} side @param {string[]} members @returns {Step | null} null when one side is empty */

@@ -1,17 +1,18 @@
 // The toolbar below the ring: the most common commands, for the sandbox and the
 // live cluster. A button that needs a node opens a row of nodes below the toolbar.
 
-/** @import {App} from "../state.js" */
+/** @import {App} from "../state/app.js" */
 /** @import {State} from "../log/types.d.ts" */
-/** @import {Step} from "./state.js" */
+/** @import {Step} from "../state/command.js" */
 /** @import {CommandActs, World} from "./steps.js" */
 
-import { shownChallenge } from "../learn/challenges.js";
-import { releaseSteps } from "../sandbox/held.js";
+import { shownChallenge } from "../state/challenges.js";
+import { releaseSteps } from "./held.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { asking, reply } from "./panel.js";
 import { REQUESTS, requestInputs, requestStep } from "./requests.js";
-import { order, partitionStep, proposeStep, whileOpen } from "./steps.js";
+import { order, partitionStep, whileOpen } from "./steps.js";
+import { proposeStep } from "../recipe/steps.js";
 import { nextValue } from "./values.js";
 import { command as texts } from "./words.js";
 

@@ -1,7 +1,7 @@
 // The value that the next proposal offers. It is always new to the run, so that
 // two proposals conflict without any typing.
 
-/** @import {App} from "../state.js" */
+/** @import {App} from "../state/app.js" */
 
 import { valueKey } from "../log/lines.js";
 import { command as texts } from "./words.js";

@@ -1,9 +1,9 @@
 // The table of verbs (paxos/scenario/verbs.py, served as verbs.json), and the description of a step.
 // paxos/scenario/verb.py documents the entries.
 
-/** @import {Step} from "./state.js" */
+/** @import {Step} from "../state/command.js" */
 
-import { slotName } from "../multi/slots.js";
+import { slotName } from "../log/slots.js";
 import { words } from "../words.js";
 import { command as texts } from "./words.js";
 

@@ -1,13 +1,13 @@
 // The actions of the comparison: choosing runs, and navigating.
 
-/** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/actions.js" */
-/** @import {Compare, Side} from "./state.js" */
+/** @import {App} from "../state/app.js" */
+/** @import {Acts} from "../state/actions.js" */
+/** @import {Compare, Side} from "../state/compare.js" */
 
 import { LogError } from "../log/files.js";
-import { ShareError } from "../share/pace.js";
-import { FIRST_STORY } from "../shell/open.js";
-import { laneWidth } from "../view/layout.js";
+import { ShareError } from "../utils/pace.js";
+import { FIRST_STORY } from "../open/run.js";
+import { laneWidth } from "../spacetime/layout.js";
 import { aligned, keysOf, nextHunk } from "./align.js";
 import { dressed } from "./draw.js";
 import { LINES_MOST, branchSide, nameOf, shownSide, sideOf } from "./sides.js";
@@ -138,7 +138,7 @@ async function followed(acts, a, b) {
   else await (shown.kind === "run" ? acts.openRun : acts.openStory)(shown.name);
 }
 
-/** Compare a sandbox branch with the current run. @param {Acts} acts @param {import("../sandbox/state.js").Branch} branch */
+/** Compare a sandbox branch with the current run. @param {Acts} acts @param {import("../state/sandbox.js").Branch} branch */
 export async function compareWith(acts, branch) {
   acts.sheet("compare");
   await take(acts, "a", words.first, () => shownSide(acts));

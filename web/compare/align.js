@@ -1,7 +1,7 @@
 // Aligns the events of two logs and finds their differences. Pure functions.
 
 import { addTo, countWhile } from "../log/lists.js";
-import { pace } from "../share/pace.js";
+import { pace } from "../utils/pace.js";
 
 /** Times, durations and run identity, which differ between any two real runs. */
 const TIMES = ["at_ns", "elapsed_ms", "after_ms", "identity"];

@@ -1,18 +1,18 @@
 // Draws the two space-time views of a comparison, with a shared cursor.
 
-/** @import {App} from "../state.js" */
-/** @import {Palette} from "../view/palette.js" */
-/** @import {Compare, Compared} from "./state.js" */
+/** @import {App} from "../state/app.js" */
+/** @import {Palette} from "../spacetime/palette.js" */
+/** @import {Compare, Compared} from "../state/compare.js" */
 /** @import {Diff} from "./align.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 
-import { sized } from "../canvas.js";
+import { sized } from "../spacetime/canvas.js";
 import { valueKey } from "../log/lines.js";
 import { ValueColours } from "../log/values.js";
-import { firstAt, laneWidth } from "../view/layout.js";
-import { readPalette } from "../view/palette.js";
-import { label } from "../view/shapes.js";
-import { cursorLine, paint } from "../view/spacetime.js";
+import { firstAt, laneWidth } from "../spacetime/layout.js";
+import { readPalette } from "../spacetime/palette.js";
+import { label } from "../spacetime/shapes.js";
+import { cursorLine, paint } from "../spacetime/spacetime.js";
 import { lineAtRow } from "./align.js";
 import { geometryOf } from "./view.js";
 import { compareWords as words } from "./words.js";
@@ -70,7 +70,7 @@ function drawOne(canvas, compare, diff, which, width) {
 
 /**
  * Draw a bar below the lanes for each difference, and a line across the lanes at the first one.
- * @param {CanvasRenderingContext2D} ctx @param {import("../view/layout.js").Geometry} geo @param {Diff} diff
+ * @param {CanvasRenderingContext2D} ctx @param {import("../spacetime/layout.js").Geometry} geo @param {Diff} diff
  * @param {Float64Array} x per row @param {{left: number, scale: number}} view @param {Palette} palette
  */
 function differences(ctx, geo, diff, x, { left, scale }, palette) {

@@ -1,12 +1,12 @@
 // The comparison sheet: two runs side by side, their differences, and their statistics.
 
-/** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/actions.js" */
-/** @import {Compare, Compared, Side} from "./state.js" */
+/** @import {App} from "../state/app.js" */
+/** @import {Acts} from "../state/actions.js" */
+/** @import {Compare, Compared, Side} from "../state/compare.js" */
 /** @import {Hunk} from "./align.js" */
 
-import { grabbed, wheeled } from "../canvas.js";
-import { typed } from "../field.js";
+import { grabbed, wheeled } from "../spacetime/canvas.js";
+import { typed } from "../utils/field.js";
 import { PICKED } from "../log/formats.js";
 import { remembering } from "../log/lists.js";
 import { sentence } from "../log/narration.js";

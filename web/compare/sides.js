@@ -1,17 +1,17 @@
 // Loads the two runs of a comparison.
 
-/** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/actions.js" */
+/** @import {App} from "../state/app.js" */
+/** @import {Acts} from "../state/actions.js" */
 /** @import {Catalogue} from "../log/types.d.ts" */
-/** @import {Branch} from "../sandbox/state.js" */
-/** @import {Side} from "./state.js" */
+/** @import {Branch} from "../state/sandbox.js" */
+/** @import {Side} from "../state/compare.js" */
 
 import { MERGED } from "../log/files.js";
-import { openDropped, openTexts } from "../log/open.js";
+import { openDropped, openTexts } from "../open/log.js";
 import { partsOf } from "../share/log.js";
-import { currentBranch } from "../sandbox/state.js";
+import { currentBranch } from "../state/sandbox.js";
 import { titleOf } from "../share/names.js";
-import { ShareError } from "../share/pace.js";
+import { ShareError } from "../utils/pace.js";
 import { compareWords as words } from "./words.js";
 
 /** @typedef {{value: string, text: string}} Choice */

@@ -1,10 +1,10 @@
 // The shared layout of two runs, in which matching events have the same position. Pure geometry.
 
 /** @import {Timeline} from "../log/timeline.js" */
-/** @import {Geometry, Layout} from "../view/layout.js" */
+/** @import {Geometry, Layout} from "../spacetime/layout.js" */
 /** @import {Diff} from "./align.js" */
 
-import { firstAt, geometry, layout } from "../view/layout.js";
+import { firstAt, geometry, layout } from "../spacetime/layout.js";
 
 /** @typedef {{x: Float64Array, a: Layout, b: Layout, width: number}} Shared `x` per row, in slots */
 

@@ -3,7 +3,7 @@
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Query, Shape, Op, Link} from "./query.js" */
 
-import { typed } from "../field.js";
+import { typed } from "../utils/field.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { words as base } from "../words.js";
 import { KINDS } from "../log/messages.js";

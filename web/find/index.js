@@ -1,21 +1,21 @@
 // The side panel "Find", which searches for messages by pattern.
 
-/** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/actions.js" */
+/** @import {App} from "../state/app.js" */
+/** @import {Acts} from "../state/actions.js" */
 /** @import {Timeline, Flight} from "../log/timeline.js" */
 /** @import {Wrong} from "./query.js" */
-/** @import {Find} from "./state.js" */
+/** @import {Find} from "../state/find.js" */
 /** @import {Found} from "./search.js" */
 
-import { typed } from "../field.js";
+import { typed } from "../utils/field.js";
 import { shortText, styleOf } from "../log/values.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { timeOf } from "../view/time.js";
+import { timeOf } from "../spacetime/time.js";
 import { words as base } from "../words.js";
 import { edited, queryForm } from "./form.js";
 import { parseQuery } from "./query.js";
 import { matches } from "./search.js";
-import { SHOWN_FIRST } from "./state.js";
+import { SHOWN_FIRST } from "../state/find.js";
 import { findWords as words } from "./words.js";
 
 /** @param {Partial<Find>} part @returns {(app: App) => App} */

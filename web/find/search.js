@@ -1,6 +1,6 @@
 // Finds the messages of a run that a query describes.
 
-/** @import {App} from "../state.js" */
+/** @import {App} from "../state/app.js" */
 /** @import {Timeline, Flight} from "../log/timeline.js" */
 /** @import {Proposal, Value} from "../log/types.d.ts" */
 /** @import {Op, Query, Shape, Term, Wrong} from "./query.js" */
@@ -9,7 +9,7 @@ import { compareBallots, sameValue } from "../log/lines.js";
 import { addTo, remembering } from "../log/lists.js";
 import { ANSWERED_BY } from "../log/messages.js";
 import { valueText } from "../log/values.js";
-import { firstAt } from "../view/layout.js";
+import { firstAt } from "../spacetime/layout.js";
 import { FIELDS, parseQuery } from "./query.js";
 
 /** @typedef {Record<string, any>} Bound the values of the variables */

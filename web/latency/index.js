@@ -1,7 +1,7 @@
 // The sheet with a run's latency chart, and the same data as a table. Both move the playback.
 
-/** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/actions.js" */
+/** @import {App} from "../state/app.js" */
+/** @import {Acts} from "../state/actions.js" */
 /** @import {FaultRow, Latency} from "../log/latency.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 

@@ -1,11 +1,11 @@
 // Side effects of the guides. After each render, this opens the scene's story if
 // necessary and moves the cursor to its moment.
 
-/** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/actions.js" */
+/** @import {App} from "../state/app.js" */
+/** @import {Acts} from "../state/actions.js" */
 
 import { cursorIn, framed, isShown, refitted, staged } from "./scenes.js";
-import { learned, sceneOf } from "./state.js";
+import { learned, sceneOf } from "../state/learn.js";
 import { aspectShown, storyOf, variantOf } from "./variants.js";
 import { words } from "./words.js";
 

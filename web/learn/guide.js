@@ -1,19 +1,19 @@
 // The guide beside the ring: the caption of a tour step or a lesson, its question,
 // and the Back and Next buttons. The rest of the page shows the scene.
 
-/** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/actions.js" */
-/** @import {Place} from "./guides.js" */
+/** @import {App} from "../state/app.js" */
+/** @import {Acts} from "../state/actions.js" */
+/** @import {Place} from "../lessons/guides.js" */
 
 import { violationsUpTo } from "../log/timeline.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { CHALLENGES } from "./challenges.js";
+import { CHALLENGES } from "../state/challenges.js";
 import { durable } from "./figure.js";
 import { skippedTerms } from "./glossary.js";
-import { lessonAfter, placeIndex, placesOf, stepsOf } from "./guides.js";
+import { lessonAfter, placeIndex, placesOf, stepsOf } from "../lessons/guides.js";
 import { openVariant } from "./list.js";
-import { gridInGuide, operationsInGuide } from "./multi/figures.js";
-import { guided, learned, left, mayGoOn, placeOf, predicted, sceneOf, turned, wentOn } from "./state.js";
+import { gridInGuide, operationsInGuide } from "./multi_figures.js";
+import { guided, learned, left, mayGoOn, placeOf, predicted, sceneOf, turned, wentOn } from "../state/learn.js";
 import { withTerms } from "./terms.js";
 import { words } from "./words.js";
 
@@ -107,7 +107,7 @@ function steps(acts, tour, here) {
   `;
 }
 
-/** @param {App} app @param {Acts} acts @param {Place} here @param {import("./tour_words.js").Asked} asked */
+/** @param {App} app @param {Acts} acts @param {Place} here @param {import("../lessons/tour_words.js").Asked} asked */
 function question(app, acts, here, asked) {
   const answer = app.learn.answers[here.key];
   const right = /** @type {import("./scenes.js").Question} */ (here.beat.question).right;
@@ -133,7 +133,7 @@ function question(app, acts, here, asked) {
   `;
 }
 
-/** @param {Place} here @param {import("./tour_words.js").Asked} asked @param {number} answer */
+/** @param {Place} here @param {import("../lessons/tour_words.js").Asked} asked @param {number} answer */
 function revealed(here, asked, answer) {
   const right = here.beat.question?.right;
   const verdict = html`<strong class=${right === answer ? "good" : "bad"}>${right === answer ? `✓ ${words.right}` : `✗ ${words.wrong}`}</strong>`;
@@ -158,7 +158,7 @@ function brokenSoFar(app) {
   return html`<p class="broken">${words.brokenSoFar} ${broken.map((rule) => html`<span class="chip violation">✗ ${rule}</span> `)}</p>`;
 }
 
-/** Show the paper's section and the challenge for the sandbox. @param {Acts} acts @param {Place} here @param {import("./tour_words.js").StepWords} text @param {string} challenge the guide's name */
+/** Show the paper's section and the challenge for the sandbox. @param {Acts} acts @param {Place} here @param {import("../lessons/tour_words.js").StepWords} text @param {string} challenge the guide's name */
 function opening(acts, here, text, challenge) {
   const { recipe, formerRecipe } = CHALLENGES[challenge];
   const { variant } = formerRecipe ?? recipe;

@@ -1,16 +1,16 @@
 // Entry points of the tours, lessons and broken variants.
 
-/** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/actions.js" */
+/** @import {App} from "../state/app.js" */
+/** @import {Acts} from "../state/actions.js" */
 
-import { isStaged } from "../state.js";
-import { belongsTo } from "../keys.js";
+import { isStaged } from "../state/app.js";
+import { belongsTo } from "../utils/keys.js";
 import { nothing } from "../vendor/lit-html/lit-html.js";
 import { guide } from "./guide.js";
 import { lessonList } from "./lessons.js";
 import { isList, list, readVariants } from "./list.js";
-import { MAIN_TOUR, placesOf } from "./guides.js";
-import { followed, guided, learned, left, predicted, mayGoOn, turned } from "./state.js";
+import { MAIN_TOUR, placesOf } from "../lessons/guides.js";
+import { followed, guided, learned, left, predicted, mayGoOn, turned } from "../state/learn.js";
 import { variantStage } from "./variant.js";
 import { storyOf } from "./variants.js";
 

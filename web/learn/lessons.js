@@ -1,12 +1,12 @@
 // The list of lessons. Links and the keys of answers call a lesson an "exhibit".
 
-/** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/actions.js" */
+/** @import {App} from "../state/app.js" */
+/** @import {Acts} from "../state/actions.js" */
 
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { SINGLE_LESSONS } from "./single_lessons.js";
-import { MULTI_LESSONS } from "./multi/lessons.js";
-import { guided, left } from "./state.js";
+import { SINGLE_LESSONS } from "../lessons/single_lessons.js";
+import { MULTI_LESSONS } from "../lessons/multi_lessons.js";
+import { guided, left } from "../state/learn.js";
 import { words } from "./words.js";
 
 /** @param {App} app @param {Acts} acts */

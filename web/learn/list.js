@@ -1,14 +1,14 @@
 // The list of broken variants with its filter, and the actions that open the two lists.
 
-/** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/actions.js" */
+/** @import {App} from "../state/app.js" */
+/** @import {Acts} from "../state/actions.js" */
 /** @import {Variant} from "./variants.js" */
 
-import { typed } from "../field.js";
+import { typed } from "../utils/field.js";
 import { getJson } from "../log/source.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { LESSONS } from "./guides.js";
-import { learned, left } from "./state.js";
+import { LESSONS } from "../lessons/guides.js";
+import { learned, left } from "../state/learn.js";
 import { filtered, storyOf } from "./variants.js";
 import { words } from "./words.js";
 

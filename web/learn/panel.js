@@ -1,11 +1,11 @@
 // The Learn tab: a table of contents for the tour, the lessons and the broken variants.
 
-/** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/actions.js" */
+/** @import {App} from "../state/app.js" */
+/** @import {Acts} from "../state/actions.js" */
 
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { LESSONS, MAIN_TOUR, placeIndex, stepsOf } from "./guides.js";
-import { guided, placeOf } from "./state.js";
+import { LESSONS, MAIN_TOUR, placeIndex, stepsOf } from "../lessons/guides.js";
+import { guided, placeOf } from "../state/learn.js";
 import { openVariants } from "./list.js";
 import { words } from "./words.js";
 

@@ -1,15 +1,15 @@
 // The repair exercise: an editor for the broken handler, and the result of checking it.
 // The source comes only from the editor, never from a link, and runs only in Pyodide.
 
-/** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/actions.js" */
+/** @import {App} from "../state/app.js" */
+/** @import {Acts} from "../state/actions.js" */
 /** @import {SingleVariant} from "./variants.js" */
-/** @import {Repair} from "./state.js" */
+/** @import {Repair} from "../state/learn.js" */
 
-import { typed } from "../field.js";
-import { prose } from "../shell/prose.js";
+import { typed } from "../utils/field.js";
+import { prose } from "../utils/prose.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { learned } from "./state.js";
+import { learned } from "../state/learn.js";
 import { brokenSource, correctSource, isSetting, repairable } from "./variants.js";
 import { words } from "./words.js";
 

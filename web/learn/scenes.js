@@ -1,12 +1,12 @@
 // A scene is the moment of a story that is shown beside a caption. The functions
 // here are pure; drawn.js applies them.
 
-/** @import {App} from "../state.js" */
+/** @import {App} from "../state/app.js" */
 /** @import {Timeline} from "../log/timeline.js" */
-/** @import {Moment, Pattern} from "./moments.js" */
+/** @import {Moment, Pattern} from "../log/moments.js" */
 
-import { SCALE_LEAST, SCALE_MOST, laneWidth, layout } from "../view/layout.js";
-import { find, findInLog, numberOf } from "./moments.js";
+import { SCALE_LEAST, SCALE_MOST, laneWidth, layout } from "../spacetime/layout.js";
+import { find, findInLog, numberOf } from "../log/moments.js";
 
 /**
  * @typedef {object} Scene

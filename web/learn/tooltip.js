@@ -3,7 +3,7 @@
 
 /** @import {Entry} from "./glossary.js" */
 
-import { prose } from "../shell/prose.js";
+import { prose } from "../utils/prose.js";
 import { html, nothing, render } from "../vendor/lit-html/lit-html.js";
 import { words } from "./words.js";
 

@@ -1,8 +1,8 @@
 // The page of one broken variant: its harm, its diff, where it occurred, its runs and the
 // evidence of the violation. It is shown beside the ring.
 
-/** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/actions.js" */
+/** @import {App} from "../state/app.js" */
+/** @import {Acts} from "../state/actions.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {DiffRow, SingleVariant, Variant} from "./variants.js" */
 
@@ -12,7 +12,7 @@ import { intoSandbox } from "./guide.js";
 import { facts, offered, openVariants, openVariant } from "./list.js";
 import { repair, repairButton } from "./repair.js";
 import { isShown } from "./scenes.js";
-import { guided, left } from "./state.js";
+import { guided, left } from "../state/learn.js";
 import { aspectShown, defaultStory, spotsOf, storyOf, variantOf } from "./variants.js";
 import { words } from "./words.js";
 

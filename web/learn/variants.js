@@ -1,9 +1,9 @@
 // The types of variants.json, and queries on its list of variants.
 
-/** @import {App} from "../state.js" */
+/** @import {App} from "../state/app.js" */
 
-import { harmAndCause, placeOf } from "./harm.js";
-import { learned } from "./state.js";
+import { harmAndCause, placeOf } from "../log/harm.js";
+import { learned } from "../state/learn.js";
 
 /** @typedef {["same" | "add" | "del", string]} DiffRow */
 /** @typedef {{nodes: number, proposing: number, values: number, ballots: number, crashes: number, disk_faults: number}} Bounds */

@@ -1,12 +1,12 @@
-// The texts around the tour and the lessons. Their captions are in tour_words.js
-// and lesson_words.js, and the texts of the broken variants are in variant_words.js.
+// The texts around the tour and the lessons. Their captions are in lessons/tour_words.js
+// and lessons/lesson_words.js, and the texts of the broken variants are in variant_words.js.
 
 import { words as base } from "../words.js";
-import { challenges } from "./challenge/words.js";
-import { lessons } from "./lesson_words.js";
-import { intro } from "./intro_words.js";
-import { multiLessons } from "./multi/words.js";
-import { tour } from "./tour_words.js";
+import { challenges } from "../lessons/challenge/words.js";
+import { lessons } from "../lessons/lesson_words.js";
+import { intro } from "../lessons/intro_words.js";
+import { multiLessons } from "../lessons/multi_words.js";
+import { tour } from "../lessons/tour_words.js";
 import { variantWords } from "./variant_words.js";
 
 const { joined } = base;

@@ -1,8 +1,8 @@
 // The client of the server's live-run routes. Each POST carries the token from the printed URL.
 
-/** @import {LiveInfo} from "./state.js" */
+/** @import {LiveInfo} from "../state/live.js" */
 
-import { keptToken } from "../link.js";
+import { keptToken } from "../utils/link.js";
 import { live as texts } from "./words.js";
 
 /** @returns {Promise<LiveInfo>} */

@@ -1,21 +1,21 @@
 // The Live cluster section. Events come from the feed, and commands go to the server.
 // The user can rewind while the run continues, and return to the newest event.
 
-/** @import {App} from "../state.js" */
+/** @import {App} from "../state/app.js" */
 /** @import {Catalogue, Line} from "../log/types.d.ts" */
-/** @import {Acts} from "../shell/actions.js" */
+/** @import {Acts} from "../state/actions.js" */
 /** @import {Timeline} from "../log/timeline.js" */
-/** @import {Step} from "../command/state.js" */
+/** @import {Step} from "../state/command.js" */
 /** @import {Answer} from "./api.js" */
-/** @import {Live, LiveInfo} from "./state.js" */
+/** @import {Live, LiveInfo} from "../state/live.js" */
 
 import { readVariants } from "../learn/list.js";
-import { keptToken } from "../link.js";
+import { keptToken } from "../utils/link.js";
 import { buildTimeline, extended, withVerdict, withWhy } from "../log/timeline.js";
-import { isMulti, loadMulti } from "../log/protocol.js";
+import { isMulti, loadMulti } from "../open/protocol.js";
 import { getJson } from "../log/source.js";
-import { sentenceOf } from "../shell/actions.js";
-import * as change from "../state.js";
+import { sentenceOf } from "../state/actions.js";
+import * as change from "../state/app.js";
 import { askLive, post } from "./api.js";
 import { Feed } from "./feed.js";
 import { liveBeside, liveStage } from "./view.js";

@@ -1,16 +1,16 @@
 // The views of the Live cluster section: the controls beside the title, the start card and the status line.
 
-/** @import {App} from "../state.js" */
-/** @import {Live, LiveInfo} from "./state.js" */
+/** @import {App} from "../state/app.js" */
+/** @import {Live, LiveInfo} from "../state/live.js" */
 
-import { typed } from "../field.js";
+import { typed } from "../utils/field.js";
 import { stateAt } from "../log/timeline.js";
 import { variantOptions } from "../sandbox/view.js";
 import { sandbox as forms } from "../sandbox/words.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { prose } from "../shell/prose.js";
-import { slotExit } from "../state.js";
-import { timeOf } from "../view/time.js";
+import { prose } from "../utils/prose.js";
+import { slotExit } from "../state/app.js";
+import { timeOf } from "../spacetime/time.js";
 import { words } from "../words.js";
 import { describeCluster } from "./status.js";
 import { live as texts } from "./words.js";

@@ -3,7 +3,7 @@
 
 /** @import {Line, Catalogue} from "./types.d.ts" */
 
-import { slotName, withSlotNames } from "../multi/slots.js";
+import { slotName, withSlotNames } from "./slots.js";
 import { binarySize, leaseText, txnText } from "./commands.js";
 import { equal, nodeKey } from "./lines.js";
 import { logWords } from "./words.js";

@@ -7,7 +7,7 @@ import { NO_BALLOT } from "../log/lines.js";
 import { countWhile } from "../log/lists.js";
 import { styleOf } from "../log/values.js";
 import { batchStyles } from "./batches.js";
-import { epochOf, firstSlotOf, slotName } from "./slots.js";
+import { epochOf, firstSlotOf, slotName } from "../log/slots.js";
 
 /** @typedef {{name: string, colour: number}} Shown a batch; `colour` is an index for `colourAt` */
 /**

@@ -1,18 +1,18 @@
 // The grid of nodes by slots, below the caption. cells.js computes what it shows.
 
-/** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/actions.js" */
+/** @import {App} from "../state/app.js" */
+/** @import {Acts} from "../state/actions.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {Cell, Column} from "./cells.js" */
 /** @import {MultiRun, SlotView} from "./run.js" */
 
 import { stateAt } from "../log/timeline.js";
-import { ring as ringWords } from "../stage/ring_words.js";
+import { ring as ringWords } from "../ring/ring_words.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { NO_OP_COLOUR, colourAt } from "./batches.js";
 import { columnsAt, rowsAt } from "./cells.js";
 import { selectSlot } from "./picker.js";
-import { slotName } from "./slots.js";
+import { slotName } from "../log/slots.js";
 import { multiWords } from "./words.js";
 
 const words = multiWords.grid;

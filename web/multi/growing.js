@@ -1,10 +1,10 @@
 // A Multi-Paxos run whose log grows, or whose verdict arrives later.
 
-/** @import {App} from "../state.js" */
+/** @import {App} from "../state/app.js" */
 /** @import {Catalogue, Line} from "../log/types.d.ts" */
 /** @import {SlotView} from "./run.js" */
 
-import * as change from "../state.js";
+import * as change from "../state/app.js";
 import { MultiLog } from "./log.js";
 import { selectSlot } from "./picker.js";
 import { MultiRun } from "./run.js";

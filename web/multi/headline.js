@@ -1,10 +1,10 @@
 // The verdict's headline, which names the main violation of a run. It is a button that leads to the evidence.
 
-/** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/actions.js" */
+/** @import {App} from "../state/app.js" */
+/** @import {Acts} from "../state/actions.js" */
 /** @import {Finding} from "./run.js" */
 
-import { turnAt, turnsOf } from "../stage/key_moments.js";
+import { turnAt, turnsOf } from "../ring/key_moments.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { showEvidence } from "./operations/index.js";
 import { viewOf } from "./operations/moment.js";

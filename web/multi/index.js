@@ -1,4 +1,4 @@
-// The entry point for Multi-Paxos runs. `loadMulti` in log/protocol.js imports it on demand.
+// The entry point for Multi-Paxos runs. `loadMulti` in open/protocol.js imports it on demand.
 
 export { grown, showVerdict, startRun } from "./growing.js";
 export { openFile, openLines } from "./open.js";

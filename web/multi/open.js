@@ -1,7 +1,7 @@
 // Opens the log of a Multi-Paxos run. A long log is indexed piece by piece, and stays in its file.
 
 /** @import {Catalogue, Line} from "../log/types.d.ts" */
-/** @import {Opened, Progress} from "../log/open.js" */
+/** @import {Opened, Progress} from "../open/log.js" */
 
 import { LATENCY, LogError, companion, runTable } from "../log/files.js";
 import { readLatency } from "../log/latency.js";

@@ -1,14 +1,14 @@
 // The slot picker in the ring's top right corner, and the actions that select a slot.
 
-/** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/actions.js" */
+/** @import {App} from "../state/app.js" */
+/** @import {Acts} from "../state/actions.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 /** @import {SlotView} from "./run.js" */
 
 import { LogError } from "../log/files.js";
-import * as change from "../state.js";
+import * as change from "../state/app.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { parseSlot, slotName } from "./slots.js";
+import { parseSlot, slotName } from "../log/slots.js";
 import { multiWords as words } from "./words.js";
 
 /** The slot that is being loaded, so that a second click goes on from it. @type {{slot: number} | null} */

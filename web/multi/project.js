@@ -11,7 +11,7 @@
 
 import { NO_BALLOT, compareBallots, compareNodes, equal, lineId, sameValue } from "../log/lines.js";
 import { CLUSTER_EVENTS } from "./log.js";
-import { epochOf, instanceOfSlot } from "./slots.js";
+import { epochOf, instanceOfSlot } from "../log/slots.js";
 
 /** @typedef {{event: string, [field: string]: any}} Fields an event without its header */
 

@@ -7,7 +7,7 @@
 import { NO_BALLOT } from "../log/lines.js";
 import { countWhile } from "../log/lists.js";
 import { batchIndex } from "./batches.js";
-import { epochOf } from "./slots.js";
+import { epochOf } from "../log/slots.js";
 
 /**
  * @typedef {object} NodeState what holds for a node in all slots

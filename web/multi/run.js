@@ -3,8 +3,8 @@
 
 /** @import {Catalogue, Line} from "../log/types.d.ts" */
 /** @import {Timeline} from "../log/timeline.js" */
-/** @import {Turn} from "../stage/key_moments.js" */
-/** @import {Role} from "../stage/nodes.js" */
+/** @import {Turn} from "../ring/key_moments.js" */
+/** @import {Role} from "../ring/nodes.js" */
 /** @import {MultiLog} from "./log.js" */
 
 import { LogError, membersOf } from "../log/files.js";
@@ -12,7 +12,7 @@ import { equal, lineId } from "../log/lines.js";
 import { countWhile, remembering } from "../log/lists.js";
 import { narrate } from "../log/narration.js";
 import { buildTimeline, extended, withVerdict, withWhy } from "../log/timeline.js";
-import { turnAt, turnsOf } from "../stage/key_moments.js";
+import { turnAt, turnsOf } from "../ring/key_moments.js";
 import { batchStyles } from "./batches.js";
 import { slotGrid } from "./grid.js";
 import { headlineViews } from "./headline.js";
@@ -22,7 +22,7 @@ import { clientViews } from "./operations/index.js";
 import { answerText } from "./operations/labels.js";
 import { followRoute, slotPicker } from "./picker.js";
 import { NOTE, noteOf, project } from "./project.js";
-import { instanceOfSlot, parseSlot, slotName } from "./slots.js";
+import { instanceOfSlot, parseSlot, slotName } from "../log/slots.js";
 import { CAPTIONS, SENTENCES, multiWords as words } from "./words.js";
 
 /** @typedef {{slot: number, at: number, evidence: number[], entry: any}} Finding a violation with its slot and the positions of its events; `entry` is from verdict.json */

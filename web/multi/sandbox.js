@@ -3,7 +3,7 @@
 /** @import {MultiLog} from "./log.js" */
 /** @import {MultiRun, SlotView} from "./run.js" */
 
-export { parseSlot } from "./slots.js";
+export { parseSlot } from "../log/slots.js";
 
 const ABOUT_A_SLOT = /^(?:multi_(?:prepare|accept)_sent|multi_(?:prepare|promise|accept|accepted|nack)_received|slot_(?:opened|learned))$/;
 /** How many events after a command are searched for its slot. */

@@ -1,14 +1,14 @@
 // The list of a run's branches. Each row shows the fork, the first difference, chosen values and violations,
 // on an axis that all rows share.
 
-/** @import {App} from "../state.js" */
-/** @import {Branch} from "./state.js" */
+/** @import {App} from "../state/app.js" */
+/** @import {Branch} from "../state/sandbox.js" */
 
 import { styleOf } from "../log/values.js";
-import { typed } from "../field.js";
+import { typed } from "../utils/field.js";
 import { html, nothing, svg } from "../vendor/lit-html/lit-html.js";
-import { eventCount, positionOf, violationsOf } from "./positions.js";
-import { shownBranch } from "./state.js";
+import { eventCount, positionOf, violationsOf } from "../recipe/positions.js";
+import { shownBranch } from "../state/sandbox.js";
 import { sandbox as texts } from "./words.js";
 
 const WIDTH = 1000;

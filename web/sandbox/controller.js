@@ -1,33 +1,33 @@
 // The sandbox's controller. The engine computes each run from a recipe. A command at an earlier event makes a
-// new recipe, whose run becomes a new branch. A cursor in this file is a position in the whole log; see positions.js.
+// new recipe, whose run becomes a new branch. A cursor in this file is a position in the whole log; see recipe/positions.js.
 
-/** @import {App} from "../state.js" */
+/** @import {App} from "../state/app.js" */
 /** @import {Catalogue} from "../log/types.d.ts" */
-/** @import {Acts} from "../shell/actions.js" */
-/** @import {Step} from "../command/state.js" */
-/** @import {Branch, Recipe, Sandbox} from "./state.js" */
+/** @import {Acts} from "../state/actions.js" */
+/** @import {Step} from "../state/command.js" */
+/** @import {Branch, Recipe, Sandbox} from "../state/sandbox.js" */
 
 import { restOf, withVerdict, withWhy } from "../log/timeline.js";
 import { equal } from "../log/lines.js";
-import { openShort } from "../log/open.js";
-import { loadMulti } from "../log/protocol.js";
-import { sentenceOf } from "../shell/actions.js";
+import { openShort } from "../open/log.js";
+import { loadMulti } from "../open/protocol.js";
+import { sentenceOf } from "../state/actions.js";
 import { compareWith } from "../compare/actions.js";
-import { challengeCard } from "../learn/challenge/card.js";
-import { solvedRecipe } from "../learn/challenge/solution.js";
-import { offersFirstChallenge, rememberFirstClosed, shownChallenge, solvedAt } from "../learn/challenges.js";
+import { challengeCard } from "./challenge_card.js";
+import { solvedRecipe } from "./challenge_solution.js";
+import { offersFirstChallenge, rememberFirstClosed, shownChallenge, solvedAt } from "../state/challenges.js";
 import { readVariants } from "../learn/list.js";
-import { guided, learned } from "../learn/state.js";
-import * as change from "../state.js";
+import { guided, learned } from "../state/learn.js";
+import * as change from "../state/app.js";
 import { branchBar, branchRows } from "./branches.js";
 import { makeEngine } from "./engine_loader.js";
 import { exploration } from "./explore.js";
 import { deliveryOf, heldList, messageSteps } from "./manual_delivery.js";
 import { afterOf, firstMoment, lastAtSameTime, lengthOf, seenAt } from "./places.js";
-import { positionOf, positionOfEvent, runOf, violationsOf } from "./positions.js";
+import { positionOf, positionOfEvent, runOf, violationsOf } from "../recipe/positions.js";
 import { forked, isByHand, kept, rewound } from "./recipe.js";
-import { recipeOf, recipeOfForm } from "./recipes.js";
-import { atEnd, broughtBack, currentBranch, divergence, dropped, goesOn, inRest, inTurn, replaced, sharedLines, shownBranch } from "./state.js";
+import { recipeOf, recipeOfForm } from "../recipe/recipes.js";
+import { atEnd, broughtBack, currentBranch, divergence, dropped, goesOn, inRest, inTurn, replaced, sharedLines, shownBranch } from "../state/sandbox.js";
 import { sandboxBeside, sandboxStage } from "./view.js";
 import { makeWays } from "./explore_actions.js";
 import { sandbox as texts } from "./words.js";
@@ -378,7 +378,7 @@ export function makeSandbox(acts, catalogue, give) {
   /** @param {Branch} branch @param {number} [cursor] */
   const switchTo = (branch, cursor = positionOf(get())) => show(branch, cursor, true);
 
-  /** Play a challenge's solution in a new run. @param {import("../learn/challenges.js").Challenge} challenge */
+  /** Play a challenge's solution in a new run. @param {import("../state/challenges.js").Challenge} challenge */
   async function showSolution(challenge) {
     latest += 1;
     const ticket = latest;
@@ -393,7 +393,7 @@ export function makeSandbox(acts, catalogue, give) {
     goOn(branch);
   }
 
-  /** @type {import("../learn/challenge/card.js").ChallengeActs} */
+  /** @type {import("./challenge_card.js").ChallengeActs} */
   const challengeActs = {
     hint: () => set({ help: get().sandbox.help === "hint" ? null : "hint" }),
     show: (challenge) => void showSolution(challenge).catch((error) => acts.trouble(sentenceOf(error))),

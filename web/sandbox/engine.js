@@ -95,7 +95,7 @@ export class Engine {
   /**
    * Run a recipe.
    *
-   * @param {import("./state.js").Recipe} recipe
+   * @param {import("../state/sandbox.js").Recipe} recipe
    * @returns {Promise<Record<string, any> & {lines: string}>} the result of `run` in paxos/sandbox/running.py
    */
   run(recipe) {

@@ -1,9 +1,9 @@
 // Starts the sandbox's engine in the background when it is first needed, and reports its
 // progress. `sandbox.json` says whether the engine is Pyodide or the lab's server.
 
-/** @import {Sandbox} from "./state.js" */
+/** @import {Sandbox} from "../state/sandbox.js" */
 
-import { sentenceOf } from "../shell/actions.js";
+import { sentenceOf } from "../state/actions.js";
 import { sandbox as texts } from "./words.js";
 
 /** The approximate start and length of each stage, as fractions of the start-up. @type {Record<string, [number, number]>} */

@@ -1,11 +1,11 @@
 // The "Explore from here" panel, which shows what the model checker can reach from an event.
 
-/** @import {App} from "../state.js" */
+/** @import {App} from "../state/app.js" */
 /** @import {Value} from "../log/types.d.ts" */
 
-import { typed } from "../field.js";
+import { typed } from "../utils/field.js";
 import { valueText } from "../log/values.js";
-import { prose } from "../shell/prose.js";
+import { prose } from "../utils/prose.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
 import { sandbox as texts } from "./words.js";
 

@@ -1,12 +1,12 @@
 // "Explore from here": runs the model checker from the current event, and opens its counterexample.
 
-/** @import {Acts} from "../shell/actions.js" */
-/** @import {Branch, Recipe, Sandbox} from "./state.js" */
+/** @import {Acts} from "../state/actions.js" */
+/** @import {Branch, Recipe, Sandbox} from "../state/sandbox.js" */
 
-import { drawn } from "../field.js";
-import { sentenceOf } from "../shell/actions.js";
+import { drawn } from "../utils/field.js";
+import { sentenceOf } from "../state/actions.js";
 import { BOUNDS } from "./explore.js";
-import { currentBranch } from "./state.js";
+import { currentBranch } from "../state/sandbox.js";
 import { sandbox as texts } from "./words.js";
 
 /**

@@ -1,17 +1,17 @@
 // Manual delivery: the list of held messages and timers, which a live run has too, and the commands for one message.
 
-/** @import {App} from "../state.js" */
-/** @import {Step} from "../command/state.js" */
-/** @import {Branch} from "./state.js" */
+/** @import {App} from "../state/app.js" */
+/** @import {Step} from "../state/command.js" */
+/** @import {Branch} from "../state/sandbox.js" */
 
 import { stateAt } from "../log/timeline.js";
-import { slotName } from "../multi/slots.js";
+import { slotName } from "../log/slots.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { releaseOf } from "./held.js";
-import { positionOf } from "./positions.js";
+import { releaseOf } from "../command/held.js";
+import { positionOf } from "../recipe/positions.js";
 import { isByHand, isByHandAt } from "./recipe.js";
-import { recipeOf } from "./recipes.js";
-import { atEnd, currentBranch, shownBranch } from "./state.js";
+import { recipeOf } from "../recipe/recipes.js";
+import { atEnd, currentBranch, shownBranch } from "../state/sandbox.js";
 import { sandbox as texts } from "./words.js";
 
 const DELAY_MS = 50;

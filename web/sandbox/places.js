@@ -1,11 +1,11 @@
 // Positions in a branch: where it opens, where a command is inserted, and where the command takes effect.
 
-/** @import {Branch} from "./state.js" */
+/** @import {Branch} from "../state/sandbox.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 
-import { harmAndCause } from "../learn/harm.js";
+import { harmAndCause } from "../log/harm.js";
 import { restOf } from "../log/timeline.js";
-import { eventCount, kindAt, violationsOf } from "./positions.js";
+import { eventCount, kindAt, violationsOf } from "../recipe/positions.js";
 
 /** The events that confirm a command, and how far to search for one. */
 const CONFIRMS = new Set(["fault_applied", "fault_undone", "propose_received", "command_invoked"]);

@@ -1,8 +1,8 @@
 // Encoding and editing of recipes. In a link, a recipe is deflated JSON in base64url. It contains only
 // commands, so a link can never run code.
 
-/** @import {Step} from "../command/state.js" */
-/** @import {Recipe} from "./state.js" */
+/** @import {Step} from "../state/command.js" */
+/** @import {Recipe} from "../state/sandbox.js" */
 
 import { packed, unpacked } from "../log/packing.js";
 import { sandbox as texts } from "./words.js";

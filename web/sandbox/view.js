@@ -1,15 +1,15 @@
 // The sandbox's templates: the run's seed and size, the engine's start-up, and the form for a new run.
 
-/** @import {App} from "../state.js" */
-/** @import {Recipe} from "./state.js" */
+/** @import {App} from "../state/app.js" */
+/** @import {Recipe} from "../state/sandbox.js" */
 
-import { typed } from "../field.js";
+import { typed } from "../utils/field.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { prose } from "../shell/prose.js";
+import { prose } from "../utils/prose.js";
 import { words } from "../words.js";
-import { eventCount } from "./positions.js";
-import { CONDITION_NAMES, SIZES, recipeOfForm, usualSize } from "./recipes.js";
-import { currentBranch } from "./state.js";
+import { eventCount } from "../recipe/positions.js";
+import { CONDITION_NAMES, SIZES, recipeOfForm, usualSize } from "../recipe/recipes.js";
+import { currentBranch } from "../state/sandbox.js";
 import { sandbox as texts } from "./words.js";
 
 /**

@@ -1,20 +1,20 @@
 // The export sheet: pictures, a report, logs for other programs, the scenario and a link. Files are
 // generated in the browser, on demand.
 
-/** @import {App} from "../state.js" */
-/** @import {Acts} from "../shell/actions.js" */
-/** @import {Share} from "./state.js" */
+/** @import {App} from "../state/app.js" */
+/** @import {Acts} from "../state/actions.js" */
+/** @import {Share} from "../state/share.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 
 import { findMask } from "../find/search.js";
 import { LogError } from "../log/files.js";
 import { causality } from "../log/timeline.js";
-import { currentInstance } from "../state.js";
+import { currentInstance } from "../state/app.js";
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { readPalette } from "../view/palette.js";
+import { readPalette } from "../spacetime/palette.js";
 import { logOf } from "./log.js";
 import { fileName, momentText, titleOf } from "./names.js";
-import { ShareError } from "./pace.js";
+import { ShareError } from "../utils/pace.js";
 import { WIDTH_MOST, framed, pngPicture, screenMeasure, svgPicture, svgRows } from "./picture.js";
 import { reportOf } from "./report.js";
 import { REPORT_PALETTE } from "./report_style.js";

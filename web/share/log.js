@@ -1,11 +1,11 @@
 // Exports the run's log, byte for byte as it was read.
 
-/** @import {App} from "../state.js" */
+/** @import {App} from "../state/app.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 
 import { MERGED } from "../log/files.js";
 import { folderOf, getIfThere } from "../log/source.js";
-import { pace } from "./pace.js";
+import { pace } from "../utils/pace.js";
 
 /** A long log is read in chunks of this many lines. */
 const PART = 20_480;

@@ -1,9 +1,9 @@
 // Names of a run and of a moment, for titles and file names.
 
-/** @import {App} from "../state.js" */
+/** @import {App} from "../state/app.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 
-import { timeOf } from "../view/time.js";
+import { timeOf } from "../spacetime/time.js";
 import { words } from "../words.js";
 
 /** Return the title from the log or `run.json`, or else the run's name. @param {{timeline: Timeline | null, name: string, meta?: any}} app @returns {string} */

@@ -1,14 +1,14 @@
 // Exports the space-time view, using the same function that draws it on the screen.
 
-/** @import {App} from "../state.js" */
-/** @import {Palette} from "../view/palette.js" */
+/** @import {App} from "../state/app.js" */
+/** @import {Palette} from "../spacetime/palette.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 
 import { narrate } from "../log/narration.js";
-import { firstAt, geometry, laneWidth, layout } from "../view/layout.js";
-import { paint } from "../view/spacetime.js";
+import { firstAt, geometry, laneWidth, layout } from "../spacetime/layout.js";
+import { paint } from "../spacetime/spacetime.js";
 import { momentText, titleOf } from "./names.js";
-import { ShareError } from "./pace.js";
+import { ShareError } from "../utils/pace.js";
 import { SvgContext } from "./svg.js";
 import { shareWords as words } from "./words.js";
 

@@ -11,11 +11,11 @@ import { instanceOf } from "../log/reducer.js";
 import { restOf, stateAt } from "../log/timeline.js";
 import { shortText, styleOf } from "../log/values.js";
 import { asJudged } from "../log/verdict.js";
-import { timeOf } from "../view/time.js";
+import { timeOf } from "../spacetime/time.js";
 import { words as base } from "../words.js";
 import { Markup as Written, markup } from "./markup.js";
 import { momentText, titleOf } from "./names.js";
-import { lineOf, linesHere, pace } from "./pace.js";
+import { lineOf, linesHere, pace } from "../utils/pace.js";
 import { REPORT_STYLE, REPORT_STYLE_HASH } from "./report_style.js";
 import { shareWords as words } from "./words.js";
 

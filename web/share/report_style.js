@@ -2,7 +2,7 @@
 // test checks that the hash matches. The pictures refer to its colour variables, so that they print on
 // white in either theme. The colours are those of style.css.
 
-import { paletteOf } from "../view/palette.js";
+import { paletteOf } from "../spacetime/palette.js";
 
 /** The colours of a report's pictures. */
 export const REPORT_PALETTE = paletteOf((ink) => `var(--${ink})`, 0.45);

@@ -1,7 +1,7 @@
 // Exports the ring as an SVG or PNG file. It copies the SVG element on the stage together with its
 // computed styles, so the file matches the screen however the ring is drawn.
 
-import { ShareError } from "./pace.js";
+import { ShareError } from "../utils/pace.js";
 import { xmlText } from "./markup.js";
 import { shareWords as words } from "./words.js";
 

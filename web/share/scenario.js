@@ -1,10 +1,10 @@
 // Exports the scenario of the displayed run.
 
-/** @import {App} from "../state.js" */
+/** @import {App} from "../state/app.js" */
 
 import { folderOf, getIfThere } from "../log/source.js";
-import { currentBranch } from "../sandbox/state.js";
-import { ShareError } from "./pace.js";
+import { currentBranch } from "../state/sandbox.js";
+import { ShareError } from "../utils/pace.js";
 import { toYaml } from "./yaml.js";
 import { shareWords as words } from "./words.js";
 

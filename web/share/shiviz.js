@@ -7,7 +7,7 @@
 
 import { lineId } from "../log/lines.js";
 import { narrate } from "../log/narration.js";
-import { ShareError, lineOf, pace } from "./pace.js";
+import { ShareError, lineOf, pace } from "../utils/pace.js";
 import { shareWords as words } from "./words.js";
 
 /** The regular expression that parses the log. ShiViz reads it from the file's first line. */

@@ -20,7 +20,7 @@
 import { ORCHESTRATOR, compareNodes, lineId } from "../log/lines.js";
 import { narrate } from "../log/narration.js";
 import { shortText } from "../log/values.js";
-import { ShareError, lineOf, pace } from "./pace.js";
+import { ShareError, lineOf, pace } from "../utils/pace.js";
 import { shareWords as words } from "./words.js";
 
 /** With more events, the file would have hundreds of megabytes. */

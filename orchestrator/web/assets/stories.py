@@ -70,7 +70,7 @@ _LESSONS: Final = {
     Insight.SCHEMES: "schemes",
     Insight.RETRIES: "retries",
 }
-"""The lesson in ``web/learn/single_lessons.js`` that teaches each principle."""
+"""The lesson in ``web/lessons/single_lessons.js`` that teaches each principle."""
 
 _MULTI_LESSONS: Final = {
     "promise-one-slot": "log",
@@ -79,7 +79,7 @@ _MULTI_LESSONS: Final = {
     "leader-reads-alone": "reads",
     "expire-without-log": "lock",
 }
-"""The lesson in ``web/learn/multi/lessons.js`` for each Multi-Paxos variant that has one."""
+"""The lesson in ``web/lessons/multi_lessons.js`` for each Multi-Paxos variant that has one."""
 
 
 class UnknownStory(KeyError):

@@ -1,4 +1,4 @@
-"""The names of Multi-Paxos slots in displayed text. ``web/multi/slots.js`` gives the same names."""
+"""The names of Multi-Paxos slots in displayed text. ``web/log/slots.js`` gives the same names."""
 
 import re
 from typing import Final

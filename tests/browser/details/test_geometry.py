@@ -16,7 +16,7 @@ from tests.support.web.stage import show_all_messages
 __all__ = ["shared"]
 
 _CUT_TEXT: Final = """async ([members, cuts]) => {
-    const { cutText } = await import("/view/partitions.js");
+    const { cutText } = await import("/spacetime/partitions.js");
     return cutText(members, cuts);
 }"""
 _SEATS: Final = """() => [...document.querySelectorAll(".ring .node")].map(node => {

@@ -27,7 +27,7 @@ def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
 
 
 _BOUND: Final = """async () => {
-    const { commandOf } = await import("/keys.js");
+    const { commandOf } = await import("/utils/keys.js");
     const { learnKey } = await import("/learn/index.js");
     const letters = Array.from({ length: 95 }, (_, place) => String.fromCharCode(place + 32));
     const named = ["ArrowLeft", "ArrowRight", "ArrowUp", "ArrowDown", "Home", "End", "PageUp", "PageDown",

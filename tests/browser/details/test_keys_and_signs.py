@@ -9,7 +9,7 @@ from paxos.events import CATALOGUE
 from tests.support.web.page import Visit, awaited, settled
 
 _SIGNS = """async () => {
-    const { TURN_SIGNS, pathOf } = await import("./view/points.js");
+    const { TURN_SIGNS, pathOf } = await import("./spacetime/points.js");
     return Object.values(TURN_SIGNS).map(({ parts }) => parts.map(part => pathOf(part, 0, 0)).join());
 }"""
 _DRAWN = "all => all.map(sign => [...sign.querySelectorAll('path')].map(one => one.getAttribute('d')).join())"

@@ -11,7 +11,7 @@ from tests.support.web.stage import CALM, ready
 VISIT = {"viewport": {"width": 1366, "height": 650}, **CALM}
 MAX_ANSWERS = 3
 
-PLACES = """async () => (await import("./learn/guides.js")).allPlaces().map(place => {
+PLACES = """async () => (await import("./lessons/guides.js")).allPlaces().map(place => {
     const [guide] = place.key.split("/");
     const link = `${guide}=${guide === "exhibit" ? place.id : place.stepNumber}.${place.beatNumber}`;
     return [place.key, link, place.beat.question?.answers ?? 0];

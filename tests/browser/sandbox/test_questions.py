@@ -89,7 +89,7 @@ class TestQuestions:
             """async (reason) => {
                 const { exploration } = await import("./sandbox/explore.js");
                 const { render } = await import("./vendor/lit-html/lit-html.js");
-                const { FIRST } = await import("./state.js");
+                const { FIRST } = await import("./state/app.js");
                 const answer = { verdict: "can go wrong", sentence: "", way: ["a step"], branch: null, no_branch: reason };
                 const app = { ...FIRST, sandbox: { ...FIRST.sandbox, engine: "ready", whatif: { at: 0, branch: 1, answer } } };
                 const place = document.createElement("div");

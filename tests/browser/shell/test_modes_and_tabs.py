@@ -25,7 +25,7 @@ class TestLoading:
     """A browser aborts its requests when the machine's networks change."""
 
     def test_failed_requests_are_retried(self, browser: Browser, address: str) -> None:
-        lost = ["main.js", "shell/page.js", "style.css"]
+        lost = ["main.js", "app/page.js", "style.css"]
         asked: list[str] = []
 
         def answer(route: Route) -> None:
@@ -64,7 +64,7 @@ class TestLoading:
             body = "export const header = 1;"
             page = open_page(
                 prepare=lambda page: page.route(
-                    "**/view/frame.js",
+                    "**/app/frame.js",
                     lambda route: route.fulfill(body=body, content_type="text/javascript"),
                 )
             )
@@ -159,7 +159,7 @@ def test_theme_and_token_work_without_browser_storage(visit: Visit) -> None:
     page.emulate_media(color_scheme="light" if theme == "light" else "dark")
     settled(page)
     expect(page.locator("html")).not_to_have_attribute("data-theme", str(theme))
-    assert page.evaluate("import('./link.js').then(link => link.keptToken())") == "given"
+    assert page.evaluate("import('./utils/link.js').then(link => link.keptToken())") == "given"
 
 
 class TestShell:
@@ -217,7 +217,7 @@ SENTENCES = {
 }
 """Sentences, and what of each is code."""
 AS_SHOWN = """async (text) => {
-    const { prose } = await import("./shell/prose.js");
+    const { prose } = await import("./utils/prose.js");
     const { render } = await import("./vendor/lit-html/lit-html.js");
     const place = document.createElement("p");
     render(prose(text), place);

@@ -101,7 +101,7 @@ def test_dropped_logs_open_and_only_they_load_the_code(visit):
     expect(page.locator("#say")).to_be_visible()
     assert any(url.endswith("/main.js") for url in urls)
     # The sandbox's texts need the small module that names slots.
-    assert [url for url in urls if re.search(r":\d+/multi/(?!slots\.js)", url)] == []
+    assert [url for url in urls if re.search(r":\d+/multi/", url)] == []
     epochs = with_second_epoch()
     drop(page, {"epochs.jsonl": text_of(epochs)})
     enter_slot(page, "1.1")

@@ -95,7 +95,7 @@ def test_a_beat_overrides_the_focus(visit: Visit) -> None:
     next(guided(page))
     page.evaluate(
         """async () => {
-            const { placesOf } = await import("/learn/guides.js");
+            const { placesOf } = await import("/lessons/guides.js");
             placesOf("exhibit", "majorities")[0].beat.focus = ["n2", "n4"];
         }"""
     )

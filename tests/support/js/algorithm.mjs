@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { currentRule, variantName } from "../../../web/algorithm/current.js";
 import { buildTimeline } from "../../../web/log/timeline.js";
-import { turnsOf } from "../../../web/stage/key_moments.js";
+import { turnsOf } from "../../../web/ring/key_moments.js";
 
 const { folder, names } = JSON.parse(readFileSync(0, "utf-8"));
 const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));

@@ -7,8 +7,8 @@ globalThis.document = { createTreeWalker: () => ({}), createComment: () => ({}),
 globalThis.window = globalThis;
 
 const { buildTimeline, violationsUpTo } = await import("../../../web/log/timeline.js");
-const { FIRST, opened, played } = await import("../../../web/state.js");
-const { verdictPanel, marksAt, stateChip } = await import("../../../web/view/verdict_panel.js");
+const { FIRST, opened, played } = await import("../../../web/state/app.js");
+const { verdictPanel, marksAt, stateChip } = await import("../../../web/details/verdict_panel.js");
 
 /** All text of a template, its parts included. */
 function textOf(part) {

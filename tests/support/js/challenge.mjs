@@ -1,8 +1,8 @@
 // Reports which challenge the web UI shows beside a sandbox run. Reads the guide that the user came
 // from, the mode and the sandbox's recipes as JSON from standard input.
 import { readFileSync } from "node:fs";
-import { CHALLENGES, challengeField, challengeOf, shownChallenge } from "../../../web/learn/challenges.js";
-import { LEARN_FIRST } from "../../../web/learn/state.js";
+import { CHALLENGES, challengeField, challengeOf, shownChallenge } from "../../../web/state/challenges.js";
+import { LEARN_FIRST } from "../../../web/state/learn.js";
 
 /** @param {{challenge: string, mode: string, opening: any, recipes: any[]}} about */
 function shown({ challenge, mode, opening, recipes }) {

@@ -1,8 +1,8 @@
 // Reports where a run reaches a challenge's goal. Reads the challenge's ID and the sandbox's result
 // as JSON from standard input.
 import { readFileSync } from "node:fs";
-import { CHALLENGES } from "../../../web/learn/challenges.js";
-import { openTexts } from "../../../web/log/open.js";
+import { CHALLENGES } from "../../../web/state/challenges.js";
+import { openTexts } from "../../../web/open/log.js";
 import { openFiles } from "../../../web/log/files.js";
 
 // lit-html and the stage's modules look at the browser when they are loaded.

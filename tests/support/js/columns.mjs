@@ -8,8 +8,8 @@ import { empty, fold } from "../../../web/log/reducer.js";
 import { buildTimeline, extended, stateAt } from "../../../web/log/timeline.js";
 import { LineStore } from "../../../web/log/store.js";
 import { MemoryLines } from "../../../web/log/memory.js";
-import { makePanels } from "../../../web/shell/panels.js";
-import { layout } from "../../../web/view/layout.js";
+import { makePanels } from "../../../web/app/panels.js";
+import { layout } from "../../../web/spacetime/layout.js";
 
 const request = JSON.parse(readFileSync(0, "utf-8"));
 const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));

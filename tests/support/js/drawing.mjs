@@ -2,15 +2,15 @@
 // strokes, fills and texts to the Python tests. Reads a JSON request from standard input and prints
 // a JSON reply.
 import { readFileSync } from "node:fs";
-import { commandOf } from "../../../web/keys.js";
+import { commandOf } from "../../../web/utils/keys.js";
 import { buildTimeline, stateAt } from "../../../web/log/timeline.js";
 import { VALUE_COLOURS, ValueColours } from "../../../web/log/values.js";
-import { FIRST, closed } from "../../../web/state.js";
-import { flightsNow } from "../../../web/view/message_status.js";
-import { geometry, layout, wayOf, xOf } from "../../../web/view/layout.js";
-import { paintOverview } from "../../../web/view/overview.js";
-import { POINT_SIGNS, TURN_SIGNS } from "../../../web/view/points.js";
-import { paint } from "../../../web/view/spacetime.js";
+import { FIRST, closed } from "../../../web/state/app.js";
+import { flightsNow } from "../../../web/spacetime/message_status.js";
+import { geometry, layout, wayOf, xOf } from "../../../web/spacetime/layout.js";
+import { paintOverview } from "../../../web/details/overview.js";
+import { POINT_SIGNS, TURN_SIGNS } from "../../../web/spacetime/points.js";
+import { paint } from "../../../web/spacetime/spacetime.js";
 import { words } from "../../../web/words.js";
 
 const request = JSON.parse(readFileSync(0, "utf-8"));

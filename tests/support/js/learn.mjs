@@ -1,12 +1,12 @@
 // Reports the texts of the tour and the single-decree lessons, and the position of each in its story.
 // Reads the path of a directory of stories as JSON from standard input.
 import { readFileSync } from "node:fs";
-import { SINGLE_LESSONS } from "../../../web/learn/single_lessons.js";
-import { CHALLENGES } from "../../../web/learn/challenges.js";
-import { allPlaces } from "../../../web/learn/guides.js";
-import { INTRO } from "../../../web/learn/intro.js";
-import { find, numberOf } from "../../../web/learn/moments.js";
-import { TOUR } from "../../../web/learn/tour.js";
+import { SINGLE_LESSONS } from "../../../web/lessons/single_lessons.js";
+import { CHALLENGES } from "../../../web/state/challenges.js";
+import { allPlaces } from "../../../web/lessons/guides.js";
+import { INTRO } from "../../../web/lessons/intro.js";
+import { find, numberOf } from "../../../web/log/moments.js";
+import { TOUR } from "../../../web/lessons/tour.js";
 import { words } from "../../../web/learn/words.js";
 import { narrate } from "../../../web/log/narration.js";
 import { buildTimeline } from "../../../web/log/timeline.js";

@@ -5,7 +5,7 @@ import { currentRule } from "../../../web/algorithm/current.js";
 import { openFiles } from "../../../web/log/files.js";
 import { narrate } from "../../../web/log/narration.js";
 import { stateAt } from "../../../web/log/timeline.js";
-import { captionOf, turnsOf } from "../../../web/stage/key_moments.js";
+import { captionOf, turnsOf } from "../../../web/ring/key_moments.js";
 
 // lit-html and the stage's modules look at the browser when they are loaded.
 globalThis.document ??= { createTreeWalker: () => ({}) };
@@ -15,8 +15,8 @@ const { grown, startRun } = await import("../../../web/multi/growing.js");
 const { Replicas } = await import("../../../web/multi/replicas.js");
 const { openFile, openLines } = await import("../../../web/multi/open.js");
 const { project } = await import("../../../web/multi/project.js");
-const { FIRST, reached } = await import("../../../web/state.js");
-const { parseSlot, slotName } = await import("../../../web/multi/slots.js");
+const { FIRST, reached } = await import("../../../web/state/app.js");
+const { parseSlot, slotName } = await import("../../../web/log/slots.js");
 
 const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));
 const request = JSON.parse(readFileSync(0, "utf-8"));

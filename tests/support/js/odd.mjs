@@ -10,13 +10,13 @@ globalThis.requestAnimationFrame = () => 0;
 console.warn = () => {};
 
 const { LogError } = await import("../../../web/log/files.js");
-const { openAt, openDropped, openTexts } = await import("../../../web/log/open.js");
+const { openAt, openDropped, openTexts } = await import("../../../web/open/log.js");
 const { digestOf, samplePlaces } = await import("../../../web/log/columns.js");
 const { LogReader } = await import("../../../web/log/reading.js");
-const { makeOpener } = await import("../../../web/shell/open.js");
-const { makeStore } = await import("../../../web/shell/store.js");
-const { FIRST, opened } = await import("../../../web/state.js");
-const { eventPanel } = await import("../../../web/view/event_panel.js");
+const { makeOpener } = await import("../../../web/open/run.js");
+const { makeStore } = await import("../../../web/state/store.js");
+const { FIRST, opened } = await import("../../../web/state/app.js");
+const { eventPanel } = await import("../../../web/details/event_panel.js");
 
 const request = JSON.parse(readFileSync(0, "utf-8"));
 const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));

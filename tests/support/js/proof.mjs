@@ -8,10 +8,10 @@ globalThis.document = { createTreeWalker: () => ({}), createComment: () => ({}),
 globalThis.window = globalThis;
 
 const { buildTimeline } = await import("../../../web/log/timeline.js");
-const { FIRST, opened } = await import("../../../web/state.js");
-const { verdictPanel } = await import("../../../web/view/verdict_panel.js");
-const { currentSentence } = await import("../../../web/view/event_panel.js");
-const { LEARN_FIRST } = await import("../../../web/learn/state.js");
+const { FIRST, opened } = await import("../../../web/state/app.js");
+const { verdictPanel } = await import("../../../web/details/verdict_panel.js");
+const { currentSentence } = await import("../../../web/details/event_panel.js");
+const { LEARN_FIRST } = await import("../../../web/state/learn.js");
 const { variantStage } = await import("../../../web/learn/variant.js");
 
 /** All text of a template, its parts included. */

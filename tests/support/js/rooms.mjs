@@ -10,7 +10,7 @@ import { formatQuery, parseQuery } from "../../../web/find/query.js";
 import { matches } from "../../../web/find/search.js";
 import { findWords } from "../../../web/find/words.js";
 import { lineOf } from "../../../web/log/lines.js";
-import { openTexts } from "../../../web/log/open.js";
+import { openTexts } from "../../../web/open/log.js";
 import { buildTimeline, extended, withVerdict } from "../../../web/log/timeline.js";
 import { partsOf } from "../../../web/share/log.js";
 import { svgPicture, svgRows } from "../../../web/share/picture.js";
@@ -21,7 +21,7 @@ import { shivizLog } from "../../../web/share/shiviz.js";
 import { SvgContext } from "../../../web/share/svg.js";
 import { traceParts } from "../../../web/share/trace.js";
 import { toYaml } from "../../../web/share/yaml.js";
-import { layout } from "../../../web/view/layout.js";
+import { layout } from "../../../web/spacetime/layout.js";
 
 const request = JSON.parse(readFileSync(0, "utf-8"));
 const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));

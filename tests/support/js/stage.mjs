@@ -5,8 +5,8 @@ import { isDeepStrictEqual } from "node:util";
 import { compareBallots } from "../../../web/log/lines.js";
 import { instanceOf } from "../../../web/log/reducer.js";
 import { buildTimeline, extended, stateAt } from "../../../web/log/timeline.js";
-import { FLIGHT_MS, lineAt, paceOf, restMs } from "../../../web/stage/pace.js";
-import { captionOf, turnAt, turnsOf } from "../../../web/stage/key_moments.js";
+import { FLIGHT_MS, lineAt, paceOf, restMs } from "../../../web/ring/pace.js";
+import { captionOf, turnAt, turnsOf } from "../../../web/ring/key_moments.js";
 
 const { folder, names } = JSON.parse(readFileSync(0, "utf-8"));
 const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));

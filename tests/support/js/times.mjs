@@ -8,7 +8,7 @@ globalThis.window = globalThis;
 
 const { buildTimeline } = await import("../../../web/log/timeline.js");
 const { reportOf } = await import("../../../web/share/report.js");
-const { timeOf } = await import("../../../web/view/time.js");
+const { timeOf } = await import("../../../web/spacetime/time.js");
 
 const { lines } = JSON.parse(readFileSync(0, "utf-8"));
 const catalogue = JSON.parse(readFileSync(new URL("../../../paxos/events/catalogue.json", import.meta.url), "utf-8"));

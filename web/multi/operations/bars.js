@@ -1,7 +1,7 @@
 // The clients' operations as bars over time, with a row for each client.
 
-/** @import {App} from "../../state.js" */
-/** @import {Acts} from "../../shell/actions.js" */
+/** @import {App} from "../../state/app.js" */
+/** @import {Acts} from "../../state/actions.js" */
 /** @import {Conflict} from "./conflicts.js" */
 /** @import {Operation} from "./history.js" */
 

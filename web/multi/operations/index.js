@@ -1,10 +1,10 @@
 // The views of a Multi-Paxos run's clients. The page reaches them as `timeline.multi.clients`.
 
-/** @import {App} from "../../state.js" */
-/** @import {Acts} from "../../shell/actions.js" */
+/** @import {App} from "../../state/app.js" */
+/** @import {Acts} from "../../state/actions.js" */
 
-import { drawn } from "../../field.js";
-import { violationAt } from "../../stage/proofs.js";
+import { drawn } from "../../utils/field.js";
+import { violationAt } from "../../ring/proofs.js";
 import { html, nothing } from "../../vendor/lit-html/lit-html.js";
 import { selectSlot } from "../picker.js";
 import { bars, explanation, goToOperation, selectedIn } from "./bars.js";

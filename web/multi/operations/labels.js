@@ -4,7 +4,7 @@
 
 import { READS } from "../../log/commands.js";
 import { shortText } from "../../log/values.js";
-import { slotName } from "../slots.js";
+import { slotName } from "../../log/slots.js";
 import { operationWords as words } from "./words.js";
 
 const LABEL_CHARS = 14;

@@ -1,6 +1,6 @@
 // The figure of the lesson on locks: what each client believes, beside what the store holds.
 
-/** @import {App} from "../../state.js" */
+/** @import {App} from "../../state/app.js" */
 /** @import {MultiLog} from "../log.js" */
 
 import { html, nothing } from "../../vendor/lit-html/lit-html.js";

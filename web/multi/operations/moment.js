@@ -1,6 +1,6 @@
 // The slot and the moment that the page shows.
 
-/** @import {App} from "../../state.js" */
+/** @import {App} from "../../state/app.js" */
 /** @import {SlotView} from "../run.js" */
 
 /** @param {App} app */

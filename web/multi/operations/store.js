@@ -1,13 +1,13 @@
 // The key-value store of one node as of the current moment: a table, and a summary in one line.
 
-/** @import {App} from "../../state.js" */
-/** @import {Acts} from "../../shell/actions.js" */
+/** @import {App} from "../../state/app.js" */
+/** @import {Acts} from "../../state/actions.js" */
 /** @import {Timeline} from "../../log/timeline.js" */
 
-import { typed } from "../../field.js";
+import { typed } from "../../utils/field.js";
 import { html, nothing } from "../../vendor/lit-html/lit-html.js";
 import { selectSlot } from "../picker.js";
-import { slotName } from "../slots.js";
+import { slotName } from "../../log/slots.js";
 import { shown } from "./labels.js";
 import { momentOf, viewOf } from "./moment.js";
 import { operationWords as words } from "./words.js";

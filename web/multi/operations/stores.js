@@ -9,7 +9,7 @@
 import { parsed } from "../../log/files.js";
 import { isOfKind, valueKey } from "../../log/lines.js";
 import { countWhile } from "../../log/lists.js";
-import { instanceOfSlot } from "../slots.js";
+import { instanceOfSlot } from "../../log/slots.js";
 import { LIMITS, Model } from "./model.js";
 import { hashOf } from "./text.js";
 import { writesOf } from "./writes.js";

@@ -1,0 +1,207 @@
+// Opens a run of any size. All events of a short run are kept in memory. For a long run only the
+// index is kept, and events are loaded on demand from the server or the file. The server provides
+// the index for its own runs; a worker builds the index for a dropped file.
+
+/** @import {Catalogue, Line} from "../log/types.d.ts" */
+/** @import {Reader} from "../log/store.js" */
+/** @import {Timeline} from "../log/timeline.js" */
+
+import { Core, namesIn } from "../log/core.js";
+import { LATENCY, LogError, MERGED, checkLimits, companion, isCompanion, logsAmong, membersOf, openFiles, runTable } from "../log/files.js";
+import { plainFiles } from "../log/formats.js";
+import { readLatency } from "../log/latency.js";
+import { isMulti, loadMulti, startsAsMulti } from "./protocol.js";
+import { LineStore } from "../log/store.js";
+import { gapNotices } from "../log/gaps.js";
+import { buildTimeline, indexedTimeline } from "../log/timeline.js";
+import { decodeColumns } from "../log/columns.js";
+import { fetchFiles, get, readFiles } from "../log/source.js";
+import { logWords } from "../log/words.js";
+import { words } from "../words.js";
+import { bytesOf } from "../log/packing.js";
+import { workerAt } from "../log/trusted.js";
+
+/** The maximum size of a log that is kept in memory. */
+export const MEMORY_BYTES = 5_000_000;
+
+/** @typedef {(part: number) => void} Progress from 0 to 1 */
+/** @typedef {{name: string, timeline: Timeline, notice: string | null, meta: any}} Opened */
+/** @typedef {NonNullable<ReturnType<typeof decodeColumns>>} Index */
+
+/**
+ * Open the run in a directory on the server.
+ * @param {Catalogue} catalogue @param {string} address relative to the page
+ * @param {string[]} files the names of the files in that directory @param {string} name @param {Progress} [progress] @param {number} [bytes] the size of the merged log, if known
+ * @returns {Promise<Opened>}
+ */
+export async function openAt(catalogue, address, files, name, progress = () => {}, bytes = 0) {
+  if (bytes <= MEMORY_BYTES || !files.includes(MERGED)) return openShort(catalogue, await fetchFiles(address, files), name);
+  const given = await fetchFiles(address, files.filter(isCompanion));
+  const log = `${address}/${MERGED}`;
+  // A Multi-Paxos run is indexed by slot, which the server's index does not do.
+  const columns = runTable(given)?.protocol === "multi" ? null : await servedIndex(`${address}/columns.bin`, progress);
+  try {
+    const index = columns === null ? null : decodeColumns(columns);
+    const opened = index?.small.size === bytes ? withColumns(catalogue, index, given, name, rangesOf(log, bytes)) : null;
+    if (opened !== null && opened.timeline.run?.protocol !== "multi") return opened;
+  } catch (error) {
+    // A `LogError` is about an accompanying file such as run.json, so rebuilding the index would
+    // not help.
+    if (error instanceof LogError) throw error;
+    console.warn(error);
+  }
+  // The index is missing, damaged or for another log, so build it in the browser.
+  return openLong(catalogue, new File([await (await get(log)).blob()], MERGED), given, name, progress);
+}
+
+/**
+ * Open files that the user dropped or selected.
+ * @param {Catalogue} catalogue @param {File[]} dropped @param {string} name @param {Progress} [progress]
+ * @returns {Promise<Opened>}
+ */
+export async function openDropped(catalogue, dropped, name, progress = () => {}) {
+  const files = await plainFiles(dropped);
+  const logs = logsAmong(files.map((file) => file.name));
+  const long = files.find((file) => logs.length === 1 && file.name === logs[0] && file.size > MEMORY_BYTES);
+  if (long === undefined) return openShort(catalogue, await readFiles(files), name);
+  return openLong(catalogue, long, await readFiles(files.filter((file) => isCompanion(file.name))), name, progress);
+}
+
+/** Open a run of either protocol from the contents of its files. @param {Catalogue} catalogue @param {Map<string, string>} texts @param {string} name */
+export async function openShort(catalogue, texts, name) {
+  const run = openFiles(catalogue, texts, name);
+  return run.lines.some(isMulti) ? (await loadMulti()).openLines(catalogue, run, texts, name) : openTexts(catalogue, texts, name, run);
+}
+
+/**
+ * Open a single-decree run from the contents of its files.
+ * @param {Catalogue} catalogue @param {Map<string, string>} texts by file @param {string} name
+ * @param {ReturnType<typeof openFiles>} [run] the parsed files
+ * @returns {Opened}
+ */
+export function openTexts(catalogue, texts, name, run = openFiles(catalogue, texts, name)) {
+  try {
+    const timeline = buildTimeline(catalogue, run);
+    timeline.core.merged = texts.get(MERGED);
+    timeline.core.latency = readLatency(texts.get(LATENCY));
+    return { name, timeline, notice: noticed(run.torn, timeline), meta: run.meta };
+  } catch (error) {
+    // Individually valid events can still contradict each other. Show a short error, and log the
+    // details to the browser console.
+    console.warn(error);
+    throw new LogError(words.damaged(error instanceof Error ? error.message : String(error)));
+  }
+}
+
+/** @param {Catalogue} catalogue @param {File} log @param {Map<string, string>} given @param {string} name @param {Progress} progress */
+async function openLong(catalogue, log, given, name, progress) {
+  await checkLimits(log, log.name);
+  if (await startsAsMulti(log)) return (await loadMulti()).openFile(catalogue, log, given, name, progress);
+  const index = decodeColumns(await madeIndex({ blob: log, name: log.name, catalogue, members: membersOf(runTable(given)) }, progress));
+  if (index === null) throw new LogError(logWords.notIndexed);
+  return withColumns(catalogue, index, given, name, (from, to) => log.slice(from, to).text());
+}
+
+/**
+ * @param {{blob: Blob, name: string, catalogue: Catalogue, members: string[]}} request @param {Progress} progress
+ * @returns {Promise<ArrayBuffer>}
+ */
+function madeIndex(request, progress) {
+  const worker = workerAt(new URL("../log/index_worker.js", import.meta.url));
+  const made = new Promise((resolve, reject) => {
+    worker.onmessage = ({ data }) => {
+      if (data.columns !== undefined) resolve(data.columns);
+      else if (data.trouble !== undefined) reject(new LogError(data.trouble));
+      else progress(data.part);
+    };
+    worker.onerror = () => reject(new LogError(logWords.workerFailed));
+    worker.postMessage(request);
+  });
+  return made.finally(() => worker.terminate());
+}
+
+/**
+ * @param {Catalogue} catalogue @param {Index} index @param {Map<string, string>} given @param {string} name @param {Reader} read
+ * @returns {Opened}
+ */
+function withColumns(catalogue, index, given, name, read) {
+  const { tables, small } = index;
+  if (!leadsNowhereElse(catalogue, index)) throw new Error("the index leads out of its tables");
+  const meta = runTable(given);
+  const known = /** @type {import("../log/core.js").Known} */ ({ ...small, tables, names: namesIn(tables, small.nodes) });
+  const { count, columns } = tables.lines;
+  const store = new LineStore(columns.size, count, read, (trouble) => core.loaded(trouble));
+  const shared = sharedLines(tables);
+  const core = new Core(catalogue, known, (at) => shared.get(at) ?? store.line(at), meta);
+  core.store = store;
+  core.latency = readLatency(given.get(LATENCY));
+  const timeline = indexedTimeline(core, companion(given, "verdict.json"), companion(given, "why.json"));
+  return { name, timeline, notice: noticed(small.torn, timeline), meta };
+}
+
+/**
+ * Check that the references of every event in an index are in range. Otherwise a damaged index
+ * would crash the web UI later, when the user steps to the affected event.
+ * @param {Catalogue} catalogue @param {Index} index
+ */
+function leadsNowhereElse(catalogue, { tables, small }) {
+  const { event, node, head, flight } = tables.lines.columns;
+  const known = small.events.every((/** @type {string} */ name) => Object.hasOwn(catalogue.events, name));
+  for (let at = 0; at < tables.lines.count; at += 1) {
+    if (event[at] >= small.events.length || node[at] >= small.nodes.length) return false;
+    if (head[at] < 0 || head[at] > at || flight[at] < -1 || flight[at] >= tables.flights.count) return false;
+  }
+  return known;
+}
+
+/**
+ * Return a notice about truncated, missing or duplicate events, or null.
+ * @param {boolean} torn @param {Timeline} timeline @returns {string | null}
+ */
+function noticed(torn, timeline) {
+  return [...(torn ? [words.tornLog] : []), ...gapNotices(timeline)].join(" ") || null;
+}
+
+/**
+ * Parse the events that affect every instance. The index contains their full text.
+ * @param {Record<string, import("../log/columns.js").Table>} tables
+ */
+function sharedLines({ shared, sharedText }) {
+  const rows = new TextDecoder().decode(sharedText.full("byte")).split("\n");
+  /** @type {Map<number, Line>} */
+  const lines = new Map();
+  for (let place = 0; place < shared.count; place += 1) lines.set(shared.columns.at[place], JSON.parse(rows[place]));
+  return lines;
+}
+
+/** Download the server's index, or return null if it has none. @param {string} address @param {Progress} progress */
+async function servedIndex(address, progress) {
+  const { status, headers, body } = await get(address, {}, [404]);
+  if (status === 404 || body === null) return null;
+  // If the server compresses the response, this is the compressed size, so progress is capped at 1.
+  const total = Number(headers.get("Content-Length"));
+  return bytesOf(body, (count) => progress(total > 0 ? Math.min(count / total, 1) : 0), total);
+}
+
+/**
+ * Return a function that reads byte ranges of a log on the server.
+ * @param {string} address @param {number} size @returns {Reader}
+ */
+function rangesOf(address, size) {
+  /** The entire log, if the server does not support range requests. @type {Promise<Blob> | null} */
+  let whole = null;
+  return async (from, to) => {
+    if (whole !== null) return (await whole).slice(from, to).text();
+    const response = await get(address, { headers: { Range: `bytes=${from}-${to - 1}` } }).catch((error) => {
+      // The run was loaded from this server, so report that it has stopped answering.
+      throw error instanceof LogError && error.message === words.noServer ? new LogError(logWords.serverGone) : error;
+    });
+    if (response.status !== 206) {
+      whole = response.blob();
+      return (await whole).slice(from, to).text();
+    }
+    const total = response.headers.get("Content-Range")?.split("/")[1];
+    if (total !== undefined && total !== "*" && Number(total) !== size) throw new LogError(logWords.changed);
+    return response.text();
+  };
+}

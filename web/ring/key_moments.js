@@ -1,0 +1,282 @@
+// The key moments ("turns") of a run. Each has the event at which it happens, the event at which
+// playback stops to show it, and a caption.
+//
+// The indexer finds most of them. This module adds scenario steps, replies to clients and timeouts.
+// Captions come from `turns` in the event catalogue, unless the scenario's step has its own text.
+
+/** @import {App} from "../state/app.js" */
+/** @import {Core} from "../log/core.js" */
+/** @import {Value} from "../log/types.d.ts" */
+/** @import {Timeline} from "../log/timeline.js" */
+
+import { NO_BALLOT, sameValue } from "../log/lines.js";
+import { show } from "../log/narration.js";
+import { instanceOf, quorum } from "../log/reducer.js";
+import { pointsUpTo, stateAt } from "../log/timeline.js";
+import { FLIGHT_MS, paceOf } from "./pace.js";
+import { proposersOf } from "./proposers.js";
+import { waitsOf } from "./waits.js";
+
+/**
+ * @typedef {object} Turn
+ * @property {string} kind a key of `turns.kinds` in the catalogue
+ * @property {number} at the event at which it happens; -1 for the start
+ * @property {number} rest the event at which playback stops to show it
+ * @property {string} say the scenario's text for it, or ""
+ * @property {boolean} [yours] for a reply: whether the client's own value was chosen
+ * @property {number[]} [more] the events of the same fault at other nodes
+ */
+/** @typedef {string | {value: Value}} Part a piece of a caption */
+/** @typedef {{kind: string, parts: Part[], label: Part[], why: Part[]}} Caption */
+
+/** When several turns share an event, the one with the highest weight is shown. @type {Record<string, number>} */
+const WEIGHTS = { violation: 9, chosen: 8, yield: 7, learned: 6, all_learned: 6, quorum: 5, propose: 4, answered: 2, step: 1 };
+/** These kinds merge with the scenario step directly before them, and use its text. Any other step is a separate turn. */
+const OPENS = new Set(["propose", "kill", "restart", "pause", "resume", "wall", "heal", "all_learned"]);
+/** Events within this distance belong to the same moment. */
+const NEAR = 12;
+/** How many events to search for the broadcast that follows a turn. */
+const REACH = 60;
+
+/** In a live run, this many final turns may still merge with later events. */
+const UNSETTLED = 4;
+
+/** @typedef {{timeline: Timeline, turns: Turn[]}} Made */
+/** A cache by run and instance, for the run's newest timeline. @type {WeakMap<Core, Map<number, Made>>} */
+const made = new WeakMap();
+
+/** Return the turns of the displayed run and instance, in order. @param {Pick<App, "timeline" | "instance">} app @returns {Turn[]} */
+export function turnsOf({ timeline, instance }) {
+  if (timeline === null) return [];
+  const known = made.get(timeline.core) ?? new Map();
+  made.set(timeline.core, known);
+  const last = known.get(instance);
+  if (last?.timeline === timeline) return last.turns;
+  const settled = last === undefined ? [] : settledOf(last, timeline);
+  const turns = withStops(timeline, joined(timeline, settled, found(timeline, instance, endOf(settled.at(-1)))), settled.length);
+  known.set(instance, { timeline, turns });
+  return turns;
+}
+
+/** Return the cached turns that are still valid after the run has grown. @param {Made} last @param {Timeline} timeline */
+function settledOf({ timeline: before, turns }, timeline) {
+  const settled = turns.slice(0, -UNSETTLED);
+  const at = endOf(settled.at(-1));
+  const isSame = timeline.length >= before.length && violationCount(timeline) === violationCount(before) && pointsUpTo(timeline.points, at) === pointsUpTo(before.points, at);
+  return isSame ? settled : [];
+}
+
+/** Return the last event of a turn, or -1 if there is no turn. @param {Turn | undefined} turn */
+const endOf = (turn) => turn?.more?.at(-1) ?? turn?.at ?? -1;
+
+/** Count the violations. The checker lags, so a new one can change earlier turns. @param {Timeline} timeline */
+const violationCount = ({ verdict }) => verdict?.violations.length ?? 0;
+
+/** Return the index of the last turn at or before the cursor. @param {Turn[]} turns @param {number} cursor */
+export function turnAt(turns, cursor) {
+  return Math.max(pointsUpTo(turns, cursor) - 1, 0);
+}
+
+/** Find the turns after an event. @param {Timeline} timeline @param {number} instance 0 for all @param {number} after @returns {Turn[]} */
+function found(timeline, instance, after) {
+  const { points, steps, stepTexts, length } = timeline;
+  const fits = (/** @type {number | null} */ about) => instance === 0 || !about || about === instance;
+  const turn = (/** @type {number} */ at, /** @type {string} */ kind, say = "") => ({ at, kind, say, rest: at });
+  const waits = waitsOf(timeline);
+  const turns = [
+    ...points.slice(pointsUpTo(points, after)).filter((point) => fits(point.instance)).map(({ at, kind }) => turn(at, kind)),
+    ...waits
+      .slice(pointsUpTo(waits, after), pointsUpTo(waits, length - 1))
+      .filter(({ at }) => timeline.ours[at] && fits(timeline.instanceOf(at)))
+      .map(({ at, kind, yours }) => ({ ...turn(at, kind), yours })),
+    ...steps.flatMap((at, step) => (at <= after || stepTexts[step] === "" ? [] : [turn(at, "step", stepTexts[step])])),
+  ];
+  return (timeline.multi?.turns(turns, after) ?? turns).sort((one, other) => one.at - other.at || weight(one) - weight(other));
+}
+
+/** @param {Turn} turn */
+const weight = ({ kind }) => WEIGHTS[kind] ?? 3;
+
+/** Merge turns that belong to the same moment. @param {Timeline} timeline @param {Turn[]} settled @param {Turn[]} found @returns {Turn[]} */
+function joined(timeline, settled, found) {
+  const turns = settled.length > 0 ? [...settled] : [{ at: -1, kind: "start", say: "", rest: 0 }];
+  // A scenario's step announces what follows. In a Multi-Paxos sandbox, a step only switches the delivery.
+  const stepsAnnounce = !(timeline.multi && timeline.run?.scenario === "sandbox");
+  for (const turn of found) {
+    const last = turns[turns.length - 1];
+    const sameNode = last.at >= 0 && timeline.nodeOf(last.at) === timeline.nodeOf(turn.at);
+    if (last.kind === "step" && OPENS.has(turn.kind) && stepsAnnounce) turns[turns.length - 1] = { ...turn, say: last.say };
+    else if (last.at === turn.at) turns[turns.length - 1] = weight(turn) >= weight(last) ? { ...turn, say: turn.say || last.say } : last;
+    // A node replies to its client right after it learns. That is a separate turn only if another
+    // client's value was chosen.
+    else if (turn.kind === "answered" && ["learned", "all_learned"].includes(last.kind) && sameNode && turn.at - last.at < NEAR && turn.yours) continue;
+    // The same fault at several nodes is one turn.
+    else if (turn.kind === last.kind && ["kill", "restart", "pause", "resume"].includes(turn.kind) && turn.at - endOf(last) < NEAR)
+      turns[turns.length - 1] = { ...last, rest: turn.at, more: [...(last.more ?? []), turn.at] };
+    else turns.push(turn);
+  }
+  return turns;
+}
+
+/** Set where playback stops for each turn: when the messages that it sends are in flight. @param {Timeline} timeline @param {Turn[]} turns @param {number} settled how many turns already have their stop */
+function withStops(timeline, turns, settled) {
+  const ms = paceOf(timeline);
+  return turns.map((turn, place) => {
+    if (place < settled) return turn;
+    const following = turns[place + 1]?.at ?? timeline.length;
+    if (turn.at < 0) return { ...turn, rest: Math.max(Math.min(first(timeline), following - 1), 0) };
+    const next = Math.min(following, (timeline.multi?.lastBeforeExit(turn.at) ?? Infinity) + 1);
+    const sent = turn.kind === "quorum" && turns[place + 1]?.kind === "yield" ? -1 : sending(timeline, turn, next);
+    if (sent < 0) return turn;
+    let rest = sent;
+    while (rest + 1 < next && ms[rest + 1] <= ms[sent] + FLIGHT_MS * 0.45) rest += 1;
+    // The ring shows the instance of the latest event, so do not stop at an event of another instance.
+    while (timeline.current[rest] !== timeline.current[sent] && rest > sent) rest -= 1;
+    return { ...turn, rest };
+  });
+}
+
+/** The broadcast that follows each kind of turn. @type {Record<string, string>} */
+const SENDS = { propose: "prepare_sent", quorum: "accept_sent", yield: "accept_sent", learned: "learn_sent" };
+/** In a Multi-Paxos slot, phase 1 precedes the proposal. @type {Record<string, string>} */
+const SLOT_SENDS = { prepare: "prepare_sent", propose: "accept_sent" };
+
+/** Return the event of the broadcast that follows a kind of turn. @param {Timeline} timeline @param {string} kind @returns {string | undefined} */
+export const broadcastOf = (timeline, kind) => (timeline.multi ? SLOT_SENDS : SENDS)[kind];
+
+/** Return the last event of the broadcast that follows a turn, or -1. @param {Timeline} timeline @param {Turn} turn @param {number} next the event of the next turn */
+function sending(timeline, { kind, at }, next) {
+  const event = broadcastOf(timeline, kind);
+  const node = timeline.nodeOf(at);
+  let last = -1;
+  for (let line = at; event !== undefined && line < Math.min(next, at + REACH); line += 1) {
+    if (timeline.nodeOf(line) !== node) continue;
+    if (timeline.eventOf(line) === event) last = line;
+    else if (last >= 0) break;
+  }
+  return last;
+}
+
+/** Return the last event before the scenario's first step. @param {Timeline} timeline */
+function first(timeline) {
+  const step = timeline.steps[0];
+  return step === undefined ? timeline.length - 1 : step - 1;
+}
+
+/* --- captions ---------------------------------------------------------------------- */
+
+/** @typedef {Record<string, any>} Facts */
+
+/** A cache of the captions. @type {WeakMap<Turn, Caption>} */
+const captions = new WeakMap();
+
+/** @param {Pick<App, "timeline" | "instance" | "mode">} app @param {Turn} turn @returns {Caption} */
+export function captionOf(app, turn) {
+  const known = captions.get(turn) ?? makeCaption(app, turn);
+  // In a long run, the event may still be loading.
+  if (turn.at < 0 || !app.timeline?.line(turn.at).pending) captions.set(turn, known);
+  return known;
+}
+
+/** @param {Pick<App, "timeline" | "instance" | "mode">} app @param {Turn} turn @returns {Caption} */
+function makeCaption(app, turn) {
+  const timeline = /** @type {Timeline} */ (app.timeline);
+  const facts = Object.assign(factsOf(timeline, turn), timeline.multi?.facts(turn));
+  // A sandbox or a live cluster is idle until the user gives a command.
+  if (turn.at < 0) facts.idle = (app.mode === "sandbox" || app.mode === "live") && turnsOf(app).length === 1;
+  const { kinds, numbers } = timeline.catalogue.turns;
+  const choice = kinds[turn.kind].find(({ when = {} }) => Object.entries(when).every(([name, want]) => (want === "*" ? facts[name] != null : facts[name] === want)));
+  const parts = (/** @type {string | undefined} */ text) => (text === undefined ? [] : filled(text, facts, numbers));
+  const label = turn.kind === "step" ? [] : parts(choice?.label);
+  return { kind: turn.kind, parts: turn.say === "" ? parts(choice?.text) : scenarioParts(timeline, turn.say), label, why: parts(choice?.why) };
+}
+
+/** These placeholders are styled as values, so that a user's text cannot pass for ours. */
+const VALUES = new Set(["value", "wanted"]);
+const HOLE = /\{([A-Za-z_]+)\}/;
+
+/** @param {string} text @param {Facts} facts @param {string[]} numbers @returns {Part[]} */
+function filled(text, facts, numbers) {
+  return text.split(HOLE).map((part, place) => {
+    if (place % 2 === 0) return part;
+    const fact = facts[part.toLowerCase()];
+    // In a long run, the event may still be loading.
+    if (fact === undefined || fact === null) return "…";
+    if (VALUES.has(part)) return { value: fact };
+    const word = typeof fact === "number" ? (numbers[fact] ?? String(fact)) : show(part, fact);
+    return part === part.toLowerCase() ? word : word[0].toUpperCase() + word.slice(1);
+  });
+}
+
+/** Split a scenario's text into parts, and mark the run's values in it. @param {Timeline} timeline @param {string} say @returns {Part[]} */
+function scenarioParts(timeline, say) {
+  const texts = timeline.core.known.values.filter((value) => typeof value === "string" && /^\w+$/.test(value));
+  if (texts.length === 0) return [say];
+  return say.split(new RegExp(`\\b(${texts.join("|")})\\b`)).map((part, place) => (place % 2 === 0 ? part : { value: part }));
+}
+
+/** @param {Timeline} timeline @param {Turn} turn @returns {Facts} */
+function factsOf(timeline, { kind, at, rest, more = [] }) {
+  if (at < 0) return { all: timeline.members.length };
+  const line = timeline.narratedLine(at);
+  const state = stateAt(timeline, Math.max(at, rest), timeline.instanceOf(at) || undefined);
+  const instance = timeline.instanceOf(at) || timeline.current[at];
+  const nodes = [...new Set([at, ...more].flatMap((one) => subjectsOf(timeline.narratedLine(one))))];
+  const common = { node: nodes, count: nodes.length, several: nodes.length > 1, all: state.members.length, need: quorum(state), witnessed: timeline.witnessed && !timeline.multi };
+  const view = instanceOf(state, instance);
+  switch (kind) {
+    case "propose": {
+      const ballot = proposersOf(view)[line.node]?.ballot;
+      return { ...common, value: line.value, ballot: ballot === NO_BALLOT || skipsPrepare(timeline, at) ? null : ballot };
+    }
+    case "quorum":
+      return { ...common, ...promised(timeline, at, view.ballots[line.ballot]), ballot: line.ballot };
+    case "chosen": {
+      const choice = view.chosen.find((one) => timeline.at(one.line) === at) ?? view.chosen[0];
+      if (choice === undefined) return common;
+      const onDisk = Object.keys(view.acceptors).filter((node) => sameValue(view.acceptors[node].disk.accepted?.value ?? "", choice.value));
+      const by_word = !choice.acceptors.every((node) => onDisk.includes(node));
+      // A disk that holds the same value from another ballot does not count.
+      return { ...common, value: choice.value, have: choice.acceptors.length, by_word, known: Object.keys(view.learned).length > 0 };
+    }
+    case "learned":
+    case "all_learned":
+      return { ...common, value: line.value, have: line.acceptors?.length, again: view.chosen[0] !== undefined && line.ballot !== view.chosen[0].ballot };
+    case "stuck":
+      return { ...common, have: line.have?.length };
+    case "kill":
+      return { ...common, ended_by: state.nodes[nodes[0]]?.ended_by };
+    case "violation": {
+      const broken = timeline.verdict?.violations.find((one) => one.at === at);
+      return { ...common, rule: broken?.rule ?? (view.chosen.length > 1 ? "agreement" : null), two_chosen: view.chosen.length > 1 };
+    }
+    default:
+      return { ...common, value: line.value, wanted: line.wanted, outcome: line.outcome, yours: line.yours };
+  }
+}
+
+/** Return whether a node answers a client request with Accept at once, as a broken proposer does. @param {Timeline} timeline @param {number} at */
+function skipsPrepare(timeline, at) {
+  for (let line = at + 1; line < Math.min(timeline.length, at + NEAR); line += 1) {
+    if (timeline.nodeOf(line) !== timeline.nodeOf(at) || timeline.instanceOf(line) !== timeline.instanceOf(at)) continue;
+    const event = timeline.eventOf(line);
+    if (event === "prepare_sent" || event === "accept_sent") return event === "accept_sent";
+  }
+  return false;
+}
+
+/** Return the nodes that an event is about. A fault is logged by the orchestrator, not by its target. @param {import("../log/types.d.ts").Line} line */
+function subjectsOf({ node, of, targets }) {
+  return Array.isArray(targets) && targets.length > 0 ? targets : [of ?? node];
+}
+
+/** Return the facts about a majority of Promises and the Accept that follows it. @param {Timeline} timeline @param {number} at @param {import("../log/types.d.ts").BallotView | undefined} ballot */
+function promised(timeline, at, ballot) {
+  const have = ballot?.promises_heard.length ?? 0;
+  for (let line = at + 1; line < Math.min(timeline.length, at + NEAR); line += 1) {
+    if (timeline.eventOf(line) !== "accept_sent" || timeline.nodeOf(line) !== timeline.nodeOf(at)) continue;
+    const { value, reported_by = null } = timeline.narratedLine(line);
+    return { have, value, reported_by, unjustified: timeline.groundless.has(line) };
+  }
+  return { have, value: null, reported_by: null };
+}

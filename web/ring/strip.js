@@ -1,0 +1,65 @@
+// The strip of key moments below the stage. Past moments have a symbol and a label. Later ones are
+// blank, so that they do not give away the outcome.
+
+/** @import {App} from "../state/app.js" */
+/** @import {Timeline} from "../log/timeline.js" */
+/** @import {Turn} from "./key_moments.js" */
+
+import { isAsking } from "../state/learn.js";
+import { shortText, styleOf } from "../log/values.js";
+import { html, nothing, svg } from "../vendor/lit-html/lit-html.js";
+import { TURN_SIGNS, pathOf } from "../spacetime/points.js";
+import { pinsOf } from "./proofs.js";
+import { captionOf, turnAt, turnsOf } from "./key_moments.js";
+import { stage as texts } from "./words.js";
+
+/** How many key moments are visible at once. */
+const IN_SIGHT = 11;
+/** The key moments that only a Multi-Paxos slot has, and whose signs they borrow. @type {Record<string, string>} */
+const SLOT_SIGNS = { prepare: "propose", snapshot_installed: "learned", epoch_started: "start", leader_resigned: "yield", leases_timed_out: "yield" };
+
+/** @param {App} app @param {{turn: (turn: Turn) => void}} act */
+export function strip(app, act) {
+  const turns = turnsOf(app);
+  const now = turnAt(turns, app.cursor);
+  const from = Math.max(Math.min(now - Math.floor(IN_SIGHT * 0.6), turns.length - IN_SIGHT), 0);
+  const shown = turns.slice(from, from + IN_SIGHT);
+  const after = turns.length - from - shown.length;
+  const pins = [...pinsOf(app)].map(([at, number]) => ({ number, place: turnAt(turns, at) }));
+  return html`
+    <nav class="strip" aria-label=${texts.strip}>
+      ${from === 0 ? nothing : html`<span class="beyond">${texts.earlier(from)}</span>`}
+      <ol class="plain">
+        ${shown.map((turn, index) => html`<li class=${from + index <= now ? "been" : ""}>
+          ${pins.filter(({ place }) => place === from + index).map(({ number }) => html`<span class="number" aria-hidden="true">${number}</span>`)}
+          ${point(app, turn, from + index, now, act)}
+        </li>`)}
+      </ol>
+      ${after === 0 ? nothing : html`<span class="beyond">${texts.later(after)}</span>`}
+    </nav>
+  `;
+}
+
+/** @param {App} app @param {Turn} turn @param {number} place @param {number} now @param {{turn: (turn: Turn) => void}} act */
+function point(app, turn, place, now, act) {
+  if (place > now) return html`<button aria-label=${texts.toCome} @click=${() => act.turn(turn)}><svg viewBox="-12 -12 24 24" aria-hidden="true"><circle class="ahead" r="4" /></svg></button>`;
+  const timeline = /** @type {Timeline} */ (app.timeline);
+  const caption = captionOf(app, turn);
+  const value = caption.label.find((part) => typeof part !== "string");
+  const colour = turn.kind === "violation" ? "bad" : turn.kind === "chosen" && value !== undefined ? `v${styleOf(timeline.values, value.value).index}` : "";
+  const label = place === now && isAsking(app) ? texts.asking : text(caption.label);
+  const sign = TURN_SIGNS[SLOT_SIGNS[turn.kind] ?? turn.kind];
+  return html`
+    <button aria-current=${place === now ? "step" : "false"} aria-label=${label === "" ? text(caption.parts) : label} @click=${() => act.turn(turn)}>
+      <svg class="sign" viewBox="-7.5 -7.5 15 15" aria-hidden="true">
+        ${sign.parts.map((part) => svg`<path class="turn ${colour}${part.filled ? "" : "outline"}" d=${pathOf(part, 0, 0)} />`)}
+      </svg>
+      <span class="turn-name">${label}</span>
+    </button>
+  `;
+}
+
+/** @param {import("./key_moments.js").Part[]} parts */
+export function text(parts) {
+  return parts.map((part) => (typeof part === "string" ? part : shortText(part.value))).join("");
+}

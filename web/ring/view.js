@@ -1,0 +1,120 @@
+// The stage: the ring on the left, the caption and the algorithm panel on the right, and the key
+// moments below. ring.js draws the inside of the ring.
+
+/** @import {App} from "../state/app.js" */
+/** @import {Timeline} from "../log/timeline.js" */
+/** @import {Violation} from "../log/verdict.js" */
+/** @import {Turn} from "./key_moments.js" */
+
+import { narrate } from "../log/narration.js";
+import { slotExit } from "../state/app.js";
+import { html, nothing } from "../vendor/lit-html/lit-html.js";
+import { words } from "../words.js";
+import { styledParts } from "./parts.js";
+import { violationAt, provedBy } from "./proofs.js";
+import { speedControl } from "./speed.js";
+import { strip } from "./strip.js";
+import { captionOf, turnAt, turnsOf } from "./key_moments.js";
+import { stage as texts } from "./words.js";
+
+/**
+ * @typedef {object} StageActs
+ * @property {(turn: Turn) => void} turn go to a key moment
+ * @property {(at: number) => void} proof go to an event that is evidence of a violation; the violation stays selected
+ * @property {() => void} back
+ * @property {() => void} next
+ * @property {() => void} play
+ * @property {() => void} why
+ * @property {(direction: 1 | -1) => void} speed play slower or faster
+ * @property {(app: App) => unknown} algorithm render the algorithm panel
+ * @property {(app: App) => boolean} heals whether there is a partition that the user can heal
+ * @property {(event: PointerEvent) => void} down a pointer is pressed on the ring
+ */
+
+/**
+ * @param {App} app @param {StageActs} act
+ * @param {{picker: unknown, grid: unknown, gridPlace: string, clients: unknown, headline: unknown, aside: unknown, challenge: unknown, menu: unknown, controls: unknown, hint: string, beside: unknown}} more
+ *   `picker` and `grid` select a Multi-Paxos slot, `gridPlace` is "beside" or "below" the ring unless a guide draws the grid,
+ *   `clients` is beside the buttons, `headline` replaces the caption's text unless it is null, `aside` replaces the caption, `challenge` is above it, `menu` opens at the selection, `controls` are below the ring, `hint` is below the buttons, and `beside` is at the bottom
+ */
+export function stage(app, act, { picker, grid, gridPlace, clients, headline, aside, challenge, menu, controls, hint, beside }) {
+  return html`
+    <section class="show" aria-label=${texts.label}>
+      <div class="ring">
+        <svg id="ring" role="group" aria-label=${words.ringLabel} @pointerdown=${act.down} @keydown=${entered}></svg>
+        ${picker}
+        ${menu === nothing ? nothing : html`<div id="at" class="at" role="dialog" aria-label=${texts.commands} tabindex="-1">${menu}</div>`}
+        ${controls}
+      </div>
+      ${gridPlace === "below" && grid !== nothing ? html`<div class="below-ring">${grid}</div>` : nothing}
+      <div class="says">${aside === nothing ? challenge : nothing}${aside === nothing ? sentence(app, act, hint || (act.heals(app) ? texts.healHow : ""), clients, headline) : aside} ${gridPlace === "beside" ? grid : nothing} ${act.algorithm(app)} <div class="beside">${guessed(app.timeline)}${beside}</div></div>
+      <div class="stage-foot">${strip(app, act)} ${app.details ? nothing : speedControl(app, act.speed)}</div>
+    </section>
+  `;
+}
+
+/** For a run recorded from network traffic, say which state is inferred. @param {Timeline | null} timeline */
+function guessed(timeline) {
+  // The verdict of a later part of a Multi-Paxos run is partial too, but all its events come from the nodes.
+  if (!timeline?.witnessed || timeline.multi) return nothing;
+  return html`<p class="guessed muted small">${words.fromTheWire(timeline.members.filter((node) => timeline.witnessedAs(node) === "played"))}</p>`;
+}
+
+/** Enter clicks the focused element of the ring. Space is left for play and pause. @param {KeyboardEvent} event */
+function entered({ key, target }) {
+  if (key === "Enter") target?.dispatchEvent(new MouseEvent("click"));
+}
+
+/** @param {App} app @param {StageActs} act @param {string} hint @param {unknown} clients @param {unknown} headline */
+function sentence(app, act, hint, clients, headline) {
+  const timeline = /** @type {Timeline} */ (app.timeline);
+  const turns = turnsOf(app);
+  const place = turnAt(turns, app.cursor);
+  const caption = captionOf(app, turns[place]);
+  const violation = violationAt(app);
+  const predict = timeline.run?.predict;
+  const last = place === turns.length - 1 && app.cursor >= turns[place].rest && slotExit(app) === null;
+  const first = place === 0 && app.cursor <= turns[0].rest && (app.staysInSlot || !timeline.multi?.turnAcross(turns, app.cursor, -1));
+  // A sandbox or a live cluster has nothing to play until the user gives a command.
+  const own = app.mode === "live" || app.mode === "sandbox";
+  const asks = place === 0 && predict && !own && (timeline.multi === null || timeline.multi.run.log.rankOf(timeline.multi.slot) === 0);
+  return html`
+    <p class="say" id="say" aria-live="polite" data-kind=${turns[place].kind}><span>${partitionPreview(app, timeline.members) ?? headline ?? styledParts(timeline, caption.parts)}</span></p>
+    <div class="go" ?hidden=${own && turns.length === 1}>
+      <button ?disabled=${first} @click=${act.back}>${texts.back}</button>
+      <button class="primary" @click=${act.play}>${app.playing ? texts.pause : last ? texts.again : violation === null ? texts.play : texts.goOn}</button>
+      <button ?disabled=${last} @click=${act.next}>${texts.next}</button>
+      ${caption.why.length === 0 || asks ? nothing : html`<button class="quiet" aria-expanded=${app.why} @click=${act.why}>${texts.why}</button>`}
+      ${clients}
+    </div>
+    <div class="more" tabindex=${violation === null && (asks || app.why) ? 0 : nothing}>
+      ${violation !== null
+        ? proofs(timeline, violation, act)
+        : asks
+          ? html`<p><strong>${words.predict}</strong> ${predict}</p>`
+          : app.why
+            ? html`<p>${styledParts(timeline, caption.why)}</p>`
+            : hint}
+    </div>
+  `;
+}
+
+/** Describe the partition that the user is drawing or marking, or return null. @param {App} app @param {string[]} members */
+function partitionPreview({ command: { line }, picked }, members) {
+  const side = line?.side ?? picked;
+  if (line === null && side.length === 0) return null;
+  const other = members.filter((node) => !side.includes(node));
+  if (side.length === 0 || other.length === 0) return words.crossToSplit;
+  return line === null ? words.pressToSplit(side, other) : words.splitWouldBe(side, other);
+}
+
+/** @param {Timeline} timeline @param {Violation} violation @param {StageActs} act */
+function proofs(timeline, violation, act) {
+  return html`<ol class="plain proofs">
+    ${provedBy(timeline, violation).map(
+      ({ at, text }, index) => html`<li>
+        <button @click=${() => act.proof(at)}><span class="number" aria-hidden="true">${index + 1}</span> <span>${text ?? narrate(timeline.catalogue, timeline.narratedLine(at))}</span></button>
+      </li>`,
+    )}
+  </ol>`;
+}

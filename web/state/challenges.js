@@ -1,0 +1,102 @@
+// The sandbox's challenges: which one the current run belongs to, whether it is solved, and how a link names it.
+// lessons/challenge/ has their definitions and texts.
+
+/** @import {App} from "./app.js" */
+/** @import {Step} from "./command.js" */
+/** @import {Branch, Recipe} from "./sandbox.js" */
+/** @import {Goal} from "../lessons/challenge/goals.js" */
+
+import { equal } from "../log/lines.js";
+import { shownBranch } from "./sandbox.js";
+import { keep, kept } from "../utils/storage.js";
+import { MULTI_CHALLENGES } from "../lessons/challenge/multi.js";
+import { SINGLE_CHALLENGES } from "../lessons/challenge/single.js";
+import { TOURS, placesOf } from "../lessons/guides.js";
+
+/**
+ * @typedef {object} Definition
+ * @property {Recipe} recipe the initial run
+ * @property {Recipe} [formerRecipe] the run that older links to this challenge contain
+ * @property {Goal} goal
+ * @property {Step[]} solution steps that the toolbar can give
+ * @property {{key: string, value?: string, expected?: string}} [inputs] what the fields of a request offer
+ */
+
+/**
+ * `guide` is the place in a tour or lesson that offers the challenge.
+ * @typedef {Definition & {id: string, guide: {page: "tour" | "exhibit", place: number} | null}} Challenge
+ */
+
+export const CHALLENGES = { ...SINGLE_CHALLENGES, ...MULTI_CHALLENGES };
+
+const FIRST_CLOSED_KEY = "first-challenge";
+
+/** @param {string} id @returns {Challenge | undefined} undefined if the ID is unknown */
+export function challengeOf(id) {
+  if (!Object.hasOwn(CHALLENGES, id)) return undefined;
+  const page = TOURS.has(id) ? "tour" : "exhibit";
+  const place = placesOf(page, id).findIndex(({ beat }) => beat.open !== undefined);
+  return { ...CHALLENGES[id], id, guide: place < 0 ? null : { page, place } };
+}
+
+/** Whether a new run offers the first challenge. @param {Recipe} recipe */
+export function offersFirstChallenge({ scenario, commands, variant, manual, protocol }) {
+  const isEmpty = protocol !== "multi" && scenario === null && commands.length === 0 && variant === null && !manual;
+  return isEmpty && kept("localStorage", FIRST_CLOSED_KEY) === null;
+}
+
+/** Do not offer the first challenge again in this browser. */
+export const rememberFirstClosed = () => keep("localStorage", FIRST_CLOSED_KEY, "closed");
+
+/** The recipe fields that, with the commands, determine how a run starts. */
+const BEGINNING = /** @type {const} */ (["seed", "nodes", "protocol", "variant", "manual", "scenario", "settings"]);
+
+/**
+ * Return the challenge of the current sandbox run; undefined if there is none or the user hid it.
+ * @param {App} app
+ */
+export function shownChallenge(app) {
+  if (app.mode !== "sandbox") return undefined;
+  const named = challengeOf(app.learn.challenge);
+  if (runsFrom(app, named?.recipe) || runsFrom(app, named?.formerRecipe)) return named;
+  return app.sandbox.challenge ? challengeOf("first") : undefined;
+}
+
+/** Whether the sandbox's run, or one of its branches, begins like a recipe. @param {App} app @param {Recipe} [first] */
+function runsFrom({ sandbox: { opening, branches } }, first) {
+  const recipes = opening === null ? branches.map((branch) => branch.recipe) : [opening];
+  return first !== undefined && recipes.some((recipe) => beginsLike(recipe, first));
+}
+
+/** Whether the run comes from an older link, so that the challenge's goal does not apply to it. @param {App} app */
+export const isFormerRun = (app) => runsFrom(app, shownChallenge(app)?.formerRecipe);
+
+/** @type {WeakMap<Branch, {goal: Goal, at: number}>} */
+const results = new WeakMap();
+
+/** Return the position at which the current branch solves its challenge, or Infinity. @param {App} app */
+export function solvedAt(app) {
+  const [branch, goal] = [shownBranch(app), shownChallenge(app)?.goal];
+  // While a run is being opened, the branch is still that of the previous run.
+  if (branch === null || goal === undefined || app.sandbox.opening !== null || isFormerRun(app)) return Infinity;
+  const known = results.get(branch);
+  const at = known?.goal === goal ? known.at : goal(branch.timeline);
+  results.set(branch, { goal, at });
+  return at < 0 ? Infinity : at;
+}
+
+/**
+ * Return whether `recipe` is `first` with zero or more commands appended.
+ * @param {Recipe} recipe @param {Recipe} first
+ */
+export function beginsLike(recipe, first) {
+  // Adding a command can change the timing of earlier ones, so compare only their actions.
+  const given = recipe.commands.slice(0, first.commands.length).map((command) => command.do);
+  return BEGINNING.every((field) => equal(recipe[field], first[field])) && equal(given, first.commands.map((command) => command.do));
+}
+
+/** Return the challenge parameter of a sandbox link, or an empty string. @param {App} app */
+export function challengeField(app) {
+  const challenge = shownChallenge(app);
+  return challenge?.guide ? `&challenge=${challenge.id}` : "";
+}

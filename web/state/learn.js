@@ -1,0 +1,167 @@
+// The state of the tours, lessons and broken variants, and its transitions.
+
+/** @import {App} from "./app.js" */
+/** @import {Scene} from "../learn/scenes.js" */
+/** @import {Variant} from "../learn/variants.js" */
+
+import { lessonAfter, lessonOf, placeIndex, placesOf } from "../lessons/guides.js";
+
+/** @typedef {"tour" | "exhibit" | "lessons" | "variants" | "variant"} Page */
+
+/**
+ * @typedef {object} Repair the editor of one variant
+ * @property {boolean} open
+ * @property {Record<string, string>} sources what was typed, by variant
+ * @property {boolean} running
+ * @property {string} progress what the engine is doing
+ * @property {any} answer the engine's, or null
+ * @property {string | null} error a sentence
+ */
+
+/**
+ * @typedef {object} Learn
+ * @property {Page | null} page the kind of page that is open
+ * @property {string} guideId the guide that is or was last open: a lesson's ID or a tour's key
+ * @property {number} place the index of the open guide's caption
+ * @property {Record<string, number>} answers the index of the reader's answer, by the place's key
+ * @property {string} arrived the scene that was last brought to the screen
+ * @property {string} challenge the guide whose challenge was taken to the sandbox: a tour's key or a lesson's ID; empty for none
+ * @property {string | null} trouble
+ * @property {Variant[] | null} variants null until they have been read
+ * @property {{text: string, rule: string, insight: string}} filter of the list of variants
+ * @property {string} variant the one that is open
+ * @property {string} story of that variant: which of its stories is shown
+ * @property {"harm" | "cause"} aspect of that story: which of the two is explained
+ * @property {Repair} repair
+ */
+
+/** @type {Learn} */
+export const LEARN_FIRST = {
+  page: null,
+  guideId: "",
+  place: 0,
+  answers: {},
+  arrived: "",
+  challenge: "",
+  trouble: null,
+  variants: null,
+  filter: { text: "", rule: "", insight: "" },
+  variant: "",
+  story: "",
+  aspect: "harm",
+  repair: { open: false, sources: {}, running: false, progress: "", answer: null, error: null },
+};
+
+/** @param {App} app @param {Partial<Learn>} part @returns {App} */
+export function learned(app, part) {
+  return { ...app, learn: { ...app.learn, ...part } };
+}
+
+/** Open a guide at a place. @param {App} app @param {"tour" | "exhibit"} page @param {string} guideId @param {number} place @returns {App} */
+export function guided(app, page, guideId, place) {
+  const was = app.learn;
+  const to = Math.min(Math.max(place, 0), placesOf(page, guideId).length - 1);
+  // Selecting the current place again restores its scene.
+  const here = was.page === page && was.guideId === guideId && was.place === to;
+  return learned({ ...app, playing: false }, { page, guideId, place: to, arrived: here ? "" : was.arrived, trouble: null });
+}
+
+/** Close the guide or list. Answers and edited code are kept. @param {App} app @returns {App} */
+export function left(app) {
+  return learned(app, { page: null, arrived: "", trouble: null });
+}
+
+/** Open the next lesson, or close the last one. @param {App} app @returns {App} */
+export function wentOn(app) {
+  const { page, guideId } = app.learn;
+  const after = lessonAfter(page, guideId);
+  return after === undefined ? left(app) : guided(app, "exhibit", after.id, 0);
+}
+
+/** Go to the next or previous caption. After the last one, open the next lesson. @param {App} app @param {1 | -1} direction @returns {App} */
+export function turned(app, direction) {
+  const { page, guideId, place } = app.learn;
+  if (page !== "tour" && page !== "exhibit") return app;
+  if (direction > 0 && !mayGoOn(app)) return app;
+  if (direction > 0 && place + 1 >= placesOf(page, guideId).length) return wentOn(app);
+  return guided(app, page, guideId, place + direction);
+}
+
+/** Whether the question at this place, if there is one, has been answered. @param {App} app */
+export function mayGoOn(app) {
+  const here = placeOf(app);
+  return here === null || here.beat.question === undefined || app.learn.answers[here.key] !== undefined;
+}
+
+/** Record the first answer to a question; -1 skips it. @param {App} app @param {number} answer @returns {App} */
+export function predicted(app, answer) {
+  const here = placeOf(app);
+  const { answers } = app.learn;
+  if (here === null || here.beat.question === undefined || answers[here.key] !== undefined) return app;
+  if (answer >= here.beat.question.answers) return app;
+  return learned(app, { answers: { ...answers, [here.key]: answer } });
+}
+
+/** Return the current place of the open guide, or null. @param {App} app */
+export function placeOf(app) {
+  const { page, guideId, place } = app.learn;
+  if (page !== "tour" && page !== "exhibit") return null;
+  return placesOf(page, guideId)[place] ?? null;
+}
+
+/**
+ * Return the scene to show, with a key that changes whenever the scene does.
+ * @param {App} app
+ * @returns {{key: string, scene: Scene} | null}
+ */
+export function sceneOf(app) {
+  const here = placeOf(app);
+  if (here === null) return null;
+  const { question } = here.beat;
+  const answered = question !== undefined && app.learn.answers[here.key] !== undefined;
+  if (answered && question.then !== undefined) return { key: `${here.key}!`, scene: { ...here.beat, ...question.then } };
+  return { key: here.key, scene: isAsking(app) ? { ...here.beat, algorithm: false } : here.beat };
+}
+
+/** Whether a question is open, so that rules and labels that give its answer away must be hidden. @param {App} app */
+export function isAsking(app) {
+  return !mayGoOn(app);
+}
+
+/** Whether events after the cursor must be hidden. @param {App} app */
+export function hidesFuture(app) {
+  return placeOf(app) !== null;
+}
+
+/** Return the URL hash of the open guide or list; empty if none is open. @param {App} app */
+export function learnHash(app) {
+  const { page, guideId, variant } = app.learn;
+  if (page === "lessons" || page === "variants") return page;
+  if (page === "variant") return `variant=${variant}`;
+  const here = placeOf(app);
+  if (here === null) return "";
+  const beat = here.beatNumber > 1 ? `.${here.beatNumber}` : "";
+  return page === "tour" ? `${guideId}=${here.stepNumber}${beat}` : `exhibit=${guideId}${beat}`;
+}
+
+/**
+ * Return the state that a link asks for.
+ * @param {App} app @param {URLSearchParams} fields
+ * @returns {App | null} null for any other kind of link
+ */
+export function followed(app, fields) {
+  const tour = fields.has("intro") ? "intro" : fields.has("tour") ? "tour" : undefined;
+  if (tour !== undefined) {
+    const [step, beat] = (fields.get(tour) ?? "").split(".").map(Number);
+    return guided(app, "tour", tour, placeIndex(tour, step, beat || 1));
+  }
+  const [guideId, beat] = (fields.get("exhibit") ?? "").split(".");
+  if (lessonOf(guideId) !== undefined) return guided(app, "exhibit", guideId, Number(beat || 1) - 1);
+  if (fields.has("lessons")) return learned(app, { page: "lessons", trouble: null });
+  if (fields.has("variants")) return learned(app, { page: "variants", trouble: null });
+  const variant = fields.get("variant");
+  if (variant === null) return null;
+  // The result of one variant's repair must not be shown for another.
+  const repair = { ...app.learn.repair, open: false, answer: null, error: null };
+  return learned(app, { page: "variant", variant, story: "", arrived: "", trouble: null, repair });
+}

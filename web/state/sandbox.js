@@ -1,0 +1,152 @@
+// The sandbox's state: the engine's status and the branches of the current run. Every cursor in
+// this state is a position in the whole log; see recipe/positions.js.
+
+/** @import {App} from "./app.js" */
+/** @import {Timeline} from "../log/timeline.js" */
+/** @import {Step} from "./command.js" */
+
+import { eventCount, positionOf } from "../recipe/positions.js";
+
+/**
+ * @typedef {object} Recipe the inputs from which the engine computes a run, deterministically
+ * @property {1} v
+ * @property {number} seed
+ * @property {number} nodes
+ * @property {"single" | "multi"} [protocol] by default that of the scenario, or else single
+ * @property {string | null} variant
+ * @property {boolean} manual
+ * @property {string | null} scenario
+ * @property {Record<string, any>} settings
+ * @property {{after: number, do: Step}[]} commands
+ */
+
+/**
+ * @typedef {object} Branch the original run, or a fork of it
+ * @property {number} id
+ * @property {string} name
+ * @property {number | null} parent
+ * @property {number} at the event after which it was forked; -1 for the original run
+ * @property {number} divergence the first event whose bytes differ from the parent's; -1 for none
+ * @property {Recipe} recipe
+ * @property {Timeline} timeline for Multi-Paxos, that of any one slot
+ * @property {string} text its log
+ * @property {any} meta
+ * @property {any[]} held the pending messages and timers
+ * @property {string} stopped why the run ended
+ * @property {{name: string, verb: string, text: string}[]} faults the network faults that are active at its end
+ * @property {number[]} given for each command, the number of events when it was given
+ * @property {number[]} stood for each command, the number of leading events that it cannot have changed
+ * @property {number} closing the number of final events that only close the log
+ * @property {string} scenarioWhy why the recipe cannot be exported as a scenario; empty if it can
+ * @property {any} scenario the recipe as a scenario
+ */
+
+/**
+ * @typedef {object} Turn the latest fork
+ * @property {number} branch the id of the new branch
+ * @property {number} cursor the event at which the command takes effect
+ * @property {number} from the id of the parent branch
+ * @property {number} given the cursor in the parent when the command was given
+ */
+
+export const SANDBOX_FIRST = {
+  /** @type {"off" | "starting" | "ready" | "missing" | "failed"} */ engine: "off",
+  /** @type {"pyodide" | "server" | null} */ runsOn: null, // null until known, or if there is no engine; only Pyodide runs edited code
+  progress: 0, // from 0 to 1, while it starts
+  stage: "", // the engine's start-up stage, or why it cannot start
+  /** @type {string | null} */ busy: null, // what the engine is computing
+  /** @type {Branch[]} */ branches: [],
+  current: -1, // the id of the branch that is shown; -1 for none
+  challenge: false, // whether the first challenge is shown
+  /** @type {"hint" | "solution" | null} */ help: null, // what a challenge's card shows below its goal
+  making: false, // whether the form for a new run is open
+  /** @type {Recipe | null} */ opening: null, // the recipe of the run that is being computed
+  /** @type {{branches: Branch[], current: number, cursor: number} | null} */ before: null, // the previous run, which the user can return to
+  /** @type {Record<string, string>} */ form: {},
+  /** @type {{at: number, branch: number, answer: any} | null} */ whatif: null,
+  /** @type {number | null} */ naming: null, // the branch that is being renamed
+  /** @type {Turn | null} */ turn: null, // the latest fork, while the cursor is still at its command
+  /** @type {{branch: number, cursor: number} | null} */ rest: null, // a cursor that counts as the end, because no event after the last command is worth a stop
+};
+/** @typedef {typeof SANDBOX_FIRST} Sandbox */
+
+/**
+ * Whether the details view is playing the result of a command, so that the next command is queued at the end of the run.
+ * On the stage, a command always applies to the moment that is shown.
+ * @param {App} app
+ */
+export function goesOn({ mode, details, playing, playTo }) {
+  return mode === "sandbox" && details && playing && playTo !== Infinity;
+}
+
+/** Whether a command would now be appended to the end of the run. @param {App} app */
+export function atEnd(app) {
+  const branch = currentBranch(app.sandbox);
+  return branch !== null && (goesOn(app) || inRest(app) || positionOf(app) + 1 >= eventCount(branch.timeline) - branch.closing);
+}
+
+/** Whether the cursor is at the last command, and no later event is worth a stop. @param {App} app */
+export function inRest(app) {
+  const { rest, current } = app.sandbox;
+  return rest !== null && rest.branch === current && rest.cursor === positionOf(app);
+}
+
+/** Whether a command would now join the latest fork. @param {App} app */
+export function inTurn(app) {
+  const { turn, current } = app.sandbox;
+  return turn !== null && turn.branch === current && turn.cursor === positionOf(app);
+}
+
+/** @param {Sandbox} now @returns {Branch | null} */
+export function currentBranch(now) {
+  return now.branches.find((branch) => branch.id === now.current) ?? null;
+}
+
+/** Return the current branch, or null outside the sandbox. @param {App} app */
+export const shownBranch = (app) => (app.mode === "sandbox" ? currentBranch(app.sandbox) : null);
+
+/**
+ * Return the index of the first event in which two logs differ, or -1 if they are equal.
+ * @param {string} one @param {string} other
+ */
+export function divergence(one, other) {
+  if (one === other) return -1;
+  const least = Math.min(one.length, other.length);
+  let [at, line] = [0, 0];
+  while (at < least && one.charCodeAt(at) === other.charCodeAt(at)) {
+    if (one.charCodeAt(at) === 10) line += 1;
+    at += 1;
+  }
+  return line;
+}
+
+/** Count the leading events that two logs share, up to `most`. @param {string} one @param {string} other @param {number} most */
+export function sharedLines(one, other, most) {
+  const first = divergence(one, other);
+  return first < 0 ? most : Math.min(first, most);
+}
+
+/**
+ * Start a new run. The previous run is kept if it has commands or branches.
+ * @param {Sandbox} now @param {Branch} branch @param {number} cursor the cursor in the previous run @returns {Sandbox}
+ */
+export function replaced(now, branch, cursor) {
+  const { branches, current, before } = now;
+  const worked = branches.length > 1 || branches.some((one) => one.recipe.commands.length > 0);
+  return { ...now, branches: [branch], current: branch.id, whatif: null, naming: null, before: worked ? { branches, current, cursor } : before };
+}
+
+/** Swap the current run with the previous one. @param {Sandbox} now @param {number} cursor @returns {Sandbox} */
+export function broughtBack(now, cursor) {
+  const { branches, current, before } = now;
+  return before === null ? now : { ...now, branches: before.branches, current: before.current, whatif: null, naming: null, before: { branches, current, cursor } };
+}
+
+/** Delete a branch, and attach its children to its parent. @param {Sandbox} now @param {number} id @returns {Sandbox} */
+export function dropped(now, id) {
+  const gone = now.branches.find((branch) => branch.id === id);
+  const left = now.branches.filter((branch) => branch.id !== id);
+  if (gone === undefined || left.length === 0) return now;
+  const branches = left.map((branch) => (branch.parent === id ? { ...branch, parent: gone.parent } : branch));
+  return { ...now, branches, current: now.current === id ? (gone.parent ?? branches[0].id) : now.current };
+}
