@@ -13,9 +13,8 @@ from orchestrator.utils.errors import LabError
 from paxos.checker._registers import Fault, History, Operation, Status, check_history, to_edn
 from paxos.checker._registers.edn import FormatError, entries
 from paxos.checker._registers.jepsen import from_edn
-from tests.support.paths import ROOT
+from tests.support.multi.public_histories import FOLDER, known_histories, needs_histories
 
-HISTORIES = ROOT.parent / "shared" / "histories"
 STALE = """\
 {:type :invoke, :f :write, :value [3 78], :time 1, :process 0, :index 0}
 {:type :ok, :f :write, :value [3 78], :time 2, :process 0, :index 1}
@@ -218,12 +217,12 @@ def from_appends(text):
 
 
 @pytest.mark.slow
-@pytest.mark.skipif(not HISTORIES.is_dir(), reason="the public histories are not in ../shared")
+@needs_histories
 def test_public_histories_get_their_known_answers():
-    rows = [line.split("\t") for line in (HISTORIES / "expected.tsv").read_text().splitlines()[1:]]
+    rows = known_histories()
     found = {}
     for name, model, _ in rows:
         convert = from_jepsen_log if model == "register" else from_appends
-        found[name] = check("-", text="\n".join(convert((HISTORIES / name).read_text()))).exit_code
-    assert found == {name: 0 if answer == "true" else 1 for name, _, answer in rows}
+        found[name] = check("-", text="\n".join(convert((FOLDER / name).read_text()))).exit_code
+    assert found == {name: 0 if answer else 1 for name, _, answer in rows}
     assert set(found.values()) == {0, 1}

@@ -12,11 +12,9 @@ from paxos.checker import check_lines
 from paxos.checker._multi.linearizability import ILLEGAL, Operation, Outcome, linearize
 from tests.support.multi.cluster import Cluster, random_run
 from tests.support.multi.logs import last, searched, stale_read
-from tests.support.paths import ROOT
+from tests.support.multi.public_histories import FOLDER, known_histories, needs_histories
 from tests.support.thorough import THOROUGH
 
-HISTORIES = ROOT.parent / "shared" / "histories"
-"""Test data of Porcupine (github.com/anishathalye/porcupine), which is not part of this project."""
 LIMIT = 2_000_000
 
 
@@ -73,20 +71,14 @@ def outcomes_of_kv(text):
         yield from (linearize(history, "", register, limit).outcome for history in histories)
 
 
-def known_histories():
-    """Return the files with their models and expected answers."""
-    if not HISTORIES.is_dir():
-        return [pytest.param("", "", "", marks=pytest.mark.skip(reason="no Porcupine test data"))]
-    return [row.split("\t") for row in (HISTORIES / "expected.tsv").read_text().splitlines()[1:]]
-
-
+@needs_histories
 @pytest.mark.parametrize(("file", "model", "linearizable"), known_histories())
 @pytest.mark.slow
 def test_public_history_gets_its_known_answer(file, model, linearizable):
     """The answers are those that Porcupine expects."""
-    text = (HISTORIES / file).read_text()
+    text = (FOLDER / file).read_text()
     outcomes = (outcomes_of_jepsen if model == "register" else outcomes_of_kv)(text)
-    if linearizable == "true":
+    if linearizable:
         found = list(outcomes)
         assert set(found[len(found) // 2 :]) == {Outcome.LINEARIZABLE}
     else:
