@@ -5,6 +5,7 @@ import errno
 import fcntl
 import os
 import re
+import resource
 import signal
 import subprocess
 import sys
@@ -12,6 +13,7 @@ import tempfile
 import threading
 import weakref
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -45,7 +47,7 @@ class Apple:
         self.flushed: list[int] = []
         self.synced: list[int] = []
         self.refusal = refusal
-        monkeypatch.delattr(os, "fdatasync")
+        monkeypatch.delattr(os, "fdatasync", raising=False)
         monkeypatch.setattr(os, "fsync", self.synced.append)
         monkeypatch.setattr(fcntl, "F_FULLFSYNC", self.COMMAND, raising=False)
         monkeypatch.setattr(fcntl, "fcntl", self.fcntl)
@@ -132,16 +134,17 @@ class TestProcesses:
         self, monkeypatch: pytest.MonkeyPatch
     ) -> None:
         """Only Linux has that call."""
-        monkeypatch.delattr(os, "sched_getaffinity")
+        monkeypatch.delattr(os, "sched_getaffinity", raising=False)
         monkeypatch.setattr(os, "cpu_count", lambda: 7)
         assert system.core_count() == 7
 
     def test_macos_reports_memory_in_bytes(self, monkeypatch: pytest.MonkeyPatch) -> None:
         """Other systems report KiB."""
-        here = system.peak_mib()
-        assert here > 10
-        monkeypatch.setattr(sys, "platform", "darwin")
-        assert system.peak_mib() <= here / 1000
+        assert system.peak_mib() > 10
+        monkeypatch.setattr(resource, "getrusage", lambda _: SimpleNamespace(ru_maxrss=3 << 20))
+        for platform, expected_mib in (("darwin", 3), ("linux", 3 * 1024)):
+            monkeypatch.setattr(sys, "platform", platform)
+            assert system.peak_mib() == expected_mib
 
 
 class TestWithoutNumpy:
