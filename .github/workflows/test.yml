@@ -18,17 +18,29 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest]
+        python: ["3.11", "3.13"]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v6
+        with:
+          # Compatibility tests run the code of earlier releases.
+          fetch-depth: 0
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.11"
+          python-version: ${{ matrix.python }}
       - uses: actions/setup-node@v6
         with:
           node-version: "20"
       - run: make setup-dev pyodide examples
-      - run: make lint types imports
-      # CI=true would turn skipped tests into failures, and macOS runners have no Docker.
-      - run: env -u CI make test
+      - run: make lint types imports stubs-check page-types
+      # GitHub sets CI=true, so a test that lacks its tool fails.
+      - if: runner.os == 'Linux'
+        run: |
+          sudo apt-get update
+          sudo apt-get install --yes --no-install-recommends etcd-client etcd-server strace
+          make test
+          make test-slow PYTEST_ARGS=tests/unit
+      # On macOS, the tests that need Chromium or etcd may be skipped.
+      - if: runner.os == 'macOS'
+        run: env -u CI make test
