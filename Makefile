@@ -146,12 +146,13 @@ mutants: $(mutmut)/ready ## Judge Multi-Paxos mutants (SEED= COUNT= JOBS= ONLY=)
 
 ##@ Develop
 
-# The tests that `make test` runs. `make test-slow` runs exactly the others.
-default_tier := not slow and (smoke or not (docker or browser))
-quick_tier := $(addprefix tests/unit/paxos/,protocol storage checker simulator)
+quick_folders := $(addprefix tests/unit/paxos/,protocol multi storage checker simulator)
 update_pyodide := [ ! -d web/pyodide/node_modules ] || $(PY) -m orchestrator.web.assets.pyodide || true
+# tests/support/tiers.py defines the tiers. A -m in PYTEST_ARGS replaces the tier.
+tier = $(if $(filter -m%,$(PYTEST_ARGS)),,--tier=$(1))
 # Tests that PYTEST_ARGS selects by path or by -k run whatever their tier.
-selection := $(if $(filter tests% ./tests% -k%,$(PYTEST_ARGS)),,-m '$(default_tier)')
+named := $(filter tests% ./tests% -k%,$(PYTEST_ARGS))$(findstring /tests/,$(PYTEST_ARGS))
+selection := $(if $(named),,$(call tier,default))
 
 .PHONY: test
 test: setup-dev ## Test every part, without the slow tests (PYTEST_ARGS=)
@@ -159,13 +160,13 @@ test: setup-dev ## Test every part, without the slow tests (PYTEST_ARGS=)
 	@$(paced) $(selection) $(PYTEST_ARGS)
 
 .PHONY: test-quick
-test-quick: setup-dev ## Test only protocol, storage, checker and simulator
-	@$(paced) $(quick_tier) $(PYTEST_ARGS)
+test-quick: setup-dev ## Test only the cores, storage, checker and simulator
+	@$(paced) $(selection) $(quick_folders) $(PYTEST_ARGS)
 
 .PHONY: test-slow
 test-slow: setup-dev ## Run the tests that `make test` leaves out
 	@$(update_pyodide)
-	@$(paced) -m 'not ($(default_tier))' $(PYTEST_ARGS)
+	@$(paced) $(call tier,slow) $(PYTEST_ARGS)
 
 .PHONY: test-all
 test-all: setup-dev ## Run all tests, with their full lists of cases

@@ -14,7 +14,7 @@ from hypothesis import settings
 from playwright.sync_api import Browser, Page, Playwright, expect
 
 from orchestrator.results._gc import collect_rarely
-from tests.support import pace, skips, thorough, transcripts
+from tests.support import pace, skips, thorough, tiers, transcripts
 from tests.support.machine import browser_path, no_browser_reason, no_docker_reason
 from tests.support.paths import ROOT
 from tests.support.web import quiet_browser
@@ -33,11 +33,12 @@ settings.register_profile("ci", deadline=None, derandomize=True, print_blob=True
 settings.load_profile("ci" if os.environ.get("CI") == "true" else "local")
 
 
-def pytest_addoption(parser: pytest.Parser) -> None:
-    """Add ``--thorough``, ``--rewrite`` and the options of :mod:`tests.support.pace`."""
+def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginManager) -> None:
+    """Add ``--thorough``, ``--rewrite``, ``--tier`` and the options of :mod:`tests.support.pace`."""
     parser.addoption("--thorough", action="store_true", help="run the full lists of cases")
     parser.addoption("--rewrite", action="store_true", help="regenerate the stored transcripts")
     pace.add_options(parser)
+    pluginmanager.register(tiers)
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -58,7 +59,8 @@ def pytest_xdist_auto_num_workers(config: pytest.Config) -> Generator[None, int,
     """Use one worker per core, plus one for the Docker tests, which mostly wait."""
     workers = yield
     everything = config.args_source is pytest.Config.ArgsSource.TESTPATHS
-    return workers + (everything and no_docker_reason() is None)
+    has_docker_tests = everything and config.getoption("--tier") != "default"
+    return workers + (has_docker_tests and no_docker_reason() is None)
 
 
 def pytest_itemcollected(item: pytest.Item) -> None:
@@ -68,9 +70,9 @@ def pytest_itemcollected(item: pytest.Item) -> None:
         item.add_marker(kind)
 
 
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
     """Group and order the tests for the workers."""
-    pace.share_out(items)
+    pace.share_out(config, items)
     # The collected tests stay alive, so the garbage collector need not scan them again.
     collect_rarely()
 
@@ -84,19 +86,10 @@ def pytest_runtest_setup(item: pytest.Item) -> Generator[None]:
 
 
 def _need_machine(item: pytest.Item) -> None:
-    """Skip a test that this machine cannot run, or fail it if CI=true.
-
-    CI must not silently skip tests because Docker or a browser is missing.
-    """
+    """Skip a test that this machine cannot run, or fail it if CI=true."""
     for marker, no_reason in (("docker", no_docker_reason), ("browser", no_browser_reason)):
-        if item.get_closest_marker(marker) is None:
-            continue
-        reason = no_reason()
-        if reason is None:
-            continue
-        if os.environ.get("CI") == "true":
-            pytest.fail(f"CI=true, and {reason}", pytrace=False)
-        pytest.skip(reason)
+        if item.get_closest_marker(marker) and (reason := no_reason()):
+            skips.missing_tool(reason)
 
 
 @contextlib.contextmanager

@@ -407,13 +407,7 @@ def session(lab: Lab) -> Iterator[Session]:
         yield found
 
 
-@pytest.mark.parametrize(
-    "name",
-    [
-        pytest.param(name, marks=[pytest.mark.smoke] if name == "partition" else [])
-        for name in (scenario_names() if THOROUGH else SAMPLE)
-    ],
-)
+@pytest.mark.parametrize("name", scenario_names() if THOROUGH else SAMPLE)
 def test_scenario_meets_its_expectations_on_containers(session: Session, name: str) -> None:
     scenario = read_scenario(FOLDER / f"{name}.yaml")
     result = session.play(scenario, "docker", 5)

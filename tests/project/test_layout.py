@@ -1,5 +1,6 @@
 """The layout of the tests: their folders, their tiers and the summary of skips."""
 
+import json
 import re
 import shlex
 import subprocess
@@ -8,8 +9,8 @@ from collections import Counter
 from types import SimpleNamespace
 
 import pytest
-from _pytest.mark.expression import Expression
 
+from tests.support import tiers
 from tests.support.pace import Pace
 from tests.support.paths import ROOT
 
@@ -26,12 +27,11 @@ def pytest_arguments(target, *variables):
     return shlex.split(re.search(r"-m pytest (.*)", printed)[1])
 
 
-def selects(target, markers):
-    """Return whether a target runs a test that has these markers."""
-    arguments = pytest_arguments(target)
-    if "-m" not in arguments:
-        return True
-    return Expression.compile(arguments[arguments.index("-m") + 1]).evaluate(markers.__contains__)
+def run_pytest(folder, plugin, *arguments):
+    """Run pytest on a folder with only one of our plug-ins, and return its output."""
+    command = [sys.executable, "-m", "pytest", "--disable-plugin-autoload", f"--rootdir={folder}"]
+    command += ["-p", f"tests.support.{plugin}", "--import-mode=importlib", *arguments, str(folder)]
+    return subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False).stdout
 
 
 def test_no_test_folder_is_crowded():
@@ -46,33 +46,51 @@ def test_every_test_file_is_in_a_folder_for_its_kind():
     assert kinds == {"unit", "integration", "browser", "docker", "project"}
 
 
-@pytest.mark.parametrize(
-    ("markers", "is_default"),
-    [
-        (set(), True),
-        ({"slow"}, False),
-        ({"browser"}, False),
-        ({"docker"}, False),
-        ({"browser", "smoke"}, True),
-        ({"docker", "smoke"}, True),
-    ],
-)
-def test_each_test_is_in_exactly_one_tier(markers, is_default):
-    """CI runs ``test`` and ``test-slow``, and must lose nothing."""
-    assert selects("test", markers) == is_default
-    assert selects("test-slow", markers) != is_default
-    assert selects("test-all", markers)
+def test_each_test_is_in_exactly_one_tier(tmp_path):
+    """CI runs ``test`` and ``test-slow``, and must lose nothing, not even a file in a new folder."""
+    default = {"tests/unit/new/test_new.py", tiers.SMOKE_FILES[0]}
+    files = default | {"tests/new/test_new.py", tiers.SLOW_UNIT_FILES[0]}
+    for name in files:
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(
+            f"import pytest\nprint('imported {name}')\n"
+            "def test_a(): pass\n@pytest.mark.slow\ndef test_b(): pass\n"
+        )
+    tests, imported = {}, {}
+    for target in ("test", "test-slow", "test-all"):
+        unrelated = {"--numprocesses=auto", "--pace", "--thorough"}
+        arguments = [word for word in pytest_arguments(target) if word not in unrelated]
+        printed = run_pytest(tmp_path, "tiers", "--collect-only", "-qs", *arguments)
+        tests[target] = set(re.findall(r"\S+::test_\w", printed))
+        imported[target] = set(re.findall(r"imported (\S+)", printed))
+    assert len(tests["test-all"]) == 2 * len(files)
+    assert tests["test"] == {f"{name}::test_a" for name in default}
+    assert tests["test-slow"] == tests["test-all"] - tests["test"]
+    assert imported["test"] == default
 
 
-def test_a_path_selects_tests_of_any_tier():
+def test_tiers_name_existing_files():
+    names = (*tiers.SMOKE_FILES, *tiers.SLOW_UNIT_FILES)
+    assert [name for name in names if not (ROOT / name).is_file()] == []
+
+
+def test_default_tier_has_a_file_of_every_unit_test_folder():
+    files = list((TESTS / "unit").rglob("test_*.py"))
+    covered = {file.parent for file in files if tiers.is_default_file(file, ROOT)}
+    assert covered == {file.parent for file in files}
+
+
+@pytest.mark.parametrize("words", ["tests/docker", "/clone/tests/docker", "-k lease", "-m docker"])
+def test_a_path_keyword_or_marker_selects_tests_of_any_tier(words):
     """Otherwise naming a slow file would run nothing."""
-    assert "-m" not in pytest_arguments("test", "PYTEST_ARGS=tests/docker")
-    assert "-m" in pytest_arguments("test", "PYTEST_ARGS=-x")
+    assert "--tier=default" not in pytest_arguments("test", f"PYTEST_ARGS={words}")
+    assert "--tier=default" in pytest_arguments("test", "PYTEST_ARGS=-x")
 
 
 def test_quick_tier_names_existing_unit_test_folders():
     folders = [ROOT / word for word in pytest_arguments("test-quick") if word.startswith("tests/")]
-    assert {folder.name for folder in folders} == {"protocol", "storage", "checker", "simulator"}
+    names = {folder.name for folder in folders}
+    assert names == {"protocol", "multi", "storage", "checker", "simulator"}
     assert all(list(folder.glob("test_*.py")) for folder in folders)
 
 
@@ -81,9 +99,27 @@ def test_skips_are_summarised_by_reason(tmp_path):
     reasons = ["no engine", "no browser", "no engine"]
     tests = [f"def test_{n}(): pytest.skip({reason!r})" for n, reason in enumerate(reasons)]
     (tmp_path / "test_skips.py").write_text("\n".join(["import pytest", *tests]), encoding="utf-8")
-    command = [sys.executable, "-m", "pytest", "-p", "tests.support.skips", str(tmp_path)]
-    printed = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True).stdout
-    assert "\n    2  no engine\n    1  no browser\n" in printed
+    assert "\n    2  no engine\n    1  no browser\n" in run_pytest(tmp_path, "skips")
+
+
+@pytest.mark.parametrize(("ci", "outcome"), [("", "1 skipped"), ("true", "1 error")])
+def test_missing_program_is_an_error_only_in_ci(tmp_path, monkeypatch, ci, outcome):
+    monkeypatch.setenv("CI", ci)
+    tests = [f"@pytest.mark.needs({name!r})\ndef test_{name}(): pass" for name in ("sh", "absent")]
+    (tmp_path / "test_needs.py").write_text("\n".join(["import pytest", *tests]))
+    assert f"1 passed, {outcome}" in run_pytest(tmp_path, "skips", "-o", "markers=needs")
+
+
+def test_times_of_one_tier_do_not_replace_those_of_the_other(tmp_path, monkeypatch):
+    times = tmp_path / "times.json"
+    monkeypatch.setattr("tests.support.pace.TIMES", times)
+    for markers, seconds in [({}, 9), ({}, 4), ({"slow": 1}, 1)]:
+        pace = Pace(SimpleNamespace(getoption=lambda _: True))
+        pace.pytest_runtest_logreport(
+            pytest.TestReport(__file__, (), markers, "passed", None, "call", duration=seconds)
+        )
+        pace.pytest_sessionfinish()
+    assert json.loads(times.read_text()) == {__file__: 4, f"{__file__} (slow)": 1}
 
 
 def test_only_test_all_runs_the_full_lists_of_cases():

@@ -16,6 +16,8 @@ import pytest
 
 TIMES: Final = Path(__file__).with_name("times.json")
 """Seconds per test file, recorded by ``--keep-times``. Only the ratios matter."""
+SLOW: Final = " (slow)"
+"""Suffix of the entry for a file's tests that are marked ``slow``, which may run separately."""
 NEW_TEST_S: Final = 0.1
 """Assumed duration of a test whose file has no recorded time."""
 REPORT_INTERVAL_S: Final = 20.0
@@ -29,7 +31,7 @@ def add_options(parser: pytest.Parser) -> None:
     group.addoption("--keep-times", action="store_true", help=f"update {TIMES.name}")
 
 
-def share_out(items: list[pytest.Item]) -> None:
+def share_out(config: pytest.Config, items: list[pytest.Item]) -> None:
     """Group the tests by file, so that they share fixtures, and put the longest group first.
 
     All Docker tests form one group, because they share an engine, names and addresses.
@@ -46,16 +48,19 @@ def share_out(items: list[pytest.Item]) -> None:
         if marker is None:
             item.add_marker(pytest.mark.xdist_group(name))
         groups[name].append(item)
-    expected = expected_seconds([item.nodeid for item in items])
+    expected = expected_seconds(config, [item.nodeid for item in items])
     lengths = {name: sum(expected[item.nodeid] for item in group) for name, group in groups.items()}
     items[:] = [
         item for name in sorted(groups, key=lambda name: -lengths[name]) for item in groups[name]
     ]
 
 
-def expected_seconds(ids: Sequence[str]) -> dict[str, float]:
+def expected_seconds(config: pytest.Config, ids: Sequence[str]) -> dict[str, float]:
     """Estimate each test's duration as an equal share of its file's time."""
-    times: dict[str, float] = json.loads(TIMES.read_text("utf-8")) if TIMES.exists() else {}
+    times: dict[str, float] = defaultdict(float)
+    for entry, seconds in _stored_times().items():
+        if not entry.endswith(SLOW) or config.getoption("--tier", None) != "default":
+            times[entry.removesuffix(SLOW)] += seconds
     counts: dict[str, int] = defaultdict(int)
     for test in ids:
         counts[_file_of(test)] += 1
@@ -63,6 +68,10 @@ def expected_seconds(ids: Sequence[str]) -> dict[str, float]:
         test: times[file] / counts[file] if (file := _file_of(test)) in times else NEW_TEST_S
         for test in ids
     }
+
+
+def _stored_times() -> dict[str, float]:
+    return json.loads(TIMES.read_text("utf-8")) if TIMES.exists() else {}
 
 
 def _file_of(test: str) -> str:
@@ -94,7 +103,7 @@ class Pace:
         self._terminal().showfspath = False
         self._terminal()._show_progress_info = False
         if not self._left:
-            self._expected = expected_seconds(list(ids))
+            self._expected = expected_seconds(self._config, list(ids))
             self._left = dict(self._expected)
             self._began = self._reported = time.monotonic()
 
@@ -109,7 +118,8 @@ class Pace:
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
         """Print a failure, and count a test as done after its teardown."""
-        self._spent[_file_of(report.nodeid)] += report.duration
+        suffix = SLOW if "slow" in report.keywords else ""
+        self._spent[_file_of(report.nodeid) + suffix] += report.duration
         if report.failed:
             self._failed += 1
             self._write(f"FAILED {report.nodeid} ({report.when})", red=True)
@@ -145,9 +155,8 @@ class Pace:
     def pytest_sessionfinish(self) -> None:
         """Save the measured times if ``--keep-times`` was given."""
         if self._config.getoption("--keep-times"):
-            old = json.loads(TIMES.read_text("utf-8")) if TIMES.exists() else {}
-            new = {**old, **{file: round(spent, 1) for file, spent in self._spent.items()}}
-            kept = {file: new[file] for file in sorted(new) if Path(file).exists()}
+            new = _stored_times() | {key: round(spent, 1) for key, spent in self._spent.items()}
+            kept = {key: new[key] for key in sorted(new) if Path(key.removesuffix(SLOW)).exists()}
             TIMES.write_text(json.dumps(kept, indent=1) + "\n", encoding="utf-8")
 
 

@@ -1,6 +1,5 @@
 """Playback on the stage, in a browser."""
 
-import pytest
 from playwright.sync_api import expect
 
 from tests.support.web.accessibility import assert_accessible
@@ -12,8 +11,6 @@ from tests.support.web.stage import (
     node,
     say,
 )
-
-pytestmark = pytest.mark.smoke
 
 
 def test_the_stage_and_a_node_menu_are_accessible(visit: Visit) -> None:

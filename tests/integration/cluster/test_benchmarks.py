@@ -39,7 +39,7 @@ def test_bench_reports_latency_lower_bound_and_fault_times(
     assert faults == ["pause", "kill", "cut", "isolate", "partition"]
 
 
-needs_etcd = pytest.mark.skipif(not shutil.which("etcd"), reason="needs Debian's etcd-server")
+needs_etcd = pytest.mark.needs("etcd")
 
 
 @pytest.fixture

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.multi.nodes import assert_safe, multi_cluster, put
+from tests.support.skips import missing_tool
 
 pytestmark = pytest.mark.slow
 
@@ -20,8 +21,7 @@ INSTALLED = ROOT / ".etcd-clients"
 def run(tmp_path):
     """A function that runs a program of `tests/data/clients`, and returns what it saw."""
     if not (INSTALLED / "node_modules").is_dir():
-        stop = pytest.fail if os.environ.get("CI") == "true" else pytest.skip
-        stop("needs the client libraries; run `bash .ci/etcd-clients`")
+        missing_tool("needs the client libraries; run `bash .ci/etcd-clients`")
 
     def run_program(interpreter, name):
         port = made["n2"].address.partition(":")[2]

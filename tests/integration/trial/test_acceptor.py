@@ -9,6 +9,7 @@ from click.testing import CliRunner
 from orchestrator.cli.main import app
 from orchestrator.trial.acceptor import checks, kill_at_write, power_loss, sequences
 from orchestrator.trial.report import Outcome
+from tests.support.skips import missing_tool
 from tests.support.thorough import THOROUGH, if_thorough
 from tests.support.trial.programs import EXAMPLES, HERE, javascript, lab_node, python, trial
 
@@ -36,7 +37,7 @@ def _judge(part, name):
 def _judged(part, name):
     result = _judge(part, name)
     if result.detail.startswith("needs "):
-        pytest.skip(result.detail)
+        missing_tool(result.detail)
     return result
 
 

@@ -8,6 +8,7 @@ import pytest
 from click.testing import CliRunner
 
 from orchestrator.cli.commands.trial import try_command
+from tests.support.skips import missing_tool
 from tests.support.thorough import THOROUGH
 from tests.support.trial.programs import HERE
 
@@ -38,5 +39,5 @@ def test_program_gets_the_grade_in_the_table(name, kind, part, tmp_path, monkeyp
     run = CliRunner().invoke(try_command, words, catch_exceptions=False)
     (result,) = (one for one in json.loads(run.stdout)["parts"] if one["name"] == part)
     if result["detail"].startswith("needs "):
-        pytest.skip(result["detail"])
+        missing_tool(result["detail"])
     assert result["outcome"] == ("kept" if kind == "safe" else "broken"), result

@@ -17,6 +17,7 @@ from orchestrator.trial import runner
 from orchestrator.trial._kv import episodes, parts
 from orchestrator.trial.acceptor import _traced_power
 from paxos.checker._registers import Result
+from tests.support.skips import missing_tool
 from tests.support.trial.programs import EXAMPLES, HERE
 from tests.support.web.nodejs import node_path
 
@@ -89,7 +90,7 @@ def _survivors(folder):
 
 def _needs_strace():
     if not _traced_power.works():
-        pytest.skip("needs strace")
+        missing_tool("needs strace")
 
 
 @pytest.mark.slow

@@ -7,6 +7,7 @@ import pytest
 
 from orchestrator.trial.acceptor import _traced_power, checks, power_loss, sequences
 from orchestrator.trial.report import Outcome
+from tests.support.skips import missing_tool
 from tests.support.thorough import THOROUGH, if_thorough
 from tests.support.trial.programs import HERE, python, trial
 
@@ -17,7 +18,7 @@ pytestmark = pytest.mark.slow
 def _setting(tmp_path, monkeypatch):
     monkeypatch.setenv("PAXOS_LAB_HOME", str(tmp_path))
     if not _traced_power.works():
-        pytest.skip("needs strace")
+        missing_tool("needs strace")
     if not THOROUGH:
         # The last sequence has two writes, so it both creates and changes the state.
         last = sequences.around(sequences.Crash.POWER)[-1]

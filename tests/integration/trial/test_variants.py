@@ -9,6 +9,7 @@ from orchestrator.trial.proposer import checks as proposer
 from orchestrator.trial.proposer.cases import CASES
 from orchestrator.trial.report import Outcome
 from paxos.variants import VARIANTS
+from tests.support.skips import missing_tool
 from tests.support.thorough import THOROUGH
 from tests.support.trial.clusters import scenario, trap
 from tests.support.trial.programs import lab_node, trial
@@ -112,6 +113,8 @@ def test_crash_parts_catch_variant(variant):
     """These parts race with the program or the kernel, so they may need several attempts."""
     results = (played(BY_CRASHES[variant], variant) for _ in range(20))
     result = next(one for one in results if one.outcome is not Outcome.KEPT)
+    if result.detail.startswith("needs strace"):
+        missing_tool(result.detail)
     if result.outcome is Outcome.NOT_JUDGED:
         pytest.skip(result.detail)
     assert result.outcome is Outcome.BROKEN, result

@@ -10,6 +10,7 @@ import pytest
 
 from orchestrator.benchmarks import tlc
 from paxos.explorer import Model, explore
+from tests.support.skips import missing_tool
 from tests.support.thorough import THOROUGH
 
 pytestmark = pytest.mark.slow
@@ -42,7 +43,7 @@ def _needs_tlc() -> None:
     if reason is not None:
         if THOROUGH:
             pytest.fail(reason)
-        pytest.skip(reason)
+        missing_tool(reason)
 
 
 @pytest.mark.parametrize("bounds", CHECKED, ids=str)

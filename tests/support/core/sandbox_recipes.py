@@ -2,11 +2,8 @@
 
 import inspect
 import json
-import os
 import textwrap
 from typing import Any
-
-import pytest
 
 from orchestrator.web.assets.core_archive import scenario_data
 from orchestrator.web.assets.pyodide import pyodide_files
@@ -14,6 +11,7 @@ from paxos import sandbox
 from paxos.events import Line
 from paxos.protocol import Acceptor
 from paxos.sandbox import run
+from tests.support.skips import missing_tool
 
 PEAR = {"propose": {"at": "n2", "value": "pear"}}
 APPLE = {"propose": {"at": "n5", "value": "apple"}}
@@ -75,9 +73,7 @@ def need_pyodide() -> None:
     """Skip where Pyodide is missing, and fail there under CI=true."""
     found = pyodide_files()
     if isinstance(found, str):
-        if os.environ.get("CI") == "true":
-            pytest.fail(f"CI=true, and {found}", pytrace=False)
-        pytest.skip(found)
+        missing_tool(found)
 
 
 ACCEPT = textwrap.dedent(inspect.getsource(Acceptor.on_accept))

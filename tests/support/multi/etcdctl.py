@@ -7,10 +7,12 @@ from pathlib import Path
 
 import pytest
 
+from tests.support.skips import missing_tool
+
 # `bash .ci/etcd-3.5` unpacks etcd and etcdctl here.
 NEWER = Path(__file__).parents[3] / ".etcd-3.5"
 ETCDCTLS = {"installed": "etcdctl"} | ({"3.5": str(NEWER / "etcdctl")} if NEWER.is_dir() else {})
-needs_etcdctl = pytest.mark.skipif(not shutil.which("etcdctl"), reason="etcdctl is not installed")
+needs_etcdctl = pytest.mark.needs("etcdctl")
 
 
 @pytest.fixture(scope="module", params=["installed", *["3.5"] * NEWER.is_dir()])
@@ -29,8 +31,7 @@ def folder(request, tmp_path_factory):
 def need_etcd():
     """Skip or fail the test unless etcd and etcdctl are installed."""
     if not (shutil.which("etcd") and shutil.which("etcdctl")):
-        stop = pytest.fail if os.environ.get("CI") == "true" else pytest.skip
-        stop("needs Debian's etcd-server and etcd-client")
+        missing_tool("needs Debian's etcd-server and etcd-client")
 
 
 def etcdctl(port: int, *words: str, code: int = 0, stdin: str = "") -> list[str]:

@@ -7,7 +7,8 @@ from pathlib import Path
 from orchestrator.trial.runner import Trial
 from orchestrator.trial.targets.process import LocalProgram
 from tests.support.paths import ROOT
-from tests.support.web.nodejs import node_path, without
+from tests.support.skips import missing_tool
+from tests.support.web.nodejs import node_path
 
 HERE = Path(__file__).parent
 EXAMPLES = ROOT / "examples"
@@ -22,7 +23,7 @@ def javascript(file, *words):
     """Return a JavaScript program that can load the examples' packages from any directory."""
     packages = EXAMPLES / "node_modules"
     if not packages.is_dir():
-        without("the examples' packages are missing: `make examples`")
+        missing_tool("the examples' packages are missing: `make examples`")
     return LocalProgram([node_path(), str(file), *words], {"NODE_PATH": str(packages)})
 
 

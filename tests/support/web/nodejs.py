@@ -2,16 +2,14 @@
 
 import atexit
 import json
-import os
 import select
 import shutil
 import subprocess
 import tempfile
-from typing import Any, Final, NoReturn
-
-import pytest
+from typing import Any, Final
 
 from tests.support.paths import ROOT
+from tests.support.skips import missing_tool
 
 _SCRIPTS: Final = ROOT / "tests" / "support" / "js"
 # A limit, not a wait: the longest of these fold thousands of lines.
@@ -19,17 +17,10 @@ _TIMEOUT_S: Final = 120
 _KEPT_LIMIT_BYTES: Final = 8_000_000
 
 
-def without(reason: str) -> NoReturn:
-    """Skip the test because a tool is missing, or fail it if CI=true."""
-    if os.environ.get("CI") == "true":
-        pytest.fail(f"CI=true, and {reason}", pytrace=False)
-    pytest.skip(reason)
-
-
 def node_path() -> str:
     """The path of Node; where it is missing the test skips, or fails under CI=true."""
     found = shutil.which("node")
-    return found if found is not None else without("node is not installed")
+    return found if found is not None else missing_tool("node is not installed")
 
 
 class _Host:

@@ -17,7 +17,7 @@ from orchestrator.web.assets.core_archive import scenario_data
 from orchestrator.web.assets.pyodide import sandbox_json
 from paxos.events import Line
 from paxos.sandbox import run
-from tests.support.web.nodejs import without
+from tests.support.skips import missing_tool
 from tests.support.web.page import choose, settled, visiting
 from tests.support.web.tools import follow
 
@@ -71,7 +71,7 @@ def played(made: Recipe) -> tuple[dict[str, Any], list[Line]]:
 def need_engine() -> None:
     """Skip where Pyodide is missing, and fail there under CI=true."""
     if not sandbox_json()["available"]:
-        without(str(sandbox_json()["why"]))
+        missing_tool(str(sandbox_json()["why"]))
 
 
 @contextlib.contextmanager

@@ -20,7 +20,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final
 
-from tests.support.web.nodejs import without
+from tests.support.skips import missing_tool
 
 HOST: Final = "127.0.0.1"
 LIMIT_S: Final = 180
@@ -174,7 +174,7 @@ def webkit(home: Path) -> Iterator[Session]:
 
 
 def _program(name: str) -> str:
-    return shutil.which(name) or without(f"{name} is not installed; run `bash .ci/packages`")
+    return shutil.which(name) or missing_tool(f"{name} is not installed; run `bash .ci/packages`")
 
 
 @contextlib.contextmanager
