@@ -60,7 +60,7 @@ SLOW_UNIT_FILES: Final = (
     "tests/unit/paxos/variants/test_detection.py",
     "tests/unit/web/multi/test_multi_paxos.py",
     "tests/unit/web/multi/test_operations.py",
-    "tests/unit/web/test_challenge_goals.py",
+    "tests/unit/web/learn/test_challenge_goals.py",
     "tests/unit/web/test_exports.py",
     "tests/unit/web/test_malformed_files.py",
     "tests/unit/web/test_search.py",
