@@ -2,6 +2,7 @@
 
 ``docs/how-to/use-the-library.md`` shows how to use the names exported here. The package
 needs only the standard library, so it runs in a container, a test or a browser tab.
+For Multi-Paxos, import :mod:`paxos.multi`.
 """
 
 from importlib import import_module

@@ -1,0 +1,29 @@
+"""Multi-Paxos as a library: a key-value store on a replicated log.
+
+:class:`World` is a simulated cluster. :class:`Replica` is one node without I/O, for your own
+network, and :class:`Disk` can keep its records. ``docs/how-to/use-the-library.md`` has examples.
+The algorithm itself is in ``paxos/_multi/``.
+"""
+
+from importlib import import_module
+from typing import TYPE_CHECKING
+
+from paxos.multi._arguments import VARIANTS
+from paxos.multi._disk import Disk
+from paxos.multi._replica import Output, Replica, Write
+from paxos.multi._requests import Reply
+
+__all__ = ["VARIANTS", "Disk", "Output", "Replica", "Reply", "World", "Write"]
+
+if TYPE_CHECKING:
+    from paxos.multi._world import World
+else:
+
+    def __getattr__(name: str) -> object:
+        """Import ``World`` on first use, because a replica needs neither checker nor simulator."""
+        if name == "World":
+            return import_module("paxos.multi._world").World
+        raise AttributeError(f"module 'paxos.multi' has no attribute {name!r}")
+
+    def __dir__() -> list[str]:
+        return sorted({*globals(), *__all__})

@@ -1,0 +1,49 @@
+"""Checks of the arguments that the public classes share. Each raises ``ValueError``."""
+
+from typing import Final
+
+from paxos._multi.replica import Replica
+from paxos.storage._format import FormatRecord, original_format
+from paxos.variants import _multi as broken
+
+VARIANTS: Final[tuple[str, ...]] = tuple(broken.VARIANTS)
+"""The names of the deliberately broken variants."""
+
+_MAX_NODE_COUNT: Final = 99
+_MAX_TIME_MS: Final = 2**53
+
+
+def members_of(node_count: int) -> tuple[int, ...]:
+    """Return the nodes of a cluster of this size."""
+    if type(node_count) is not int or not 1 <= node_count <= _MAX_NODE_COUNT:
+        raise ValueError(f"node_count must be from 1 to {_MAX_NODE_COUNT}, not {node_count!r:.40}")
+    return tuple(range(1, node_count + 1))
+
+
+def check_node(node: object, members: tuple[int, ...]) -> None:
+    """Reject anything but a member's number."""
+    if type(node) is not int or node not in members:
+        raise ValueError(f"there is no node {node!r:.40}: give a number from 1 to {len(members)}")
+
+
+def check_time(name: str, time_ms: object) -> None:
+    """Reject anything but a time or a duration."""
+    if not isinstance(time_ms, int | float) or not 0 <= time_ms <= _MAX_TIME_MS:
+        raise ValueError(f"{name} must be from 0 to 2**53 milliseconds, not {time_ms!r:.40}")
+
+
+def owner_of(node: int, node_count: int, cluster: str) -> FormatRecord:
+    """Return the record that identifies a node and its cluster."""
+    check_node(node, members := members_of(node_count))
+    if type(cluster) is not str:
+        raise ValueError(f"the cluster's name must be text, not {cluster!r:.40}")
+    return original_format(cluster, node, members, "", "multi")
+
+
+def core_class(variant: str | None) -> type[Replica]:
+    """Return the correct core, or that of a broken variant."""
+    if variant is None:
+        return Replica
+    if variant not in VARIANTS:
+        raise ValueError(f"there is no variant {variant!r:.40}: use one of {', '.join(VARIANTS)}")
+    return broken.VARIANTS[variant].replica

@@ -1,0 +1,84 @@
+"""Records as bytes. Each is a line of the disk format, with its number and checksum.
+
+A replica's first record is a checkpoint, which names the format's version, the cluster and the
+node. Users store these bytes, so every later release must read them.
+"""
+
+from collections.abc import Iterable
+from typing import Final
+
+from paxos._multi.records import Checkpoint, Record
+from paxos.storage import Damaged, ForeignDirectory, Recovered
+from paxos.storage._checkpoints import (
+    CheckpointRecord,
+    encode_checkpoint,
+    has_checkpoint,
+    read_checkpoint,
+)
+from paxos.storage._fields import BadRecord, UnknownRecord, unsupported_at
+from paxos.storage._version4 import needs_version_4, versioned
+from paxos.storage.records import Entry, FormatRecord, IncarnationRecord, decode_line, encode_line
+from paxos.storage.recovery import Replay
+
+_SEGMENT: Final = "records"
+"""A checkpoint must name its segment, although these records are not kept in segments."""
+
+
+def encode_record(
+    number: int, record: Record | IncarnationRecord, owner: FormatRecord, incarnation: int
+) -> bytes:
+    """Encode a record. Only a checkpoint includes the owner and its count of starts."""
+    if isinstance(record, Checkpoint):
+        return encode_checkpoint(
+            CheckpointRecord(number, _SEGMENT, owner, incarnation, record, needs_version_4(record))
+        )
+    entry = record if isinstance(record, IncarnationRecord) else versioned(record)
+    return encode_line(number, entry)
+
+
+def decode_record(data: bytes, number: int) -> CheckpointRecord | Entry:
+    """Decode a checkpoint, or else the record with this number. Raise ``StorageError``."""
+    # Without this check, records that were joined to a checkpoint would be dropped silently.
+    if not data or data.find(b"\n") != len(data) - 1:
+        raise _damaged(number, "it is not exactly one complete record")
+    if has_checkpoint(data):
+        return read_checkpoint(_SEGMENT, data)[0]
+    try:
+        return decode_line(data[:-1], number)
+    except UnknownRecord as error:
+        raise unsupported_at(f"record {number}", str(error)) from None
+    except BadRecord as error:
+        raise _damaged(number, str(error)) from None
+
+
+def read_records(records: Iterable[bytes], owner: FormatRecord) -> Recovered:
+    """Verify a node's records, and return the state that they hold."""
+    replay = Replay(owner)
+    for data in records:
+        if not isinstance(data, bytes | bytearray | memoryview):
+            raise ValueError(f"each record must be bytes, not {type(data).__name__}")  # noqa: TRY004
+        number = replay.record_count + 1
+        record = decode_record(bytes(data), number)
+        if not isinstance(record, CheckpointRecord):
+            replay.take(record, _SEGMENT, "")
+        elif record.format != owner:
+            raise ForeignDirectory(
+                f"these are the records of {_describe(record.format)}, not of {_describe(owner)}; "
+                "give each node its own records"
+            )
+        elif record.number < number:
+            raise _damaged(number, f"it has the number {record.number}")
+        else:
+            replay = Replay(owner, record.incarnation, {}, record.number, record.checkpoint)
+    return replay.result(None)
+
+
+def _describe(owner: FormatRecord) -> str:
+    return f"node {owner.node_id} of {len(owner.members)} in cluster {owner.cluster!r}"
+
+
+def _damaged(number: int, what: str) -> Damaged:
+    return Damaged(
+        f"record {number}: {what}. Pass the records unchanged and in order. If a synced record is "
+        "lost, leave this node down: an acceptor that forgets a promise can let two values be chosen."
+    )

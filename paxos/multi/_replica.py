@@ -1,0 +1,230 @@
+"""One node without I/O: a driver of the core that leaves disk, network and clock to its caller."""
+
+from collections import deque
+from collections.abc import Iterable
+from dataclasses import dataclass
+
+from paxos._multi import effects
+from paxos._multi.calls import CallRefused, Calls
+from paxos._multi.commands import Command
+from paxos._multi.context import Context
+from paxos._multi.records import Checkpoint, Record, recover
+from paxos.chance import Chance
+from paxos.multi._arguments import check_time, core_class, owner_of
+from paxos.multi._messages import decode_message, encode_message
+from paxos.multi._records import encode_record, read_records
+from paxos.multi._requests import TIMEOUT_MS, Reply, command_of, reply_to
+from paxos.storage.records import IncarnationRecord
+
+
+@dataclass(frozen=True, slots=True)
+class Write:
+    """The records that must be durable before the replica's next output.
+
+    Attributes:
+        records: opaque bytes, to be appended in order to the earlier records. Often empty.
+        replaces_earlier: whether all earlier records may be deleted once these are durable.
+    """
+
+    records: tuple[bytes, ...]
+    replaces_earlier: bool
+
+
+@dataclass(frozen=True, slots=True)
+class Output:
+    """The messages and replies that are now safe to send.
+
+    Attributes:
+        messages: pairs of a peer and opaque bytes. They may be lost, reordered or duplicated.
+        replies: the outcomes of requests, one for each request that has ended.
+    """
+
+    messages: tuple[tuple[int, bytes], ...]
+    replies: tuple[Reply, ...]
+
+
+class Replica:
+    """One node of the store. It does no I/O, reads no clock, and is not thread-safe.
+
+    After one or more inputs (``put``, ``get``, ``cas``, ``receive``, ``tick``), do this::
+
+        write = replica.to_sync()
+        disk.sync(write)
+        output = replica.synced(write)
+
+    Each input takes the time of a monotonic clock first. An invalid input raises ``ValueError``
+    and changes nothing.
+
+    Args:
+        node: this node's number, from 1 to ``node_count``.
+        records: this node's durable records, in order. Empty only if it has never synced any.
+        cluster: a name that all nodes share. Messages and records with another name are rejected.
+        seed: seeds the random election timeouts. All nodes may use the same seed.
+        variant: one of ``VARIANTS``, to run a deliberately broken protocol.
+
+    Raises:
+        paxos.storage.StorageError: the records are damaged, or are those of another node.
+    """
+
+    def __init__(
+        self,
+        node: int,
+        node_count: int,
+        records: Iterable[bytes],
+        *,
+        cluster: str = "paxos",
+        seed: int = 0,
+        variant: str | None = None,
+    ) -> None:
+        self._owner = owner_of(node, node_count, cluster)
+        stored = read_records(records, self._owner)
+        context = Context(node, self._owner.members)
+        self._core = core_class(variant)(context, recover(stored.checkpoint, stored.instances))
+        self._incarnation, self._record_count = stored.incarnation + 1, stored.record_count
+        self._calls: Calls[int] = Calls(f"n{node}", context.disk, self._incarnation)
+        self._chance = Chance(seed * node_count + node)
+        self._now_ms: float = 0
+        self._timers: dict[effects.Timer, float] = {}
+        self._request_count = 0
+        # The deadline and the command of each request that has no reply yet.
+        self._open: dict[int, tuple[float, Command]] = {}
+        # Each start is recorded, so that commands never reuse the names of an earlier start's.
+        self._records: list[Record | IncarnationRecord] = [
+            IncarnationRecord(self._incarnation) if stored.record_count else Checkpoint()
+        ]
+        self._messages: list[tuple[int, bytes]] = []
+        self._replies: list[Reply] = []
+        self._syncing: tuple[Write, Output] | None = None
+        # The caller reports no connections, so every peer always counts as reachable.
+        for peer in context.peers:
+            self._step(effects.LinkChanged(peer, is_up=True))
+
+    # --- inputs -----------------------------------------------------------------------
+
+    def put(self, now_ms: float, key: str, value: str, *, timeout_ms: float = TIMEOUT_MS) -> int:
+        """Request a write. Return the request's number, which its reply will carry."""
+        return self._request(now_ms, command_of("put", key, value), timeout_ms)
+
+    def get(self, now_ms: float, key: str, *, timeout_ms: float = TIMEOUT_MS) -> int:
+        """Request a linearizable read, and return the request's number."""
+        return self._request(now_ms, command_of("get", key), timeout_ms)
+
+    def cas(
+        self,
+        now_ms: float,
+        key: str,
+        expected: str | None,
+        value: str,
+        *,
+        timeout_ms: float = TIMEOUT_MS,
+    ) -> int:
+        """Request a compare-and-swap, and return its number. ``None`` expects a missing key."""
+        return self._request(now_ms, command_of("cas", key, value, expected), timeout_ms)
+
+    def receive(self, now_ms: float, message: bytes) -> None:
+        """Handle a message from a peer's :class:`Output`."""
+        received = decode_message(self._owner, message)
+        self._set_clock(now_ms)
+        self._step(received)
+
+    def tick(self, now_ms: float) -> None:
+        """Handle the timers and request timeouts that are due. An early call does no harm."""
+        self._set_clock(now_ms)
+        for request in [one for one, (due_ms, _) in self._open.items() if due_ms <= now_ms]:
+            # Abandoning one request is a step of the core, which may have answered another.
+            if request in self._open:
+                _, command = self._open.pop(request)
+                self._calls.close(command.name)
+                self._replies.append(Reply(request, "unknown", reason="the request timed out"))
+                self._step(effects.Abandoned(command.name))
+        for timer in effects.Timer:
+            if timer in self._timers and self._timers[timer] <= now_ms:
+                del self._timers[timer]
+                self._step(effects.TimerFired(timer, self._core.context.peers))
+
+    # --- outputs ----------------------------------------------------------------------
+
+    @property
+    def next_tick_ms(self) -> float | None:
+        """The time at which to call :meth:`tick`, or ``None``. Any input can change it."""
+        times = [*self._timers.values(), *(due_ms for due_ms, _ in self._open.values())]
+        return max(self._now_ms, min(times)) if times else None
+
+    def to_sync(self) -> Write:
+        """Return the records of the inputs so far. Make them durable, then call :meth:`synced`.
+
+        More inputs may arrive meanwhile; their records and output belong to the next write.
+        """
+        if self._syncing is not None:
+            raise ValueError("the previous write is still open: sync it, then call synced(write)")
+        records = tuple(
+            encode_record(number, record, self._owner, self._incarnation)
+            for number, record in enumerate(self._records, self._record_count + 1)
+        )
+        write = Write(records, bool(records) and isinstance(self._records[0], Checkpoint))
+        self._record_count += len(records)
+        self._syncing = write, Output(tuple(self._messages), tuple(self._replies))
+        self._records, self._messages, self._replies = [], [], []
+        return write
+
+    def synced(self, write: Write) -> Output:
+        """Confirm that a write is durable, and return the output that was waiting for it.
+
+        If the write failed, do not call this. Discard the replica, as if it had crashed.
+        """
+        if self._syncing is None or self._syncing[0] is not write:
+            raise ValueError("synced() takes the write of this replica's last to_sync(), once")
+        output, self._syncing = self._syncing[1], None
+        return output
+
+    # --- driving the core -------------------------------------------------------------
+
+    def _set_clock(self, now_ms: float) -> None:
+        check_time("now_ms", now_ms)
+        if now_ms < self._now_ms:
+            raise ValueError(
+                f"time went backwards, from {self._now_ms} to {now_ms} ms; use a monotonic clock"
+            )
+        self._now_ms = now_ms
+
+    def _request(self, now_ms: float, command: Command, timeout_ms: float) -> int:
+        check_time("timeout_ms", timeout_ms)
+        self._set_clock(now_ms)
+        request = self._request_count = self._request_count + 1
+        try:
+            command = self._calls.open(command, request, votes=self._core.learner.votes)
+        except CallRefused as refusal:
+            self._replies.append(Reply(request, "failed", reason=str(refusal)))
+        else:
+            self._open[request] = now_ms + timeout_ms, command
+            self._step(effects.Requested((command,)))
+        return request
+
+    def _step(self, given: effects.Input) -> None:
+        inputs = deque([given])
+        while inputs:
+            for effect in self._core.step(inputs.popleft()):
+                if isinstance(effect, effects.Send) and effect.to == self._owner.node_id:
+                    # The node may count its own vote before the sync, because nothing that
+                    # follows from the vote leaves the node until then.
+                    inputs.append(effects.Received(effect.to, effect.message))
+                else:
+                    self._collect(effect)
+
+    def _collect(self, effect: effects.Effect) -> None:
+        match effect:
+            case effects.Persist(Checkpoint() as checkpoint):
+                self._records = [checkpoint]
+            case effects.Persist(record):
+                self._records.append(record)
+            case effects.Send(to, message):
+                self._messages.append((to, encode_message(self._owner, to, message)))
+            case effects.SetTimer(timer, least_ms, most_ms):
+                self._timers[timer] = self._now_ms + self._chance.between(least_ms, most_ms)
+            case effects.Answer(_, results):
+                for name, result in results:
+                    for request in self._calls.close(name):
+                        _, command = self._open.pop(request)
+                        self._replies.append(reply_to(request, command, result))
+            case _:
+                pass  # The other effects exist only for the event log.

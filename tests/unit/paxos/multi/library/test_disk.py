@@ -1,0 +1,76 @@
+"""``paxos.multi.Disk``, and the example that uses it."""
+
+import gzip
+import json
+import subprocess
+import sys
+
+import pytest
+
+from paxos import multi
+from paxos.storage import ForeignDirectory, NotFormatted, StorageError
+from tests.support.paths import ROOT
+
+
+def replies(replica, disk):
+    disk.sync(write := replica.to_sync())
+    return replica.synced(write).replies
+
+
+def test_writes_survive_restarts_and_checkpoints(tmp_path):
+    last = None
+    for start, write_count in enumerate([1, 1, 510, 1, 1]):
+        with multi.Disk(tmp_path / "n1", 1, 1, create=start == 0) as disk:
+            replica = multi.Replica(1, 1, disk.records)
+            replica.get(0, "k")
+            for number in range(write_count):
+                replica.put(0, "k", f"{start}.{number}")
+            assert replies(replica, disk)[0].value == last
+            last = f"{start}.{write_count - 1}"
+    assert not (tmp_path / "n1/segment-000001.jsonl").exists()
+
+
+def test_missing_locked_or_foreign_directory_is_rejected(tmp_path):
+    for path in (tmp_path, tmp_path / "missing"):
+        with pytest.raises(NotFormatted, match="create=True"):
+            multi.Disk(path, 1, 3)
+    with multi.Disk(tmp_path, 1, 3, create=True), pytest.raises(StorageError, match="in use"):
+        multi.Disk(tmp_path, 1, 3)
+    with pytest.raises(ForeignDirectory):
+        multi.Disk(tmp_path, 2, 3, create=True)
+    multi.Disk(tmp_path, 1, 3).close()
+
+
+def test_replica_that_lacks_the_latest_records_cannot_write(tmp_path):
+    with multi.Disk(tmp_path, 1, 1, create=True) as disk:
+        replica = multi.Replica(1, 1, disk.records)
+        replies(replica, disk)
+        for records in ([], disk.records):
+            with pytest.raises(ValueError, match="does not follow"):
+                replies(multi.Replica(1, 1, records), disk)
+        replica.put(0, "k", "v")
+        assert replies(replica, disk)[0].status == "ok"
+    with pytest.raises(ValueError, match="closed"):
+        replies(replica, disk)
+
+
+def test_example_opens_a_directory_of_its_released_version(tmp_path):
+    """Release 0.4.0 wrote ``early`` before a checkpoint, and ``late`` after it."""
+    (tmp_path / "paxos-n0").mkdir()
+    for file in (ROOT / "tests/data/multi_library").glob("segment-*.gz"):
+        (tmp_path / "paxos-n0" / file.stem).write_bytes(gzip.decompress(file.read_bytes()))
+    bodies = [
+        {"type": "init", "node_id": "n0", "node_ids": ["n0"]},
+        {"type": "read", "key": "early"},
+        {"type": "cas", "key": "late", "from": 501, "to": "new"},
+        {"type": "read", "key": "late"},
+    ]
+    messages = [{"src": "c1", "dest": "n0", "body": body | {"msg_id": 1}} for body in bodies]
+    printed = subprocess.check_output(
+        [sys.executable, ROOT / "examples/lin_kv_node.py"],
+        input="".join(json.dumps(message) + "\n" for message in messages),
+        cwd=tmp_path,
+        text=True,
+    )
+    values = [json.loads(line)["body"].get("value") for line in printed.splitlines()]
+    assert values == [None, "apple", None, "new"]

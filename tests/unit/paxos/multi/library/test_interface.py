@@ -1,0 +1,31 @@
+"""The names of ``paxos.multi``. ``test_installation.py`` runs the scripts in its guide."""
+
+import inspect
+import re
+import sys
+
+from paxos import multi
+from tests.support.library_scripts import DOCUMENT, printed
+
+
+def test_public_members_are_documented_and_name_no_private_type():
+    assert {"World", "Replica"} <= {*multi.__all__} <= {*dir(multi)}
+    public = re.compile(rf"paxos[\w.]+\.(Verdict|{'|'.join(multi.__all__)})\b")
+    for name in {*multi.__all__} - {"VARIANTS"}:
+        kind = getattr(multi, name)
+        assert kind.__bases__ == (object,)
+        members = {key: one for key, one in vars(kind).items() if not key.startswith("_")}
+        for key, member in {name: kind, **members}.items():
+            assert re.search(rf"`{key}\b", DOCUMENT), key
+            if callable(member):
+                assert "._" not in public.sub("", str(inspect.signature(member))), key
+
+
+def test_replica_loads_no_checker_or_simulator(root):
+    loaded = printed(root, sys.executable, "-c", "import sys, paxos.multi; print(*sys.modules)")
+    assert not re.search(r"paxos\.(checker|simulator)", loaded)
+
+
+def test_example_imports_only_the_public_package(root):
+    source = (root / "examples/lin_kv_node.py").read_text(encoding="utf-8")
+    assert re.findall(r"(?m)^(?:from|import) paxos.*", source) == ["from paxos import multi"]
