@@ -27,6 +27,7 @@ from node.rpc.stream import Stream
 from node.runtime.inputs import mark_done
 from node.runtime.shutdown import Tasks
 from node.wire.peers_pb2 import Batch, OneWay, Parcel, Receipt
+from paxos.events._wording import display_text
 from paxos.protocol import NodeId, node_name
 
 _EXCHANGE: Final = f"/{PEERS.full_name}/Exchange"
@@ -221,7 +222,7 @@ class IncomingStreams:
         except (Refused, WireError) as error:
             refused = refusal_of(error)
             self._refusals.note("Exchange", refused)
-            await context.abort(refused.status, str(refused))
+            await context.abort(refused.status, display_text("reason", str(refused)))
         except Exception as error:  # gRPC would only log the error and keep serving.
             self._tasks.end_for(error)
 

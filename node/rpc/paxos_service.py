@@ -27,6 +27,7 @@ from node.runtime.inputs import Reply, mark_done
 from node.runtime.shutdown import Tasks
 from node.wire import paxos_pb2 as wire
 from paxos.events import Line
+from paxos.events._wording import display_text
 from paxos.protocol import Message, Status, node_name
 
 Context = grpc.aio.ServicerContext[Any, Any]
@@ -110,7 +111,7 @@ def _handler(
         except Exception as error:  # gRPC would only log the error and keep serving.
             tasks.end_for(error)
         refusals.note(method, refused)
-        await context.abort(refused.status, str(refused))
+        await context.abort(refused.status, display_text("reason", str(refused)))
         raise AssertionError("context.abort() should have raised")
 
     return handle
@@ -351,7 +352,7 @@ class PaxosService:
         return Refused(
             grpc.StatusCode.FAILED_PRECONDITION,
             "ignored",
-            f"{self._name} ignores the request: {reply.reason}",
+            f"{self._name} ignores the request: {display_text('ignored', reply.reason)}",
             told=True,
         )
 

@@ -24,6 +24,7 @@ from node.runtime.driver import Driver
 from node.runtime.inputs import Arrival, Reply, mark_done
 from node.runtime.shutdown import Tasks
 from node.wire.peers_pb2 import DESCRIPTOR, Batch, Parcel, Refusal
+from paxos.events._wording import display_text
 from paxos.protocol import NodeId, Received, node_name
 
 PEERS: Final = DESCRIPTOR.services_by_name["Peers"]
@@ -99,7 +100,7 @@ class PeersService:
         except (Refused, WireError) as error:
             refused = paxos_service.refusal_of(error)
             self.refusals.note("Exchange", refused)
-            await context.abort(refused.status, str(refused))
+            await context.abort(refused.status, display_text("reason", str(refused)))
         except Exception as error:  # gRPC would only log the error and keep serving.
             self.tasks.end_for(error)
 
@@ -195,7 +196,9 @@ class PeersService:
 
     def _refuse(self, caller: _Caller, kind: str, number: int, refused: Refused) -> None:
         self.refusals.note(kind.capitalize() if kind in REPLY_FIELDS else "Exchange", refused)
-        refusal = Refusal(status=refused.status.value[0], reason=str(refused))
+        refusal = Refusal(
+            status=refused.status.value[0], reason=display_text("reason", str(refused))
+        )
         caller.answer(Parcel(number=number, refusal=refusal))
 
 

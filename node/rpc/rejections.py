@@ -9,7 +9,7 @@ from node.log import Log
 
 
 class Refused(Exception):
-    """A rejected request. The error text is returned to the caller.
+    """A rejected request. The error text is logged, and the caller gets its plain wording.
 
     Attributes:
         rule: short name of the reason, from a small fixed set and never from the request.

@@ -257,6 +257,7 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool, verbose: bo
         from orchestrator.utils.paths import Places
         from orchestrator.utils.pipes import kept
         from paxos.checker import OK, VIOLATED, LogFormatError
+        from paxos.events._wording import unmet_text
         from paxos.judging import judge_path
 
     given = path or (Places.from_environment().logs / "latest",)
@@ -287,9 +288,8 @@ def check(path: tuple[Path, ...], why: str | None, *, as_json: bool, verbose: bo
             print(verdict.as_text("(--json shows all)", text_width(), _brief=not verbose))
     unmet = [one for one in verdict.expectations if not one["met"]]
     for one in () if as_json else unmet:
-        print(
-            *wrapped(f"Not met: {one['expectation']}: {one['evidence']}.", text_width()), sep="\n"
-        )
+        text = unmet_text(one["expectation"], one["evidence"])
+        print(*wrapped(f"Not met: {text}.", text_width()), sep="\n")
     if verdict.verdict == VIOLATED or verdict.departed or unmet:
         sys.exit(1)
     sys.exit(0 if verdict.verdict == OK else 3)

@@ -22,6 +22,7 @@ from paxos.checker import OK, RULES, UNKNOWN, VIOLATED
 from paxos.events import line_id
 from paxos.events._multi.rules import LOG_RULES
 from paxos.events._multi.slots import with_slot_names
+from paxos.events._wording import display_text, unmet_text
 from paxos.events.rules import rule_label
 from paxos.scenario import Scenario
 
@@ -142,11 +143,9 @@ def show_closing(
         console.print()
     for finding in findings:
         mark = ("  yes  ", "green") if finding.met else ("  NO   ", "bold red")
-        text = (
-            finding.expectation
-            if finding.met
-            else f"{finding.expectation}: {with_slot_names(finding.evidence)}"
-        )
+        text = display_text("expectation", finding.expectation)
+        if not finding.met:
+            text = unmet_text(finding.expectation, finding.evidence)
         for number, row in enumerate(wrapped(text, console.width - 7)):
             line = Text.assemble(mark if number == 0 else " " * 7, row)
             console.print(line, soft_wrap=True)
@@ -264,11 +263,8 @@ def show_results(console: Console, results: Sequence[Result], *, with_table: boo
             _show_stop(console, result)
             continue
         for finding in result.unmet:
-            paragraph(
-                console,
-                f"{result.scenario}: NOT as expected: {finding.expectation}: {with_slot_names(finding.evidence)}",
-                "red",
-            )
+            text = unmet_text(finding.expectation, finding.evidence)
+            paragraph(console, f"{result.scenario}: NOT as expected: {text}", "red")
 
 
 def show_caught(console: Console, results: Sequence[Result], *, with_table: bool = True) -> None:

@@ -339,5 +339,5 @@ class Runner:
             for node in self._present:
                 if node not in expected and self._cluster.condition(node) is Condition.EXITED:
                     complaint = self._cluster.complaint(node)
-                    text += f"; {node} has ended" + (f": {complaint}" if complaint else "")
+                    text += f"; {node} has exited" + (f": {complaint}" if complaint else "")
         return text

@@ -21,3 +21,8 @@ def display_text(path: str, text: str) -> str:
                 shown: str = entry["shown"]
                 return shown.format(text, *match.groups())
     return text
+
+
+def unmet_text(expectation: str, evidence: str) -> str:
+    """Return the display wording for an unmet expectation and its evidence."""
+    return f"{display_text('expectation', expectation)}: {display_text('evidence', evidence)}"

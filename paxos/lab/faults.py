@@ -157,7 +157,7 @@ class Faults:
         def disarm() -> None:
             # The failpoint may have fired even though no step waited for it.
             if not (node in self._down or control.disarm(node) or self.await_exit(node)):
-                raise self._error(f"{node} neither answers nor ends") from TimedOut()
+                raise self._error(f"{node} does not respond, but has not exited") from TimedOut()
 
         self._ledger.enter(f"the failpoint at {node}", disarm)
         control.arm(failpoint)
@@ -252,7 +252,8 @@ class Faults:
                 self._end_rule(self.rules[release.name])
         elif left := release.first - self._world.links.release(release):
             raise self._error(
-                f"{release.first} messages were to be released, but {left} of them are not held"
+                f"cannot release {release.first} messages: {left} of them are not held; "
+                "wait for message_held first"
             )
 
     def _end_cut(self, cut: do.Cut) -> None:
@@ -283,7 +284,7 @@ class Faults:
         self._world.write("node_exited", of=node, exit_code=exit_.code, reason=exit_.reason)
         if expected not in {None, exit_.code}:
             raise self._error(
-                f"{node} was to end with exit code {expected} and ended with {exit_.code}: "
+                f"expected exit code {expected} from {node}, but it exited with {exit_.code}: "
                 + "; ".join(filter(None, (exit_.reason, self._world.complaint(node))))
             )
 

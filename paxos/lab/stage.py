@@ -93,7 +93,9 @@ class Stage:
                 self._learned(action, limit_s)
             case do.Exits(node, code):
                 if self.faults.await_exit(node, limit_s, code) is None:
-                    raise StepTimedOut(f"{node} went on for {limit_s:g} s and never ended")
+                    raise StepTimedOut(
+                        f"{node} did not exit within {limit_s:g} s; check that its fault is triggered"
+                    )
             case do.Measure():
                 self._measure(action, limit_s)
             case do.Deliver():
@@ -131,7 +133,10 @@ class Stage:
                 restore_disk(self.world, node)
             case do.Refuses(node):
                 if faults.refuses(node, limit_s) is None:
-                    raise StepFailed(f"{node} was to refuse its disk, and serves")
+                    raise StepFailed(
+                        f"expected {node} to refuse its disk, but it started; "
+                        "corrupt or lose the disk first"
+                    )
             case do.Configure(settings):
                 self.world.control.configure(dict(settings))
             case _:
@@ -149,12 +154,14 @@ class Stage:
         if not self.world.until_lines(
             lambda lines: lines.find(wait.sight, start) is not None, self.world.deadline(limit_s)
         ):
-            raise StepTimedOut(f"waited {limit_s:g} s in vain for {sentence(wait.sight)}")
+            raise StepTimedOut(
+                f"waited {limit_s:g} s, but the log still lacks {sentence(wait.sight)}"
+            )
 
     def _await(self, names: tuple[str, ...], limit_s: float) -> None:
         if late := self.operations.await_all(names, limit_s):
             named = ", ".join(operation.name for operation in late)
-            raise StepTimedOut(f"after {limit_s:g} s no answer had come to the client of {named}")
+            raise StepTimedOut(f"after {limit_s:g} s there was still no reply to {named}")
 
     def _learned(self, learned: do.Learned, limit_s: float) -> None:
         wanted = set(learned.by or self.world.members)
@@ -172,7 +179,7 @@ class Stage:
             summary = ", ".join(f"{node} {value}" for node, value in sorted(known.items()))
             raise StepTimedOut(
                 f"after {limit_s:g} s not all of {', '.join(sorted(wanted, key=node_key))} "
-                f"had learned {learned.value or 'a value'}; known: {summary or 'nothing'}"
+                f"had learned {learned.value or 'a value'}; learned so far: {summary or 'nothing'}"
             )
 
     def _propose(self, propose: do.Propose, limit_s: float) -> None:

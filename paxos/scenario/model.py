@@ -210,7 +210,7 @@ class Fire:
 
     def lacking(self) -> str:
         """Return the error text for when no such timer is set."""
-        return f"{self.node} has set no timer {self.timer}"
+        return f"{self.node} has no pending timer {self.timer}"
 
 
 @dataclass(frozen=True, slots=True)

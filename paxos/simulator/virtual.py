@@ -165,7 +165,7 @@ class VirtualWorld(lab.World):
         elif verb == "power_loss":
             node.lose_power()
         elif node.paused:
-            raise NotPossible(f"{node.name} is paused, and hears no signal")
+            raise NotPossible(f"cannot stop {node.name} while it is paused; resume or kill it")
         else:
             node.ask_to_stop()
             if self.wait_exit(node.name, 1.0) is None:
@@ -182,7 +182,7 @@ class VirtualWorld(lab.World):
     def pause(self, nodes: Sequence[str]) -> list[str]:
         node = self._up(*nodes)
         if node.paused:
-            raise NotPossible(f"{node.name} is paused already")
+            raise NotPossible(f"{node.name} is already paused")
         node.pause()
         return [""]
 
@@ -293,14 +293,14 @@ class VirtualWorld(lab.World):
     def refusal(self, node: str, limit_s: float) -> Exit | None:
         found = self._nodes[node]
         if found.up:
-            raise NotPossible(f"{node} runs already")
+            raise NotPossible(f"{node} is already running")
         return None if self._world.start_now(found.node_id) else _exit_of(found)
 
     def hurt(self, fault: do.DiskFault) -> str:
         node = self._nodes[fault.node]
         if node.up != (fault.fault in {"fail_sync", "tear"}):
-            state = "runs" if node.up else "is down"
-            raise NotPossible(f"{node.name} {state}, and its disk cannot {fault.fault}")
+            state = "is running; kill or stop it" if node.up else "is down; start it"
+            raise NotPossible(f"{node.name} {state} before the disk fault {fault.fault}")
         match fault.fault:
             case "fail_sync":
                 node.disk.fail_sync()
@@ -317,7 +317,7 @@ class VirtualWorld(lab.World):
                 node.disk.lose()
             case "recover":
                 if refusal := self._against_recovery(node):
-                    raise NotPossible(f"{node.name} is not recovered: {refusal}")
+                    raise NotPossible(f"cannot recover {node.name}: {refusal}")
                 node.disk.replace(node.incarnation)
             case unknown:
                 raise AssertionError(f"unknown disk fault: {unknown}")
@@ -326,10 +326,12 @@ class VirtualWorld(lab.World):
     def _against_recovery(self, node: Node) -> str:
         """Return why a node's disk cannot be replaced, or an empty string if it can."""
         if node.up or node.disk.is_sound(with_promise=False):
-            return "its disk is sound"
+            return "its disk is healthy"
         nodes = self._nodes.values()
         left, quorum = sum(one.disk.can_vote() for one in nodes), majority(len(nodes))
-        return f"{left} would be left to vote, and it takes {quorum}" if left < quorum else ""
+        return (
+            f"{left} would be left to vote, but a majority needs {quorum}" if left < quorum else ""
+        )
 
     # --- manual delivery ----------------------------------------------------------------
 
@@ -339,7 +341,7 @@ class VirtualWorld(lab.World):
             if not self._world.advance(until_ns):
                 raise NotPossible(deliver.lacking())
         if not self._nodes[deliver.to].up:
-            raise NotPossible(f"{deliver.to} is down, and nothing can be delivered to it")
+            raise NotPossible(f"{deliver.to} is down, so nothing can be delivered to it")
         sent.delivered = True
         self._nodes[deliver.to].give(sent.given, sent.name)
         self.settle(deliver.to, (until_ns - self.now_ns()) / SECOND)
@@ -351,7 +353,7 @@ class VirtualWorld(lab.World):
 
     def settle(self, node: str, limit_s: float) -> None:
         if not self.until(lambda: not self._nodes[node].busy, self.deadline(limit_s)):
-            raise NotPossible(f"{node} did not come to the end of its effects")
+            raise NotPossible(f"{node} did not become idle")
 
     def _oldest(self, deliver: do.Deliver) -> Sent | None:
         wanted = deliver.envelope(self.instances)

@@ -178,7 +178,7 @@ class KvOperations(Operations):
             raise NotPossible(f"there is no earlier write named {action.of!r} to retry")
         if is_locking(request):
             raise NotPossible(
-                f"{action.of!r} is no put, delete or cas; run that step again instead"
+                f"{action.of!r} is not a put, delete or cas; run that step again instead"
             )
         return request
 

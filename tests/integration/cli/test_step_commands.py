@@ -186,7 +186,7 @@ def test_waiting_proposal_does_not_block_heal(up):
         failed["sentence"],
     )
     waiting = up.begin("propose n1 plum --timeout-ms 200000")
-    assert "known: nothing" in up.done("learned --limit-s 1", 1)
+    assert "learned so far: nothing" in up.done("learned --limit-s 1", 1)
     up.done("wait propose_invoked value=plum --limit-s 200")
     up.done("heal")
     assert "'plum' is chosen" in ended(waiting)

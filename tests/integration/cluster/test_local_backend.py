@@ -332,7 +332,7 @@ def test_a_one_way_cut_leaves_the_other_way_open(clients: Clients, faults: Fault
 def test_releasing_more_than_is_held_is_refused(faults: Faults) -> None:
     with faults:
         faults.network.rule(GateRule("hold", "late", kinds=("accept",)))
-        with pytest.raises(LabError, match="1 messages were to be released, but 1"):
+        with pytest.raises(LabError, match="cannot release 1 messages: 1"):
             faults.network.release(Release("late", first=1))
 
 

@@ -170,7 +170,7 @@ def test_wait_that_times_out_fails_the_run_and_names_the_condition(
     result = session.play(read_scenario(file), "local", 5)
     assert result.exit_code == 1
     assert result.failure is not None
-    assert "step 2: waited 1 s in vain for nack_sent (node n2)" in result.failure
+    assert "step 2: waited 1 s, but the log still lacks nack_sent (node n2)" in result.failure
     # The cluster is whole again: the next run needs nothing.
     again = session.play(read_scenario(FOLDER / "basic.yaml"), "local", 5)
     assert again.exit_code == 0, told(again)

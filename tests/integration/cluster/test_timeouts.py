@@ -156,7 +156,7 @@ def test_node_that_is_slow_to_refuse_its_disk_is_not_said_to_serve(series, monke
     monkeypatch.setattr(RealWorld, "refusal", slow_refusal)
     _, _, printed = series(scenario("slow", *DAMAGE, {"refuses": "n3", "limit_s": 1}))
     assert "slow timed out: step 3: n3 neither exited nor began to serve within 1 s" in printed
-    assert "and serves" not in printed
+    assert "but it started" not in printed
 
 
 def test_node_that_serves_instead_of_refusing_is_reported_as_wrong(series, monkeypatch):
@@ -164,7 +164,7 @@ def test_node_that_serves_instead_of_refusing_is_reported_as_wrong(series, monke
     monkeypatch.setattr("orchestrator.harness.world._REFUSAL_POLL_S", 0.5)
     code, results, printed = series(scenario("serves", *DAMAGE, {"refuses": "n3"}))
     assert code == 1
-    assert "n3 was to refuse its disk, and serves" in results[0].failure
+    assert "expected n3 to refuse its disk, but it started" in results[0].failure
     assert "timed out" not in printed
 
 

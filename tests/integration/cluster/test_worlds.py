@@ -111,9 +111,11 @@ def test_real_processes_keep_the_released_evidence_text(runs):
 
 
 def test_failed_step_has_the_same_reason_in_every_world(runs):
-    assert {run.failure for run in runs} == {
-        f"step {len(STEPS)}: 1 messages were to be released, but 1 of them are not held"
-    }
+    reason = (
+        f"step {len(STEPS)}: cannot release 1 messages: 1 of them are not held; "
+        "wait for message_held first"
+    )
+    assert {run.failure for run in runs} == {reason}
 
 
 def test_a_real_node_that_was_paused_gets_the_settings_that_it_missed(runs):

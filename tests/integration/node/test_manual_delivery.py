@@ -227,8 +227,8 @@ def test_manual_node_rejects_direct_protocol_calls(three: Cluster) -> None:
     ("changed", "sentence"),
     [
         ({"to": 2}, "the message is for 2, not for this node"),
-        ({"source": 9}, "source is 9, which is no member"),
-        ({"kind": "probe"}, "no message is of the kind 'probe'"),
+        ({"source": 9}, "source is 9, but it must be a member"),
+        ({"kind": "probe"}, "unknown message kind 'probe'"),
         ({"line": "n2/0/1"}, "line is 'n2/0/1'"),
         ({"instance": 0}, "instance is 0"),
     ],
@@ -274,7 +274,7 @@ def test_normal_node_rejects_unsafe_calls(tmp_path: Path) -> None:
             with pytest.raises(grpc.RpcError) as refused:
                 call(request, timeout=PATIENCE_S)  # type: ignore[arg-type] # Each takes its own.
             assert refused.value.code() is grpc.StatusCode.FAILED_PRECONDITION
-            assert "was not started with PAXOS_UNSAFE_" in (refused.value.details() or "")
+            assert "start this node with PAXOS_UNSAFE_" in (refused.value.details() or "")
 
 
 def test_failed_sync_stops_the_node(tmp_path: Path) -> None:

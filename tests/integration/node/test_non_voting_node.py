@@ -56,7 +56,7 @@ def test_non_voting_node_rejects_guests_and_counts_for_no_quorum(made):
     """A quorum is a majority of all members."""
     made.start("n1", "n3")
     for ask in (lambda: prepare(made["n3"], 1, 1), lambda: accept(made["n3"], 1, 1, "fig")):
-        with pytest.raises(grpc.RpcError, match=r"(?s)FAILED_PRECONDITION.*never votes again"):
+        with pytest.raises(grpc.RpcError, match=r"(?s)FAILED_PRECONDITION.*non-voting"):
             ask()
     assert made["n1"].propose(1, "apple", 200).outcome == Reply.FAILED
 
@@ -86,7 +86,7 @@ def test_proposal_is_not_forwarded_to_a_non_voting_node(tmp_path):
         recover(made, "n2")
         made.start("n1", "n2")
         assert made["n1"].propose(1, "apple", 100).outcome == Reply.FAILED
-        for source, refusal in ((1, "passed on only once"), (77, "must be a peer")):
+        for source, refusal in ((1, "forwarded only once"), (77, "must be a peer")):
             request = paxos_pb2.ProposeRequest(instance=1, passed_by={"source": source})
             with pytest.raises(grpc.RpcError, match=refusal):
                 made["n2"].paxos.Propose(request, timeout=PATIENCE_S)

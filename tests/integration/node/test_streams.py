@@ -86,9 +86,9 @@ def test_stream_request_is_rejected_like_a_unary_call(n1, parcel):
 @pytest.mark.parametrize(
     ("parcel", "said"),
     [
-        (prepare(1, 3), "of n2 only"),
+        (prepare(1, 3), "only requests from n2"),
         (Parcel(), "holds nothing"),
-        (Parcel(learn_reply={}), "no request"),
+        (Parcel(learn_reply={}), "instead of a request"),
     ],
 )
 def test_stream_rejects_requests_from_another_source(n1, parcel, said):
@@ -113,7 +113,7 @@ def test_unparsable_bytes_end_the_stream(n1):
         next(call)
         send(data=b"\xff")
         assert call.code() is INVALID
-        assert "can't be parsed" in call.details()
+        assert "cannot be parsed" in call.details()
 
 
 def test_batch_with_too_many_requests_ends_the_stream(n1):

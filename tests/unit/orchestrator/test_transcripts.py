@@ -182,3 +182,10 @@ def test_down_of_a_multi_paxos_run_matches_its_transcript(shell, tmp_path, monke
         with noted(Places(tmp_path), daemon("multi")):
             shell.run("down", code)
     shell.assert_transcript("multi-down")
+
+
+def test_failed_step_is_reported_in_plain_words(shell):
+    Path("s.yaml").write_text("title: t\nnodes: 3\nsteps:\n  - kill: n1\n  - refuses: n1\n")
+    for command in ("scenario s.yaml --world sim --seed 1", "check"):
+        printed = " ".join(shell.run(command, 1).split())
+        assert "every step completed: step 2: expected n1 to refuse its disk, but it" in printed

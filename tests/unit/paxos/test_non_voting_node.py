@@ -108,9 +108,9 @@ class TestSimulator:
     def test_recovery_is_refused_for_a_healthy_disk_or_a_needed_vote(self):
         _, faults = recovered()
         faults.kill(["n2"])
-        with pytest.raises(NotPossible, match="its disk is sound"):
+        with pytest.raises(NotPossible, match="its disk is healthy"):
             faults.disk_fault(DiskFault("n2", "recover"))
-        with pytest.raises(NotPossible, match="1 would be left to vote, and it takes 2"):
+        with pytest.raises(NotPossible, match="1 would be left to vote, but a majority needs 2"):
             recover(faults, "n2")
 
 

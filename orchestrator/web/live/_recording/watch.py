@@ -111,7 +111,7 @@ class LiveWatch(Watch):
             listed = ", ".join(f"{node} {value}" for node, value in known)
             raise TimeoutError(
                 f"after {limit_s:g} s not all of {', '.join(sorted(nodes, key=node_key))} "
-                f"had learned {wanted.value or 'a value'}; known: {listed or 'nothing'}"
+                f"had learned {wanted.value or 'a value'}; learned so far: {listed or 'nothing'}"
             )
 
     # --- moving to the next part ------------------------------------------------------

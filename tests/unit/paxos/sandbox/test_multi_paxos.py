@@ -123,7 +123,7 @@ def test_fenced_write_fails_once_the_cluster_has_rested_and_the_lease_has_expire
 def test_retry_of_a_lock_is_refused_because_no_scenario_could_repeat_it():
     lock = {"lock": {"key": "l", "holder": "A", "ttl_s": 2, "name": "first"}}
     (refused,) = run(recipe(lock, {"retry": "first"}), STORIES)["refused"]
-    assert "is no put, delete or cas" in refused["sentence"]
+    assert "is not a put, delete or cas" in refused["sentence"]
 
 
 def test_replacement_without_a_quorum_is_refused():

@@ -180,7 +180,7 @@ def test_timed_out_wait_takes_only_virtual_time() -> None:
     from ruamel.yaml import YAML  # noqa: PLC0415
 
     run = play(parse("waits", YAML(typ="safe").load(WAITS)), 3, 1)
-    assert run.failure == "step 2: waited 600 s in vain for nack_sent"
+    assert run.failure == "step 2: waited 600 s, but the log still lacks nack_sent"
     assert run.elapsed_s > 600
 
 

@@ -336,7 +336,7 @@ def test_node_rejects_a_corrupt_or_lost_disk(fault: str) -> None:
 def test_impossible_fault_is_rejected_with_a_reason() -> None:
     world = ready()
     faults = with_faults(world)
-    with pytest.raises(NotPossible, match="n1 runs, and its disk cannot lose"):
+    with pytest.raises(NotPossible, match="n1 is running; kill or stop it"):
         faults.disk_fault(do.DiskFault("n1", "lose"))
     faults.kill(["n1"])
     with pytest.raises(NotPossible, match="n1 is down"):

@@ -105,7 +105,7 @@ def test_timer_expires_when_it_is_fired() -> None:
     do_all(stage, APPLE, do.Fire("n1", "patience", "fruit"), do.Fire("n1", "retry", "fruit"))
     prepares = [line["ballot"] for line in world.lines if line["event"] == "prepare_sent"]
     assert prepares == ["1.n1"] * 3 + ["2.n1"] * 3
-    with pytest.raises(StepFailed, match="n1 has set no timer resend"):
+    with pytest.raises(StepFailed, match="n1 has no pending timer resend"):
         do_all(stage, do.Fire("n1", "resend", "fruit"))
 
 
