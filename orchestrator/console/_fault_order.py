@@ -5,12 +5,10 @@ logged their reactions.
 """
 
 from collections.abc import Sequence
-from typing import Final
 
 from orchestrator.console._multi.facts import workload_of
 from paxos.events import Line
-
-_LINK_FAULTS: Final = frozenset({"isolate", "partition", "cut", "cut one way"})
+from paxos.events._faults import LINK_FAULTS
 
 
 def faults_first(events: Sequence[Line]) -> list[Line]:
@@ -22,7 +20,7 @@ def faults_first(events: Sequence[Line]) -> list[Line]:
             # A paused node logs nothing, so its first event shows when it was resumed.
             since = range(_step_start(ordered), at)
             at = next((one for one in since if ordered[one]["node"] in event["targets"]), at)
-        elif event["event"] in {"fault_applied", "fault_undone"} and event["fault"] in _LINK_FAULTS:
+        elif event["event"] in {"fault_applied", "fault_undone"} and event["fault"] in LINK_FAULTS:
             at = _link_change(ordered, event)
         ordered.insert(at, event)
     return ordered

@@ -7,13 +7,13 @@ subset of the web UI's (``web/log/types.d.ts``); other fields are passed through
 from collections.abc import Callable, Iterable
 from typing import Any, Final
 
+from paxos.events._faults import LINK_FAULTS
 from paxos.events.lines import Line, line_id, node_key
 
 State = dict[str, Any]
 
 _UNSEEN: Final = {"status": "unseen", "incarnation": 1, "ended_by": None, "gate": []}
 _CRASHES: Final = frozenset({"kill", "stop", "power_loss"})
-_LINK_FAULTS: Final = frozenset({"isolate", "partition", "cut", "cut one way"})
 
 
 def empty(members: Iterable[str] = ()) -> State:
@@ -47,7 +47,7 @@ def gone_down(before: State, after: State) -> list[str]:
 
 def raises_wall(line: Line) -> bool:
     """Return whether the event is a fault that cuts links between nodes."""
-    return line["event"] == "fault_applied" and line["fault"] in _LINK_FAULTS
+    return line["event"] == "fault_applied" and line["fault"] in LINK_FAULTS
 
 
 def turned(state: State, name: str, kind: str, instance: int | None) -> State:
@@ -78,7 +78,7 @@ def _on_fault_applied(state: State, line: Line, name: str) -> State:
         return state
     if fault == "pause":
         return turned(_with_status(state, targets, "up", "paused"), name, "pause", None)
-    if fault in _LINK_FAULTS:
+    if fault in LINK_FAULTS:
         return turned(_with_cuts(state), name, "wall", None)
     return state
 
@@ -90,7 +90,7 @@ def _on_fault_undone(state: State, line: Line, name: str) -> State:
     if line["fault"] == "pause":
         resumed = _with_status(state, line["targets"], "paused", "up")
         return turned(resumed, name, "resume", None)
-    if line["fault"] in _LINK_FAULTS:
+    if line["fault"] in LINK_FAULTS:
         return turned(_with_cuts(state), name, "heal", None)
     return state
 
@@ -161,7 +161,7 @@ def _with_cuts(state: State) -> State:
     for fault in state["faults"]:
         if fault["fault"] == "cut one way":
             cuts.update(_one_way(fault, members))
-        elif fault["fault"] in _LINK_FAULTS:
+        elif fault["fault"] in LINK_FAULTS:
             pairs = _both_ways(fault, members)
             cuts.update((one, other) for one, other in pairs)
             cuts.update((other, one) for one, other in pairs)

@@ -16,11 +16,13 @@ from paxos.events import (
     narrate,
     problems,
 )
+from paxos.events._faults import LINK_FAULTS
 from paxos.events.fold import empty, fold, quorum
 from paxos.events.narration import _choice
 from tests.support.core.log_builder import LogBuilder, build
 from tests.support.paths import DATA
 from tests.support.transcripts import assert_stored
+from tests.support.web.nodejs import ask_node
 from tests.support.web.reducer import FIVE, fault, page, samples, spoiled, walls
 
 FIXTURES = sorted((DATA / "fixtures" / "fold").glob("*.jsonl"))
@@ -194,3 +196,7 @@ class TestFold:
         """A piece of a log may begin after its nodes have started."""
         assert quorum(empty(FIVE)) == 3
         assert empty(FIVE)["nodes"]["n5"]["status"] == "unseen"
+
+
+def test_web_ui_has_the_same_link_faults() -> None:
+    assert set(ask_node("link_faults.mjs", None)) == LINK_FAULTS

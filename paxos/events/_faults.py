@@ -1,0 +1,5 @@
+"""Groups of the faults that ``fault_applied`` and ``fault_undone`` events name."""
+
+from typing import Final
+
+LINK_FAULTS: Final = frozenset({"isolate", "partition", "cut", "cut one way"})
