@@ -40,7 +40,7 @@ export function narrate(catalogue, line) {
  * Return the catalogue's display wording for a logged text, or else the text itself.
  * @param {Catalogue} catalogue @param {string} path @param {string} text
  */
-function plain(catalogue, path, text) {
+export function plain(catalogue, path, text) {
   if (TEXTS_WITH_SLOTS.has(path)) text = withSlotNames(text);
   const entries = catalogue.plain.fields[path];
   if (entries === undefined || [...text].length > MAX_REWORDED_CHARS) return text;

@@ -249,7 +249,7 @@ export function withWhy({ core, growing, results }, why) {
 /** @param {Core} core @param {any} verdict @param {any} why @returns {Timeline["results"]} */
 function readResults(core, verdict, why) {
   const { names } = core.known;
-  const read = verdict === null || verdict === undefined ? null : readVerdict(verdict, names);
+  const read = verdict === null || verdict === undefined ? null : readVerdict(verdict, names, core.catalogue);
   const judged = read === null ? 0 : (read.lines ?? core.count);
   return { verdict: read, judged, why: readWhys(why, names) };
 }

@@ -2,7 +2,9 @@
 // display.
 
 /** @import {Names} from "./names.js" */
-/** @import {Line} from "./types.d.ts" */
+/** @import {Catalogue, Line} from "./types.d.ts" */
+
+import { plain } from "./narration.js";
 
 /** @typedef {{name: string, at: number}} Quoted an event cited as evidence; `at` is -1 if it is not in this log */
 /**
@@ -34,9 +36,10 @@
  * Read the contents of `verdict.json`, tolerating missing fields and wrong types.
  * @param {any} raw
  * @param {Names} index maps event IDs to positions
+ * @param {Catalogue} catalogue
  * @returns {Verdict}
  */
-export function readVerdict(raw, index) {
+export function readVerdict(raw, index, catalogue) {
   const verdict = ["ok", "violated", "unknown"].includes(raw.verdict) ? raw.verdict : "unknown";
   return {
     verdict,
@@ -56,9 +59,9 @@ export function readVerdict(raw, index) {
       reason: text(entry?.reason),
     })),
     expectations: list(raw.expectations).map((entry) => ({
-      text: text(entry?.expectation),
+      text: plain(catalogue, "expectation", text(entry?.expectation)),
       met: entry?.met === true,
-      evidence: evidenceOf(text(entry?.evidence), index),
+      evidence: evidenceOf(plain(catalogue, "evidence", text(entry?.evidence)), index),
       mustHappen: entry?.kind === "must_happen",
     })),
   };
