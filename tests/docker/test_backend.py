@@ -85,41 +85,35 @@ def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Lab]:
 
 @pytest.fixture
 def cluster(lab: Lab) -> Iterator[DockerCluster]:
-    """The cluster, kept from other runs while a test has it."""
+    """The cluster, locked against other runs during the test."""
     with contextlib.closing(DockerCluster(Places(lab.home), 5)) as found:
         yield found
 
 
 @pytest.fixture
 def clients(cluster: DockerCluster) -> Iterator[Clients]:
-    """Channels to its nodes, which are sound."""
     with contextlib.closing(Clients(cluster)) as found:
         make_whole(cluster, found)
         yield found
 
 
 class Told(list[Line]):
-    """The lab's lines, as a run would take them."""
-
     def of(self, event: str) -> list[Line]:
-        """The lines of one event."""
         return [line for line in self if line["event"] == event]
 
 
 @pytest.fixture
 def told() -> Told:
-    """What the lab says."""
     return Told()
 
 
 @pytest.fixture
 def faults(cluster: DockerCluster, clients: Clients, told: Told) -> Faults:
-    """The faults of a run."""
     return Faults(cluster, clients, Journal(told.extend), {"fruit": 1}, lambda _node: None)
 
 
 def lost(clients: Clients) -> set[tuple[str, str]]:
-    """The pairs of which neither end reaches the other; no pair is cut one way alone."""
+    """Return the pairs that are cut in both directions. No pair may be cut in only one."""
     directed = [*PAIRS, *(pair[::-1] for pair in PAIRS)]
     replies = at_once(lambda way: clients.probe(*way, PROBE_MS).answered, directed)
     ways = dict(zip(directed, replies, strict=True))
@@ -129,7 +123,7 @@ def lost(clients: Clients) -> set[tuple[str, str]]:
 
 
 def is_sound(cluster: DockerCluster, clients: Clients) -> bool:
-    """Whether every node runs, every link is up, and nothing is in force."""
+    """Return whether every node runs, every link is up, and no fault is active."""
     for node in cluster.members:
         if cluster.condition(node) is not Condition.RUNNING:
             return False
@@ -312,7 +306,7 @@ def test_status_detects_faults_of_every_kind(lab: Lab, faults: Faults) -> None:
 
 
 def begin_waiting(lab: Lab) -> "subprocess.Popen[str]":
-    """A lab that has cut, killed and paused, and waits for ever."""
+    """Start an orchestrator that cuts a link, kills and pauses nodes, and then waits forever."""
     file = lab.home / "waits.yaml"
     file.write_text(WAITS, encoding="utf-8")
     words = ["scenario", str(file), "--world", "docker", "-v"]
@@ -402,7 +396,7 @@ def test_scenario_without_a_world_uses_the_running_containers(lab: Lab) -> None:
 
 @pytest.fixture(scope="module")
 def session(lab: Lab) -> Iterator[Session]:
-    """Plays on the one cluster, which is never wiped."""
+    """A session whose scenarios share one cluster and its disks."""
     with contextlib.closing(Session(Places(lab.home), silent=True)) as found:
         yield found
 

@@ -54,7 +54,6 @@ def up(lab: Lab) -> Lab:
 
 
 def play(lab: Lab, name: str) -> Result:
-    """Play a scenario on the three nodes."""
     with contextlib.closing(Session(Places(lab.home), silent=True)) as session:
         return session.play(read_scenario(FOLDER / f"{name}.yaml"), "docker", 3)
 
@@ -110,7 +109,7 @@ def test_sizes_runs_on_three_containers(up: Lab) -> None:
 
 
 def disks(state: dict[str, Any]) -> dict[str, Any]:
-    """Of a printed state, what each disk holds of its last instance."""
+    """Return each disk's last instance from the output of ``state``."""
     nodes: dict[str, Any] = state["instances"][-1]["nodes"]
     return {node: entry["disk"] for node, entry in nodes.items()}
 

@@ -46,7 +46,7 @@ def run(site: Page) -> Iterator[str]:
 
 @contextlib.contextmanager
 def foreign_container(lab: Lab, name: str) -> Iterator[str]:
-    """A container that is not the lab's, whatever it is called; its id."""
+    """The ID of a container that does not belong to the lab, despite its name."""
     image = lab.inspect(1)["Image"]
     made = lab.api.create_container(image, entrypoint=["sleep", "600"], name=name)["Id"]
     try:

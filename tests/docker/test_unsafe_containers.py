@@ -27,13 +27,12 @@ pytestmark = pytest.mark.timeout(600)
 
 @pytest.fixture(scope="module")
 def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Lab]:
-    """A place for clusters of three; none is there."""
+    """A lab for three nodes, without a cluster."""
     with lab_of(3, tmp_path_factory.mktemp("home")) as found:
         yield found
 
 
 def left_behind(lab: Lab) -> list[str]:
-    """What there is of an unsafe cluster."""
     layout = unsafe_layout_of(3, Unsafe(manual=True))
     return [
         *containers_of(lab.api, layout),
