@@ -243,7 +243,7 @@ def test_without_a_sandbox_all_but_repair_and_running_works(visit: Callable[...,
     expect(stage(page).get_by_role("button", name="Run", exact=True)).to_be_disabled()
     stage(page).get_by_role("button", name="Show the solution").click()
     expect(page.locator("#repair-source")).to_have_value(re.compile(r"ballot, self\.accepted"))
-    page.evaluate("location.hash = '#exhibit=binding.4'")
+    page.evaluate("location.hash = '#exhibit=binding.6'")
     stage(page).locator("[data-learn=sandbox]").click()
     expect(page.get_by_text("Pyodide is not here.").first).to_be_visible()
 
