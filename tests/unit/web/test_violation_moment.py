@@ -42,7 +42,11 @@ def test_violation_is_the_early_reply_and_not_the_late_write(name: str) -> None:
     page = asked(lines, verdict.as_json())
     first = next(at for at in range(len(lines)) if broken_so_far(lines[: at + 1]))
     assert lines[first]["event"] == "promise_sent"
-    assert [page["points"][0], page["stops"], page["opens"]] == [first] * 3
+    assert [page["points"][0], page["stops"]] == [first] * 2
+    # A run that goes on to violate agreement opens there instead.
+    harms = {one["at"] for one in verdict.as_json()["violations"] if one["rule"] == "agreement"}
+    harm = next((at for at, line in enumerate(lines) if line_id(line) in harms), first)
+    assert page["opens"] == harm
     before: list[list[str]] = [[] for _ in range(first)]
     assert page["upTo"][: first + 1] == page["marks"][: first + 1] == [*before, ["R6"]]
     # The write stands beside it, as what came later.
