@@ -97,7 +97,7 @@ function steps(acts, tour, here) {
             aria-label=${title}
             title=${title}
             aria-current=${number === here.stepNumber ? "step" : "false"}
-            @click=${() => acts.update((now) => guided(now, "tour", tour, placeIndex(tour, number)))}
+            @click=${() => acts.update((now) => guided(now, "tour", tour, placeIndex(number)))}
           >
             ${number}
           </button>
@@ -107,7 +107,7 @@ function steps(acts, tour, here) {
   `;
 }
 
-/** @param {App} app @param {Acts} acts @param {Place} here @param {import("../lessons/tour_words.js").Asked} asked */
+/** @param {App} app @param {Acts} acts @param {Place} here @param {import("../lessons/intro_words.js").Asked} asked */
 function question(app, acts, here, asked) {
   const answer = app.learn.answers[here.key];
   const right = /** @type {import("./scenes.js").Question} */ (here.beat.question).right;
@@ -133,7 +133,7 @@ function question(app, acts, here, asked) {
   `;
 }
 
-/** @param {Place} here @param {import("../lessons/tour_words.js").Asked} asked @param {number} answer */
+/** @param {Place} here @param {import("../lessons/intro_words.js").Asked} asked @param {number} answer */
 function revealed(here, asked, answer) {
   const right = here.beat.question?.right;
   const verdict = html`<strong class=${right === answer ? "good" : "bad"}>${right === answer ? `✓ ${words.right}` : `✗ ${words.wrong}`}</strong>`;
@@ -158,7 +158,7 @@ function brokenSoFar(app) {
   return html`<p class="broken">${words.brokenSoFar} ${broken.map((rule) => html`<span class="chip violation">✗ ${rule}</span> `)}</p>`;
 }
 
-/** Show the paper's section and the challenge for the sandbox. @param {Acts} acts @param {Place} here @param {import("../lessons/tour_words.js").StepWords} text @param {string} challenge the guide's name */
+/** Show the paper's section and the challenge for the sandbox. @param {Acts} acts @param {Place} here @param {import("../lessons/intro_words.js").StepWords} text @param {string} challenge the guide's name */
 function opening(acts, here, text, challenge) {
   const { recipe, formerRecipe } = CHALLENGES[challenge];
   const { variant } = formerRecipe ?? recipe;

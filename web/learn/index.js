@@ -1,4 +1,4 @@
-// Entry points of the tours, lessons and broken variants.
+// Entry points of the tour, lessons and broken variants.
 
 /** @import {App} from "../state/app.js" */
 /** @import {Acts} from "../state/actions.js" */
@@ -9,7 +9,7 @@ import { nothing } from "../vendor/lit-html/lit-html.js";
 import { guide } from "./guide.js";
 import { lessonList } from "./lessons.js";
 import { isList, list, readVariants } from "./list.js";
-import { MAIN_TOUR, placesOf } from "../lessons/guides.js";
+import { TOUR_KEY, placesOf } from "../lessons/guides.js";
 import { followed, guided, learned, left, predicted, mayGoOn, turned } from "../state/learn.js";
 import { variantStage } from "./variant.js";
 import { storyOf } from "./variants.js";
@@ -34,8 +34,8 @@ export function learnStage(app, acts) {
 /** Start the main tour, or resume it where it was closed. @param {App} app @returns {App} */
 export function startTour(app) {
   const { page, place, guideId } = app.learn;
-  const goesOn = page === null && guideId === MAIN_TOUR && place > 0 && place < placesOf("tour", MAIN_TOUR).length - 1;
-  return guided({ ...app, sheet: null }, "tour", MAIN_TOUR, goesOn ? place : 0);
+  const goesOn = page === null && guideId === TOUR_KEY && place > 0 && place < placesOf("tour", TOUR_KEY).length - 1;
+  return guided({ ...app, sheet: null }, "tour", TOUR_KEY, goesOn ? place : 0);
 }
 
 /**

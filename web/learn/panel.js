@@ -4,7 +4,7 @@
 /** @import {Acts} from "../state/actions.js" */
 
 import { html, nothing } from "../vendor/lit-html/lit-html.js";
-import { LESSONS, MAIN_TOUR, placeIndex, stepsOf } from "../lessons/guides.js";
+import { LESSONS, TOUR_KEY, placeIndex, stepsOf } from "../lessons/guides.js";
 import { guided, placeOf } from "../state/learn.js";
 import { openVariants } from "./list.js";
 import { words } from "./words.js";
@@ -12,7 +12,7 @@ import { words } from "./words.js";
 /** @param {App} app @param {Acts} acts */
 export function learnPanel(app, acts) {
   const { page, guideId, answers } = app.learn;
-  const here = page === "tour" && guideId === MAIN_TOUR ? placeOf(app) : null;
+  const here = page === "tour" && guideId === TOUR_KEY ? placeOf(app) : null;
   const go = (/** @type {"tour" | "exhibit"} */ to, /** @type {string} */ id, /** @type {number} */ at) => () =>
     acts.update((now) => guided(now, to, id, at));
   const seen = (/** @type {string} */ prefix) => Object.keys(answers).some((key) => key.startsWith(prefix));
@@ -22,10 +22,10 @@ export function learnPanel(app, acts) {
         <h3 id="contents-tour">${words.tourTitle}</h3>
         <p class="small muted">${words.tourIntro}</p>
         <ol class="plain contents-list">
-          ${stepsOf("tour", MAIN_TOUR).map(({ id }, index) => {
+          ${stepsOf("tour", TOUR_KEY).map(({ id }, index) => {
             const current = here?.stepNumber === index + 1;
             return html`<li>
-              <button class="link ${current ? "current" : ""}" aria-current=${current ? "step" : "false"} @click=${go("tour", MAIN_TOUR, placeIndex(MAIN_TOUR, index + 1))}>
+              <button class="link ${current ? "current" : ""}" aria-current=${current ? "step" : "false"} @click=${go("tour", TOUR_KEY, placeIndex(index + 1))}>
                 ${words.goToStep(index + 1, words.tour[id].title)}
               </button>
             </li>`;

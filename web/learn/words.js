@@ -1,19 +1,18 @@
-// The texts around the tour and the lessons. Their captions are in lessons/tour_words.js
-// and lessons/lesson_words.js, and the texts of the broken variants are in variant_words.js.
+// The texts around the tour and the lessons. Their captions are in lessons/,
+// and the texts of the broken variants are in variant_words.js.
 
 import { words as base } from "../words.js";
 import { challenges } from "../lessons/challenge/words.js";
 import { lessons } from "../lessons/lesson_words.js";
 import { intro } from "../lessons/intro_words.js";
 import { multiLessons } from "../lessons/multi_words.js";
-import { tour } from "../lessons/tour_words.js";
 import { variantWords } from "./variant_words.js";
 
 const { joined } = base;
 
 export const words = {
   joined,
-  tour: { ...intro, ...tour },
+  tour: intro,
   lessons: { ...lessons, ...multiLessons },
   challenges,
   ...variantWords,

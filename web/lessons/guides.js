@@ -1,12 +1,10 @@
-// Guides: the two tours and the lessons. A guide is a sequence of places, one for each caption.
+// Guides: the tour and the lessons. A guide is a sequence of places, one for each caption.
 
 /** @import {Beat} from "../learn/scenes.js" */
-/** @import {Step} from "./tour.js" */
 
 import { SINGLE_LESSONS } from "./single_lessons.js";
 import { INTRO } from "./intro.js";
 import { MULTI_LESSONS } from "./multi_lessons.js";
-import { TOUR } from "./tour.js";
 
 /**
  * @typedef {object} Place
@@ -18,33 +16,29 @@ import { TOUR } from "./tour.js";
  * @property {number} beatCount of its step
  */
 
-/** The tours, by their keys in a link. `tour` is the original one, which only links open. */
-export const TOURS = new Map([
-  ["intro", INTRO],
-  ["tour", TOUR],
-]);
+/** @typedef {{id: string, beats: Beat[]}} Step */
 
 /** The lessons on both protocols, in teaching order. */
 export const LESSONS = [...SINGLE_LESSONS, ...MULTI_LESSONS];
 
-/** The tour that the navigation and the welcome screen start. */
-export const MAIN_TOUR = "intro";
+/** The tour's key in links. */
+export const TOUR_KEY = "intro";
 
 /** @type {Map<string, Place[]>} */
 const cache = new Map();
 
 /**
  * Return the steps of a guide; none if there is no such guide.
- * @param {string} page @param {string} name a tour's key or a lesson's ID
+ * @param {string} page @param {string} name the tour's key or a lesson's ID
  * @returns {Step[]}
  */
 export function stepsOf(page, name) {
-  return page === "tour" ? (TOURS.get(name) ?? []) : LESSONS.filter((one) => one.id === name);
+  return page === "tour" ? INTRO : LESSONS.filter((one) => one.id === name);
 }
 
 /**
  * Return the places of a guide, in order.
- * @param {string} page @param {string} name a tour's key or a lesson's ID
+ * @param {string} page @param {string} name the tour's key or a lesson's ID
  * @returns {Place[]}
  */
 export function placesOf(page, name) {
@@ -66,9 +60,17 @@ export function placesOf(page, name) {
   return places;
 }
 
-/** Return the index of a place in a tour, or -1. @param {string} tour @param {number} step @param {number} [beat] */
-export function placeIndex(tour, step, beat = 1) {
-  return placesOf("tour", tour).findIndex((one) => one.stepNumber === step && one.beatNumber === beat);
+/** Return the index of a place in the tour, or -1. @param {number} step @param {number} [beat] */
+export function placeIndex(step, beat = 1) {
+  return placesOf("tour", TOUR_KEY).findIndex((one) => one.stepNumber === step && one.beatNumber === beat);
+}
+
+/** The places that the released links `#tour=1` to `#tour=6` open. */
+const TOUR_LINKS = ["phases/0", "duelling/0", "late-proposer/1", "partition/0", "late-proposer/0", "break-a-rule/0"];
+
+/** Return the index of the place that `#tour=number` opens, or -1. @param {number} number */
+export function tourLinkIndex(number) {
+  return placesOf("tour", TOUR_KEY).findIndex(({ key }) => key === `${TOUR_KEY}/${TOUR_LINKS[number - 1]}`);
 }
 
 /** @param {string} id */
@@ -83,5 +85,5 @@ export function lessonAfter(page, guideId) {
 
 /** Return every place of every guide, for the tests. @returns {Place[]} */
 export function allPlaces() {
-  return [...[...TOURS.keys()].flatMap((name) => placesOf("tour", name)), ...LESSONS.flatMap(({ id }) => placesOf("exhibit", id))];
+  return [...placesOf("tour", TOUR_KEY), ...LESSONS.flatMap(({ id }) => placesOf("exhibit", id))];
 }

@@ -3,7 +3,7 @@
 
 /** @import {Beat, Scene} from "../learn/scenes.js" */
 /** @import {Moment, Pattern} from "../log/moments.js" */
-/** @import {Step} from "./tour.js" */
+/** @import {Step} from "./guides.js" */
 
 /** Paxos without phase 1. The first steps use it to try the simpler ideas. */
 const SIMPLIFIED = "broken--intro-without-phase-1";

@@ -1,7 +1,25 @@
 // The captions of the tour, by the step IDs of intro.js. A caption is a headline and
 // at most two sentences. Asterisks mark a term where it is introduced.
 
-/** @type {Record<string, import("./tour_words.js").StepWords>} */
+/**
+ * @typedef {object} Asked
+ * @property {string} ask
+ * @property {string[]} answers
+ * @property {string[]} why for each answer, why it is right or wrong
+ * @property {string} then the caption after the answer
+ */
+
+/**
+ * @typedef {object} StepWords
+ * @property {string} title
+ * @property {string} [insight]
+ * @property {string[]} beats a caption for each; its first sentence is the headline, and asterisks mark a term that it introduces
+ * @property {Asked} [question] for the step's beat that has a question
+ * @property {Record<number, Asked>} [questions] for a step with several questions: each one, by its beat's number from 1
+ * @property {string} [section] of "Paxos Made Simple"
+ */
+
+/** @type {Record<string, StepWords>} */
 export const intro = {
   problem: {
     title: "The problem",

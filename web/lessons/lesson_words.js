@@ -1,7 +1,7 @@
 // The texts of the lessons, by the ids in single_lessons.js. A caption is a headline
 // (its first sentence) and at most two more sentences.
 
-/** @import {StepWords} from "./tour_words.js" */
+/** @import {StepWords} from "./intro_words.js" */
 
 /** @type {Record<string, StepWords>} */
 export const lessons = {

@@ -3,7 +3,7 @@
 // checks each caption against the run.
 
 /** @import {Scene} from "../learn/scenes.js" */
-/** @import {Step} from "./tour.js" */
+/** @import {Step} from "./guides.js" */
 
 import { activities } from "./multi_words.js";
 

@@ -1,7 +1,7 @@
 // The texts of the lessons on Multi-Paxos, by the IDs in multi_lessons.js. A caption is a headline (its
 // first sentence) and at most two more sentences.
 
-/** @import {StepWords} from "./tour_words.js" */
+/** @import {StepWords} from "./intro_words.js" */
 
 const SECTION = "§3, Implementing a state machine";
 

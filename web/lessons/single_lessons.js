@@ -2,7 +2,7 @@
 // one principle at work, shows what fails without it, and ends with a sandbox
 // challenge. Their texts are in lesson_words.js.
 
-/** @import {Step} from "./tour.js" */
+/** @import {Step} from "./guides.js" */
 
 const FIVE = ["n1", "n2", "n3", "n4", "n5"];
 

@@ -398,7 +398,7 @@ export function makeSandbox(acts, catalogue, give) {
     hint: () => set({ help: get().sandbox.help === "hint" ? null : "hint" }),
     show: (challenge) => void showSolution(challenge).catch((error) => acts.trouble(sentenceOf(error))),
     restart: ({ recipe }) => void open(recipe),
-    back: ({ id, guide }) => guide && update((now) => guided(now, guide.page, id, guide.place)),
+    back: ({ guide }) => guide && update((now) => guided(now, guide.page, guide.id, guide.place)),
     close({ guide }) {
       if (guide === null) rememberFirstClosed();
       update((now) => learned(now, { challenge: "" }));

@@ -11,7 +11,7 @@ import { shownBranch } from "./sandbox.js";
 import { keep, kept } from "../utils/storage.js";
 import { MULTI_CHALLENGES } from "../lessons/challenge/multi.js";
 import { SINGLE_CHALLENGES } from "../lessons/challenge/single.js";
-import { TOURS, placesOf } from "../lessons/guides.js";
+import { TOUR_KEY, placesOf } from "../lessons/guides.js";
 
 /**
  * @typedef {object} Definition
@@ -24,7 +24,7 @@ import { TOURS, placesOf } from "../lessons/guides.js";
 
 /**
  * `guide` is the place in a tour or lesson that offers the challenge.
- * @typedef {Definition & {id: string, guide: {page: "tour" | "exhibit", place: number} | null}} Challenge
+ * @typedef {Definition & {id: string, guide: {page: "tour" | "exhibit", id: string, place: number} | null}} Challenge
  */
 
 export const CHALLENGES = { ...SINGLE_CHALLENGES, ...MULTI_CHALLENGES };
@@ -34,9 +34,11 @@ const FIRST_CLOSED_KEY = "first-challenge";
 /** @param {string} id @returns {Challenge | undefined} undefined if the ID is unknown */
 export function challengeOf(id) {
   if (!Object.hasOwn(CHALLENGES, id)) return undefined;
-  const page = TOURS.has(id) ? "tour" : "exhibit";
-  const place = placesOf(page, id).findIndex(({ beat }) => beat.open !== undefined);
-  return { ...CHALLENGES[id], id, guide: place < 0 ? null : { page, place } };
+  // Released links also name the tour's challenge "tour".
+  const guideId = id === "tour" ? TOUR_KEY : id;
+  const page = guideId === TOUR_KEY ? "tour" : "exhibit";
+  const place = placesOf(page, guideId).findIndex(({ beat }) => beat.open !== undefined);
+  return { ...CHALLENGES[id], id, guide: place < 0 ? null : { page, id: guideId, place } };
 }
 
 /** Whether a new run offers the first challenge. @param {Recipe} recipe */

@@ -1,10 +1,10 @@
-// The state of the tours, lessons and broken variants, and its transitions.
+// The state of the tour, lessons and broken variants, and its transitions.
 
 /** @import {App} from "./app.js" */
 /** @import {Scene} from "../learn/scenes.js" */
 /** @import {Variant} from "../learn/variants.js" */
 
-import { lessonAfter, lessonOf, placeIndex, placesOf } from "../lessons/guides.js";
+import { TOUR_KEY, lessonAfter, lessonOf, placeIndex, placesOf, tourLinkIndex } from "../lessons/guides.js";
 
 /** @typedef {"tour" | "exhibit" | "lessons" | "variants" | "variant"} Page */
 
@@ -21,11 +21,11 @@ import { lessonAfter, lessonOf, placeIndex, placesOf } from "../lessons/guides.j
 /**
  * @typedef {object} Learn
  * @property {Page | null} page the kind of page that is open
- * @property {string} guideId the guide that is or was last open: a lesson's ID or a tour's key
+ * @property {string} guideId the guide that is or was last open: a lesson's ID or the tour's key
  * @property {number} place the index of the open guide's caption
  * @property {Record<string, number>} answers the index of the reader's answer, by the place's key
  * @property {string} arrived the scene that was last brought to the screen
- * @property {string} challenge the guide whose challenge was taken to the sandbox: a tour's key or a lesson's ID; empty for none
+ * @property {string} challenge the guide whose challenge was taken to the sandbox: the tour's key or a lesson's ID; empty for none
  * @property {string | null} trouble
  * @property {Variant[] | null} variants null until they have been read
  * @property {{text: string, rule: string, insight: string}} filter of the list of variants
@@ -150,10 +150,10 @@ export function learnHash(app) {
  * @returns {App | null} null for any other kind of link
  */
 export function followed(app, fields) {
-  const tour = fields.has("intro") ? "intro" : fields.has("tour") ? "tour" : undefined;
-  if (tour !== undefined) {
-    const [step, beat] = (fields.get(tour) ?? "").split(".").map(Number);
-    return guided(app, "tour", tour, placeIndex(tour, step, beat || 1));
+  const tourLink = fields.get("intro") ?? fields.get("tour");
+  if (tourLink !== null) {
+    const [step, beat] = tourLink.split(".").map(Number);
+    return guided(app, "tour", TOUR_KEY, fields.has("intro") ? placeIndex(step, beat || 1) : tourLinkIndex(step));
   }
   const [guideId, beat] = (fields.get("exhibit") ?? "").split(".");
   if (lessonOf(guideId) !== undefined) return guided(app, "exhibit", guideId, Number(beat || 1) - 1);

@@ -1,5 +1,6 @@
 """Positions on the ring and in the space-time view, in a browser."""
 
+import json
 import re
 from itertools import combinations
 from typing import Any, Final
@@ -7,6 +8,7 @@ from typing import Any, Final
 import pytest
 from playwright.sync_api import Page, expect
 
+from orchestrator.web.assets.stories import story_files
 from tests.support.web import lessons
 from tests.support.web.lessons import expect_caption, step_words
 from tests.support.web.page import awaited, settled
@@ -58,15 +60,22 @@ def written(page: Page) -> list[dict[str, Any]]:
     return found
 
 
+def partition_link() -> str:
+    """Return a link to the partition in the story ``tour``, during which messages are held."""
+    events = map(json.loads, story_files("tour")["events.jsonl"].splitlines())
+    wanted = {"event": "fault_applied", "fault": "partition"}.items()
+    event = next(one for one in events if wanted <= one.items())
+    return f"#story=tour&at={event['node']}/{event['incarnation']}/{event['seq']}"
+
+
 def test_nodes_and_lanes_keep_their_order_in_a_partition(shared: Page) -> None:
-    page = reopened(shared, "#tour=1")
+    page = reopened(shared, "#intro=5")
     expect(page.locator(".ring .node")).to_have_count(5)
     before = page.evaluate(_SEATS)
     assert [name for name, _, _ in before] == ["n1", "n2", "n3", "n4", "n5"]
-    page.evaluate("location.hash = '#tour=4'")
-    expect(page.locator(".sentence")).to_contain_text("The network is partitioned")
-    assert page.evaluate(_SEATS) == before
+    page.evaluate("location.hash = '#intro=9'")
     expect(page.locator(".ring .wall")).to_have_count(1)
+    assert page.evaluate(_SEATS) == before
     texts = written(page)
     lanes = sorted((one["y"], one["text"]) for one in texts if one["text"] in {"n1", "n2", "n3"})
     assert [name for _, name in lanes] == ["n1", "n2", "n3"]
@@ -95,7 +104,8 @@ def test_a_partition_label_names_its_sides(shared: Page) -> None:
 
 
 @pytest.mark.parametrize(
-    "hash_", ["#tour=3", "#tour=4", "#tour=4.3", "#exhibit=numbers.3", "#exhibit=persistence.4"]
+    "hash_",
+    ["#intro=6.2", "#intro=10", "#intro=10.3", "#exhibit=numbers.3", "#exhibit=persistence.4"],
 )
 def test_message_labels_on_the_ring_do_not_overlap(shared: Page, hash_: str) -> None:
     page = reopened(shared, hash_)
@@ -114,7 +124,7 @@ def test_message_labels_on_the_ring_do_not_overlap(shared: Page, hash_: str) -> 
 
 
 def test_each_message_that_is_held_can_be_opened(shared: Page) -> None:
-    page = reopened(shared, "#tour=4")
+    page = reopened(shared, partition_link())
     show_all_messages(page)
     held = page.locator(".ring .flight.held")
     names = held.evaluate_all("all => all.map(one => one.getAttribute('aria-label'))")
@@ -147,7 +157,7 @@ def test_no_label_overlaps_a_step_title_or_is_clipped(shared: Page) -> None:
     assert [one["text"] for one in texts].count("violation") == 3
     assert "chosen: apple at 1.n1" in {one["text"] for one in texts}
     assert overlapping(texts, ["violation", "chosen"]) == []
-    page = reopened(shared, "#tour=3")
+    page = reopened(shared, "#intro=6.2")
     expect(page.locator(".guess")).to_have_count(3)
     page.keyboard.press("B")
     expect(page.locator(".sentence")).to_contain_text("must propose")
@@ -183,10 +193,10 @@ def test_a_value_has_one_colour_in_every_run(shared: Page) -> None:
     assert found[5]["value 0"] == first["value 0"]
 
 
-def test_a_value_has_the_same_colour_in_the_tour_and_in_a_lesson(shared: Page) -> None:
-    """In the tour, another value appears before apple."""
+def test_a_value_has_the_same_colour_in_a_story_and_in_a_lesson(shared: Page) -> None:
+    """In the story, another value appears before apple."""
     seen = []
-    for hash_ in ("#tour=2.4", "#exhibit=persistence.2"):
+    for hash_ in (partition_link(), "#exhibit=persistence.2"):
         page = reopened(shared, hash_)
         apple = page.locator(".choice .chosen .value", has_text="apple").locator(".swatch")
         seen.append(apple.get_attribute("class"))
@@ -223,14 +233,14 @@ def test_later_events_are_hidden_during_a_prediction(shared: Page) -> None:
 
 def test_a_scene_fits_the_final_width_of_the_view(shared: Page) -> None:
     """The caption takes a column of its own once it appears, which narrows the view."""
-    page = reopened(shared, "#tour=2.4")
-    expect_caption(page, step_words(page, "duel")["beats"][3])
+    page = reopened(shared, "#intro=10.4")
+    expect_caption(page, step_words(page, "duelling")["beats"][3])
     for width in (1360, 1700):
         page.set_viewport_size({"width": width, "height": 900})
         awaited(page, f"innerWidth === {width}")
         settled(page)
         settled(page)
-        (chosen,) = [one for one in written(page) if one["text"] == "chosen: apple at 2.n1"]
+        (chosen,) = [one for one in written(page) if one["text"] == "chosen: peach at 3.n5"]
         room = page.evaluate("document.getElementById('spacetime').clientWidth")
         # The last chosen value is at the end of the scene.
         assert room * 0.9 < chosen["right"] <= room

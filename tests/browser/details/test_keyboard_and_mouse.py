@@ -124,12 +124,12 @@ class TestFocus:
         )
 
     def test_the_tours_keys_work_while_the_scrubber_has_the_focus(self, shared: Page) -> None:
-        page = reopened(shared, "#tour=1")
+        page = reopened(shared, "#intro=5")
         expect(page.locator(".guide")).to_be_visible()
         before = page.evaluate("location.hash")
         page.get_by_role("slider", name="Event").focus()
         page.keyboard.press("n")
-        expect(page).to_have_url(re.compile(r"#tour=1\.2"))
+        expect(page).to_have_url(re.compile(r"#intro=5\.2"))
         page.keyboard.press("b")
         expect(page).to_have_url(re.compile(f"{re.escape(before)}$"))
 

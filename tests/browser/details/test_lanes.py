@@ -60,7 +60,7 @@ def lanes(page: Page) -> dict[str, float]:
         ("", 5),
         ("#story=basic", 5),
         ("#story=partition", 5),
-        ("#tour=3", 5),
+        ("#intro=6.2", 5),
         ("#exhibit=minority", 5),
         ("#variant=ignore-accepted", 3),
     ],

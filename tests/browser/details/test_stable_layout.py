@@ -146,9 +146,9 @@ def test_placeholders_are_not_clipped(
 
 
 def test_the_next_key_continues_from_the_end_of_a_guide(shared: Page) -> None:
-    page = opened(shared, "#tour=6.2", DESK)
+    page = opened(shared, "#intro=11.2", DESK)
     guide = page.locator(".guide")
-    expect(guide.locator("[aria-current=step]")).to_have_text("6")
+    expect(guide.locator("[aria-current=step]")).to_have_text("11")
     page.keyboard.press("n")
     expect(page).to_have_url(re.compile("#exhibit=two-phases"))
     page.evaluate("location.hash = '#exhibit=lock'")

@@ -131,6 +131,8 @@ def test_released_link_of_the_tour_keeps_its_card_and_leads_to_the_challenge(pag
     expect(page.locator(SOLVED)).to_have_count(0)
     click(card_button(page, "restart"))
     expect(card_button(page, "hint")).to_be_visible()
+    card_button(page, "back").click()
+    expect(page).to_have_url(f"{page.url.partition('#')[0]}#intro=11.2")
 
 
 def test_sandbox_offers_no_way_back_to_a_run_that_only_a_lesson_opened(page):

@@ -1,4 +1,4 @@
-"""The tours, the lessons and the algorithm panel in the browser window of a small laptop."""
+"""The tour, the lessons and the algorithm panel in the browser window of a small laptop."""
 
 import pytest
 from playwright.sync_api import Page, expect

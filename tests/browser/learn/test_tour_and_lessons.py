@@ -1,4 +1,4 @@
-"""The tours and the lessons in a browser: navigation, questions, links and accessibility."""
+"""The tour and the lessons in a browser: navigation, questions, links and accessibility."""
 
 import re
 from collections.abc import Callable, Iterator
@@ -40,7 +40,7 @@ __all__ = ["VISIT"]
 
 @pytest.fixture(scope="module")
 def room(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Any]:
-    """The texts of the tours and lessons, and the event at which each caption is shown."""
+    """The texts of the tour and lessons, and the event at which each caption is shown."""
     return told(write_stories(tmp_path_factory.mktemp("stories")))
 
 
@@ -51,14 +51,14 @@ PHONE = {"width": 390, "height": 844}
 def wide(browser: Browser, address: str) -> Iterator[Page]:
     """A shared page. It remembers answers, so only one test may answer each question."""
     with visiting(browser, address) as open_page:
-        yield open_page("#tour=1", **VISIT)
+        yield open_page("#intro=5", **VISIT)
 
 
 @pytest.fixture(scope="module")
 def phone(browser: Browser, address: str) -> Iterator[Page]:
     """A shared page of a phone's size. Tests must not answer its questions."""
     with visiting(browser, address) as open_page:
-        yield open_page("#tour=1", details=False, **{**VISIT, "viewport": PHONE})
+        yield open_page("#intro=5", details=False, **{**VISIT, "viewport": PHONE})
 
 
 def at_step(page: Page, number: int) -> None:
@@ -79,22 +79,14 @@ def walk(page: Page, places: list[dict[str, Any]]) -> None:
             at_event(page, place["then"]["at"])
 
 
-def test_the_tour_goes_from_moment_to_moment_by_keyboard(
-    visit: Callable[..., Page], room: dict[str, Any]
-) -> None:
-    page = visit("#tour=1")
-    walk(page, places_of(room, "tour"))
-    expect(page).to_have_url(re.compile(r"#tour=6\.2$"))
-    at_step(page, 6)
-    expect(stage(page).locator(".broken")).to_contain_text("R4")
-    expect(stage(page).locator(".broken")).to_contain_text("agreement")
-    page.keyboard.press("b")
-    expect(page).to_have_url(page.url.split("#")[0] + "#tour=6")
-    page.keyboard.press("Escape")
-    expect(stage(page)).to_have_count(0)
+def test_released_tour_links_open_the_matching_step(wide: Page) -> None:
+    steps = {"1": "5", "2.4": "10", "3": "6.2", "4": "9", "5": "6", "6.2": "11", "99": "1"}
+    for released, step in steps.items():
+        page = go(wide, f"#tour={released}")
+        expect(page).to_have_url(f"{page.url.partition('#')[0]}#intro={step}")
 
 
-def test_the_main_tour_has_its_own_links_and_ends_at_the_sandbox(
+def test_the_tour_has_its_own_links_and_ends_at_the_sandbox(
     visit: Callable[..., Page], room: dict[str, Any]
 ) -> None:
     """Only the last step lists violations, although the simplified protocol has some too."""
@@ -113,6 +105,7 @@ def test_the_main_tour_has_its_own_links_and_ends_at_the_sandbox(
     )
     expect(page.locator(".verdict-sign")).to_be_visible()
     expect(stage(page).locator(".broken")).to_contain_text("R4")
+    expect(stage(page).locator(".broken")).to_contain_text("agreement")
     expect(stage(page).locator("[data-learn=sandbox]")).to_be_visible()
 
 
@@ -139,8 +132,8 @@ def test_a_lesson_goes_from_question_to_challenge(
 def test_only_the_first_prediction_counts_and_every_answer_is_explained(
     wide: Page, room: dict[str, Any]
 ) -> None:
-    page = go(wide, "#tour=3")
-    (place,) = places_of(room, "tour/must-push")
+    page = go(wide, "#intro=6.2")
+    place = places_of(room, "intro/late-proposer")[1]
     at_event(page, place["scene"]["at"])
     expect(stage(page).locator(".next")).to_have_count(0)
     expect(stage(page).locator(".reveal")).to_have_count(0)
@@ -150,14 +143,14 @@ def test_only_the_first_prediction_counts_and_every_answer_is_explained(
     expect(stage(page).locator(".guess")).to_have_count(3)
     expect(stage(page).locator(".guess.wrong")).to_have_count(2)
     expect(stage(page).locator(".guess[aria-pressed=true]")).to_contain_text("pear")
-    (words,) = [one for one in room["tour"] if one["id"] == "must-push"]
+    (words,) = [one for one in room["intro"] if one["id"] == "late-proposer"]
     expect(stage(page).locator(".reason").filter(visible=True)).to_have_text(words["asked"]["why"])
     at_event(page, place["then"]["at"])
     expect(page.locator(".sentence")).to_contain_text("must propose 'apple'")
     stage(page).locator(".guess.right").click(force=True)
     settled(page)
     expect(stage(page).locator(".reveal .bad")).to_be_visible()
-    expect(stage(page).locator(".next")).to_contain_text(step_words(page, "wall")["title"])
+    expect(stage(page).locator(".next")).to_be_visible()
     # What was predicted is kept when one comes back to it.
     page.keyboard.press("n")
     page.keyboard.press("b")
@@ -165,11 +158,11 @@ def test_only_the_first_prediction_counts_and_every_answer_is_explained(
 
 
 def test_skipping_a_question_shows_the_answer_without_a_verdict(wide: Page) -> None:
-    page = go(wide, "#tour=5")
+    page = go(wide, "#intro=7.2")
     stage(page).get_by_role("button", name="Show me the answer").click()
     expect(stage(page).locator(".guess.right")).to_be_visible()
     expect(stage(page).locator(".reveal :is(.good, .bad)")).to_have_count(0)
-    expect(stage(page).locator(".next")).to_be_visible()
+    expect(stage(page).locator(".next")).to_contain_text(step_words(page, "disk")["title"])
 
 
 ON_TOP = """answers => answers.map(answer => {
@@ -181,7 +174,7 @@ ON_TOP = """answers => answers.map(answer => {
 
 @pytest.mark.parametrize(
     "hash_",
-    ["#tour=3", "#tour=5", *(f"#exhibit={one}" for one in EXHIBITS)][:: 1 if THOROUGH else 3],
+    ["#intro=6.2", "#intro=7.2", *(f"#exhibit={one}" for one in EXHIBITS)][:: 1 if THOROUGH else 3],
 )
 def test_on_a_phone_nothing_covers_the_answers(phone: Page, hash_: str) -> None:
     page = go(phone, hash_)
@@ -201,7 +194,7 @@ UNCOVERED = """ring => {
 }"""
 
 
-@pytest.mark.parametrize("hash_", ["#tour=1", "#tour=4", "#exhibit=minority"])
+@pytest.mark.parametrize("hash_", ["#intro=5", "#intro=9.2", "#exhibit=minority"])
 def test_on_a_phone_the_caption_does_not_cover_the_ring(phone: Page, hash_: str) -> None:
     page = go(phone, hash_)
     expect(page.locator("#ring .node").first).to_be_visible()
@@ -218,7 +211,7 @@ STICKY = """async guide => {
 }"""
 
 
-@pytest.mark.parametrize("hash_", ["#tour=2", "#tour=4.5", "#exhibit=persistence.3"])
+@pytest.mark.parametrize("hash_", ["#intro=10", "#intro=9.2", "#exhibit=persistence.3"])
 def test_the_caption_stays_visible_during_scrolling(wide: Page, hash_: str) -> None:
     page = go(wide, hash_)
     expect(page.locator("#now-title")).to_be_visible()
@@ -228,20 +221,18 @@ def test_the_caption_stays_visible_during_scrolling(wide: Page, hash_: str) -> N
 
 
 def test_the_quorum_meters_match_the_tours_captions(wide: Page, room: dict[str, Any]) -> None:
-    page = go(wide, "#tour=2.4")
-    at_event(page, places_of(room, "tour/duel")[3]["scene"]["at"])
-    expect_caption(page, step_words(page, "duel")["beats"][3])
+    page = go(wide, "#intro=5.4")
+    at_event(page, places_of(room, "intro/phases")[3]["scene"]["at"])
+    expect_caption(page, step_words(page, "phases")["beats"][3])
     meter = page.locator(".meters li").first
     expect(meter).to_contain_text("apple")
-    # The value is chosen, but its proposer has received no Accepted yet.
-    expect(meter.locator(".dots.accepted .count")).to_have_text(["3", "0"])
+    # The value is chosen, but its proposer has received only one Accepted so far.
+    expect(meter.locator(".dots.accepted .count")).to_have_text(["3", "1"])
     expect(meter.locator(".dots.accepted .count.full")).to_have_text("3")
     expect(page.locator(".meters h3")).to_contain_text("Quorum: 3 of 5")
-    page.evaluate("location.hash = '#tour=4.3'")
-    expect_caption(page, step_words(page, "wall")["beats"][2])
-    expect(page.locator(".meters li").first.locator(".dots.accepted .count")).to_have_text(
-        ["2", "2"]
-    )
+    page.evaluate("location.hash = '#intro=6.3'")
+    expect_caption(page, step_words(page, "late-proposer")["beats"][2])
+    expect(meter.locator(".dots.accepted .count")).to_have_text(["3", "3"])
 
 
 def test_an_accepted_that_is_not_on_disk_is_marked(wide: Page) -> None:
@@ -256,12 +247,12 @@ def test_an_accepted_that_is_not_on_disk_is_marked(wide: Page) -> None:
     expect(kept).to_contain_text([row["where"] for row in rows])
     expect(kept.nth(1).locator("td")).to_have_text(["✓ kept", "✗ lost", "✗ not yet"])
     # Nothing is marked if every acceptor syncs before it replies.
-    page.evaluate("location.hash = '#tour=1.3'")
-    expect(page.locator(".choice li.chosen")).to_contain_text("lemon")
+    page.evaluate("location.hash = '#intro=5.4'")
+    expect(page.locator(".choice li.chosen")).to_contain_text("apple")
     expect(page.locator(".by-word, .acceptors .ahead")).to_have_count(0)
 
 
-def test_later_events_stay_hidden_in_the_tour(wide: Page) -> None:
+def test_later_events_stay_hidden_in_the_tour(wide: Page, room: dict[str, Any]) -> None:
     ink = """() => {
         const canvas = document.getElementById("spacetime");
         const { width, height } = canvas;
@@ -272,8 +263,8 @@ def test_later_events_stay_hidden_in_the_tour(wide: Page) -> None:
         for (let at = 0; at < data.length; at += 4) seen.add(data.slice(at, at + 3).join());
         return seen.size;
     }"""
-    page = go(wide, "#tour=1")
-    at_event(page, 13)
+    page = go(wide, "#intro=5")
+    at_event(page, places_of(room, "intro/phases")[0]["scene"]["at"])
     settled(page)
     hidden = page.evaluate(ink)
     # The event list and the "leads to" text hide later events too.
@@ -290,19 +281,19 @@ def test_later_events_stay_hidden_in_the_tour(wide: Page) -> None:
 def test_links_open_the_tour_a_lesson_and_the_variants(
     visit: Callable[..., Page], room: dict[str, Any]
 ) -> None:
-    page = visit("#tour=4.2")
-    at_event(page, places_of(room, "tour/wall")[1]["scene"]["at"])
+    page = visit("#intro=5.2")
+    at_event(page, places_of(room, "intro/phases")[1]["scene"]["at"])
     page.keyboard.press("n")
-    expect(page).to_have_url(page.url.split("#")[0] + "#tour=4.3")
+    expect(page).to_have_url(page.url.split("#")[0] + "#intro=5.3")
     page.reload()
-    expect_caption(page, step_words(page, "wall")["beats"][2])
-    at_event(page, places_of(room, "tour/wall")[2]["scene"]["at"])
+    expect_caption(page, step_words(page, "phases")["beats"][2])
+    at_event(page, places_of(room, "intro/phases")[2]["scene"]["at"])
     page.evaluate("location.hash = '#exhibit=numbers'")
     expect_lesson(page, "numbers")
     at_event(page, places_of(room, "exhibit/numbers")[0]["scene"]["at"])
     page.evaluate("location.hash = '#variants'")
     expect(stage(page)).to_contain_text(f"{len(VARIANTS) + len(MULTI_VARIANTS)} variants")
-    page.evaluate("location.hash = '#tour=99'")
+    page.evaluate("location.hash = '#intro=99'")
     at_step(page, 1)
     page.evaluate("location.hash = '#variant=no-such'")
     expect(stage(page)).to_contain_text("There is no variant named “no-such”")
@@ -324,9 +315,9 @@ RECORD = """() => {
 def test_the_cursor_jumps_only_with_reduced_motion(
     wide: Page, room: dict[str, Any], motion: Literal["reduce", "no-preference"], jumps: bool
 ) -> None:
-    first, second = places_of(room, "tour/alone")[:2]
+    first, second = places_of(room, "intro/phases")[:2]
     wide.emulate_media(reduced_motion=motion)
-    page = go(wide, "#tour=1")
+    page = go(wide, "#intro=5")
     at_event(page, first["scene"]["at"])
     page.evaluate(RECORD)
     page.keyboard.press("n")
@@ -342,8 +333,8 @@ def test_the_cursor_jumps_only_with_reduced_motion(
 
 def test_each_caption_is_announced(wide: Page) -> None:
     """A screen reader announces changes only in a live region that stays in the document."""
-    page = go(wide, "#tour=1")
-    first, second, *_ = step_words(page, "alone")["beats"]
+    page = go(wide, "#intro=5")
+    first, second, *_ = step_words(page, "phases")["beats"]
     expect_caption(page, first)
     for part in ("#guide-title", ".caption"):
         expect(stage(page).locator(part)).to_have_attribute("aria-live", "polite")
@@ -354,10 +345,10 @@ def test_each_caption_is_announced(wide: Page) -> None:
 
 
 def test_a_missing_story_shows_an_error_and_is_not_requested_again(
-    visit: Callable[..., Page],
+    visit: Callable[..., Page], room: dict[str, Any]
 ) -> None:
-    page = visit("#tour=1")
-    at_event(page, 13)
+    page = visit("#intro=5")
+    at_event(page, places_of(room, "intro/phases")[0]["scene"]["at"])
     asked: list[str] = []
 
     def refuse(route: Any) -> None:
@@ -406,8 +397,8 @@ STICKS_OUT = """stage => {
 @pytest.mark.parametrize(
     ("hash_", "judged"),
     [
-        ("#tour=3", 390),
-        ("#tour=6.2", 1360),
+        ("#intro=6.2", 390),
+        ("#intro=11.2", 1360),
         ("#exhibit=persistence", 390),
         ("#variants", 1360),
         ("#variant=number-reused", 390),
@@ -416,7 +407,7 @@ STICKS_OUT = """stage => {
 def test_views_are_accessible(wide: Page, hash_: str, judged: int) -> None:
     page = go(wide, hash_)
     expect(page.locator("#now-title, .variant-list").first).to_be_visible()
-    if hash_ == "#tour=3":
+    if hash_ == "#intro=6.2":
         # Another answer may have been given before; only the first counts.
         stage(page).locator(".guess").first.click(force=True)
         expect(stage(page).locator(".reveal").first).to_be_visible()

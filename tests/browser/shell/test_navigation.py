@@ -60,7 +60,7 @@ class TestLists:
         expect(page).to_have_url(re.compile("#variant=number-reused$"))
         expect(page.locator("#now-title")).to_contain_text("Violation")
 
-    @pytest.mark.parametrize("hash_", ["#tour=2", "#exhibit=binding", "#variants"])
+    @pytest.mark.parametrize("hash_", ["#intro=10", "#exhibit=binding", "#variants"])
     def test_choosing_another_run_closes_the_guide(self, shared: Page, hash_: str) -> None:
         """The caption would describe a run that is no longer shown."""
         # Only a scene that has come can be left: its run closes what is open.
@@ -72,7 +72,7 @@ class TestLists:
         expect(page).to_have_url(re.compile("#story=partition"))
 
     def test_dropping_a_file_or_switching_mode_closes_the_guide(self, shared: Page) -> None:
-        page = followed(shared, "#tour=2")
+        page = followed(shared, "#intro=10")
         expect(stage(page)).to_be_visible()
         drop(page, {"mine.jsonl": text_of(scripted("R4-ignores-reported-values"))})
         expect(page.locator(".run-title")).to_have_text("mine.jsonl")
@@ -81,7 +81,7 @@ class TestLists:
             lambda: page.evaluate("location.hash = '#story=basic'"),
             lambda: choose(page, "Live cluster"),
         ):
-            page.evaluate("location.hash = '#tour=3'")
+            page.evaluate("location.hash = '#intro=6.2'")
             expect(stage(page)).to_be_visible()
             expect(page.locator(".guess").first).to_be_visible()
             leaves()

@@ -52,7 +52,7 @@ def test_a_dropped_docker_log_names_its_world_only_with_run_json(
     [
         ("variants", f"run={RUN}", "Three nodes here"),
         ("variants", "story=basic", "One proposer"),
-        ("tour=2", "story=basic", "One proposer"),
+        ("intro=10", "story=basic", "One proposer"),
     ],
 )
 def test_a_link_to_a_run_closes_the_current_section(

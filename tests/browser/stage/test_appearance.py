@@ -30,7 +30,7 @@ _WRITTEN = """{
 
 
 class TestInABrowser:
-    @pytest.mark.parametrize("hash_", ["#story=partition&at=n1/1/42", "#tour=3"])
+    @pytest.mark.parametrize("hash_", ["#story=partition&at=n1/1/42", "#intro=6.2"])
     def test_only_values_and_lost_messages_have_a_colour(self, shared: Page, hash_: str) -> None:
         page = reopened(shared, hash_)
         expect(page.locator(".acceptors")).to_be_visible()

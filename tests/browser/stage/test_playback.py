@@ -131,7 +131,7 @@ def test_full_screen_hides_the_navigation_until_the_pointer_reaches_it(visit: Vi
 
 
 def test_escape_closes_a_menu_before_it_leaves_the_tour(visit: Visit) -> None:
-    page = visit("#tour=2", **CALM)
+    page = visit("#intro=10", **CALM)
     next(guided(page))
     node(page, "n3").click()
     expect(page.locator("#at")).to_be_focused()
@@ -174,7 +174,7 @@ def test_the_highlighted_row_is_the_node_of_the_current_event(visit: Visit) -> N
 
 
 def test_the_wheel_scrolls_a_low_window_over_the_ring(visit: Visit) -> None:
-    page = visit("#tour=3", viewport={"width": 640, "height": 360}, **CALM)
+    page = visit("#intro=6.2", viewport={"width": 640, "height": 360}, **CALM)
     node(page, "n1").hover()
     page.mouse.wheel(0, 2000)
     expect(page.locator(".strip")).to_be_in_viewport()

@@ -134,7 +134,7 @@ def test_a_phone_shows_what_the_tour_counts(visit: Visit) -> None:
 
 
 ZOOMS = [0.5, 1, 2] if THOROUGH else [2]
-GUIDES = [(link, zoom) for link in ("intro=1", "tour=1") for zoom in ZOOMS]
+GUIDES = [("intro=1", zoom) for zoom in ZOOMS]
 if THOROUGH:
     GUIDES += [(f"exhibit={name}", 3) for name in EXHIBITS]
 

@@ -6,7 +6,6 @@ import { CHALLENGES } from "../../../web/state/challenges.js";
 import { allPlaces } from "../../../web/lessons/guides.js";
 import { INTRO } from "../../../web/lessons/intro.js";
 import { find, numberOf } from "../../../web/log/moments.js";
-import { TOUR } from "../../../web/lessons/tour.js";
 import { words } from "../../../web/learn/words.js";
 import { narrate } from "../../../web/log/narration.js";
 import { buildTimeline } from "../../../web/log/timeline.js";
@@ -74,7 +73,6 @@ process.stdout.write(
       };
     })),
     intro: INTRO.map((step) => describeLesson(step, words.tour)),
-    tour: TOUR.map((step) => describeLesson(step, words.tour)),
     exhibits: SINGLE_LESSONS.map((step) => describeLesson(step, words.lessons)),
   }),
 );

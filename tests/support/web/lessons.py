@@ -115,7 +115,7 @@ def go(page: Page, hash_: str) -> Page:
 
 
 def step_words(page: Page, step: str) -> dict[str, Any]:
-    """Return the title, captions and question of a step of either tour, by the step's ID."""
+    """Return the title, captions and question of a step of the tour, by the step's ID."""
     found: dict[str, Any] = text_from(page, "learn/words.js", f"words.tour.{step}")
     return found
 

@@ -34,7 +34,7 @@ const restart = (node) => [{ kill: node }, { start: node }];
 /** Release one Accept to each of the five acceptors. @param {string} fault @param {string} sender */
 const releaseAccepts = (fault, sender) => releaseStep(fault, "accept", sender, 5);
 
-/** Both tours end with this challenge. @param {string} scenario the tour's run */
+/** The tour's challenge, which has two IDs in released links. @param {string} scenario the run in such a link */
 const afterTour = (scenario) => ({
   recipe: recipe({
     settings: NO_TIMEOUTS,

@@ -15,8 +15,6 @@ from paxos.sandbox import run
 from tests.support.web.challenges import LINKED_RECIPES
 from tests.support.web.lessons import EXHIBITS, places_of, told, write_stories
 
-TOURS = ("intro", "tour")
-
 
 @pytest.fixture(scope="module")
 def stories(tmp_path_factory: pytest.TempPathFactory) -> Path:
@@ -47,20 +45,15 @@ def test_every_moment_of_the_tour_and_the_lessons_is_found(room: dict[str, Any])
 
 
 def test_missing_moment_is_detected(stories: Path, tmp_path: Path) -> None:
-    """The test above can fail: here another node sends the Promise that completes n5's quorum."""
+    """The test above can fail: here the Accepts of ballot 3.n5 have another ballot."""
     shutil.copytree(stories, tmp_path / "stories")
-    log = tmp_path / "stories" / "tour" / "events.jsonl"
+    log = tmp_path / "stories" / "intro" / "events.jsonl"
     lines = [json.loads(row) for row in log.read_text("utf-8").splitlines()]
     for line in lines:
-        if line["event"] == "promise_received" and line["ballot"] == "3.n5":
-            line["source"] = "n2"
+        if line["event"] == "accept_sent" and line["ballot"] == "3.n5":
+            line["ballot"] = "4.n5"
     log.write_text("".join(f"{json.dumps(line)}\n" for line in lines), "utf-8")
-    assert missing(told(tmp_path / "stories")) == ["tour/must-push/0"]
-
-
-def test_the_tour_has_six_steps_and_asks_at_the_third_and_the_fifth(room: dict[str, Any]) -> None:
-    assert len(room["tour"]) == 6
-    assert [step["questions"] for step in room["tour"]] == [0, 0, 1, 0, 1, 0]
+    assert missing(told(tmp_path / "stories")) == ["intro/duelling/2"]
 
 
 def test_there_is_a_lesson_for_each_insight(room: dict[str, Any]) -> None:
@@ -71,11 +64,11 @@ def test_there_is_a_lesson_for_each_insight(room: dict[str, Any]) -> None:
         assert one["section"].startswith("§"), one["id"]
         assert one["challenge"], one["id"]
     ends = [place for place in room["places"] if place["open"] is not None]
-    assert len(ends) == len(EXHIBITS) + len(TOURS)
+    assert len(ends) == len(EXHIBITS) + 1
 
 
 def test_every_step_has_its_texts(room: dict[str, Any]) -> None:
-    for step in room["intro"] + room["tour"] + room["exhibits"]:
+    for step in room["intro"] + room["exhibits"]:
         assert step["title"], step["id"]
         assert step["captions"] == step["beats"], step["id"]
     for place in room["places"]:
@@ -98,7 +91,7 @@ def test_every_recipe_runs_without_a_refusal(room: dict[str, Any]) -> None:
             assert place["linked"] == place["open"]["recipe"], place["key"]
 
 
-@pytest.mark.parametrize("tour", TOURS)
+@pytest.mark.parametrize("tour", ["intro", "tour"])
 def test_the_tours_run_breaks_when_one_line_is_changed(tour: str) -> None:
     """The sandbox shows what the last step shows: R4 and agreement are violated."""
     recipe = LINKED_RECIPES[tour]

@@ -1,4 +1,4 @@
-"""The captions of both tours introduce each term before using it, and agree with the log."""
+"""The captions of the tour introduce each term before using it, and agree with the log."""
 
 import json
 import re
@@ -15,7 +15,6 @@ TERMS = {
     *("Prepare", "Promise", "Accept", "Accepted", "Nack", "acceptor", "proposer", "learner"),
     *("consensus", "ballot", "majority", "quorum", "partition", "instance"),
 }
-TOURS = ("intro", "tour")
 FIRST, LAST, ALL = "n1 n2 n3", "n3 n4 n5", "n1 n2 n3 n4 n5"
 
 
@@ -31,35 +30,33 @@ def guides(stories: Path) -> dict[str, Any]:
     return told(stories)
 
 
-def screens(guides: dict[str, Any], tour: str) -> Iterator[tuple[str, str, dict[str, Any]]]:
+def screens(guides: dict[str, Any]) -> Iterator[tuple[str, str, dict[str, Any]]]:
     """Yield the key, caption and scene of each screen. The key of an answer ends in ``!``."""
-    steps = {step["id"]: step for step in guides[tour]}
-    for place in places_of(guides, tour):
+    steps = {step["id"]: step for step in guides["intro"]}
+    for place in places_of(guides, "intro"):
         _, step, beat = place["key"].split("/")
         yield f"{step}/{beat}", steps[step]["texts"][int(beat)], place["scene"]
         if place["then"] is not None:
             yield f"{step}/{beat}!", steps[step]["asked"]["then"], place["then"]
 
 
-def reading_order(guides: dict[str, Any], tour: str) -> str:
-    """Return all of a tour's text in the order in which a reader meets it."""
-    steps = {step["id"]: step for step in guides[tour]}
+def reading_order(guides: dict[str, Any]) -> str:
+    """Return all of the tour's text in the order in which a reader meets it."""
+    steps = {step["id"]: step for step in guides["intro"]}
     texts = []
-    for key, caption, _ in screens(guides, tour):
+    for key, caption, _ in screens(guides):
         step = steps[key.split("/")[0]]
         if key.endswith("!"):
             texts += [step["asked"]["ask"], *step["asked"]["answers"], *step["asked"]["why"]]
-        # The original tour's first title names the proposer, which its first caption introduces.
-        elif key != "alone/0":
+        else:
             texts.append(step["title"])
         texts.append(caption)
     return "\n".join(texts)
 
 
-@pytest.mark.parametrize("tour", TOURS)
-def test_each_term_is_introduced_once_before_it_is_used(guides: dict[str, Any], tour: str) -> None:
+def test_each_term_is_introduced_once_before_it_is_used(guides: dict[str, Any]) -> None:
     """Asterisks mark an introduction."""
-    text = reading_order(guides, tour)
+    text = reading_order(guides)
     introduced = re.findall(r"\*([\w-]+)\*", text)
     assert len(introduced) == len(set(introduced))
     assert set(introduced) >= TERMS
@@ -71,12 +68,9 @@ def test_each_term_is_introduced_once_before_it_is_used(guides: dict[str, Any], 
     assert "the paper's proposal number" in text
 
 
-@pytest.mark.parametrize("tour", TOURS)
-def test_a_caption_is_a_headline_and_at_most_two_sentences(
-    guides: dict[str, Any], tour: str
-) -> None:
+def test_a_caption_is_a_headline_and_at_most_two_sentences(guides: dict[str, Any]) -> None:
     """Longer captions push the algorithm panel off the screen."""
-    for key, caption, _ in screens(guides, tour):
+    for key, caption, _ in screens(guides):
         headline, *rest = re.split(r"(?<=[.?])\s+", caption)
         assert len(headline) <= 70, key
         assert 1 <= len(rest) <= 2, key
@@ -185,50 +179,26 @@ FACTS: dict[str, dict[str, Any]] = {
     },
     "break-a-rule/0": {"reports": N3_REPORTS, "sent": RIVAL_ACCEPT},
     "break-a-rule/1": {"chosen": APPLE | {"1.n5 pear": LAST}},
-    # The original tour.
-    "alone/0": {"asked": {"n2": "lemon"}},
-    "alone/1": {"sent": {"n2": "Prepare(1.n2)"}},
-    "alone/2": {"sent": {"n2": "Accept(1.n2, lemon)"}, "learned": ""},
-    "alone/3": {"learned": ALL},
-    "duel/0": {"sent": {"n1": "Accept(1.n1, apple)"}},
-    "duel/1": {"sent": RIVAL_ACCEPT, "accepted": {}},
-    "duel/2": {"rejected": "n1", "promised": each(ALL, "1.n5")},
-    "duel/3": {"chosen": {"2.n1 apple": FIRST}, "learned": ""},
-    "must-push/0": {"reports": N3_REPORTS | {"n3": "2.n1 apple"}},
-    "must-push/0!": {"sent": {"n1": "Accept(2.n1, apple)", "n5": "Accept(3.n5, apple)"}},
-    "wall/0": {"partitioned": True},
-    "wall/1": {"down": "n3", "accepted": each(FIRST, "2.n1 apple")},
-    "wall/2": {"accepted": each(FIRST, "2.n1 apple") | each("n4 n5", "3.n5 apple")},
-    "wall/3": {"down": "", "promised": each("n1 n2", "2.n1") | each(LAST, "3.n5")},
-    "wall/4": {"learned": "n5", "partitioned": True},
-    "late/0": {"learned": "n1 n2 n3 n5", "partitioned": False},
-    "late/0!": {"answers": each("n1 n4 n5", "apple")},
-    "break/0": {"sent": {"n1": "Accept(2.n1, apple)", "n5": "Accept(3.n5, pear)"}},
-    "break/1": {"chosen": {"2.n1 apple": FIRST, "3.n5 pear": LAST}},
 }
 """What each caption states, as facts about the log at the moment shown."""
 
 
-@pytest.mark.parametrize("tour", TOURS)
-def test_every_caption_is_true_of_its_moment(
-    guides: dict[str, Any], stories: Path, tour: str
-) -> None:
+def test_every_caption_is_true_of_its_moment(guides: dict[str, Any], stories: Path) -> None:
     """The facts hold, and each message or instance that a caption names is the one shown."""
     found = {}
-    for key, caption, scene in screens(guides, tour):
+    for key, caption, scene in screens(guides):
         state = state_at(stories, scene)
         found[key] = {name: state[name] for name in FACTS[key]}
         messages = re.findall(r"(?:Prepare|Accept)\(.*?\)", caption)
         assert set(messages) <= set(state["sent"].values()), key
         assert set(re.findall(r"instance (\d)", caption)) <= {str(scene["instance"])}, key
-    assert found == {key: FACTS[key] for key in found}
+    assert found == FACTS
 
 
-@pytest.mark.parametrize("tour", TOURS)
 def test_the_last_screen_outlines_the_majorities_that_chose(
-    guides: dict[str, Any], stories: Path, tour: str
+    guides: dict[str, Any], stories: Path
 ) -> None:
     """Together with the caption, they show that the acceptors did nothing wrong."""
-    scene = places_of(guides, tour)[-1]["scene"]
+    scene = places_of(guides, "intro")[-1]["scene"]
     chose = state_at(stories, scene)["chosen"].values()
     assert scene["majorities"] == [nodes.split() for nodes in chose]
