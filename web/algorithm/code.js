@@ -11,7 +11,8 @@ import { algorithmWords as words } from "./words.js";
 /** @typedef {{show: (rule: Rule | null) => void, retry: () => void}} CodeActs */
 
 /** Captures a docstring or comment, a string, or a keyword. */
-const TOKEN = /("{3}[\s\S]*?"{3}|#.*)|("(?:\\.|[^"\\\n])*")|\b(and|as|def|elif|else|except|for|if|in|is|not|or|raise|return|try|while|with)\b/;
+const TOKEN =
+  /("{3}[\s\S]*?"{3}|#.*)|("(?:\\.|[^"\\\n])*")|\b(and|as|def|elif|else|except|for|if|in|is|not|or|raise|return|try|while|with)\b/;
 const DIFF_MARKS = { same: " ", add: "+", del: "−" };
 
 /** @param {Algorithm} state @param {Rule} rule @param {Bug | null} bug @param {unknown} heading @param {CodeActs} act */
@@ -30,11 +31,13 @@ export function codeView({ sources, error }, rule, bug, heading, act) {
     </div>
     <div class="algorithm-sources" role="region" aria-label=${ruleLabel(singleRules[rule])} tabindex="0">
       ${bug?.rules.includes(rule) ? difference(bug) : nothing}
-      ${sources !== null
-        ? sources.rules[rule].map(handler)
-        : error === null
-          ? html`<p role="status">${words.loading}</p>`
-          : html`<p role="alert">${words.notLoaded(error)} <button @click=${act.retry}>${words.retry}</button></p>`}
+      ${
+        sources !== null
+          ? sources.rules[rule].map(handler)
+          : error === null
+            ? html`<p role="status">${words.loading}</p>`
+            : html`<p role="alert">${words.notLoaded(error)} <button @click=${act.retry}>${words.retry}</button></p>`
+      }
     </div>
   `;
 }

@@ -38,7 +38,9 @@ const MATCHERS = {
     if (record !== "acceptor") return null;
     // A broken acceptor may accept a ballot below its promise, so the ballots alone do not tell.
     if (timeline.core.tables.lines.columns.shape[at] === STORES_PROPOSAL) return ["2b", now.storedProposal];
-    return accepted && (!promised || compareBallots(accepted.ballot, promised) >= 0) ? ["2b", now.storedProposal] : ["1b", now.storedPromise];
+    return accepted && (!promised || compareBallots(accepted.ballot, promised) >= 0)
+      ? ["2b", now.storedProposal]
+      : ["1b", now.storedPromise];
   },
   promise_received(line, timeline, at) {
     if (line.ignored !== undefined) return ["2a", now.ignored];
@@ -53,7 +55,10 @@ const MATCHERS = {
   },
   accept_received: () => ["2b", now.gotAccept],
   accepted_sent: () => ["2b", now.accepted],
-  accepted_received: ({ ignored, have }) => ["learn", ignored !== undefined ? now.ignored : have === undefined ? now.gotAccept : now.counting],
+  accepted_received: ({ ignored, have }) => [
+    "learn",
+    ignored !== undefined ? now.ignored : have === undefined ? now.gotAccept : now.counting,
+  ],
   value_learned: ({ informed }, { multi }) => ["learn", informed && multi ? multi.words.informed : now.learned],
   learn_sent: () => ["learn", now.learned],
   learn_received: () => ["learn", now.learned],
@@ -126,20 +131,28 @@ function reportsOf(timeline, end) {
       started = true;
     } else if (line.ignored === undefined && !reports.has(line.source)) {
       // A broken proposer may count a Promise for another ballot.
-      if (line.ballot === ballot || (!started && line.have !== undefined)) reports.set(line.source, line.accepted ?? null);
+      if (line.ballot === ballot || (!started && line.have !== undefined))
+        reports.set(line.source, line.accepted ?? null);
     }
   }
   const complete = started || end <= MAX_PROMISE_SEARCH;
   const listed = [...(complete ? [] : [["…"]]), ...[...reports.values()].reverse().map(proposal)];
-  return { parts: listed.flatMap((parts, index) => (index === 0 ? parts : [", ", ...parts])), count: reports.size, complete };
+  return {
+    parts: listed.flatMap((parts, index) => (index === 0 ? parts : [", ", ...parts])),
+    count: reports.size,
+    complete,
+  };
 }
 
 /** @param {Proposal | null} accepted @returns {Part[]} */
-const proposal = (accepted) => (accepted === null ? [words.none] : [`(${accepted.ballot},\u00a0`, { value: accepted.value }, ")"]);
+const proposal = (accepted) =>
+  accepted === null ? [words.none] : [`(${accepted.ballot},\u00a0`, { value: accepted.value }, ")"];
 
 /** Fill in the placeholders of a text. Return no parts if the event lacks a field. @param {string} text @param {Line} line @param {Record<string, Part[]>} facts @returns {Part[]} */
 function filled(text, line, facts) {
-  const pieces = text.split(/\{(\w+)\}/).map((piece, index) => (index % 2 === 0 ? [piece] : (facts[piece] ?? field(piece, line[piece]))));
+  const pieces = text
+    .split(/\{(\w+)\}/)
+    .map((piece, index) => (index % 2 === 0 ? [piece] : (facts[piece] ?? field(piece, line[piece]))));
   return pieces.every((parts) => parts !== null) ? pieces.flat() : [];
 }
 

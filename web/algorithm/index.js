@@ -39,7 +39,8 @@ function isOpen({ algorithm }) {
 
 /** @param {Store} store */
 export function makeAlgorithm({ get, update }) {
-  const set = (/** @type {Partial<Algorithm>} */ part) => update((now) => ({ ...now, algorithm: { ...now.algorithm, ...part } }));
+  const set = (/** @type {Partial<Algorithm>} */ part) =>
+    update((now) => ({ ...now, algorithm: { ...now.algorithm, ...part } }));
   let requested = false;
 
   async function load() {
@@ -64,8 +65,12 @@ export function makeAlgorithm({ get, update }) {
     view(app) {
       const name = variantName(app);
       const isMulti = Boolean(app.timeline?.multi);
-      const bug = app.algorithm.sources?.[isMulti ? "multi_variants" : "variants"].find((one) => one.name === name) ?? null;
-      return [isOffered(app) ? panel(app, bug, { toggle, show }) : nothing, algorithmDialog(app.algorithm, isMulti, bug, { show, retry: () => void load() })];
+      const bug =
+        app.algorithm.sources?.[isMulti ? "multi_variants" : "variants"].find((one) => one.name === name) ?? null;
+      return [
+        isOffered(app) ? panel(app, bug, { toggle, show }) : nothing,
+        algorithmDialog(app.algorithm, isMulti, bug, { show, retry: () => void load() }),
+      ];
     },
     /** Call after each render. algorithm.json is loaded only when it is first needed. @param {App} app */
     drawn(app) {
@@ -83,25 +88,32 @@ export function makeAlgorithm({ get, update }) {
 function panel(app, bug, act) {
   const open = isOpen(app);
   const current = open ? currentRule(app) : null;
-  const classes = (/** @type {Rule} */ rule) => `${rule === current?.rule ? "active" : ""} ${bug?.rules.includes(rule) ? "changed" : ""}`;
+  const classes = (/** @type {Rule} */ rule) =>
+    `${rule === current?.rule ? "active" : ""} ${bug?.rules.includes(rule) ? "changed" : ""}`;
   return html`
     <section class="algorithm ${open ? "open" : ""}" aria-label=${words.title}>
       <div class="algorithm-head">
         <button class="algorithm-toggle" aria-expanded=${open} title=${open ? words.hide : words.show} @click=${act.toggle}>
           <svg viewBox="0 0 12 12" aria-hidden="true"><path d="M4 2l4 4-4 4" /></svg>${words.title}
         </button>
-        ${open
-          ? html`<button class="algorithm-python algorithm-all" aria-haspopup="dialog" @click=${() => act.show("all")}>${words.allRules}</button>
-              ${app.timeline?.multi
-                ? nothing
-                : html`<button class="algorithm-python" aria-haspopup="dialog" @click=${() => act.show(bug?.rules[0] ?? current?.rule ?? RULES[0])}>${words.showPython}</button>`}`
-          : nothing}
+        ${
+          open
+            ? html`<button class="algorithm-python algorithm-all" aria-haspopup="dialog" @click=${() => act.show("all")}>${words.allRules}</button>
+              ${
+                app.timeline?.multi
+                  ? nothing
+                  : html`<button class="algorithm-python" aria-haspopup="dialog" @click=${() => act.show(bug?.rules[0] ?? current?.rule ?? RULES[0])}>${words.showPython}</button>`
+              }`
+            : nothing
+        }
       </div>
-      ${open
-        ? html`<ol class="plain algorithm-rules">
+      ${
+        open
+          ? html`<ol class="plain algorithm-rules">
             ${RULES.map((rule) => html`<li class=${classes(rule)} data-rule=${rule} aria-current=${rule === current?.rule}>${row(app, rule, current, bug)}</li>`)}
           </ol>`
-        : nothing}
+          : nothing
+      }
     </section>
   `;
 }
@@ -110,7 +122,10 @@ function panel(app, bug, act) {
 function row(app, rule, current, bug) {
   const timeline = /** @type {Timeline} */ (app.timeline);
   const printed = (timeline.multi ? multiRules : singleRules)[rule];
-  const styled = (/** @type {Current["parts"][number]} */ part) => (typeof part === "string" ? part : styledValue(timeline, part.value, timeline.multi ? MAX_BATCH_CHARS : MAX_VALUE_CHARS));
+  const styled = (/** @type {Current["parts"][number]} */ part) =>
+    typeof part === "string"
+      ? part
+      : styledValue(timeline, part.value, timeline.multi ? MAX_BATCH_CHARS : MAX_VALUE_CHARS);
   return html`
     <b>${ruleLabel(printed)}.</b>
     <div>

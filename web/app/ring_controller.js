@@ -52,8 +52,11 @@ export function makeStage(store, acts, player, commands) {
       expanded = !expanded;
       redraw();
     },
-    node: (/** @type {string} */ node) => commands.appliesTool(node) || update((now) => change.nodePicked({ ...now, selected: -1, playing: false }, node)),
-    message: (/** @type {number} */ flight) => commands.delivers(flight) || update((now) => change.messagePicked({ ...now, node: null, playing: false }, flight)),
+    node: (/** @type {string} */ node) =>
+      commands.appliesTool(node) || update((now) => change.nodePicked({ ...now, selected: -1, playing: false }, node)),
+    message: (/** @type {number} */ flight) =>
+      commands.delivers(flight) ||
+      update((now) => change.messagePicked({ ...now, node: null, playing: false }, flight)),
   };
 
   /** @param {App} app @param {Float64Array} ms @param {number} now */
@@ -70,7 +73,15 @@ export function makeStage(store, acts, player, commands) {
     // The first render creates the element, so it may have no size yet.
     if (Math.min(width, height) < LEAST_PX) return;
     const picker = /** @type {HTMLElement | null} */ (timeline.multi && document.querySelector(".slot-picker"));
-    geo = { ...geometry(width, height, timeline.lanes, picker && { width: picker.offsetWidth + 4, height: picker.offsetHeight + 4 }), batches: timeline.multi !== null };
+    geo = {
+      ...geometry(
+        width,
+        height,
+        timeline.lanes,
+        picker && { width: picker.offsetWidth + 4, height: picker.offsetHeight + 4 },
+      ),
+      batches: timeline.multi !== null,
+    };
     element.setAttribute("viewBox", `0 0 ${width} ${height}`);
     const scene = sceneFor(app, geo, { ms, now }, { isManual: commands.waits, expanded });
     if (scene.count === null) expanded = false;
@@ -99,7 +110,13 @@ export function makeStage(store, acts, player, commands) {
     const place = turnAt(turns, app.cursor);
     const { rest } = turns[place];
     const across = app.staysInSlot ? null : app.timeline?.multi?.turnAcross(turns, app.cursor, direction);
-    if (across) return update((now) => ({ ...now, playing: false, slotWanted: { ...across, by: direction }, live: { ...now.live, following: false } }));
+    if (across)
+      return update((now) => ({
+        ...now,
+        playing: false,
+        slotWanted: { ...across, by: direction },
+        live: { ...now.live, following: false },
+      }));
     if (direction < 0) return acts.go(app.cursor > rest ? rest : turns[Math.max(place - 1, 0)].rest);
     // The start has no stop of its own, so go straight to the first key moment.
     const next = app.cursor < rest && place > 0 ? rest : (turns[place + 1]?.rest ?? (app.timeline?.length ?? 1) - 1);
@@ -113,7 +130,8 @@ export function makeStage(store, acts, player, commands) {
     const turns = turnsOf(get());
     const { at, rest } = turns[turnAt(turns, from)];
     const view = get().timeline?.multi;
-    if (view && at >= 0 && view.run.log.route.isInStop(view.positionAt(at), view.momentAt(from))) return direction > 0 ? player.on(rest, true) : acts.go(rest);
+    if (view && at >= 0 && view.run.log.route.isInStop(view.positionAt(at), view.momentAt(from)))
+      return direction > 0 ? player.on(rest, true) : acts.go(rest);
     turned(direction);
   }
 
@@ -139,12 +157,17 @@ export function makeStage(store, acts, player, commands) {
       speed: (direction) => update((now) => speedChanged(now, direction)),
       play: () => player.toggle(),
       why: () => update(/** @type {(app: App) => App} */ (CHANGES.why)),
-      heals: (app) => change.tabOf(app.mode) !== "replay" && app.timeline !== null && stateAt(app.timeline, app.cursor).cuts.length > 0 && commands.splits(app),
+      heals: (app) =>
+        change.tabOf(app.mode) !== "replay" &&
+        app.timeline !== null &&
+        stateAt(app.timeline, app.cursor).cuts.length > 0 &&
+        commands.splits(app),
       down(event) {
         const app = get();
         if (/** @type {Element} */ (event.target).closest("[role=button]") !== null) return;
         if (document.getElementById("at") !== null) update(change.closed);
-        if (geo !== null && app.timeline !== null && commands.splits(app)) drawLine(event, geo, app.timeline.members, commands.split);
+        if (geo !== null && app.timeline !== null && commands.splits(app))
+          drawLine(event, geo, app.timeline.members, commands.split);
       },
     },
   };

@@ -76,8 +76,18 @@ function fitWindow(column, rules) {
  */
 function fitGrid(column) {
   const text = (/** @type {string} */ selector) => column.querySelector(selector)?.textContent?.trim() ?? "";
-  const shapes = [".algorithm.open", ".deep .says", ".go[hidden]"].map((selector) => document.querySelector(selector) === null);
-  const key = [innerWidth, innerHeight, document.fonts.status, column.querySelectorAll(".slot-grid tr").length, text(":scope > .stage"), text(".more") === "", ...shapes].join();
+  const shapes = [".algorithm.open", ".deep .says", ".go[hidden]"].map(
+    (selector) => document.querySelector(selector) === null,
+  );
+  const key = [
+    innerWidth,
+    innerHeight,
+    document.fonts.status,
+    column.querySelectorAll(".slot-grid tr").length,
+    text(":scope > .stage"),
+    text(".more") === "",
+    ...shapes,
+  ].join();
   if (key !== gridFittedFor || !column.hasAttribute("data-density")) column.setAttribute("data-density", "0");
   gridFittedFor = key;
   const next = Number(column.getAttribute("data-density")) + 1;

@@ -68,7 +68,10 @@ export function latestRequest({ timeline, cursor, mode, live }) {
     if (line?.event === "replacement_finished") return texts.replaced(line.of, line.outcome === "ok");
     if (line?.event !== "command_invoked") continue;
     const brief = briefText(line, shortData(SHOWN_CHARS));
-    const request = brief !== null ? texts.requestAt(brief, line.to) : texts.request(line.op, shortened(line.key), line.value === undefined ? null : shortened(line.value), line.to);
+    const request =
+      brief !== null
+        ? texts.requestAt(brief, line.to)
+        : texts.request(line.op, shortened(line.key), line.value === undefined ? null : shortened(line.value), line.to);
     return `${request}: ${replyText(line.op, replies.get(line.operation))}`;
   }
   return "";

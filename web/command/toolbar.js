@@ -64,7 +64,10 @@ export function toolbar(app, state, world, act, status) {
   const tools = TOOLS.filter((tool) => world.knows(tool) && isNeeded(tool, app, world));
   const open = openTool(app);
   const isDown = (/** @type {string} */ node) => state.nodes[node]?.status === "down";
-  const isUsable = (/** @type {string} */ tool) => !(tool in NODE_TOOLS) || tool in REQUESTS || world.members.some((node) => NODE_TOOLS[tool](node, isDown(node), app) !== null);
+  const isUsable = (/** @type {string} */ tool) =>
+    !(tool in NODE_TOOLS) ||
+    tool in REQUESTS ||
+    world.members.some((node) => NODE_TOOLS[tool](node, isDown(node), app) !== null);
   // Only Multi-Paxos can return to automatic delivery, so only its toolbar has the switch.
   const switches = world.protocol === "multi" ? ["by_hand", "automatic"].filter(world.knows) : [];
   const canHeal = state.cuts.length > 0 || world.faults.length > 0;
@@ -80,7 +83,8 @@ export function toolbar(app, state, world, act, status) {
     if (open === "release") return heldPicker(app, world, act);
     if (open !== undefined) return nodePicker(app, world, act, open, isDown);
     const latest = reply(app);
-    if (status === nothing && latest === nothing) return html`<p class="muted" data-hint=${world.knows("partition") ? "drag" : "click"}>${world.knows("partition") ? texts.dragHint : texts.clickHint}</p>`;
+    if (status === nothing && latest === nothing)
+      return html`<p class="muted" data-hint=${world.knows("partition") ? "drag" : "click"}>${world.knows("partition") ? texts.dragHint : texts.clickHint}</p>`;
     return html`${latest} ${status}`;
   }
 

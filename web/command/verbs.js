@@ -31,10 +31,16 @@ const verbsOf = (protocol) => table.filter(({ protocols = ["single"] }) => proto
 export const verbOf = (step, protocol = "single") => [...verbsOf(protocol), ...table].find(({ name }) => name in step);
 
 /** List the verbs of these button groups that the cluster supports. @param {{knows: (verb: string) => boolean, protocol?: string}} world @param {string[]} groups */
-export const offers = (world, ...groups) => /** @type {Offer[]} */ (verbsOf(world.protocol ?? "single").filter(({ name, button }) => groups.includes(button?.group ?? "") && world.knows(name)));
+export const offers = (world, ...groups) =>
+  /** @type {Offer[]} */ (
+    verbsOf(world.protocol ?? "single").filter(
+      ({ name, button }) => groups.includes(button?.group ?? "") && world.knows(name),
+    )
+  );
 
 /** Whether the sandbox supports a verb. @param {string} name @param {boolean} manual whether delivery is manual */
-export const inRecipe = (name, manual, protocol = "single") => verbsOf(protocol).some((verb) => verb.name === name && verb.places.includes("recipe") && verb.manual !== !manual);
+export const inRecipe = (name, manual, protocol = "single") =>
+  verbsOf(protocol).some((verb) => verb.name === name && verb.places.includes("recipe") && verb.manual !== !manual);
 
 const PLACEHOLDER = /\{(\w+)(\?)?\}/g;
 
@@ -46,7 +52,9 @@ export function describeStep(step, protocol = "single") {
   const fits = (/** @type {string} */ part) => [...part.matchAll(PLACEHOLDER)].every(([, name]) => given[name]);
   return verb.told
     .replace(/\[(.*?)\]/g, (_, parts) => parts.split("|").find(fits) ?? "")
-    .replace(PLACEHOLDER, (_, name, silent) => (silent ? "" : describeValue(verb, name, given[name] ?? verb.fields[name].schema.default)));
+    .replace(PLACEHOLDER, (_, name, silent) =>
+      silent ? "" : describeValue(verb, name, given[name] ?? verb.fields[name].schema.default),
+    );
 }
 
 /** @param {Verb} verb @param {string} name */
@@ -57,7 +65,12 @@ function describeValue(verb, name, value) {
   const { kind = "text", words: own = {} } = verb.fields[name] ?? {};
   if (kind === "slot" && typeof value === "number") return slotName(value);
   if (kind === "groups") return value.map((/** @type {string[]} */ side) => [side].flat().join(" ")).join(" | ");
-  if (kind === "settings") return words.joined(Object.keys(value).map((one) => texts.setting(inputOf(verb, one)?.label ?? one, describeValue(verb, one, value[one]))));
+  if (kind === "settings")
+    return words.joined(
+      Object.keys(value).map((one) =>
+        texts.setting(inputOf(verb, one)?.label ?? one, describeValue(verb, one, value[one])),
+      ),
+    );
   if (Array.isArray(value)) return kind === "choice" ? value.join(", ") : words.joined(value);
   if (Object.hasOwn(own, value)) return own[value];
   const option = inputOf(verb, name)?.options.find((one) => (one.value ?? one.name) === value);

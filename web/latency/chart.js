@@ -15,7 +15,12 @@ const MOST_SHADED_FAULTS = 12;
 const LEAST_BAR = 2.5;
 
 /** Return the chart's rows, each a label and a plot. */
-export const chart = remembering((/** @type {Latency} */ latency) => [latencyPanel(latency), requestsPanel(latency), faultsPanel(latency), timeAxis(latency)]);
+export const chart = remembering((/** @type {Latency} */ latency) => [
+  latencyPanel(latency),
+  requestsPanel(latency),
+  faultsPanel(latency),
+  timeAxis(latency),
+]);
 
 /** @param {Latency} latency */
 export const faultCount = ({ faults }) => faults.reduce((sum, row) => sum + row.count, 0);
@@ -23,7 +28,9 @@ export const faultCount = ({ faults }) => faults.reduce((sum, row) => sum + row.
 /** @param {Latency} latency */
 function latencyPanel(latency) {
   const width = 100 / latency.buckets.length;
-  const measured = latency.buckets.map((bucket, at) => ({ ...bucket, x: at * width })).filter((bucket) => bucket.chosen > 0);
+  const measured = latency.buckets
+    .map((bucket, at) => ({ ...bucket, x: at * width }))
+    .filter((bucket) => bucket.chosen > 0);
   const powers = measured.flatMap((bucket) => [bucket.p50_ms, bucket.max_ms]).map((ms) => Math.floor(log(ms)));
   const [low, high] = powers.length === 0 ? [0, 1] : [Math.min(...powers), Math.max(...powers) + 1];
   const yOf = (/** @type {number} */ ms) => (100 * (high - log(ms))) / (high - low);
@@ -35,15 +42,24 @@ function latencyPanel(latency) {
     level("p50", x, width, yOf(p50_ms)),
   ]);
   return [
-    heading(texts.latency, [...Object.entries(texts.percentiles), ...(shaded.length > 0 ? [["shade", texts.shaded]] : [])]),
-    plot("latencies", ticks.map((ms) => [yOf(ms), texts.ms(ms)]), [shaded.map((span) => spanBar("shade", latency, span)), marks]),
+    heading(texts.latency, [
+      ...Object.entries(texts.percentiles),
+      ...(shaded.length > 0 ? [["shade", texts.shaded]] : []),
+    ]),
+    plot(
+      "latencies",
+      ticks.map((ms) => [yOf(ms), texts.ms(ms)]),
+      [shaded.map((span) => spanBar("shade", latency, span)), marks],
+    ),
   ];
 }
 
 /** @param {Latency} latency */
 function requestsPanel({ buckets, duration_s }) {
   const [width, bucket_s] = [100 / buckets.length, duration_s / buckets.length];
-  const top = roundUp(Math.max(1, ...buckets.map((bucket) => OUTCOMES.reduce((sum, name) => sum + bucket[name], 0) / bucket_s)));
+  const top = roundUp(
+    Math.max(1, ...buckets.map((bucket) => OUTCOMES.reduce((sum, name) => sum + bucket[name], 0) / bucket_s)),
+  );
   const bars = buckets.map((bucket, at) => {
     let y = 100;
     return OUTCOMES.filter((name) => bucket[name] > 0).map((name) => {
@@ -52,7 +68,20 @@ function requestsPanel({ buckets, duration_s }) {
       return bar(name, at * width, y, width, height);
     });
   });
-  return [heading(texts.requests, OUTCOMES.map((name) => [name, name])), plot("requests", [[0, texts.rate(top)], [100, "0"]], bars)];
+  return [
+    heading(
+      texts.requests,
+      OUTCOMES.map((name) => [name, name]),
+    ),
+    plot(
+      "requests",
+      [
+        [0, texts.rate(top)],
+        [100, "0"],
+      ],
+      bars,
+    ),
+  ];
 }
 
 /** @param {Latency} latency */
@@ -79,7 +108,10 @@ function faultsPanel(latency) {
 /** @param {Latency} latency */
 function timeAxis({ duration_s }) {
   const step = roundUp(duration_s / 6);
-  const ticks = Array.from({ length: Math.floor(duration_s / step) + 1 }, (_, at) => ({ seconds: at * step, x: `${(100 * at * step) / duration_s}%` }));
+  const ticks = Array.from({ length: Math.floor(duration_s / step) + 1 }, (_, at) => ({
+    seconds: at * step,
+    x: `${(100 * at * step) / duration_s}%`,
+  }));
   return html`<svg class="latency-plot latency-time">
       ${ticks.map(({ seconds, x }) => svg`<line class="plot-max" x1=${x} x2=${x} y2="5" /><text x=${x} y="1.5em" text-anchor="middle">${texts.number(seconds, 2)}</text>`)}
     </svg>
@@ -88,7 +120,12 @@ function timeAxis({ duration_s }) {
 
 /** @param {string} title @param {string[][]} legend the style and the meaning of each mark */
 function heading(title, legend) {
-  const key = (/** @type {string} */ style) => (style === "p50" ? level(style, 0, 100, 50) : style === "max" ? level(style, 33, 34, 50) : bar(style, 0, 0, 100, 100));
+  const key = (/** @type {string} */ style) =>
+    style === "p50"
+      ? level(style, 0, 100, 50)
+      : style === "max"
+        ? level(style, 33, 34, 50)
+        : bar(style, 0, 0, 100, 100);
   return html`<div class="latency-heading"><b>${title}</b>${legend.map(([style, meaning]) => html`<span><svg class="latency-key">${key(style)}</svg> ${meaning}</span>`)}</div>`;
 }
 

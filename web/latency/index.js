@@ -30,7 +30,8 @@ export function latencySheet({ timeline, cursor, details }, acts) {
     const { left, width } = /** @type {Element} */ (document.querySelector(".latency-cursor")).getBoundingClientRect();
     if (event.clientX >= left) go((latency.duration_s * (event.clientX - left)) / width);
   };
-  const picked = (/** @type {Event} */ event) => event.target instanceof HTMLButtonElement && go(Number(event.target.value));
+  const picked = (/** @type {Event} */ event) =>
+    event.target instanceof HTMLButtonElement && go(Number(event.target.value));
   const now = `${Math.min(Math.max((timeline.ms[Math.max(cursor, 0)] - start) / 10 / latency.duration_s, 0), 100)}%`;
   return html`
     <p class="latency-summary">${summary(latency)} <span class="muted">${texts.hint}</span></p>
@@ -49,14 +50,20 @@ function startMs(timeline) {
 
 /** @param {Latency} latency */
 function summary(latency) {
-  const total = (/** @type {(typeof OUTCOMES)[number]} */ name) => latency.buckets.reduce((sum, bucket) => sum + bucket[name], 0);
-  return texts.summary(latency.duration_s, OUTCOMES.map((name) => [name, total(name)]), faultCount(latency));
+  const total = (/** @type {(typeof OUTCOMES)[number]} */ name) =>
+    latency.buckets.reduce((sum, bucket) => sum + bucket[name], 0);
+  return texts.summary(
+    latency.duration_s,
+    OUTCOMES.map((name) => [name, total(name)]),
+    faultCount(latency),
+  );
 }
 
 const table = remembering((/** @type {Latency} */ { buckets, duration_s, faults }) => {
   const bucket_s = duration_s / buckets.length;
   const isActive = (/** @type {FaultRow} */ row, /** @type {number} */ at) =>
-    row.active_percent[at] > 0 || row.spans.some((span) => span.start_s < (at + 1) * bucket_s && span.end_s >= at * bucket_s);
+    row.active_percent[at] > 0 ||
+    row.spans.some((span) => span.start_s < (at + 1) * bucket_s && span.end_s >= at * bucket_s);
   const { from, latencies, faults: active } = texts.columns;
   return html`<table>
     <thead><tr>${[from, ...OUTCOMES, ...latencies, active].map((name) => html`<th scope="col">${name}</th>`)}</tr></thead>
@@ -66,7 +73,10 @@ const table = remembering((/** @type {Latency} */ { buckets, duration_s, faults 
           <th scope="row"><button class="link" value=${at * bucket_s}>${texts.seconds(at * bucket_s)}</button></th>
           ${OUTCOMES.map((name) => html`<td>${texts.number(bucket[name])}</td>`)}
           ${[bucket.p50_ms, bucket.p99_ms, bucket.max_ms].map((ms) => html`<td>${bucket.chosen > 0 ? texts.ms(ms) : "–"}</td>`)}
-          <td>${faults.filter((row) => isActive(row, at)).map((row) => row.kind).join(", ")}</td>
+          <td>${faults
+            .filter((row) => isActive(row, at))
+            .map((row) => row.kind)
+            .join(", ")}</td>
         </tr>`,
       )}
     </tbody>

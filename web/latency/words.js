@@ -5,9 +5,11 @@ const number = (value, digits = 0) => value.toLocaleString("en", { maximumFracti
 
 export const latencyWords = {
   number,
-  damaged: "The chart cannot be shown, because this run's latency.json is damaged or from a newer version. If the run's directory has a latency.svg, open that file instead.",
+  damaged:
+    "The chart cannot be shown, because this run's latency.json is damaged or from a newer version. If the run's directory has a latency.svg, open that file instead.",
   /** @param {number} seconds @param {[string, number][]} outcomes @param {number} faults */
-  summary: (seconds, outcomes, faults) => `Requests in ${number(seconds, 1)} s: ${outcomes.map(([name, count]) => `${number(count)} ${name}`).join(", ")}. Faults: ${number(faults)}.`,
+  summary: (seconds, outcomes, faults) =>
+    `Requests in ${number(seconds, 1)} s: ${outcomes.map(([name, count]) => `${number(count)} ${name}`).join(", ")}. Faults: ${number(faults)}.`,
   hint: "Click the chart to move the playback to that time.",
   picture: "Chart of latency, requests and faults over time. The table below has the same data.",
   latency: "Latency of chosen requests (log scale)",

@@ -27,7 +27,8 @@ export function gridInGuide(app, acts) {
 /** Render the clients' operations or their lock if the scene asks for that. Details has its own chart of operations. @param {App} app @param {Acts} acts */
 export function operationsInGuide(app, acts) {
   const scene = sceneOf(app)?.scene;
-  if (scene?.lock && isShown(app, scene.story)) return app.timeline?.multi?.clients.lockFigure(app, scene.lock) ?? nothing;
+  if (scene?.lock && isShown(app, scene.story))
+    return app.timeline?.multi?.clients.lockFigure(app, scene.lock) ?? nothing;
   if (app.details || !scene?.operations || !isShown(app, scene.story)) return nothing;
   return app.timeline?.multi?.clients.figure(app, acts) ?? nothing;
 }

@@ -15,7 +15,11 @@ let frame = 0;
 
 /** Return the event handlers of a marked term. @param {Entry} entry */
 export function tooltipActs(entry) {
-  return { show: (/** @type {Event} */ event) => show(/** @type {HTMLElement} */ (event.currentTarget), entry), leave, hide };
+  return {
+    show: (/** @type {Event} */ event) => show(/** @type {HTMLElement} */ (event.currentTarget), entry),
+    leave,
+    hide,
+  };
 }
 
 /** @param {HTMLElement} anchor @param {Entry} entry */
@@ -23,7 +27,10 @@ function show(anchor, { term, meaning, paper = term }) {
   if (open?.anchor === anchor) return;
   hide();
   const tip = Object.assign(document.createElement("div"), { className: "term-tip", role: "tooltip" });
-  render(html`<p><strong>${term}</strong> ${prose(meaning)}</p>${paper === term ? nothing : html`<p class="paper">${words.inThePaper(paper)}</p>`}`, tip);
+  render(
+    html`<p><strong>${term}</strong> ${prose(meaning)}</p>${paper === term ? nothing : html`<p class="paper">${words.inThePaper(paper)}</p>`}`,
+    tip,
+  );
   tip.addEventListener("pointerleave", leave);
   (anchor.closest("main") ?? document.body).append(tip);
   open = { anchor, text: anchor.textContent, tip };

@@ -71,7 +71,9 @@ export const variantWords = {
     },
     "answer-when-promised": { harm: "n1 replied to its client that apple is chosen, but the chosen value is pear." },
     "promise-not-raised": { cause: "n3 accepted pear at 1.n2 without promising 1.n2, and now accepts the lower 1.n1." },
-    "half-quorum": { harm: "n1 has learned apple, and n4 pear. Neither is chosen, because a majority is three of four." },
+    "half-quorum": {
+      harm: "n1 has learned apple, and n4 pear. Neither is chosen, because a majority is three of four.",
+    },
     "across-ballots": { cause: "n1 learns apple by adding an Accepted for 1.n1 to an Accepted for 2.n1." },
     "reply-before-write": { cause: "n2 sends Accepted before apple is on its disk, and is about to lose power." },
     "sync-lies": { cause: "n2 restarts without apple, because its sync had reported success without doing anything." },
@@ -95,14 +97,16 @@ export const variantWords = {
   /** When the driver calls a hook of `Roles`, by the hook's name. @type {Record<string, string>} */
   hooks: {
     recover: "A node calls recover() at each restart, with the state that it read from disk.",
-    arrange: "A node calls arrange() with the writes and messages of each step, and performs them in the returned order.",
+    arrange:
+      "A node calls arrange() with the writes and messages of each step, and performs them in the returned order.",
   },
   wraps: "This method wraps the correct one, which it calls through super().",
   sameAs: "unchanged",
   removed: "removed",
   added: "added",
   /** @param {number} added @param {number} removed */
-  diffLabel: (added, removed) => `Change in the handler: ${counted(removed, "line")} removed, ${counted(added, "line")} added`,
+  diffLabel: (added, removed) =>
+    `Change in the handler: ${counted(removed, "line")} removed, ${counted(added, "line")} added`,
   boundTitle: "Model checker results",
   storiesTitle: "Runs with this bug",
   /** Label a story of a variant. @param {string} name */
@@ -124,7 +128,8 @@ export const variantWords = {
   repairStart: "Fix the bug",
   repairClose: "Close the editor",
   editor: "The handler's source",
-  settingIntro: "This variant changes only a setting. It is safe, but a run may never finish. Edit the value and select Run.",
+  settingIntro:
+    "This variant changes only a setting. It is safe, but a run may never finish. Edit the value and select Run.",
   settingEditor: "The setting",
   editorHelp: "Tab indents. Press Esc, then Tab, to leave the editor.",
   run: "Run",
@@ -135,7 +140,8 @@ export const variantWords = {
   engineSearches: "Checking your fix. A correct one takes longest, because every check runs.",
   reset: "Reset",
   showCorrect: "Show the solution",
-  needsSandbox: "Your code could not be run, because Python did not start in the browser. Reload the page to try again.",
+  needsSandbox:
+    "Your code could not be run, because Python did not start in the browser. Reload the page to try again.",
   needsPyodide:
     "Running your code needs Pyodide (Python in the browser), because the server never runs edited code. To install it, run `make pyodide`, which needs npm, and reload this page. Until then you can compare your fix with the solution.",
   answerTitle: "Result",

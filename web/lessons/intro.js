@@ -55,7 +55,11 @@ const NO_MESSAGES = { messages: [] };
 const N5_ACCEPTS = { messages: [{ kind: "accept", source: "n5" }] };
 const N5_ACCEPT_TO_N3 = { messages: [{ kind: "accept", source: "n5", to: "n3" }] };
 
-const simplified = beatsOf(SIMPLIFIED, "fruit", request("n1"), reply("n5"), { simplified: true, algorithm: false, ...NO_MESSAGES });
+const simplified = beatsOf(SIMPLIFIED, "fruit", request("n1"), reply("n5"), {
+  simplified: true,
+  algorithm: false,
+  ...NO_MESSAGES,
+});
 const phases = beatsOf(CORRECT, "late", request("n1"), reply("n1"));
 const late = beatsOf(CORRECT, "late", request("n5"), reply("n5"));
 const reports = beatsOf(CORRECT, "reports", request("n3"), N5_ACCEPT, NO_MESSAGES);
@@ -122,18 +126,28 @@ export const INTRO = [
   },
   {
     id: "disk",
-    beats: [crash(reply("n1"), FIRST_THREE), crash(CRASH, LAST_THREE, asks(2, { at: { event: "state_recovered", node: "n3" }, focus: ["n3"] }))],
+    beats: [
+      crash(reply("n1"), FIRST_THREE),
+      crash(CRASH, LAST_THREE, asks(2, { at: { event: "state_recovered", node: "n3" }, focus: ["n3"] })),
+    ],
   },
   {
     id: "partition",
-    beats: [partition({ event: "promise_received", node: "n1", nth: 2 }, ALL, asks(0, { at: CHOSEN })), partition(reply("n1"), ALL)],
+    beats: [
+      partition({ event: "promise_received", node: "n1", nth: 2 }, ALL, asks(0, { at: CHOSEN })),
+      partition(reply("n1"), ALL),
+    ],
   },
   {
     id: "duelling",
     beats: [
       duel(N5_ACCEPT, ALL),
       duel({ event: "nack_received", node: "n1", hopeless: true }, ALL),
-      duel({ ...N5_ACCEPT, ballot: "3.n5" }, ALL, asks(1, { at: { event: "timer_set", node: "n1", timer: "retry", nth: 2 } })),
+      duel(
+        { ...N5_ACCEPT, ballot: "3.n5" },
+        ALL,
+        asks(1, { at: { event: "timer_set", node: "n1", timer: "retry", nth: 2 } }),
+      ),
       duel(CHOSEN, ALL, NO_MESSAGES),
     ],
   },

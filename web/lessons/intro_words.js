@@ -61,7 +61,11 @@ export const intro = {
     ],
     question: {
       ask: "What happens when n5's Accept reaches n3?",
-      answers: ["n3 rejects pear, because apple is chosen", "n3 accepts pear, and pear is chosen too", "n3 accepts pear, which cancels apple"],
+      answers: [
+        "n3 rejects pear, because apple is chosen",
+        "n3 accepts pear, and pear is chosen too",
+        "n3 accepts pear, which cancels apple",
+      ],
       why: [
         "n3 knows only its own vote. It has not learned that apple is chosen.",
         "The higher ballot replaces n3's vote, and pear has a majority.",
@@ -88,7 +92,11 @@ export const intro = {
     ],
     question: {
       ask: "Which value may n5 send in its Accept?",
-      answers: ["pear, because 1.n5 is the highest ballot", "apple, because n3 reported it", "Either, because only one of three reported apple"],
+      answers: [
+        "pear, because 1.n5 is the highest ballot",
+        "apple, because n3 reported it",
+        "Either, because only one of three reported apple",
+      ],
       why: [
         "That is how two values were chosen in step 4.",
         "This is necessary if apple is chosen, and harmless if it is not.",
@@ -105,7 +113,11 @@ export const intro = {
     ],
     question: {
       ask: "Which value must n5 propose?",
-      answers: ["lemon, which is reported most often", "cherry, which has the highest ballot", "kiwi, because nothing is chosen"],
+      answers: [
+        "lemon, which is reported most often",
+        "cherry, which has the highest ballot",
+        "kiwi, because nothing is chosen",
+      ],
       why: [
         "If lemon were chosen, n3 would have found it in phase 1 and proposed it.",
         "It is the only value that may already be chosen.",
@@ -140,7 +152,11 @@ export const intro = {
     question: {
       ask: "A client asks n4 to propose mango. Which side can choose a value?",
       answers: ["Only n3, n4 and n5", "Both sides, each its own value", "Neither side, until the partition heals"],
-      why: ["Three of five are a quorum.", "A quorum is a majority of all five nodes, not of those that reply.", "Paxos never needs a reply from every node."],
+      why: [
+        "Three of five are a quorum.",
+        "A quorum is a majority of all five nodes, not of those that reply.",
+        "Paxos never needs a reply from every node.",
+      ],
       then: "Only the side with a majority can choose. n3, n4 and n5 choose mango, while n1 waits for a third Promise. There can never be two such sides.",
     },
   },
@@ -154,7 +170,11 @@ export const intro = {
     ],
     question: {
       ask: "What can go wrong if this continues?",
-      answers: ["Both values could be chosen", "No value might ever be chosen", "Nothing, because n5 always wins a tie"],
+      answers: [
+        "Both values could be chosen",
+        "No value might ever be chosen",
+        "Nothing, because n5 always wins a tie",
+      ],
       why: [
         "Once a value is chosen, every higher ballot must propose it.",
         "Each Prepare can arrive just before the other proposer's Accept.",

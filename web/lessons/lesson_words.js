@@ -41,7 +41,11 @@ export const lessons = {
     ],
     question: {
       ask: "What do the acceptors do with n1's Accept?",
-      answers: ["Accept it, because n1 got its Promises first", "Accept both, and let the higher ballot win later", "Reject it, because they promised a higher ballot"],
+      answers: [
+        "Accept it, because n1 got its Promises first",
+        "Accept both, and let the higher ballot win later",
+        "Reject it, because they promised a higher ballot",
+      ],
       why: [
         "An acceptor compares ballots, not arrival times.",
         "Then both values could be chosen.",
@@ -67,7 +71,11 @@ export const lessons = {
     questions: {
       1: {
         ask: "Which value does n5 propose?",
-        answers: ["apple, because it was accepted first", "pear, because it has the highest ballot", "cherry, because nothing is chosen"],
+        answers: [
+          "apple, because it was accepted first",
+          "pear, because it has the highest ballot",
+          "cherry, because nothing is chosen",
+        ],
         why: [
           "For all n5 knows, the higher ballot 1.n2 has already chosen pear.",
           "It is safe whatever n3 and n4 have accepted.",
@@ -187,7 +195,11 @@ export const lessons = {
     ],
     question: {
       ask: "While n5 is down, which nodes can get a value chosen?",
-      answers: ["Any of them, because a majority is up", "n4, because its range is the highest of the four", "None of them"],
+      answers: [
+        "Any of them, because a majority is up",
+        "n4, because its range is the highest of the four",
+        "None of them",
+      ],
       why: [
         "That majority rejects every ballot below 4000.n5.",
         "n4's range ends at 3999.",
@@ -207,7 +219,11 @@ export const lessons = {
     ],
     question: {
       ask: "When will a value be chosen?",
-      answers: ["When one proposer runs out of ballots", "Soon, because the acceptors come to prefer one proposer", "Possibly never"],
+      answers: [
+        "When one proposer runs out of ballots",
+        "Soon, because the acceptors come to prefer one proposer",
+        "Possibly never",
+      ],
       why: [
         "The usual ballots never run out.",
         "Acceptors compare ballots and have no preference.",
@@ -227,7 +243,11 @@ export const lessons = {
     ],
     question: {
       ask: "From zero to four crashes, what share of n1's proposals succeeds?",
-      answers: ["It falls a little with each crash", "It stays at 100% while a majority is up, then drops to 0", "It drops to 0 with the first crash"],
+      answers: [
+        "It falls a little with each crash",
+        "It stays at 100% while a majority is up, then drops to 0",
+        "It drops to 0 with the first crash",
+      ],
       why: [
         "A proposal needs any majority, and the other nodes do not matter.",
         "Five nodes tolerate two crashes, but not three.",

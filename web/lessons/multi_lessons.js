@@ -29,7 +29,14 @@ const asking = (right, then) => ({ algorithm: false, question: { answers: 3, rig
 const CLIENTS = { operations: true, algorithm: false, focus: ALL };
 
 /** A scene of the lesson on locks, with what A and B are doing. @param {number} slot @param {Scene["at"]} at @param {string} A @param {string} B @returns {Scene} */
-const locking = (slot, at, A, B, showsTokens = false) => ({ story: LOCK, slot, at, algorithm: false, focus: ALL, lock: { key: "account", data: "balance", clients: { A, B }, showsTokens } });
+const locking = (slot, at, A, B, showsTokens = false) => ({
+  story: LOCK,
+  slot,
+  at,
+  algorithm: false,
+  focus: ALL,
+  lock: { key: "account", data: "balance", clients: { A, B }, showsTokens },
+});
 
 /** @param {number} operation */
 const called = (operation) => ({ event: "command_invoked", operation });
@@ -150,7 +157,10 @@ export const MULTI_LESSONS = [
       { ...locking(9, called(9), writes110, wrote150), ...asking(2, locking(10, answered(10), wrote110, wrote150)) },
       locking(16, answered(16), paused, idle, true),
       locking(21, answered(21), paused, wrote150, true),
-      { ...locking(21, called(20), writes110, wrote150, true), ...asking(1, locking(22, answered(22), refused, wrote150, true)) },
+      {
+        ...locking(21, called(20), writes110, wrote150, true),
+        ...asking(1, locking(22, answered(22), refused, wrote150, true)),
+      },
       {
         ...locking(23, answered(23), refused, wrote150, true),
         open: { story: LOCK },

@@ -155,7 +155,11 @@ export const multiLessons = {
     questions: {
       5: {
         ask: "What does A's write do?",
-        answers: ["It fails, because B holds the lock", "It waits until B releases the lock", "It sets the balance to 110"],
+        answers: [
+          "It fails, because B holds the lock",
+          "It waits until B releases the lock",
+          "It sets the balance to 110",
+        ],
         why: [
           "The store does not know that the lock protects the balance.",
           "A lock stops only the clients that ask for it.",

@@ -79,10 +79,16 @@ export function makeLive(acts, catalogue) {
       const timeline = caughtUp(extended(now.timeline, lines), length);
       return change.regrown(now, timeline, jumps(now) ? timeline.length - 1 : now.cursor, following);
     }
-    const meta = { members: info?.members ?? [], world: info?.world, title: texts.title(info?.world, info?.members ?? []) };
+    const meta = {
+      members: info?.members ?? [],
+      world: info?.world,
+      title: texts.title(info?.world, info?.members ?? []),
+    };
     // The first events of a Multi-Paxos run need not show its protocol.
     const earlier = shown === null ? [] : Array.from({ length: shown.length }, (_, at) => shown.line(at));
-    const timeline = startRun?.(catalogue(), [...earlier, ...lines], meta, early) ?? buildTimeline(catalogue(), { lines, meta, verdict: early.verdict ?? null, why: early.why ?? null });
+    const timeline =
+      startRun?.(catalogue(), [...earlier, ...lines], meta, early) ??
+      buildTimeline(catalogue(), { lines, meta, verdict: early.verdict ?? null, why: early.why ?? null });
     const source = { kind: /** @type {const} */ ("live"), name: info?.run ?? "live" };
     const opened = change.opened(now, { timeline, name: source.name, source, notice: null, meta });
     return change.regrown(opened, timeline, timeline.length - 1, true);
@@ -196,7 +202,13 @@ export function makeLive(acts, catalogue) {
   function forget() {
     early = {};
     waiting = null;
-    update((now) => ({ ...now, timeline: null, source: null, cursor: -1, live: { ...now.live, following: true, ended: null } }));
+    update((now) => ({
+      ...now,
+      timeline: null,
+      source: null,
+      cursor: -1,
+      live: { ...now.live, following: true, ended: null },
+    }));
   }
 
   /** @param {"begin" | "end"} what @param {string} busy */
@@ -227,7 +239,8 @@ export function makeLive(acts, catalogue) {
     update((now) => {
       if (now.mode !== "live" || now.timeline === null) return now;
       const live = { ...now.live, following: true };
-      if (multi !== null && now.timeline.multi) return multi.grown({ ...now, live, playing: false }, [], early, true, true);
+      if (multi !== null && now.timeline.multi)
+        return multi.grown({ ...now, live, playing: false }, [], early, true, true);
       return change.regrown({ ...now, live, playing: false }, now.timeline, now.timeline.length - 1, true);
     });
   }

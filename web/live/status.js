@@ -16,12 +16,16 @@ const texts = live.status;
 /** Describe a cluster in a few short sentences. @param {Cluster} cluster */
 export function describeCluster({ members, voters, cuts, leaders, heldCount }) {
   const need = Math.floor(members.length / 2) + 1;
-  const reach = (/** @type {string} */ node) => voters.filter((other) => !cuts.includes(`${node}>${other}`) && !cuts.includes(`${other}>${node}`)).length;
+  const reach = (/** @type {string} */ node) =>
+    voters.filter((other) => !cuts.includes(`${node}>${other}`) && !cuts.includes(`${other}>${node}`)).length;
   const most = Math.max(0, ...voters.map(reach));
   const hasMajority = most >= need;
   const sentences = [hasMajority ? texts.majority(most, members.length) : texts.noMajority(most, members.length, need)];
   if (leaders?.length === 0) sentences.push(texts.noLeader);
-  for (const node of leaders ?? []) sentences.push(reach(node) < need ? texts.cutOffLeader(node) : leaders?.length === 1 ? texts.leader(node) : texts.believes(node));
+  for (const node of leaders ?? [])
+    sentences.push(
+      reach(node) < need ? texts.cutOffLeader(node) : leaders?.length === 1 ? texts.leader(node) : texts.believes(node),
+    );
   if (heldCount !== null) sentences.push(texts.manual(heldCount));
   return { hasMajority, text: sentences.join(" ") };
 }

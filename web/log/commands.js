@@ -44,7 +44,10 @@ export function briefText(command, data) {
   if (main === undefined) return "txn";
   const keys = rangeText(main, data);
   const isWide = main.end !== undefined && keys.startsWith(words.keysFrom(""));
-  const text = main.op === "put" && "value" in main ? `${keys}=${data(main.value)}` : `${main.op} ${isWide ? words.someRange : keys}`;
+  const text =
+    main.op === "put" && "value" in main
+      ? `${keys}=${data(main.value)}`
+      : `${main.op} ${isWide ? words.someRange : keys}`;
   return comparisons.length > 0 || then.length > 1 ? `txn ${text}` : text;
 }
 

@@ -26,9 +26,20 @@ const MEMBER = [0x1f, 0x8b, 8];
 const RESERVED_FLAGS = 0x20;
 const MARK = "\xef\xbb\xbf";
 /** The first bytes of a UTF-16 file, and the encoding that they indicate. @type {[string, string][]} */
-const WIDE = [["\xff\xfe", "utf-16le"], ["\xfe\xff", "utf-16be"], ["{\0", "utf-16le"], ["\0{", "utf-16be"]];
+const WIDE = [
+  ["\xff\xfe", "utf-16le"],
+  ["\xfe\xff", "utf-16be"],
+  ["{\0", "utf-16le"],
+  ["\0{", "utf-16be"],
+];
 /** @type {[string, string][]} */
-const PACKED = [["PK\x03\x04", "zip"], ["7z\xbc\xaf\x27\x1c", "7z"], ["\xfd7zXZ\0", "xz"], ["BZh", "bzip2"], ["\x28\xb5\x2f\xfd", "zstd"]];
+const PACKED = [
+  ["PK\x03\x04", "zip"],
+  ["7z\xbc\xaf\x27\x1c", "7z"],
+  ["\xfd7zXZ\0", "xz"],
+  ["BZh", "bzip2"],
+  ["\x28\xb5\x2f\xfd", "zstd"],
+];
 const TAR_MARK_AT = 257;
 
 const COLOUR = /\x1b\[[0-9;]*m/g;
@@ -58,7 +69,8 @@ export async function plainFiles(files) {
   // Saved container output can have any name, so without a .jsonl file every other file is tried.
   const wanted = logs.length > 0 ? logs : files.filter(({ name }) => !isTable(name));
   if (wanted.length + tables.length === 0) throw new LogError(words.noLog(files[0]?.name ?? ""));
-  if (wanted.length + tables.length > FILE_LIMIT_COUNT) refuseOverLimit(logWords.limits.files(FILE_LIMIT_COUNT), logWords.dropped);
+  if (wanted.length + tables.length > FILE_LIMIT_COUNT)
+    refuseOverLimit(logWords.limits.files(FILE_LIMIT_COUNT), logWords.dropped);
   // One at a time, because the limit on size is for all files together, after decompression.
   const plain = [];
   for (const file of wanted) {
@@ -87,7 +99,9 @@ async function plainFile(file) {
   }
   const isPlain = begin.startsWith('{"');
   if (!isPlain || found.size <= LOOKED_AT_BYTES) {
-    const packed = PACKED.find(([mark]) => begin.startsWith(mark))?.[1] ?? (begin.startsWith("ustar", TAR_MARK_AT) ? "tar" : undefined);
+    const packed =
+      PACKED.find(([mark]) => begin.startsWith(mark))?.[1] ??
+      (begin.startsWith("ustar", TAR_MARK_AT) ? "tar" : undefined);
     if (packed !== undefined) throw new LogError(logWords.packed(file.name, packed));
     refuseTooLarge(found.size);
     const text = await found.text();
@@ -145,7 +159,8 @@ async function unpacked(file) {
  */
 function* endsOfMembers(bytes) {
   for (let at = bytes.indexOf(MEMBER[0], 1); at >= 0; at = bytes.indexOf(MEMBER[0], at + 1)) {
-    if (MEMBER.every((byte, place) => bytes[at + place] === byte) && bytes[at + MEMBER.length] < RESERVED_FLAGS) yield at;
+    if (MEMBER.every((byte, place) => bytes[at + place] === byte) && bytes[at + MEMBER.length] < RESERVED_FLAGS)
+      yield at;
   }
   yield bytes.length;
 }

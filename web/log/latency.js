@@ -27,7 +27,9 @@ export function readLatency(content) {
   const fields = [...OUTCOMES, "p50_ms", "p99_ms", "max_ms"];
   return {
     duration_s,
-    buckets: buckets.map((bucket) => /** @type {Bucket} */ (Object.fromEntries(fields.map((name) => [name, number(bucket?.[name])])))),
+    buckets: buckets.map(
+      (bucket) => /** @type {Bucket} */ (Object.fromEntries(fields.map((name) => [name, number(bucket?.[name])]))),
+    ),
     faults: list(raw.faults, MOST_KINDS).map((row) => ({
       kind: text(row?.kind),
       count: number(row?.count),

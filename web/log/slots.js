@@ -24,4 +24,5 @@ export function parseSlot(name) {
 }
 
 /** Replace the full slot numbers in a logged text by their names. @param {string} text */
-export const withSlotNames = (text) => text.replace(/\b(slot|is at) (\d{10,15})\b/g, (_, before, slot) => `${before} ${slotName(Number(slot))}`);
+export const withSlotNames = (text) =>
+  text.replace(/\b(slot|is at) (\d{10,15})\b/g, (_, before, slot) => `${before} ${slotName(Number(slot))}`);

@@ -23,7 +23,9 @@ function commandName(command) {
   if (isPulse(command)) return words.pulse;
   const brief = briefText(command, shortData(MAX_KEY_CHARS));
   if (brief !== null) return shortText(brief, MAX_BRIEF_CHARS);
-  const subject = shortText(key, MAX_KEY_CHARS) + (value === undefined || op === "admit" ? "" : `=${shortText(value, MAX_VALUE_CHARS)}`);
+  const subject =
+    shortText(key, MAX_KEY_CHARS) +
+    (value === undefined || op === "admit" ? "" : `=${shortText(value, MAX_VALUE_CHARS)}`);
   return op === "put" ? subject : `${shortText(op)} ${subject}`;
 }
 
@@ -51,7 +53,8 @@ export function batchIndex(batches, value, listed) {
   const base = isDecoded ? batchName(commands) : valueText(value);
   let name = base;
   // The number comes first, because the grid cuts a long name off at the end.
-  for (let number = 2; batches.some((batch) => batch.name === name && batch.key !== key); number += 1) name = `(${number}) ${base}`;
+  for (let number = 2; batches.some((batch) => batch.name === name && batch.key !== key); number += 1)
+    name = `(${number}) ${base}`;
   const index = known >= 0 ? known : batches.length;
   batches[index] = { key, name, isDecoded, isUpkeep: isDecoded && commands.length > 0 && commands.every(isUpkeep) };
   return index;
@@ -62,7 +65,10 @@ export const NO_OP_COLOUR = VALUE_COLOURS.length;
 
 /** Return the colour with this index. Beyond the palette, the golden angle keeps the hues apart. @param {number} index */
 export function colourAt(index) {
-  return VALUE_COLOURS[index] ?? (index === NO_OP_COLOUR ? "#B4BCC8" : `hsl(${((index * 137.508 + 20) % 360).toFixed(1)} 65% 76%)`);
+  return (
+    VALUE_COLOURS[index] ??
+    (index === NO_OP_COLOUR ? "#B4BCC8" : `hsl(${((index * 137.508 + 20) % 360).toFixed(1)} 65% 76%)`)
+  );
 }
 
 /** Return the style of each batch of one slot, by the key of its name. No two get the same colour. @param {Batch[]} batches @returns {ValueStyles} */
@@ -72,7 +78,12 @@ export function batchStyles(batches) {
   colours.add([...batches.map(({ name }) => name).filter((name) => name !== words.noOp), words.noOp]);
   return new Map(
     [...colours.styles].map(([key, style], rank) => {
-      const index = style.text === words.noOp || (batches.length === 1 && batches[0].isUpkeep) ? NO_OP_COLOUR : rank < NO_OP_COLOUR ? style.index : rank + 1;
+      const index =
+        style.text === words.noOp || (batches.length === 1 && batches[0].isUpkeep)
+          ? NO_OP_COLOUR
+          : rank < NO_OP_COLOUR
+            ? style.index
+            : rank + 1;
       return [key, { ...style, index, colour: colourAt(index) }];
     }),
   );

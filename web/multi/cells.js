@@ -34,7 +34,8 @@ import { epochOf, firstSlotOf, slotName } from "../log/slots.js";
 function slotsWithColumns({ replicas, slots, bySlot }, at, selected) {
   if (!replicas.hasUpkeep) return slots;
   const isOpened = (/** @type {number} */ slot) => (bySlot.get(slot)?.[0] ?? Infinity) <= at;
-  const isReplaced = (/** @type {number} */ slot) => (isOpened(slot) ? replicas.isUpkeep(slot + 1) && isOpened(slot + 1) : replicas.isUpkeep(slot - 1));
+  const isReplaced = (/** @type {number} */ slot) =>
+    isOpened(slot) ? replicas.isUpkeep(slot + 1) && isOpened(slot + 1) : replicas.isUpkeep(slot - 1);
   return slots.filter((slot) => slot === selected || !replicas.isUpkeep(slot) || !isReplaced(slot));
 }
 
@@ -59,14 +60,22 @@ export function columnsAt(log, members, at, { selected, count, start }) {
   if (!shown.includes(selected)) shown.splice(rank - first, 0, selected);
   // Empty slots follow the last one, in the epoch that the log has reached.
   const base = replicas.epochs.at(-1)?.epoch ?? 0;
-  while (shown.length < count) shown.push(Math.max(shown[shown.length - 1], log.slots.at(-1) ?? 0, firstSlotOf(base) - 1) + 1);
+  while (shown.length < count)
+    shown.push(Math.max(shown[shown.length - 1], log.slots.at(-1) ?? 0, firstSlotOf(base) - 1) + 1);
   const columns = shown.slice(0, count).map((slot, index) => {
     const isFolded = index === 0 && first === least && foldedCount > 1;
     const end = replicas.epochEndAt(slot, at);
     const name = isFolded ? `${slotName(log.slots[0])}–${slotName(slot)}` : slotName(slot);
     const followsUpkeep = !isFolded && replicas.isUpkeep(slot - 1) && slots[rankOf(slot - 1)] !== slot - 1;
     const next = shown[index + 1] ?? slots[first + count] ?? slot;
-    return { slot, name, isFolded, followsUpkeep, endsEpoch: end !== null && epochOf(next) > epochOf(slot), isSkipped: !isFolded && end !== null && slot > end };
+    return {
+      slot,
+      name,
+      isFolded,
+      followsUpkeep,
+      endsEpoch: end !== null && epochOf(next) > epochOf(slot),
+      isSkipped: !isFolded && end !== null && slot > end,
+    };
   });
   return { columns, start: first };
 }
@@ -81,33 +90,49 @@ export function rowsAt({ replicas, stores }, members, at, columns) {
   const slots = columns.map((column) => {
     const batches = replicas.batchesOf(column.slot);
     const styles = batchStyles(batches);
-    const shown = (/** @type {number} */ index) => ({ name: batches[index].name, colour: styleOf(styles, batches[index].name).index });
+    const shown = (/** @type {number} */ index) => ({
+      name: batches[index].name,
+      colour: styleOf(styles, batches[index].name).index,
+    });
     return { ...column, shown, marks: replicas.marksOf(column.slot, at) };
   });
   const outcome = (/** @type {Mark | undefined} */ mark) => {
     const failures = mark?.state === "applied" ? stores.failuresAt(mark.node, mark.at) : null;
     return failures === null ? {} : { failures };
   };
-  const chosen = slots.map(/** @returns {Cell} */ ({ slot, isFolded, isSkipped, shown, marks }) => {
-    const batches = isFolded ? [] : replicas.chosenAt(slot, at).map(shown);
-    if (batches.length > 1) return { state: "conflict", batches };
-    if (batches.length === 1) {
-      const applied = marks.find(({ state, batch }) => state === "applied" && shown(batch).name === batches[0].name);
-      return { state: "chosen", batches, ...outcome(applied) };
-    }
-    if (nodes.some(({ compacted }) => slot <= compacted) && !isSkipped) return { state: "snapshot", batches };
-    // A slot that a node has applied holds up no later slot. Its votes may be in an earlier part of the run.
-    const isOpen = !isSkipped && !marks.some(({ state }) => state === "applied");
-    return { state: slot < highest && epochOf(slot) === epochOf(highest) && isOpen ? "gap" : "empty", batches };
-  });
+  const chosen = slots.map(
+    /** @returns {Cell} */ ({ slot, isFolded, isSkipped, shown, marks }) => {
+      const batches = isFolded ? [] : replicas.chosenAt(slot, at).map(shown);
+      if (batches.length > 1) return { state: "conflict", batches };
+      if (batches.length === 1) {
+        const applied = marks.find(({ state, batch }) => state === "applied" && shown(batch).name === batches[0].name);
+        return { state: "chosen", batches, ...outcome(applied) };
+      }
+      if (nodes.some(({ compacted }) => slot <= compacted) && !isSkipped) return { state: "snapshot", batches };
+      // A slot that a node has applied holds up no later slot. Its votes may be in an earlier part of the run.
+      const isOpen = !isSkipped && !marks.some(({ state }) => state === "applied");
+      return { state: slot < highest && epochOf(slot) === epochOf(highest) && isOpen ? "gap" : "empty", batches };
+    },
+  );
   const rows = nodes.map((state) => {
-    const cells = slots.map(/** @returns {Cell} */ ({ slot, marks, shown }) => {
-      if (slot <= state.compacted) return { state: "snapshot", batches: [] };
-      const own = marks.filter((mark) => mark.node === state.node && mark.at > state.startedAt);
-      const mark = own.findLast((one) => one.state !== "accepted") ?? own.at(-1);
-      return mark === undefined ? { state: "empty", batches: [] } : { state: mark.state, batches: [shown(mark.batch)], ...(mark.state === "accepted" ? { ballot: mark.ballot } : outcome(mark)) };
-    });
-    const promise = state.promised === NO_BALLOT ? null : { ballot: state.promised, from: Math.max(state.promisedFrom, state.compacted + 1) };
+    const cells = slots.map(
+      /** @returns {Cell} */ ({ slot, marks, shown }) => {
+        if (slot <= state.compacted) return { state: "snapshot", batches: [] };
+        const own = marks.filter((mark) => mark.node === state.node && mark.at > state.startedAt);
+        const mark = own.findLast((one) => one.state !== "accepted") ?? own.at(-1);
+        return mark === undefined
+          ? { state: "empty", batches: [] }
+          : {
+              state: mark.state,
+              batches: [shown(mark.batch)],
+              ...(mark.state === "accepted" ? { ballot: mark.ballot } : outcome(mark)),
+            };
+      },
+    );
+    const promise =
+      state.promised === NO_BALLOT
+        ? null
+        : { ballot: state.promised, from: Math.max(state.promisedFrom, state.compacted + 1) };
     return { node: state.node, leads: state.leads, replaced: state.replaced, promise, cells };
   });
   return { chosen, rows };

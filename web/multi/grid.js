@@ -28,8 +28,13 @@ const starts = new WeakMap();
 function columnCount(columnEm) {
   const grid = document.querySelector(".slot-grid");
   if (grid === null) return MIN_COLUMNS;
-  const count = Math.floor((grid.clientWidth / Number.parseFloat(getComputedStyle(grid).fontSize) - OUTER_EM) / columnEm);
-  return Math.min(Math.max(count, MIN_COLUMNS), matchMedia("(max-width: 760px)").matches ? MAX_PHONE_COLUMNS : MAX_COLUMNS);
+  const count = Math.floor(
+    (grid.clientWidth / Number.parseFloat(getComputedStyle(grid).fontSize) - OUTER_EM) / columnEm,
+  );
+  return Math.min(
+    Math.max(count, MIN_COLUMNS),
+    matchMedia("(max-width: 760px)").matches ? MAX_PHONE_COLUMNS : MAX_COLUMNS,
+  );
 }
 
 /** The colour classes that exist. style.css has those of the palette. */
@@ -39,7 +44,9 @@ let colourCount = NO_OP_COLOUR;
 function defineColours(batchCount) {
   for (; colourCount <= Math.max(batchCount, NO_OP_COLOUR); colourCount += 1) {
     const [sheet, index] = [new CSSStyleSheet(), colourCount];
-    sheet.replaceSync(`.v${index}, .uv${index}, .sv${index} { --of-value: ${colourAt(index)} } .v${index} { fill: var(--of-value); background-color: var(--of-value) }`);
+    sheet.replaceSync(
+      `.v${index}, .uv${index}, .sv${index} { --of-value: ${colourAt(index)} } .v${index} { fill: var(--of-value); background-color: var(--of-value) }`,
+    );
     document.adoptedStyleSheets = [...document.adoptedStyleSheets, sheet];
   }
 }
@@ -59,15 +66,25 @@ export function slotGrid(app, acts) {
   const { nodes } = stateAt(timeline, app.cursor);
 
   /** Select a slot. The moment stays, unless nothing has happened in the slot yet. @param {number} slot */
-  const select = (slot) => (run.log.hasSlot(slot) ? selectSlot(acts, slot, run.log.spanOf(slot).opened <= at || !run.log.bySlot.has(slot) ? at : undefined) : Promise.resolve());
+  const select = (slot) =>
+    run.log.hasSlot(slot)
+      ? selectSlot(acts, slot, run.log.spanOf(slot).opened <= at || !run.log.bySlot.has(slot) ? at : undefined)
+      : Promise.resolve();
   const walk = async (/** @type {KeyboardEvent} */ event) => {
     const { slots } = run.log;
-    const rank = { ArrowLeft: run.log.rankOf(selected) - 1, ArrowRight: run.log.rankOf(selected + 1), Home: 0, End: slots.length - 1 }[event.key];
+    const rank = {
+      ArrowLeft: run.log.rankOf(selected) - 1,
+      ArrowRight: run.log.rankOf(selected + 1),
+      Home: 0,
+      End: slots.length - 1,
+    }[event.key];
     if (rank === undefined || event.shiftKey || event.altKey || event.ctrlKey || event.metaKey) return;
     event.preventDefault();
     event.stopPropagation();
     if (slots[rank] !== undefined) await select(slots[rank]);
-    requestAnimationFrame(() => /** @type {HTMLElement | null} */ (document.querySelector(".slot-grid .selected button"))?.focus());
+    requestAnimationFrame(() =>
+      /** @type {HTMLElement | null} */ (document.querySelector(".slot-grid .selected button"))?.focus(),
+    );
   };
   const look = (/** @type {Column} */ column) =>
     `${column.slot === selected ? "selected" : ""} ${column.endsEpoch ? "epoch-end" : ""} ${column.isSkipped ? "skipped" : ""} ${run.log.hasSlot(column.slot) ? "" : "unused"}`;
@@ -86,7 +103,9 @@ export function slotGrid(app, acts) {
           <tr>
             <th scope="col" class="muted">${words.slot}</th>
             ${columns.map(
-              (column) => html`<th scope="col" class=${look(column)} data-slot=${column.slot} title=${column.endsEpoch ? words.epochEnd : column.followsUpkeep ? words.upkeepBefore : nothing}>
+              (
+                column,
+              ) => html`<th scope="col" class=${look(column)} data-slot=${column.slot} title=${column.endsEpoch ? words.epochEnd : column.followsUpkeep ? words.upkeepBefore : nothing}>
                 <button aria-label=${column.isFolded ? words.folded(column.name) : multiWords.slotTitle(column.name)} aria-pressed=${column.slot === selected} aria-disabled=${!run.log.hasSlot(column.slot)}
                   tabindex=${column.slot === selected ? 0 : -1} @click=${() => void select(column.slot)}>${column.followsUpkeep ? "… " : ""}${column.name}</button>
               </th>`,
@@ -98,7 +117,14 @@ export function slotGrid(app, acts) {
           <tr data-row="chosen"><th scope="row">${words.chosen}</th>${row(chosen, Infinity)}<td></td></tr>
           ${rows.map(({ node, leads, replaced, promise, cells }) => {
             const { status = "up", ended_by: endedBy = null } = nodes[node] ?? {};
-            const halted = status === "down" ? (endedBy === "stop" ? ringWords.stopped : ringWords.crashed) : status === "paused" ? ringWords.paused : null;
+            const halted =
+              status === "down"
+                ? endedBy === "stop"
+                  ? ringWords.stopped
+                  : ringWords.crashed
+                : status === "paused"
+                  ? ringWords.paused
+                  : null;
             const promised = promise === null ? "" : words.promise(promise.ballot, slotName(promise.from));
             return html`<tr data-row=${node} class=${status}>
               <th scope="row">
@@ -120,7 +146,9 @@ export function slotGrid(app, acts) {
 function drawCell(cell, { isSkipped }, joins) {
   const { state, batches, ballot, failures } = cell;
   const details = [ballot, isSkipped && words.states.skipped, failures && words.failedWhy(failures.count)];
-  const text = [batches.map(({ name }) => name).join(", "), words.states[state], ...details].filter(Boolean).join(" · ");
+  const text = [batches.map(({ name }) => name).join(", "), words.states[state], ...details]
+    .filter(Boolean)
+    .join(" · ");
   const note = isSkipped && batches.length > 0 ? words.states.skipped : noteOf(cell);
   const isNamed = state === "gap" || (state === "snapshot" && !joins);
   return html`<div class="cell ${state} ${joins ? "joins" : ""} ${batches.length === 1 ? `sv${batches[0].colour}` : ""}"

@@ -35,12 +35,18 @@ export function grown(app, lines, { verdict, why }, following, jumps) {
   run.judge(verdict, why);
   const { route } = run.log;
   const skips = following && (jumps || route.countAfter(moment) > MAX_STOPS_BEHIND);
-  const { slot, at } = (skips && !app.staysInSlot ? route.stops.at(-1) : undefined) ?? { slot: before.slot, at: moment };
+  const { slot, at } = (skips && !app.staysInSlot ? route.stops.at(-1) : undefined) ?? {
+    slot: before.slot,
+    at: moment,
+  };
   const position = jumps ? run.log.length - 1 : Math.max(at, moment);
   let timeline = run.openNow(slot, app.timeline, position);
   const cursor = /** @type {SlotView} */ (timeline.multi).cursorAt(position);
   // The ring has nothing left to play, but the new events of other slots belong in the grid.
-  const isPlayed = cursor === timeline.length - 1 && position < run.log.length - 1 && (app.staysInSlot || route.after(position, slot) === null);
+  const isPlayed =
+    cursor === timeline.length - 1 &&
+    position < run.log.length - 1 &&
+    (app.staysInSlot || route.after(position, slot) === null);
   if (following && isPlayed) timeline = run.openNow(slot, timeline, run.log.length - 1);
   // A rebuilt timeline may number its messages differently.
   const kept = timeline.core === app.timeline?.core ? app : { ...app, selected: -1, hover: -1, proof: -1 };

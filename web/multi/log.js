@@ -14,8 +14,19 @@ import { Route } from "./route.js";
 
 /** The events that concern the cluster as a whole, and mean the same under both protocols. */
 export const CLUSTER_EVENTS = new Set([
-  "run_started", "node_started", "node_ready", "node_stopped", "tail_cut", "failpoint_hit", "power_lost", "node_exited",
-  "gate_changed", "fault_applied", "fault_undone", "run_finished", "log_closed",
+  "run_started",
+  "node_started",
+  "node_ready",
+  "node_stopped",
+  "tail_cut",
+  "failpoint_hit",
+  "power_lost",
+  "node_exited",
+  "gate_changed",
+  "fault_applied",
+  "fault_undone",
+  "run_finished",
+  "log_closed",
 ]);
 const PHASE_ONE = /^multi_(?:prepare|promise)_/;
 const OF_ONE_SLOT = /^(?:multi_(?:accept|accepted|nack)_|slot_)/;
@@ -85,7 +96,13 @@ export class MultiLog {
     const start = `${node}/${incarnation}`;
     const part = this.parts.get(start) ?? { node, first: seq, last: seq - 1, count: 0 };
     if (seq <= part.last && this.names.get(lineId(line)) >= 0) this.repeated.push(lineId(line));
-    else this.parts.set(start, { node, first: Math.min(part.first, seq), last: Math.max(part.last, seq), count: part.count + 1 });
+    else
+      this.parts.set(start, {
+        node,
+        first: Math.min(part.first, seq),
+        last: Math.max(part.last, seq),
+        count: part.count + 1,
+      });
     this.names.set(start, seq, at);
   }
 
@@ -161,15 +178,28 @@ export class MultiLog {
     const opened = own[0] ?? Infinity;
     const count = this.#openedBy(opened);
     const previous = this.openings[count - 2]?.at ?? -1;
-    return { previous, opened, next: this.openings[count]?.at ?? Infinity, last: own.reduce((one, other) => Math.max(one, other), -1) };
+    return {
+      previous,
+      opened,
+      next: this.openings[count]?.at ?? Infinity,
+      last: own.reduce((one, other) => Math.max(one, other), -1),
+    };
   }
 
   /** Return the positions of all events that may concern a slot, in log order. @param {number} slot */
   positionsOf(slot) {
     const steps = this.route.stepsOf(slot);
-    const phaseOne = [...this.ballots.values()].filter((ballot) => ballot.slot <= slot).flatMap(({ positions }) => positions);
+    const phaseOne = [...this.ballots.values()]
+      .filter((ballot) => ballot.slot <= slot)
+      .flatMap(({ positions }) => positions);
     const messages = [...(this.bySlot.get(slot) ?? []), ...phaseOne];
-    return inOrder([...this.shared, ...steps, ...this.route.notesOf(slot), ...messages, ...messages.flatMap((at) => this.fates.get(at) ?? [])]);
+    return inOrder([
+      ...this.shared,
+      ...steps,
+      ...this.route.notesOf(slot),
+      ...messages,
+      ...messages.flatMap((at) => this.fates.get(at) ?? []),
+    ]);
   }
 
   /** Return an event that is in memory. Without `file`, all are. @param {number} at */
@@ -192,8 +222,11 @@ export class MultiLog {
     const decoder = new TextDecoder();
     for (const group of groups) {
       const start = offsets[group[0]];
-      const bytes = new Uint8Array(await /** @type {Blob} */ (file).slice(start, offsets[group[group.length - 1] + 1]).arrayBuffer());
-      for (const at of group) found.set(at, JSON.parse(decoder.decode(bytes.subarray(offsets[at] - start, offsets[at + 1] - start))));
+      const bytes = new Uint8Array(
+        await /** @type {Blob} */ (file).slice(start, offsets[group[group.length - 1] + 1]).arrayBuffer(),
+      );
+      for (const at of group)
+        found.set(at, JSON.parse(decoder.decode(bytes.subarray(offsets[at] - start, offsets[at + 1] - start))));
     }
     return positions.map((at) => found.get(at) ?? this.event(at));
   }

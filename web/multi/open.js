@@ -53,7 +53,9 @@ async function opened(catalogue, log, torn, files, name) {
 /** Return messages about missing and duplicate events, if there are any. @param {MultiLog} log */
 function gapNotices({ parts, names, repeated }) {
   const twice = repeated.length === 0 ? [] : [words.twice(repeated.length, repeated[0])];
-  const holed = [...parts].map(([start, part]) => ({ ...part, start, lacks: part.last - part.first + 1 - part.count })).filter(({ lacks }) => lacks > 0);
+  const holed = [...parts]
+    .map(([start, part]) => ({ ...part, start, lacks: part.last - part.first + 1 - part.count }))
+    .filter(({ lacks }) => lacks > 0);
   if (holed.length === 0) return twice;
   const { start, first } = holed[0];
   let seq = first;

@@ -34,7 +34,9 @@ export async function selectSlot({ get, update, trouble }, slot, position) {
     const view = /** @type {SlotView} */ (timeline.multi);
     const cursor = position === undefined ? view.firstCursor(timeline) : view.cursorAt(position);
     if (pending !== request || get().timeline?.multi?.run !== run) return;
-    update((now) => slotShown(now.mode === "live" ? { ...now, live: { ...now.live, following: false } } : now, timeline, cursor));
+    update((now) =>
+      slotShown(now.mode === "live" ? { ...now, live: { ...now.live, following: false } } : now, timeline, cursor),
+    );
   } catch (error) {
     if (!(error instanceof LogError)) throw error;
     trouble(error.message);
@@ -60,7 +62,11 @@ export async function followRoute({ get, update, trouble }, settle) {
     if (get().slotWanted !== wanted || get().timeline?.multi?.run !== run) return;
     const view = /** @type {SlotView} */ (timeline.multi);
     const cursor = wanted.by === undefined ? view.entryAt(timeline, wanted.at) : view.cursorAt(wanted.at);
-    update((now) => ({ ...slotShown(now, timeline, cursor), playing: now.playing, playTo: now.playTo === Infinity ? Infinity : timeline.length }));
+    update((now) => ({
+      ...slotShown(now, timeline, cursor),
+      playing: now.playing,
+      playTo: now.playTo === Infinity ? Infinity : timeline.length,
+    }));
     if (wanted.by !== undefined) settle(wanted.by, cursor);
   } catch (error) {
     if (!(error instanceof LogError)) throw error;
@@ -103,9 +109,11 @@ export function slotPicker(view, acts) {
       <label class="slot-stay muted" title=${words.stayHow}>
         <input type="checkbox" .checked=${acts.get().staysInSlot} @change=${() => acts.update((now) => ({ ...now, staysInSlot: !now.staysInSlot }))} /> ${words.stay}
       </label>
-      ${first === undefined || first.slot === view.slot
-        ? nothing
-        : html`<button class="link slot-violation" data-slot=${first.slot} @click=${() => void selectSlot(acts, first.slot)}>${words.violationIn(slotName(first.slot))}</button>`}
+      ${
+        first === undefined || first.slot === view.slot
+          ? nothing
+          : html`<button class="link slot-violation" data-slot=${first.slot} @click=${() => void selectSlot(acts, first.slot)}>${words.violationIn(slotName(first.slot))}</button>`
+      }
     </div>
   `;
 }

@@ -50,9 +50,16 @@ class Projection {
     this.quorum = Math.floor((lines.find(({ members }) => members !== undefined)?.members.length ?? 0) / 2) + 1;
     const own = lines.filter((line) => line.slot === slot);
     /** The lowest ballot with an Accept in this slot. Phase 1 of a lower ballot has no effect here. @type {string | undefined} */
-    this.lowest = own.filter(({ event }) => event === "multi_accept_sent").map(({ ballot }) => ballot).sort(compareBallots)[0];
+    this.lowest = own
+      .filter(({ event }) => event === "multi_accept_sent")
+      .map(({ ballot }) => ballot)
+      .sort(compareBallots)[0];
     /** The value that each message taught its receiver, by the ID of its send. @type {Map<string, Value>} */
-    this.taught = new Map(own.filter(({ event, learned_from }) => event === "slot_learned" && learned_from).map((line) => [line.learned_from, name(line.value)]));
+    this.taught = new Map(
+      own
+        .filter(({ event, learned_from }) => event === "slot_learned" && learned_from)
+        .map((line) => [line.learned_from, name(line.value)]),
+    );
     /** Each node's acceptor state on disk. @type {Map<string, Memory>} */
     this.disks = new Map();
     /** The value of the last Accept that each node sent or received, by node and ballot. @type {Map<string, Value>} */
@@ -80,10 +87,15 @@ class Projection {
     const [, kind, way] = MESSAGE.exec(event) ?? [];
     if (kind !== undefined) return this.#message(line, kind, way);
     if (event === "multi_recovered") return this.#recovered(line);
-    if (event === "multi_persisted") return this.#persisted(line, line.slot === this.slot ? this.#proposal(line.accepted) : null);
+    if (event === "multi_persisted")
+      return this.#persisted(line, line.slot === this.slot ? this.#proposal(line.accepted) : null);
     if (event === "checkpoint_persisted") return this.#persisted(line, this.#reported(line));
     if (event === "leader_elected") return this.#covers(line) ? { event: NOTE, real: line } : null;
-    if (event === "snapshot_installed" ? line.slot >= this.slot && !this.applied.has(node) : event === "slot_applied" && line.slot === this.slot) {
+    if (
+      event === "snapshot_installed"
+        ? line.slot >= this.slot && !this.applied.has(node)
+        : event === "slot_applied" && line.slot === this.slot
+    ) {
       this.applied.add(node);
       return { event: NOTE, real: line };
     }
@@ -95,7 +107,15 @@ class Projection {
     if (event === "slot_learned") return this.#learned(line);
     if (event !== "slot_opened") return null;
     const { instance } = this;
-    return { event: "propose_received", instance, request: instance, value: this.name(line.value), timeout_ms: 0, ballot: line.ballot, origin: line.origin };
+    return {
+      event: "propose_received",
+      instance,
+      request: instance,
+      value: this.name(line.value),
+      timeout_ms: 0,
+      ballot: line.ballot,
+      origin: line.origin,
+    };
   }
 
   /** Return whether an event of phase 1 concerns this slot. @param {Line} line */
@@ -136,13 +156,23 @@ class Projection {
       this.learned.delete(node);
     }
     if (equal(disk, BLANK)) return null;
-    return { event: "state_recovered", instance: this.instance, ...disk, round: line.round, learned: this.learned.get(node) ?? null };
+    return {
+      event: "state_recovered",
+      instance: this.instance,
+      ...disk,
+      round: line.round,
+      learned: this.learned.get(node) ?? null,
+    };
   }
 
   /** @param {Line} line @returns {Fields} */
   #learned({ node, value, ballot, acceptors, learned_from }) {
     const source = ballot === undefined ? this.sent.get(learned_from) : { ballot, acceptors };
-    const learned = { ballot: source?.ballot ?? NO_BALLOT, value: this.name(value), acceptors: source?.acceptors ?? [] };
+    const learned = {
+      ballot: source?.ballot ?? NO_BALLOT,
+      value: this.name(value),
+      acceptors: source?.acceptors ?? [],
+    };
     this.learned.set(node, learned);
     return { event: "value_learned", instance: this.instance, ...learned, informed: ballot === undefined };
   }
@@ -154,7 +184,13 @@ class Projection {
     const fields = own ?? this.#learnFields(line, kind, isSent);
     if (fields === null) return null;
     const { to, source, cause, ignored } = line;
-    const ends = isSent ? { to } : { source, ...(cause === undefined ? {} : { cause }), ...(ignored === undefined || own === null ? {} : { ignored }) };
+    const ends = isSent
+      ? { to }
+      : {
+          source,
+          ...(cause === undefined ? {} : { cause }),
+          ...(ignored === undefined || own === null ? {} : { ignored }),
+        };
     const message = { event: `${own === null ? "learn" : kind}_${way}`, instance: this.instance, ...ends, ...fields };
     if (isSent) this.sent.set(lineId(line), message);
     return message;
@@ -179,7 +215,8 @@ class Projection {
       }
       case "accepted": {
         // A Multi-Paxos Accepted does not repeat the value.
-        const value = this.values.get(`${isSent ? node : line.source} ${ballot}`) ?? this.values.get(`${node} ${ballot}`);
+        const value =
+          this.values.get(`${isSent ? node : line.source} ${ballot}`) ?? this.values.get(`${node} ${ballot}`);
         return value === undefined ? null : { ballot, value, ...(isSent ? {} : this.#counted(line, null)) };
       }
       case "nack": {
@@ -201,16 +238,22 @@ class Projection {
 
   /** Return the Promise that determined an Accept's value, if one did. @param {string} ballot @param {Value} value */
   #reporter(ballot, value) {
-    const reports = [...(this.replies.get(`multi_promise_received ${ballot}`) ?? [])].flatMap(([node, pair]) => (pair === null ? [] : [{ node, ...pair }]));
+    const reports = [...(this.replies.get(`multi_promise_received ${ballot}`) ?? [])].flatMap(([node, pair]) =>
+      pair === null ? [] : [{ node, ...pair }],
+    );
     const [highest] = reports.sort((one, other) => compareBallots(other.ballot, one.ballot));
-    return highest !== undefined && sameValue(highest.value, value) ? { reported_by: highest.node, reported_ballot: highest.ballot } : {};
+    return highest !== undefined && sameValue(highest.value, value)
+      ? { reported_by: highest.node, reported_ballot: highest.ballot }
+      : {};
   }
 
   /** Return the fields of a Learn for a message that taught its receiver this slot, or else null. @param {Line} line @param {string} carrier @param {boolean} isSent */
   #learnFields(line, carrier, isSent) {
     if (!isSent) {
       const sent = this.sent.get(line.cause);
-      return sent?.event === "learn_sent" ? { ballot: sent.ballot, value: sent.value, acceptors: sent.acceptors, carrier } : null;
+      return sent?.event === "learn_sent"
+        ? { ballot: sent.ballot, value: sent.value, acceptors: sent.acceptors, carrier }
+        : null;
     }
     const value = this.taught.get(lineId(line));
     if (value === undefined) return null;

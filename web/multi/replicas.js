@@ -29,7 +29,16 @@ const MARK_SIZE = 5;
 /** @type {Mark["state"][]} */
 const STATES = ["accepted", "learned", "applied"];
 /** @type {NodeState} */
-const UNSTARTED = { at: -1, startedAt: -1, promised: NO_BALLOT, promisedFrom: 1, leads: null, compacted: 0, disks: [ORIGINAL_DISK], disk: ORIGINAL_DISK };
+const UNSTARTED = {
+  at: -1,
+  startedAt: -1,
+  promised: NO_BALLOT,
+  promisedFrom: 1,
+  leads: null,
+  compacted: 0,
+  disks: [ORIGINAL_DISK],
+  disk: ORIGINAL_DISK,
+};
 
 /** Return the last entry at or before a position. @template {{at: number}} T @param {T[]} entries in log order @param {number} at @returns {T | undefined} */
 const lastAt = (entries, at) => entries[countWhile(entries.length, (index) => entries[index].at <= at) - 1];
@@ -95,7 +104,8 @@ export class Replicas {
         this.applied.set(node, slot);
         break;
       case "epoch_started":
-        if (line.epoch > (this.epochs.at(-1)?.epoch ?? 0)) this.epochs.push({ at, epoch: line.epoch, ended: this.applied.get(node) ?? null, disks: line.disks });
+        if (line.epoch > (this.epochs.at(-1)?.epoch ?? 0))
+          this.epochs.push({ at, epoch: line.epoch, ended: this.applied.get(node) ?? null, disks: line.disks });
         break;
       default:
     }
@@ -164,7 +174,13 @@ export class Replicas {
     const marks = this.slots.get(slot)?.marks ?? [];
     const found = [];
     for (let index = 0; index < marks.length && marks[index] <= at; index += MARK_SIZE) {
-      found.push({ at: marks[index], node: this.texts[marks[index + 1]], state: STATES[marks[index + 2]], batch: marks[index + 3], ballot: this.texts[marks[index + 4]] });
+      found.push({
+        at: marks[index],
+        node: this.texts[marks[index + 1]],
+        state: STATES[marks[index + 2]],
+        batch: marks[index + 3],
+        ballot: this.texts[marks[index + 4]],
+      });
     }
     return found;
   }

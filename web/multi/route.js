@@ -54,7 +54,8 @@ export class Route {
     const hasEpochEnded = reason === "the epoch ended";
     if (event === "leader_resigned") return this.leaders.delete(node) && !hasEpochEnded;
     if (event === "node_started" || event === "epoch_started") this.leaders.delete(node);
-    if (event !== "epoch_started" || epoch <= this.epoch) return event === "snapshot_installed" || event === "leases_timed_out";
+    if (event !== "epoch_started" || epoch <= this.epoch)
+      return event === "snapshot_installed" || event === "leases_timed_out";
     this.epoch = epoch;
     return true;
   }

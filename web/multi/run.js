@@ -41,7 +41,10 @@ const list = (value) => (Array.isArray(value) ? value : []);
 /** Return the catalogue for projected events. */
 const slotCatalogue = remembering((/** @type {Catalogue} */ catalogue) => {
   const sentences = Object.entries(SENTENCES).map(([event, say]) => [event, { ...catalogue.events[event], say }]);
-  const captions = Object.entries(CAPTIONS).map(([kind, own]) => [kind, [...own, ...(catalogue.turns.kinds[kind] ?? [])]]);
+  const captions = Object.entries(CAPTIONS).map(([kind, own]) => [
+    kind,
+    [...own, ...(catalogue.turns.kinds[kind] ?? [])],
+  ]);
   const note = { means: "", by: "node", level: "detail", fields: { text: "text" }, say: [{ text: "{text}" }] };
   return /** @type {Catalogue} */ ({
     ...catalogue,
@@ -85,7 +88,10 @@ export class MultiRun {
     });
     this.headline = typeof verdict?.headline === "string" ? verdict.headline : "";
     // The headline ends with its violation's sentence, whose first letter it may capitalize.
-    const main = findings.find(({ entry, at }) => at >= 0 && typeof entry?.sentence === "string" && this.headline.endsWith(`${entry.sentence.slice(1)}.`));
+    const main = findings.find(
+      ({ entry, at }) =>
+        at >= 0 && typeof entry?.sentence === "string" && this.headline.endsWith(`${entry.sentence.slice(1)}.`),
+    );
     this.main = main ?? null;
     // Of several violations in one event, the views show the first.
     this.findings = findings.sort((one, other) => one.at - other.at || Number(other === main) - Number(one === main));
@@ -103,15 +109,21 @@ export class MultiRun {
    */
   proofOf(finding) {
     const { at, events, sentence } = finding.entry ?? {};
-    const others = list(events).map((event) => (typeof event === "string" ? event : lineId(event ?? {}))).filter((id) => id !== at);
-    const answers = citedBy(this, finding).cited.map((one) => list(one?.lines).at(-1)).filter((id) => others.includes(id));
+    const others = list(events)
+      .map((event) => (typeof event === "string" ? event : lineId(event ?? {})))
+      .filter((id) => id !== at);
+    const answers = citedBy(this, finding)
+      .cited.map((one) => list(one?.lines).at(-1))
+      .filter((id) => others.includes(id));
     const cited = others.filter((id, index) => index === 0 || String(sentence).includes(`(${id})`));
     return [at, ...(answers.length > 0 ? answers.slice(1 - MAX_PROOF_COUNT) : cited.slice(0, MAX_PROOF_COUNT - 1))];
   }
 
   /** Return the violations that a slot's view shows: its own, and the first of each rule in the run. @param {number} slot */
   findingsFor(slot) {
-    const firsts = new Set(new Map(this.findings.toReversed().map((finding) => [finding.entry?.rule, finding])).values());
+    const firsts = new Set(
+      new Map(this.findings.toReversed().map((finding) => [finding.entry?.rule, finding])).values(),
+    );
     return this.findings.filter((finding) => finding.slot === slot || firsts.has(finding));
   }
 
@@ -124,7 +136,9 @@ export class MultiRun {
   /** Build the timeline of a slot. @param {number} slot @param {number} [position] a moment to keep exactly, although its event may belong to another slot */
   async open(slot, position = -1) {
     const positions = this.#positions(slot);
-    const reads = [positions, position >= 0 && position < this.log.length ? [position] : []].map((some) => this.log.read(some));
+    const reads = [positions, position >= 0 && position < this.log.length ? [position] : []].map((some) =>
+      this.log.read(some),
+    );
     const [lines, [line]] = await Promise.all(reads).catch(() => Promise.reject(new LogError(words.unreadable)));
     return this.#timeline(slot, positions, lines, null, line === undefined ? null : { at: position, id: lineId(line) });
   }
@@ -136,7 +150,13 @@ export class MultiRun {
    */
   openNow(slot, shown = null, position = -1) {
     const [positions, line] = [this.#positions(slot), this.log.event(position)];
-    return this.#timeline(slot, positions, positions.map((at) => this.log.event(at)), shown, line === undefined ? null : { at: position, id: lineId(line) });
+    return this.#timeline(
+      slot,
+      positions,
+      positions.map((at) => this.log.event(at)),
+      shown,
+      line === undefined ? null : { at: position, id: lineId(line) },
+    );
   }
 
   /** @param {number} slot @param {number[]} positions @param {Line[]} real @param {Timeline | null} shown @param {Anchor | null} anchor @returns {Timeline} */
@@ -145,7 +165,9 @@ export class MultiRun {
     const findings = this.findingsFor(slot);
     const cited = new Set([0, ...this.log.route.notesOf(slot), ...findings.flatMap(({ evidence }) => evidence)]);
     const conflict = this.main === null ? null : conflictAt(this, this.main.at);
-    const answers = new Map(conflict?.operations.filter(({ outcome }) => outcome === "ok").map((one) => [one.answered, answerText(one)]));
+    const answers = new Map(
+      conflict?.operations.filter(({ outcome }) => outcome === "ok").map((one) => [one.answered, answerText(one)]),
+    );
     const events = project(real, slot, (value) => replicas.nameOf(slot, value)).flatMap((projected, index) => {
       const line = projected ?? (cited.has(positions[index]) ? noteOf(real[index]) : null);
       if (line?.event === NOTE) line.text = answers.get(positions[index]) ?? narrate(this.catalogue, line.real);
@@ -177,13 +199,21 @@ export class MultiRun {
     const asked = parseSlot(name ?? "") ?? 0;
     const position = typeof at === "string" ? log.positionOf(at) : -1;
     const [event] = position < 0 ? [] : await log.read([position]);
-    const ofEvent = event === undefined ? undefined : log.bySlot.has(event.slot) ? event.slot : log.route.slotAt(position);
+    const ofEvent =
+      event === undefined ? undefined : log.bySlot.has(event.slot) ? event.slot : log.route.slotAt(position);
     const exists = log.hasSlot(asked);
-    const timeline = await this.open(exists ? asked : (ofEvent ?? this.opening()?.slot ?? log.route.slotAt(0)), position);
+    const timeline = await this.open(
+      exists ? asked : (ofEvent ?? this.opening()?.slot ?? log.route.slotAt(0)),
+      position,
+    );
     const view = /** @type {SlotView} */ (timeline.multi);
     const isStart = name === undefined && this.findings.length === 0;
     const cursor = position >= 0 ? view.cursorAt(position) : isStart ? 0 : view.firstCursor(timeline);
-    return { timeline, at: cursor, notice: name === undefined || exists || log.slots.length === 0 ? null : words.noSuchSlot(name) };
+    return {
+      timeline,
+      at: cursor,
+      notice: name === undefined || exists || log.slots.length === 0 ? null : words.noSuchSlot(name),
+    };
   }
 }
 
@@ -223,12 +253,16 @@ export class SlotView {
   momentAt(cursor) {
     const { log } = this.run;
     if (this.anchor !== null && this.cursorAt(this.anchor.at) === cursor) return this.anchor.at;
-    return cursor === this.events.length - 1 && log.route.slotAt(Infinity) === this.slot ? log.length - 1 : this.positionAt(cursor);
+    return cursor === this.events.length - 1 && log.route.slotAt(Infinity) === this.slot
+      ? log.length - 1
+      : this.positionAt(cursor);
   }
 
   /** Return the ID of the event that a link to this cursor names. @param {number} cursor */
   linkedAt(cursor) {
-    return this.anchor !== null && this.cursorAt(this.anchor.at) === cursor ? this.anchor.id : lineId(this.events[cursor].line);
+    return this.anchor !== null && this.cursorAt(this.anchor.at) === cursor
+      ? this.anchor.id
+      : lineId(this.events[cursor].line);
   }
 
   /** Return where playback leaves this slot after a cursor, with this slot's last cursor before that, or null. @param {number} cursor */
@@ -241,7 +275,9 @@ export class SlotView {
   entryAt(timeline, position) {
     const cursor = this.cursorAt(position);
     const turn = turnsOf({ timeline, instance: 0 }).find(({ at }) => this.positionAt(at) >= position);
-    return position > 0 && turn !== undefined && this.run.log.route.isInStop(this.positionAt(turn.at), position) ? turn.at : cursor;
+    return position > 0 && turn !== undefined && this.run.log.route.isInStop(this.positionAt(turn.at), position)
+      ? turn.at
+      : cursor;
   }
 
   /** Return the last cursor to which playback can go on from an event without leaving this slot. @param {number} cursor */
@@ -269,7 +305,10 @@ export class SlotView {
   /** Return the texts for a node's tags on the ring: whether it leads, and whether its disk lacks a vote. @param {string} node @param {number} cursor @returns {Role} */
   roleOf(node, cursor) {
     const { leads, replaced } = this.run.log.replicas.nodeAt(node, this.momentAt(cursor));
-    return { leader: leads === null ? null : words.leader, disk: replaced === null || replaced === "new" ? null : words.disks[replaced] };
+    return {
+      leader: leads === null ? null : words.leader,
+      disk: replaced === null || replaced === "new" ? null : words.disks[replaced],
+    };
   }
 
   /** Return the cursor of this slot's last event at or before a position in the real log. @param {number} position */
@@ -280,7 +319,8 @@ export class SlotView {
   /** Return where the slot opens: at the main violation, or else at its first violation, or else at its first Accept. @param {Timeline} timeline */
   firstCursor(timeline) {
     const { main } = this.run;
-    const finding = main?.slot === this.slot ? main : this.findings.find(({ slot, at }) => slot === this.slot && at >= 0);
+    const finding =
+      main?.slot === this.slot ? main : this.findings.find(({ slot, at }) => slot === this.slot && at >= 0);
     if (finding !== undefined) return this.cursorAt(finding.at);
     return turnsOf({ timeline, instance: 0 }).find(({ kind }) => kind === "propose")?.rest ?? 0;
   }
@@ -293,10 +333,18 @@ export class SlotView {
     const violations = this.findings.map((finding) => {
       const { slot, at, entry } = finding;
       const isOwn = slot === this.slot;
-      const events = list(entry?.events).map((event) => (isOwn ? projected.get(log.positionOf(event)) : undefined) ?? event);
+      const events = list(entry?.events).map(
+        (event) => (isOwn ? projected.get(log.positionOf(event)) : undefined) ?? event,
+      );
       const line = projected.get(at);
       const proof = this.run.headline === "" ? [] : this.run.proofOf(finding);
-      return { ...entry, instance: isOwn ? instanceOfSlot(slot) : null, events, proof, at: line === undefined ? null : lineId(line) };
+      return {
+        ...entry,
+        instance: isOwn ? instanceOfSlot(slot) : null,
+        events,
+        proof,
+        at: line === undefined ? null : lineId(line),
+      };
     });
     const checked = Number.isInteger(verdict.line_count) ? this.cursorAt(verdict.line_count - 1) + 1 : null;
     return { ...verdict, violations, line_count: checked };
@@ -308,12 +356,22 @@ export class SlotView {
    */
   turns(turns, after) {
     const { previous, next, last } = this.run.log.spanOf(this.slot);
-    const isNear = (/** @type {number} */ at) => (at > previous && at <= Math.max(next, last)) || this.run.log.route.slotAt(at) === this.slot;
-    const firsts = new Map(this.events.flatMap(({ line }, at) => (line.event === "prepare_sent" ? [/** @type {const} */ ([line.ballot, at])] : [])).reverse());
-    const prepares = [...firsts.values()].filter((at) => at > after && !this.#isEarlier(at)).map((at) => ({ at, kind: "prepare", say: "", rest: at }));
+    const isNear = (/** @type {number} */ at) =>
+      (at > previous && at <= Math.max(next, last)) || this.run.log.route.slotAt(at) === this.slot;
+    const firsts = new Map(
+      this.events
+        .flatMap(({ line }, at) => (line.event === "prepare_sent" ? [/** @type {const} */ ([line.ballot, at])] : []))
+        .reverse(),
+    );
+    const prepares = [...firsts.values()]
+      .filter((at) => at > after && !this.#isEarlier(at))
+      .map((at) => ({ at, kind: "prepare", say: "", rest: at }));
     const noted = new Set(this.run.log.route.notesOf(this.slot));
-    const notes = this.events.flatMap(({ real, at: position }, at) => (at > after && noted.has(position) ? [{ at, kind: real.event, say: "", rest: at }] : []));
-    const hasResult = (/** @type {Turn} */ { kind, at }) => kind in RESULTS && this.events[at + 1]?.real.event === RESULTS[kind] && this.lastBeforeExit(at) > at;
+    const notes = this.events.flatMap(({ real, at: position }, at) =>
+      at > after && noted.has(position) ? [{ at, kind: real.event, say: "", rest: at }] : [],
+    );
+    const hasResult = (/** @type {Turn} */ { kind, at }) =>
+      kind in RESULTS && this.events[at + 1]?.real.event === RESULTS[kind] && this.lastBeforeExit(at) > at;
     const kept = turns.filter(({ kind, at }) => !FAULTS.has(kind) || isNear(this.positionAt(at)));
     return [...kept.map((turn) => (hasResult(turn) ? { ...turn, rest: turn.at + 1 } : turn)), ...prepares, ...notes];
   }
@@ -332,7 +390,10 @@ export class SlotView {
       const count = this.run.verdict?.[key];
       return Number.isInteger(count) && count > 0 ? [`${name}: ${count.toLocaleString("en")}.`] : [];
     });
-    return [...size.map((text) => [text, ...counts].join(" ")), ...list(not_checked).map((one) => words.notChecked(list(one?.rules).join(", "), String(one?.reason)))];
+    return [
+      ...size.map((text) => [text, ...counts].join(" ")),
+      ...list(not_checked).map((one) => words.notChecked(list(one?.rules).join(", "), String(one?.reason))),
+    ];
   }
 
   /** Return the state of a node's disk if the node has just started without a vote, or else null. @param {string} node @param {number} position */

@@ -5,7 +5,8 @@
 
 export { parseSlot } from "../log/slots.js";
 
-const ABOUT_A_SLOT = /^(?:multi_(?:prepare|accept)_sent|multi_(?:prepare|promise|accept|accepted|nack)_received|slot_(?:opened|learned))$/;
+const ABOUT_A_SLOT =
+  /^(?:multi_(?:prepare|accept)_sent|multi_(?:prepare|promise|accept|accepted|nack)_received|slot_(?:opened|learned))$/;
 /** How many events after a command are searched for its slot. */
 const SEARCHED_COUNT = 2000;
 

@@ -20,9 +20,15 @@ export const multiWords = {
   /** @param {string} name */
   noSuchSlot: (name) => `This run has no slot ${name}.`,
   /** @param {number} slots @param {number} operations */
-  checked: (slots, operations) => `The verdict covers the whole run. Slots: ${slots.toLocaleString("en")}. Operations checked for linearizability: ${operations.toLocaleString("en")}.`,
+  checked: (slots, operations) =>
+    `The verdict covers the whole run. Slots: ${slots.toLocaleString("en")}. Operations checked for linearizability: ${operations.toLocaleString("en")}.`,
   /** The verdict's counts for transactions, leases and watches, by their keys. */
-  counts: { transaction_count: "Transactions", lease_count: "Leases", expiry_count: "Expiries", watch_reply_count: "Watch replies" },
+  counts: {
+    transaction_count: "Transactions",
+    lease_count: "Leases",
+    expiry_count: "Expiries",
+    watch_reply_count: "Watch replies",
+  },
   /** @param {string} rules @param {string} reason */
   notChecked: (rules, reason) => `Not fully checked (${rules}): ${reason}`,
   unreadable: "The log can no longer be read. Open it again.",
@@ -44,7 +50,17 @@ export const multiWords = {
     slot: "slot",
     chosen: "chosen",
     promised: "promised",
-    states: { empty: "empty", accepted: "accepted", learned: "learned", applied: "applied", snapshot: "snapshot", gap: "open", chosen: "chosen", conflict: "conflict", skipped: "skipped" },
+    states: {
+      empty: "empty",
+      accepted: "accepted",
+      learned: "learned",
+      applied: "applied",
+      snapshot: "snapshot",
+      gap: "open",
+      chosen: "chosen",
+      conflict: "conflict",
+      skipped: "skipped",
+    },
     noEffect: "✗ no effect",
     /** @param {number} count */
     someFailed: (count) => `${count} failed`,
@@ -133,7 +149,11 @@ export const CAPTIONS = {
     },
   ],
   learned: [
-    { when: { informed: true }, text: "{node} learns from another node that {value} is chosen in slot {slot}.", label: "{node} learns" },
+    {
+      when: { informed: true },
+      text: "{node} learns from another node that {value} is chosen in slot {slot}.",
+      label: "{node} learns",
+    },
     {
       text: "{node} learns that {value} is chosen in slot {slot}.",
       label: "{node} learns",
@@ -190,9 +210,22 @@ export const CAPTIONS = {
     },
   ],
   violation: [
-    { when: { rule: "linearizable" }, text: "The clients' results are not linearizable.", label: "not linearizable", why: "No order of the operations explains all results and respects real time." },
-    { when: { elsewhere: "*" }, text: "A rule ({rule}) is violated in another slot: {elsewhere}.", label: "violation in slot {elsewhere}" },
-    { when: { of_log: true }, text: "Rule {rule} of the replicated log is violated in slot {slot}.", label: "{rule} violated" },
+    {
+      when: { rule: "linearizable" },
+      text: "The clients' results are not linearizable.",
+      label: "not linearizable",
+      why: "No order of the operations explains all results and respects real time.",
+    },
+    {
+      when: { elsewhere: "*" },
+      text: "A rule ({rule}) is violated in another slot: {elsewhere}.",
+      label: "violation in slot {elsewhere}",
+    },
+    {
+      when: { of_log: true },
+      text: "Rule {rule} of the replicated log is violated in slot {slot}.",
+      label: "{rule} violated",
+    },
   ],
 };
 

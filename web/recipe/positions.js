@@ -14,14 +14,17 @@ export const positionOfEvent = (timeline, id) => timeline.multi?.run.log.positio
 export const eventCount = (timeline) => timeline.multi?.run.log.length ?? timeline.length;
 
 /** Return the kind of the event at a position. @param {Timeline} timeline @param {number} position */
-export const kindAt = (timeline, position) => timeline.multi?.run.log.event(position).event ?? timeline.eventOf(position);
+export const kindAt = (timeline, position) =>
+  timeline.multi?.run.log.event(position).event ?? timeline.eventOf(position);
 
 /** Return the object that identifies a run, whichever of its slots is shown. @param {Timeline | null} timeline */
 export const runOf = (timeline) => timeline?.multi?.run ?? timeline;
 
 /** Return the positions of a run's violations. @param {Timeline} timeline */
 export function violationsOf({ multi, points }) {
-  return (multi?.run.findings ?? points.filter((point) => point.kind === "violation")).map(({ at }) => at).filter((at) => at >= 0);
+  return (multi?.run.findings ?? points.filter((point) => point.kind === "violation"))
+    .map(({ at }) => at)
+    .filter((at) => at >= 0);
 }
 
 /** Return the event at a position. @param {Timeline} timeline @param {number} position */

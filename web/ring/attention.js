@@ -28,12 +28,20 @@ export function attentionOf(app, view, moving) {
   const { focus, messages } = beat ?? {};
   if (focus !== undefined && messages !== undefined && !moving) {
     const mentions = (/** @type {Message} */ { flight }) =>
-      messages.some(({ kind = flight.kind, source = flight.source, to = flight.to }) => kind === flight.kind && source === flight.source && to === flight.to);
+      messages.some(
+        ({ kind = flight.kind, source = flight.source, to = flight.to }) =>
+          kind === flight.kind && source === flight.source && to === flight.to,
+      );
     return { nodes: () => focus, mentions };
   }
   if (focus !== undefined) {
-    const count = (/** @type {Message} */ { flight }) => Number(focus.includes(flight.source)) + Number(focus.includes(flight.to));
-    return { nodes: () => focus, mentions: (message) => (message.held ? count(message) >= Math.min(focus.length, 2) && count(message) > 0 : moving || count(message) > 0) };
+    const count = (/** @type {Message} */ { flight }) =>
+      Number(focus.includes(flight.source)) + Number(focus.includes(flight.to));
+    return {
+      nodes: () => focus,
+      mentions: (message) =>
+        message.held ? count(message) >= Math.min(focus.length, 2) && count(message) > 0 : moving || count(message) > 0,
+    };
   }
   const turns = turnsOf(app);
   const turn = turns[turnAt(turns, app.cursor)];
@@ -42,25 +50,36 @@ export function attentionOf(app, view, moving) {
   const at = byEvent ? app.cursor : turn.at;
   if (at < 0) return { nodes: () => null, mentions: () => true };
   const line = timeline.line(at);
-  const named = byEvent ? [] : captionOf(app, turn).parts.flatMap((part) => (typeof part === "string" ? (part.match(/\bn\d+\b/g) ?? []) : []));
+  const named = byEvent
+    ? []
+    : captionOf(app, turn).parts.flatMap((part) => (typeof part === "string" ? (part.match(/\bn\d+\b/g) ?? []) : []));
   const faulty = NODE_FAULTS.has(line.fault) && Array.isArray(line.targets) ? line.targets : [];
   const subjects = [line.of ?? line.node, ...faulty, ...named].filter((node) => timeline.lanes.includes(node));
   const ballot = line.ballot ?? line.accepted?.ballot ?? proposersOf(view)[line.node]?.ballot;
   const isGeneral = subjects.length === 0 || ((!byEvent || turn.at === at) && GENERAL_TURNS.has(turn.kind));
   // While the user runs the cluster or steps through events, every node matters.
-  const showsAll = moving || isGeneral || (beat === undefined && (app.details || app.mode === "live" || app.mode === "sandbox"));
+  const showsAll =
+    moving || isGeneral || (beat === undefined && (app.details || app.mode === "live" || app.mode === "sandbox"));
   // A client request has no messages yet, and is about to involve every acceptor.
   const dims = !showsAll && line.event !== "propose_received";
   return {
     mentions({ flight, held, obsolete, place }) {
       // In the sandbox, held requests wait for the user. Held Learn messages would only hide them.
       if (held && app.mode === "sandbox" && !byEvent) return flight.kind !== "learn";
-      if (place === timeline.flightAt[at] || (ballot !== undefined && flight.ballot === ballot && !obsolete)) return true;
+      if (place === timeline.flightAt[at] || (ballot !== undefined && flight.ballot === ballot && !obsolete))
+        return true;
       if (held) return beat === undefined && flight.holds.some(({ from }) => from >= turn.at && from <= app.cursor);
       return showsAll || (!obsolete && (subjects.includes(flight.source) || subjects.includes(flight.to)));
     },
     nodes: (shown) =>
-      dims ? [...subjects, ...participants(view, ballot), ...(beat?.majorities?.flat() ?? []), ...shown.flatMap(({ flight }) => [flight.source, flight.to])] : null,
+      dims
+        ? [
+            ...subjects,
+            ...participants(view, ballot),
+            ...(beat?.majorities?.flat() ?? []),
+            ...shown.flatMap(({ flight }) => [flight.source, flight.to]),
+          ]
+        : null,
   };
 }
 
@@ -68,6 +87,14 @@ export function attentionOf(app, view, moving) {
 function participants({ ballots, acceptors }, name) {
   const ballot = ballots[name ?? ""];
   if (ballot === undefined) return [];
-  const holders = Object.keys(acceptors).filter((node) => ballot.accepted.some(({ value }) => sameValue(value, acceptors[node].disk.accepted?.value ?? "")));
-  return [ballot.proposer, ...ballot.promised, ...ballot.refused_by, ...ballot.accepted.flatMap((tally) => tally.acceptors), ...holders];
+  const holders = Object.keys(acceptors).filter((node) =>
+    ballot.accepted.some(({ value }) => sameValue(value, acceptors[node].disk.accepted?.value ?? "")),
+  );
+  return [
+    ballot.proposer,
+    ...ballot.promised,
+    ...ballot.refused_by,
+    ...ballot.accepted.flatMap((tally) => tally.acceptors),
+    ...holders,
+  ];
 }

@@ -39,7 +39,15 @@ export function badgesOf(timeline, cursor, state, instance, geo) {
     const forgotten = heard > 0 && noReplySinceRestart(timeline, cursor, instance, node, kind);
     const replies = { text: texts.replies(kind, ballot), have: forgotten ? 0 : heard, need: quorum(state) };
     const isWaiting = phase === "preparing" || phase === "accepting";
-    return [{ node, spot, text: texts.proposer(valueIn(sentAccept ? value : wanted, geo)), replies: isWaiting ? replies : null, timer: runningTimer(timeline, cursor, instance, node) }];
+    return [
+      {
+        node,
+        spot,
+        text: texts.proposer(valueIn(sentAccept ? value : wanted, geo)),
+        replies: isWaiting ? replies : null,
+        timer: runningTimer(timeline, cursor, instance, node),
+      },
+    ];
   });
 }
 
@@ -53,14 +61,19 @@ function noReplySinceRestart(timeline, cursor, instance, node, kind) {
     if (timeline.nodeOf(at) !== node) continue;
     const event = timeline.eventOf(at);
     if (event === "node_started") return true;
-    if (event === reply && timeline.instanceOf(at) === instance && timeline.line(at).ignored === undefined) return false;
+    if (event === reply && timeline.instanceOf(at) === instance && timeline.line(at).ignored === undefined)
+      return false;
   }
   return false;
 }
 
 /** The badge in words, for a screen reader. @param {Badge} badge */
 export function badgeTexts({ text, replies, timer }) {
-  return [text, ...(replies === null ? [] : [`${replies.text}: ${texts.replyCount(replies.have, replies.need)}`]), ...(timer === null ? [] : [texts.timer(timer.timer, timer.leftMs)])];
+  return [
+    text,
+    ...(replies === null ? [] : [`${replies.text}: ${texts.replyCount(replies.have, replies.need)}`]),
+    ...(timer === null ? [] : [texts.timer(timer.timer, timer.leftMs)]),
+  ];
 }
 
 /** @param {Badge} badge @param {Space} space @param {boolean} outside only outside the ring, where no message passes @returns {Progress | null} */
@@ -76,14 +89,19 @@ export function placeProgress(badge, space, outside) {
   if (widths.length === 0) return null;
   const centre = { x: geo.cx, y: geo.cy };
   const size = { width: Math.max(...widths) + font * 0.8, height: font * (widths.length * ROW_HEIGHT + 0.4) };
-  const penalty = (/** @type {Box} */ box) => (outside && distance(box, centre) < distance(spot, centre) * 0.95 ? Infinity : 2 * gapTo(box, spot));
+  const penalty = (/** @type {Box} */ box) =>
+    outside && distance(box, centre) < distance(spot, centre) * 0.95 ? Infinity : 2 * gapTo(box, spot);
   const box = space.takeNear(size, spot, { reach: spot.r * (outside ? 1.3 : 2.2) + size.width / 2, penalty });
   return box === null ? null : { badge, box, font, leader: towards(spot, box, spot.r) };
 }
 
 /** @param {Progress} progress */
 export function drawProgress(progress) {
-  const { badge: { node, replies, timer }, box, font } = progress;
+  const {
+    badge: { node, replies, timer },
+    box,
+    font,
+  } = progress;
   const [left, top] = [box.x - box.width / 2, box.y - box.height / 2];
   const row = (/** @type {number} */ index) => top + font * (0.2 + (index + 0.5) * ROW_HEIGHT);
   const dot = (/** @type {Replies} */ { have, need }, /** @type {number} */ index) =>

@@ -20,16 +20,37 @@ import { ring as texts } from "./ring_words.js";
 export function evidenceOf(app, geo) {
   const timeline = /** @type {Timeline} */ (app.timeline);
   const violation = violationAt(app);
-  const proof = (violation === null ? [] : provedBy(timeline, violation)).map((one, index) => ({ ...one, pin: index + 1 }));
+  const proof = (violation === null ? [] : provedBy(timeline, violation)).map((one, index) => ({
+    ...one,
+    pin: index + 1,
+  }));
   /** @param {string[]} names @param {Value | null} value @param {Row[]} title @param {number} pin @returns {Majority} */
   const majority = (names, value, title, pin) => {
     const nodes = [...geo.spots.keys()].filter((node) => names.includes(node));
-    return { nodes, value, pin, rows: [...title, { text: texts.group(nodes, nodes.length > timeline.members.length / 2), minor: title.length > 0 }] };
+    return {
+      nodes,
+      value,
+      pin,
+      rows: [
+        ...title,
+        { text: texts.group(nodes, nodes.length > timeline.members.length / 2), minor: title.length > 0 },
+      ],
+    };
   };
   const chosen = proof.flatMap(({ choice, pin }) =>
-    choice === undefined ? [] : [majority(choice.acceptors, choice.value, [{ text: texts.chosenAt(valueIn(choice.value, geo), choice.ballot), value: choice.value }], pin)],
+    choice === undefined
+      ? []
+      : [
+          majority(
+            choice.acceptors,
+            choice.value,
+            [{ text: texts.chosenAt(valueIn(choice.value, geo), choice.ballot), value: choice.value }],
+            pin,
+          ),
+        ],
   );
-  const majorities = chosen.length > 0 ? chosen : (sceneOf(app)?.scene.majorities ?? []).map((names) => majority(names, null, [], 0));
+  const majorities =
+    chosen.length > 0 ? chosen : (sceneOf(app)?.scene.majorities ?? []).map((names) => majority(names, null, [], 0));
   /** @type {EvidenceItem[]} */
   const evidence = [];
   for (const { at, choice, pin } of proof) {
@@ -39,15 +60,26 @@ export function evidenceOf(app, geo) {
     if (choice !== undefined || spot === undefined) continue;
     // Of an Accept that got a value chosen, only the copies sent to that majority matter.
     const receivers = proof.find((one) => one.choice?.ballot === line.ballot)?.choice?.acceptors ?? timeline.lanes;
-    const flights = line.event.endsWith("_sent") ? broadcastAt(timeline, at).filter((place) => receivers.includes(timeline.flight(place).to)) : [];
+    const flights = line.event.endsWith("_sent")
+      ? broadcastAt(timeline, at).filter((place) => receivers.includes(timeline.flight(place).to))
+      : [];
     const routes = flights.flatMap((place) => {
       const to = geo.spots.get(timeline.flight(place).to);
       return to === undefined || to === spot ? [] : [route(geo, spot, to)];
     });
     const rows = eventRows(timeline, at, line, geo);
-    const isRepeat = flights.length > 0 && evidence.some((other) => other.node === node && other.rows[0]?.text === rows[0].text);
+    const isRepeat =
+      flights.length > 0 && evidence.some((other) => other.node === node && other.rows[0]?.text === rows[0].text);
     const note = timeline.groundless.has(at) ? texts.wrongAccept : isRepeat ? texts.sentAgain : "";
-    evidence.push({ node, spot, pin, routes, flights, rows: note === "" ? rows : [...rows, { text: note, minor: true }], isFault: chosen.length > 0 || at === violation?.at });
+    evidence.push({
+      node,
+      spot,
+      pin,
+      routes,
+      flights,
+      rows: note === "" ? rows : [...rows, { text: note, minor: true }],
+      isFault: chosen.length > 0 || at === violation?.at,
+    });
   }
   return { majorities: majorities.filter(({ nodes }) => nodes.length > 0), evidence };
 }
@@ -64,13 +96,20 @@ function broadcastAt({ head, flightAt, length }, at) {
 /** A short label for an event; no rows if only its number can be shown. @param {Timeline} timeline @param {number} at @param {Line} line @param {Geometry} geo @returns {Row[]} */
 function eventRows(timeline, at, { event, value, accepted, promised }, geo) {
   if (timeline.flightAt[at] >= 0) {
-    return [...messageRows(timeline.flight(timeline.flightAt[at]), geo), ...(event.endsWith("_received") ? [{ text: texts.received, minor: true }] : [])];
+    return [
+      ...messageRows(timeline.flight(timeline.flightAt[at]), geo),
+      ...(event.endsWith("_received") ? [{ text: texts.received, minor: true }] : []),
+    ];
   }
-  if (isOfKind("value", value) && event === "value_learned") return [{ text: texts.learned(valueIn(value, geo)), value }];
-  if (isOfKind("value", value) && event === "propose_answered") return [{ text: texts.replied(valueIn(value, geo)), value }];
+  if (isOfKind("value", value) && event === "value_learned")
+    return [{ text: texts.learned(valueIn(value, geo)), value }];
+  if (isOfKind("value", value) && event === "propose_answered")
+    return [{ text: texts.replied(valueIn(value, geo)), value }];
   if (event !== "state_persisted" && event !== "state_recovered") return [];
   return [
     { text: (promised ?? NO_BALLOT) === NO_BALLOT ? texts.nothingPromised : texts.hasPromised(promised) },
-    accepted == null ? { text: texts.nothingAccepted, minor: true } : { text: texts.hasAccepted(accepted.ballot, valueIn(accepted.value, geo)), value: accepted.value },
+    accepted == null
+      ? { text: texts.nothingAccepted, minor: true }
+      : { text: texts.hasAccepted(accepted.ballot, valueIn(accepted.value, geo)), value: accepted.value },
   ];
 }

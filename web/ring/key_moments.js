@@ -30,7 +30,17 @@ import { waitsOf } from "./waits.js";
 /** @typedef {{kind: string, parts: Part[], label: Part[], why: Part[]}} Caption */
 
 /** When several turns share an event, the one with the highest weight is shown. @type {Record<string, number>} */
-const WEIGHTS = { violation: 9, chosen: 8, yield: 7, learned: 6, all_learned: 6, quorum: 5, propose: 4, answered: 2, step: 1 };
+const WEIGHTS = {
+  violation: 9,
+  chosen: 8,
+  yield: 7,
+  learned: 6,
+  all_learned: 6,
+  quorum: 5,
+  propose: 4,
+  answered: 2,
+  step: 1,
+};
 /** These kinds merge with the scenario step directly before them, and use its text. Any other step is a separate turn. */
 const OPENS = new Set(["propose", "kill", "restart", "pause", "resume", "wall", "heal", "all_learned"]);
 /** Events within this distance belong to the same moment. */
@@ -53,7 +63,11 @@ export function turnsOf({ timeline, instance }) {
   const last = known.get(instance);
   if (last?.timeline === timeline) return last.turns;
   const settled = last === undefined ? [] : settledOf(last, timeline);
-  const turns = withStops(timeline, joined(timeline, settled, found(timeline, instance, endOf(settled.at(-1)))), settled.length);
+  const turns = withStops(
+    timeline,
+    joined(timeline, settled, found(timeline, instance, endOf(settled.at(-1)))),
+    settled.length,
+  );
   known.set(instance, { timeline, turns });
   return turns;
 }
@@ -62,7 +76,10 @@ export function turnsOf({ timeline, instance }) {
 function settledOf({ timeline: before, turns }, timeline) {
   const settled = turns.slice(0, -UNSETTLED);
   const at = endOf(settled.at(-1));
-  const isSame = timeline.length >= before.length && violationCount(timeline) === violationCount(before) && pointsUpTo(timeline.points, at) === pointsUpTo(before.points, at);
+  const isSame =
+    timeline.length >= before.length &&
+    violationCount(timeline) === violationCount(before) &&
+    pointsUpTo(timeline.points, at) === pointsUpTo(before.points, at);
   return isSame ? settled : [];
 }
 
@@ -84,14 +101,19 @@ function found(timeline, instance, after) {
   const turn = (/** @type {number} */ at, /** @type {string} */ kind, say = "") => ({ at, kind, say, rest: at });
   const waits = waitsOf(timeline);
   const turns = [
-    ...points.slice(pointsUpTo(points, after)).filter((point) => fits(point.instance)).map(({ at, kind }) => turn(at, kind)),
+    ...points
+      .slice(pointsUpTo(points, after))
+      .filter((point) => fits(point.instance))
+      .map(({ at, kind }) => turn(at, kind)),
     ...waits
       .slice(pointsUpTo(waits, after), pointsUpTo(waits, length - 1))
       .filter(({ at }) => timeline.ours[at] && fits(timeline.instanceOf(at)))
       .map(({ at, kind, yours }) => ({ ...turn(at, kind), yours })),
     ...steps.flatMap((at, step) => (at <= after || stepTexts[step] === "" ? [] : [turn(at, "step", stepTexts[step])])),
   ];
-  return (timeline.multi?.turns(turns, after) ?? turns).sort((one, other) => one.at - other.at || weight(one) - weight(other));
+  return (timeline.multi?.turns(turns, after) ?? turns).sort(
+    (one, other) => one.at - other.at || weight(one) - weight(other),
+  );
 }
 
 /** @param {Turn} turn */
@@ -105,13 +127,26 @@ function joined(timeline, settled, found) {
   for (const turn of found) {
     const last = turns[turns.length - 1];
     const sameNode = last.at >= 0 && timeline.nodeOf(last.at) === timeline.nodeOf(turn.at);
-    if (last.kind === "step" && OPENS.has(turn.kind) && stepsAnnounce) turns[turns.length - 1] = { ...turn, say: last.say };
-    else if (last.at === turn.at) turns[turns.length - 1] = weight(turn) >= weight(last) ? { ...turn, say: turn.say || last.say } : last;
+    if (last.kind === "step" && OPENS.has(turn.kind) && stepsAnnounce)
+      turns[turns.length - 1] = { ...turn, say: last.say };
+    else if (last.at === turn.at)
+      turns[turns.length - 1] = weight(turn) >= weight(last) ? { ...turn, say: turn.say || last.say } : last;
     // A node replies to its client right after it learns. That is a separate turn only if another
     // client's value was chosen.
-    else if (turn.kind === "answered" && ["learned", "all_learned"].includes(last.kind) && sameNode && turn.at - last.at < NEAR && turn.yours) continue;
+    else if (
+      turn.kind === "answered" &&
+      ["learned", "all_learned"].includes(last.kind) &&
+      sameNode &&
+      turn.at - last.at < NEAR &&
+      turn.yours
+    )
+      continue;
     // The same fault at several nodes is one turn.
-    else if (turn.kind === last.kind && ["kill", "restart", "pause", "resume"].includes(turn.kind) && turn.at - endOf(last) < NEAR)
+    else if (
+      turn.kind === last.kind &&
+      ["kill", "restart", "pause", "resume"].includes(turn.kind) &&
+      turn.at - endOf(last) < NEAR
+    )
       turns[turns.length - 1] = { ...last, rest: turn.at, more: [...(last.more ?? []), turn.at] };
     else turns.push(turn);
   }
@@ -185,10 +220,17 @@ function makeCaption(app, turn) {
   // A sandbox or a live cluster is idle until the user gives a command.
   if (turn.at < 0) facts.idle = (app.mode === "sandbox" || app.mode === "live") && turnsOf(app).length === 1;
   const { kinds, numbers } = timeline.catalogue.turns;
-  const choice = kinds[turn.kind].find(({ when = {} }) => Object.entries(when).every(([name, want]) => (want === "*" ? facts[name] != null : facts[name] === want)));
+  const choice = kinds[turn.kind].find(({ when = {} }) =>
+    Object.entries(when).every(([name, want]) => (want === "*" ? facts[name] != null : facts[name] === want)),
+  );
   const parts = (/** @type {string | undefined} */ text) => (text === undefined ? [] : filled(text, facts, numbers));
   const label = turn.kind === "step" ? [] : parts(choice?.label);
-  return { kind: turn.kind, parts: turn.say === "" ? parts(choice?.text) : scenarioParts(timeline, turn.say), label, why: parts(choice?.why) };
+  return {
+    kind: turn.kind,
+    parts: turn.say === "" ? parts(choice?.text) : scenarioParts(timeline, turn.say),
+    label,
+    why: parts(choice?.why),
+  };
 }
 
 /** These placeholders are styled as values, so that a user's text cannot pass for ours. */
@@ -212,7 +254,9 @@ function filled(text, facts, numbers) {
 function scenarioParts(timeline, say) {
   const texts = timeline.core.known.values.filter((value) => typeof value === "string" && /^\w+$/.test(value));
   if (texts.length === 0) return [say];
-  return say.split(new RegExp(`\\b(${texts.join("|")})\\b`)).map((part, place) => (place % 2 === 0 ? part : { value: part }));
+  return say
+    .split(new RegExp(`\\b(${texts.join("|")})\\b`))
+    .map((part, place) => (place % 2 === 0 ? part : { value: part }));
 }
 
 /** @param {Timeline} timeline @param {Turn} turn @returns {Facts} */
@@ -222,33 +266,61 @@ function factsOf(timeline, { kind, at, rest, more = [] }) {
   const state = stateAt(timeline, Math.max(at, rest), timeline.instanceOf(at) || undefined);
   const instance = timeline.instanceOf(at) || timeline.current[at];
   const nodes = [...new Set([at, ...more].flatMap((one) => subjectsOf(timeline.narratedLine(one))))];
-  const common = { node: nodes, count: nodes.length, several: nodes.length > 1, all: state.members.length, need: quorum(state), witnessed: timeline.witnessed && !timeline.multi };
+  const common = {
+    node: nodes,
+    count: nodes.length,
+    several: nodes.length > 1,
+    all: state.members.length,
+    need: quorum(state),
+    witnessed: timeline.witnessed && !timeline.multi,
+  };
   const view = instanceOf(state, instance);
   switch (kind) {
     case "propose": {
       const ballot = proposersOf(view)[line.node]?.ballot;
-      return { ...common, value: line.value, ballot: ballot === NO_BALLOT || skipsPrepare(timeline, at) ? null : ballot };
+      return {
+        ...common,
+        value: line.value,
+        ballot: ballot === NO_BALLOT || skipsPrepare(timeline, at) ? null : ballot,
+      };
     }
     case "quorum":
       return { ...common, ...promised(timeline, at, view.ballots[line.ballot]), ballot: line.ballot };
     case "chosen": {
       const choice = view.chosen.find((one) => timeline.at(one.line) === at) ?? view.chosen[0];
       if (choice === undefined) return common;
-      const onDisk = Object.keys(view.acceptors).filter((node) => sameValue(view.acceptors[node].disk.accepted?.value ?? "", choice.value));
+      const onDisk = Object.keys(view.acceptors).filter((node) =>
+        sameValue(view.acceptors[node].disk.accepted?.value ?? "", choice.value),
+      );
       const by_word = !choice.acceptors.every((node) => onDisk.includes(node));
       // A disk that holds the same value from another ballot does not count.
-      return { ...common, value: choice.value, have: choice.acceptors.length, by_word, known: Object.keys(view.learned).length > 0 };
+      return {
+        ...common,
+        value: choice.value,
+        have: choice.acceptors.length,
+        by_word,
+        known: Object.keys(view.learned).length > 0,
+      };
     }
     case "learned":
     case "all_learned":
-      return { ...common, value: line.value, have: line.acceptors?.length, again: view.chosen[0] !== undefined && line.ballot !== view.chosen[0].ballot };
+      return {
+        ...common,
+        value: line.value,
+        have: line.acceptors?.length,
+        again: view.chosen[0] !== undefined && line.ballot !== view.chosen[0].ballot,
+      };
     case "stuck":
       return { ...common, have: line.have?.length };
     case "kill":
       return { ...common, ended_by: state.nodes[nodes[0]]?.ended_by };
     case "violation": {
       const broken = timeline.verdict?.violations.find((one) => one.at === at);
-      return { ...common, rule: broken?.rule ?? (view.chosen.length > 1 ? "agreement" : null), two_chosen: view.chosen.length > 1 };
+      return {
+        ...common,
+        rule: broken?.rule ?? (view.chosen.length > 1 ? "agreement" : null),
+        two_chosen: view.chosen.length > 1,
+      };
     }
     default:
       return { ...common, value: line.value, wanted: line.wanted, outcome: line.outcome, yours: line.yours };
@@ -258,7 +330,8 @@ function factsOf(timeline, { kind, at, rest, more = [] }) {
 /** Return whether a node answers a client request with Accept at once, as a broken proposer does. @param {Timeline} timeline @param {number} at */
 function skipsPrepare(timeline, at) {
   for (let line = at + 1; line < Math.min(timeline.length, at + NEAR); line += 1) {
-    if (timeline.nodeOf(line) !== timeline.nodeOf(at) || timeline.instanceOf(line) !== timeline.instanceOf(at)) continue;
+    if (timeline.nodeOf(line) !== timeline.nodeOf(at) || timeline.instanceOf(line) !== timeline.instanceOf(at))
+      continue;
     const event = timeline.eventOf(line);
     if (event === "prepare_sent" || event === "accept_sent") return event === "accept_sent";
   }

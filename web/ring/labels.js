@@ -23,8 +23,15 @@ const sizeOf = ({ minor }, font) => (minor ? Math.max(font * 0.84, 10) : font);
 
 /** @param {Row[]} rows @param {number} font @param {number} [pin] @returns {Label} */
 export function measured(rows, font, pin = 0) {
-  const width = Math.max(...rows.map((row) => widthOf(row.text, sizeOf(row, font)))) + font * (1.1 + (pin === 0 ? 0 : PIN_WIDTH));
-  return { rows, font, pin, width, height: rows.reduce((sum, row) => sum + sizeOf(row, font) * ROW_HEIGHT, 2 * PADDING * font) };
+  const width =
+    Math.max(...rows.map((row) => widthOf(row.text, sizeOf(row, font)))) + font * (1.1 + (pin === 0 ? 0 : PIN_WIDTH));
+  return {
+    rows,
+    font,
+    pin,
+    width,
+    height: rows.reduce((sum, row) => sum + sizeOf(row, font) * ROW_HEIGHT, 2 * PADDING * font),
+  };
 }
 
 /** A value, shortened for a label. @param {Value} value @param {Geometry} geo */
@@ -40,11 +47,18 @@ export const colourOf = (timeline, value) => (value == null ? "" : `sv${styleOf(
  */
 export function messageRows({ kind, ballot, value, accepted, promised }, geo, narrow = false) {
   const carried = ["prepare", "promise", "nack"].includes(kind) ? null : value;
-  const parts = texts.message(kind, [...(ballot === null ? [] : [ballot]), ...(carried === null ? [] : [valueIn(carried, geo)])]);
+  const parts = texts.message(kind, [
+    ...(ballot === null ? [] : [ballot]),
+    ...(carried === null ? [] : [valueIn(carried, geo)]),
+  ]);
   /** @type {Row[]} */
   const rows = (narrow && carried !== null ? parts : [parts.join("")]).map((text) => ({ text, value: carried }));
   if (kind === "promise") {
-    rows.push({ minor: true, value: accepted?.value, text: accepted === null ? texts.nothingAccepted : texts.reports(accepted.ballot, valueIn(accepted.value, geo)) });
+    rows.push({
+      minor: true,
+      value: accepted?.value,
+      text: accepted === null ? texts.nothingAccepted : texts.reports(accepted.ballot, valueIn(accepted.value, geo)),
+    });
   }
   if (kind === "nack" && promised !== null) rows.push({ minor: true, text: texts.hasPromised(promised) });
   return rows;
@@ -60,10 +74,18 @@ export function drawLabel(timeline, { label: { rows, font, pin }, box }) {
     const [from, size] = [y, sizeOf(row, font)];
     y += size * ROW_HEIGHT;
     const [isFirst, isLast] = [index === 0, index === rows.length - 1];
-    const fill = band(left, box.width, isFirst ? top : from, isLast ? top + box.height : y + 0.5, isFirst ? radius : 0, isLast ? radius : 0);
+    const fill = band(
+      left,
+      box.width,
+      isFirst ? top : from,
+      isLast ? top + box.height : y + 0.5,
+      isFirst ? radius : 0,
+      isLast ? radius : 0,
+    );
     return { row, size, fill, middle: (from + y) / 2 };
   });
-  const frame = (/** @type {string} */ name) => svg`<rect class=${name} x=${left} y=${top} width=${box.width} height=${box.height} rx=${radius} />`;
+  const frame = (/** @type {string} */ name) =>
+    svg`<rect class=${name} x=${left} y=${top} width=${box.width} height=${box.height} rx=${radius} />`;
   return svg`
     ${frame("pill")}
     ${lines.map(({ row, fill }) => (row.value == null ? nothing : svg`<path class="band ${colourOf(timeline, row.value)}" d=${fill} />`))}
@@ -84,6 +106,7 @@ export function drawPin({ x, y }, number, r) {
 
 /** A rectangle with rounded top and bottom corners. @param {number} left @param {number} width @param {number} top @param {number} bottom @param {number} upper radius @param {number} lower radius */
 function band(left, width, top, bottom, upper, lower) {
-  const corner = (/** @type {number} */ r, /** @type {number} */ dx, /** @type {number} */ dy) => `a${r} ${r} 0 0 1 ${dx * r} ${dy * r}`;
+  const corner = (/** @type {number} */ r, /** @type {number} */ dx, /** @type {number} */ dy) =>
+    `a${r} ${r} 0 0 1 ${dx * r} ${dy * r}`;
   return `M${left} ${top + upper}${corner(upper, 1, -1)}h${width - 2 * upper}${corner(upper, 1, 1)}V${bottom - lower}${corner(lower, -1, 1)}h${2 * lower - width}${corner(lower, -1, -1)}Z`;
 }

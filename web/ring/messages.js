@@ -59,10 +59,18 @@ export function messagesOf(timeline, cursor, state, instance, { ms, now }, isMan
     // A log recorded from the wire does not show what a proposer is still waiting for.
     const obsolete = !timeline.witnessed && isObsolete(flight, known);
     const isRequest = flight.kind === "prepare" || flight.kind === "accept";
-    if (held === null && !manual && (flight.source === flight.to || HOUSEKEEPING.has(flight.kind) || (obsolete && !isRequest))) return [];
+    if (
+      held === null &&
+      !manual &&
+      (flight.source === flight.to || HOUSEKEEPING.has(flight.kind) || (obsolete && !isRequest))
+    )
+      return [];
     const promised = view.acceptors[flight.to]?.memory?.promised;
-    const late = isRequest && flight.ballot !== null && promised !== undefined && compareBallots(promised, flight.ballot) > 0;
-    return [{ place, flight, held: held !== null, manual, late, obsolete, progress: progressOf(flight, held, ms, now) }];
+    const late =
+      isRequest && flight.ballot !== null && promised !== undefined && compareBallots(promised, flight.ballot) > 0;
+    return [
+      { place, flight, held: held !== null, manual, late, obsolete, progress: progressOf(flight, held, ms, now) },
+    ];
   });
 }
 
@@ -74,7 +82,10 @@ function progressOf(flight, held, ms, now) {
   const ends = flight.ended < ms.length ? ms[flight.ended] : Infinity;
   const reach = flight.fate === "received" || flight.fate === "open" ? 1 : lostAtFraction(flight);
   // The arrival time of a message that is still in flight is unknown.
-  const part = ends === Infinity ? Math.min((now - ms[begun]) / FLIGHT_MS, 0.5) : (now - ms[begun]) / Math.max(ends - ms[begun], 1);
+  const part =
+    ends === Infinity
+      ? Math.min((now - ms[begun]) / FLIGHT_MS, 0.5)
+      : (now - ms[begun]) / Math.max(ends - ms[begun], 1);
   return eased(Math.min(Math.max(part, 0), 1)) * reach;
 }
 

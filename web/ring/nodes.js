@@ -55,10 +55,17 @@ export function nodesOf(state, instance, geo, badges, shared, roleOf) {
       [status === "down", "halted", ended_by === "stop" ? texts.stopped : texts.crashed],
       [status === "paused", "halted", texts.paused],
       [shared.includes(name), "shared", texts.inBoth],
-      [memory.promised !== disk.promised || memory.accepted?.ballot !== disk.accepted?.ballot, "volatile", texts.notOnDisk],
+      [
+        memory.promised !== disk.promised || memory.accepted?.ballot !== disk.accepted?.ballot,
+        "volatile",
+        texts.notOnDisk,
+      ],
       [learned !== null, "learned", texts.learned(isRepeated ? "" : valueIn(learned ?? "", geo)).trim()],
     ]).find(([applies]) => applies);
-    const tags = [...(above === null ? [] : [tag(above === role?.disk ? "halted" : "proposer", above, spot, -1, geo)]), ...(below === undefined ? [] : [tag(below[1], below[2], spot, 1, geo)])];
+    const tags = [
+      ...(above === null ? [] : [tag(above === role?.disk ? "halted" : "proposer", above, spot, -1, geo)]),
+      ...(below === undefined ? [] : [tag(below[1], below[2], spot, 1, geo)]),
+    ];
     return { name, spot, status, isGuest: !state.members.includes(name), memory, disk, learned, badge, role, tags };
   });
 }
@@ -66,7 +73,17 @@ export function nodesOf(state, instance, geo, badges, shared, roleOf) {
 /** @param {string} kind @param {string} text @param {Circle} spot @param {1 | -1} side bottom or top edge @param {Geometry} geo @returns {Tag} */
 function tag(kind, text, spot, side, { tagFont }) {
   const font = fitting(text, tagFont, tagWidth(spot) - tagFont);
-  return { kind, text, font, box: { x: spot.x, y: spot.y + side * (spot.r + tagFont * 0.1), width: widthOf(text, font) + tagFont, height: tagFont * 1.55 } };
+  return {
+    kind,
+    text,
+    font,
+    box: {
+      x: spot.x,
+      y: spot.y + side * (spot.r + tagFont * 0.1),
+      width: widthOf(text, font) + tagFont,
+      height: tagFont * 1.55,
+    },
+  };
 }
 
 /** @param {Timeline} timeline @param {NodeShape} node @param {{picked: boolean, dimmed: boolean}} look @param {(name: string) => void} pick */
@@ -74,8 +91,16 @@ export function drawNode(timeline, node, { picked, dimmed }, pick) {
   const { name, spot, status, isGuest, memory, learned, badge, role } = node;
   const most = timeline.multi ? MAX_BATCH_CHARS : undefined;
   const { x, y, r } = spot;
-  const pair = memory.accepted === null ? null : { ballot: memory.accepted.ballot, text: shortText(memory.accepted.value, most) };
-  const label = texts.nodeLabel(name, status, memory.promised === NO_BALLOT ? "" : memory.promised, pair, learned === null ? null : shortText(learned, most), badge === undefined ? [role?.leader, role?.disk].flatMap((text) => text ?? []) : badgeTexts(badge));
+  const pair =
+    memory.accepted === null ? null : { ballot: memory.accepted.ballot, text: shortText(memory.accepted.value, most) };
+  const label = texts.nodeLabel(
+    name,
+    status,
+    memory.promised === NO_BALLOT ? "" : memory.promised,
+    pair,
+    learned === null ? null : shortText(learned, most),
+    badge === undefined ? [role?.leader, role?.disk].flatMap((text) => text ?? []) : badgeTexts(badge),
+  );
   return svg`
     <circle class="backing" cx=${x} cy=${y} r=${r} />
     <g class="node ${status} ${picked ? "picked" : ""} ${dimmed ? "dimmed" : ""} ${isGuest ? "guest" : ""}" role="button" tabindex="0"
@@ -96,7 +121,8 @@ const wordSize = (r) => Math.min(Math.max(r * 0.195, 11), r * 0.235);
 /** @param {NodeShape} node */
 function promised({ spot: { x, y, r }, memory, disk }) {
   const top = y - r * 0.14;
-  if (memory.promised === NO_BALLOT) return svg`<text class="promised minor" x=${x} y=${top} font-size=${wordSize(r)}>${texts.nothingPromised}</text>`;
+  if (memory.promised === NO_BALLOT)
+    return svg`<text class="promised minor" x=${x} y=${top} font-size=${wordSize(r)}>${texts.nothingPromised}</text>`;
   const size = fitting(`${texts.promised} ${memory.promised}`, wordSize(r), r * 1.8);
   return svg`<text class="promised state ${memory.promised === disk.promised ? "" : "volatile"}" x=${x} y=${top} font-size=${size}>${texts.promised} <tspan class="ballot">${memory.promised}</tspan></text>`;
 }
@@ -126,7 +152,9 @@ function accepted(timeline, { spot, memory, disk }) {
 function halves(text) {
   const letters = [...text];
   const middle = Math.ceil(letters.length * 0.55);
-  const breaks = letters.flatMap((letter, index) => (" =".includes(letter) && Math.abs(index + 1 - middle) < letters.length * 0.3 ? [index + 1] : []));
+  const breaks = letters.flatMap((letter, index) =>
+    " =".includes(letter) && Math.abs(index + 1 - middle) < letters.length * 0.3 ? [index + 1] : [],
+  );
   const [cut = middle] = breaks.sort((one, other) => Math.abs(one - middle) - Math.abs(other - middle));
   return [letters.slice(0, cut).join(""), letters.slice(cut).join("")];
 }

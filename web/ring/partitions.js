@@ -31,11 +31,17 @@ export function partitionOf({ members, cuts }, geo) {
   const sideOf = (/** @type {string} */ node) => sides.findIndex((side) => side.includes(node));
   const gaps = nodes.flatMap((node, index) => {
     const next = nodes[(index + 1) % nodes.length];
-    return sideOf(node) === sideOf(next) ? [] : [{ point: gapAfter(spotOf(node), spotOf(next), geo), side: sideOf(next) }];
+    return sideOf(node) === sideOf(next)
+      ? []
+      : [{ point: gapAfter(spotOf(node), spotOf(next), geo), side: sideOf(next) }];
   });
   // Enclose each run of neighbours that is not on the largest side.
-  const curves = gaps.flatMap(({ point, side }, index) => (side === 0 ? [] : [curve(point, gaps[(index + 1) % gaps.length].point, geo)]));
-  const links = cuts.map((cut) => cut.split(">")).filter(([from, to]) => nodes.includes(from) && nodes.includes(to) && sideOf(from) === sideOf(to));
+  const curves = gaps.flatMap(({ point, side }, index) =>
+    side === 0 ? [] : [curve(point, gaps[(index + 1) % gaps.length].point, geo)],
+  );
+  const links = cuts
+    .map((cut) => cut.split(">"))
+    .filter(([from, to]) => nodes.includes(from) && nodes.includes(to) && sideOf(from) === sideOf(to));
   const stubs = links.map(([from, to]) => stub(spotOf(from), spotOf(to), geo));
   const points = curves.flat();
   const details = [...(gaps.length > 2 ? [texts.sides(sides)] : []), ...linkTexts(links)];
@@ -44,8 +50,18 @@ export function partitionOf({ members, cuts }, geo) {
     stubs: stubs.map(({ path }) => path).join(""),
     ends: stubs.map(({ end }) => end),
     points,
-    anchor: curves.length === 0 ? { x: geo.cx, y: geo.cy } : curves.flatMap((samples) => [samples[0], samples[samples.length - 1]]).reduce((low, end) => (end.y > low.y ? end : low)),
-    rows: [{ text: curves.length === 0 ? texts.linksCut : texts.partition }, ...details.slice(0, MAX_ROWS).map((text, row) => ({ minor: true, text: row === MAX_ROWS - 1 && details.length > MAX_ROWS ? "…" : text }))],
+    anchor:
+      curves.length === 0
+        ? { x: geo.cx, y: geo.cy }
+        : curves
+            .flatMap((samples) => [samples[0], samples[samples.length - 1]])
+            .reduce((low, end) => (end.y > low.y ? end : low)),
+    rows: [
+      { text: curves.length === 0 ? texts.linksCut : texts.partition },
+      ...details
+        .slice(0, MAX_ROWS)
+        .map((text, row) => ({ minor: true, text: row === MAX_ROWS - 1 && details.length > MAX_ROWS ? "…" : text })),
+    ],
   };
 }
 
@@ -53,7 +69,9 @@ export function partitionOf({ members, cuts }, geo) {
 function gapAfter(one, next, { cx, cy, r }) {
   const middle = between(one, next, 0.5);
   // The middle of two opposite nodes is the centre, which gives no direction.
-  return distance(middle, { x: cx, y: cy }) > r / 2 ? middle : towards(middle, { x: middle.x + next.y - one.y, y: middle.y - next.x + one.x }, r);
+  return distance(middle, { x: cx, y: cy }) > r / 2
+    ? middle
+    : towards(middle, { x: middle.x + next.y - one.y, y: middle.y - next.x + one.x }, r);
 }
 
 /** Samples of a line that enters the ring at one gap and leaves it at another. @param {Point} from @param {Point} to @param {Geometry} geo @returns {Point[]} */
@@ -78,19 +96,27 @@ function stub(from, to, { r }) {
   const [start, end] = [towards(from, to, from.r), towards(from, to, from.r + length)];
   // The cross is turned with the stub, so that neither of its strokes continues the stub.
   const unit = towards({ x: 0, y: 0 }, { x: to.x - from.x, y: to.y - from.y }, r * 0.07);
-  const stroke = (/** @type {number} */ dx, /** @type {number} */ dy) => `M${xy({ x: end.x - dx, y: end.y - dy })}L${xy({ x: end.x + dx, y: end.y + dy })}`;
-  return { end, path: `M${xy(start)}L${xy(end)}${stroke(unit.x - unit.y, unit.y + unit.x)}${stroke(unit.x + unit.y, unit.y - unit.x)}` };
+  const stroke = (/** @type {number} */ dx, /** @type {number} */ dy) =>
+    `M${xy({ x: end.x - dx, y: end.y - dy })}L${xy({ x: end.x + dx, y: end.y + dy })}`;
+  return {
+    end,
+    path: `M${xy(start)}L${xy(end)}${stroke(unit.x - unit.y, unit.y + unit.x)}${stroke(unit.x + unit.y, unit.y - unit.x)}`,
+  };
 }
 
 /** Describe cut links, grouping the senders that have lost the same receivers. @param {string[][]} links each as sender and receiver */
 function linkTexts(links) {
-  const isCut = (/** @type {string} */ from, /** @type {string} */ to) => links.some((link) => link[0] === from && link[1] === to);
+  const isCut = (/** @type {string} */ from, /** @type {string} */ to) =>
+    links.some((link) => link[0] === from && link[1] === to);
   /** @type {Map<string, {from: string[], to: string[], both: boolean}>} */
   const groups = new Map();
   const senders = [...new Set(links.map(([from]) => from))].sort();
   for (const both of [true, false]) {
     for (const from of senders) {
-      const to = links.filter((link) => link[0] === from && isCut(link[1], from) === both && (!both || from < link[1])).map((link) => link[1]).sort();
+      const to = links
+        .filter((link) => link[0] === from && isCut(link[1], from) === both && (!both || from < link[1]))
+        .map((link) => link[1])
+        .sort();
       const key = `${both} ${to}`;
       if (to.length > 0) groups.set(key, { from: [...(groups.get(key)?.from ?? []), from], to, both });
     }

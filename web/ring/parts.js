@@ -13,7 +13,11 @@ const MAX_VALUE_CHARS = 24;
 /** Render a caption, with its glossary terms marked. @param {Timeline} timeline @param {Part[]} parts */
 export function styledParts(timeline, parts) {
   const marked = skippedTerms(timeline.multi !== null);
-  return parts.map((part) => (typeof part === "string" ? withTerms(part, marked) : styledValue(timeline, part.value, timeline.multi ? MAX_BATCH_CHARS : MAX_VALUE_CHARS)));
+  return parts.map((part) =>
+    typeof part === "string"
+      ? withTerms(part, marked)
+      : styledValue(timeline, part.value, timeline.multi ? MAX_BATCH_CHARS : MAX_VALUE_CHARS),
+  );
 }
 
 /** @param {Timeline} timeline @param {import("../log/types.d.ts").Value} value @param {number} maxChars a longer value is shortened */

@@ -18,13 +18,22 @@ const TOP = 0.3;
 
 /** @param {Timeline} timeline @param {number} cursor @param {number} instance @param {InstanceView} view @param {Geometry} geo @param {string} [decider] the only acceptor, in the tour's first idea */
 export function drawResults(timeline, cursor, instance, view, geo, decider) {
-  const { font, corners: [left, right] } = geo;
+  const {
+    font,
+    corners: [left, right],
+  } = geo;
   const x = left.x - left.width / 2;
-  const line = (/** @type {string} */ name, /** @type {string} */ text, /** @type {number} */ y, /** @type {number} */ size) =>
+  const line = (
+    /** @type {string} */ name,
+    /** @type {string} */ text,
+    /** @type {number} */ y,
+    /** @type {number} */ size,
+  ) =>
     svg`<text class=${name} x=${x} y=${font * (TOP + y)} font-size=${fitting(text, size, left.width)}>${text}</text>`;
   const [first] = view.chosen;
   const second = view.chosen.find(({ value }) => !sameValue(value, first.value));
-  const chosen = (/** @type {(string | {value: Value})[]} */ ...parts) => phrase(timeline, geo, [texts.chosen, ...parts], x, font * (TOP + 2.2), font, "start");
+  const chosen = (/** @type {(string | {value: Value})[]} */ ...parts) =>
+    phrase(timeline, geo, [texts.chosen, ...parts], x, font * (TOP + 2.2), font, "start");
   const minor = Math.max(font * 0.84, 10);
   const { shown, more } = otherResults(timeline, cursor, instance);
   const end = right.x + right.width / 2;

@@ -19,7 +19,8 @@ export const ring = {
   chosen: "chosen:",
   and: "and",
   /** @param {string[]} acceptors @param {string} ballot */
-  chosenBy: (acceptors, ballot) => `by ${acceptors.length > 3 ? `${acceptors.length} acceptors` : list(acceptors)} at ${ballot}`,
+  chosenBy: (acceptors, ballot) =>
+    `by ${acceptors.length > 3 ? `${acceptors.length} acceptors` : list(acceptors)} at ${ballot}`,
   twoChosen: "agreement is violated",
   /** @param {number} number */
   instanceChose: (number) => `instance ${number} chose`,
@@ -70,9 +71,13 @@ export const ring = {
   /** @param {string} held */
   staleAnd: (held) => `stale, ${held}`,
   /** @param {Flight} flight @param {string} text of its label @param {string} held */
-  messageLabel: ({ kind, source, to }, text, held) => `${words.messageTitle(words.kinds[kind], source, to)}: ${text}${held ? `, ${held}` : ""}`,
+  messageLabel: ({ kind, source, to }, text, held) =>
+    `${words.messageTitle(words.kinds[kind], source, to)}: ${text}${held ? `, ${held}` : ""}`,
   /** @param {number} delayed @param {number} flying @param {string} held */
-  collapsed: (delayed, flying, held) => (delayed === 0 ? `${words.counted(flying, "message")} in flight` : `${words.counted(delayed, "message")} ${held}${flying > 0 ? `, ${flying} in flight` : ""}`),
+  collapsed: (delayed, flying, held) =>
+    delayed === 0
+      ? `${words.counted(flying, "message")} in flight`
+      : `${words.counted(delayed, "message")} ${held}${flying > 0 ? `, ${flying} in flight` : ""}`,
   /** @param {number} count */
   collapse: (count) => `hide ${words.counted(count, "message")}`,
   collapsedHow: "Show or hide the messages that the caption does not mention",
@@ -93,7 +98,8 @@ export const ring = {
   /** @param {string} value @param {string} ballot */
   chosenAt: (value, ballot) => `${value} chosen at ${ballot}`,
   /** @param {string} value @param {string[]} acceptors @param {string} ballot */
-  choice: (value, acceptors, ballot) => `${value} is chosen: the majority ${list(acceptors)} accepted it at ballot ${ballot}.`,
+  choice: (value, acceptors, ballot) =>
+    `${value} is chosen: the majority ${list(acceptors)} accepted it at ballot ${ballot}.`,
   wrongAccept: "unjustified Accept",
   received: "received",
   sentAgain: "sent again",

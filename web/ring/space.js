@@ -19,8 +19,15 @@ export class Space {
   /** @param {Box} box */
   isFree(box) {
     const { width, height } = this.geo;
-    if (Math.abs(box.x - width / 2) > (width - box.width) / 2 - 1 || Math.abs(box.y - height / 2) > (height - box.height) / 2 - 1) return false;
-    return this.circles.every((circle) => gapTo(box, circle) >= GAP_PX) && !this.boxes.some((other) => overlap(box, other, GAP_PX));
+    if (
+      Math.abs(box.x - width / 2) > (width - box.width) / 2 - 1 ||
+      Math.abs(box.y - height / 2) > (height - box.height) / 2 - 1
+    )
+      return false;
+    return (
+      this.circles.every((circle) => gapTo(box, circle) >= GAP_PX) &&
+      !this.boxes.some((other) => overlap(box, other, GAP_PX))
+    );
   }
 
   /**
@@ -63,5 +70,7 @@ function* around({ x, y }, reach, step) {
 
 /** How many of the lines pass through a box. @param {Box} box @param {Point[][]} lines each as samples */
 export function crossings(box, lines) {
-  return lines.filter((points) => points.some(({ x, y }) => Math.abs(x - box.x) <= box.width / 2 && Math.abs(y - box.y) <= box.height / 2)).length;
+  return lines.filter((points) =>
+    points.some(({ x, y }) => Math.abs(x - box.x) <= box.width / 2 && Math.abs(y - box.y) <= box.height / 2),
+  ).length;
 }

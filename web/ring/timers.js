@@ -16,14 +16,20 @@ const NEVER_MS = 600_000;
 export function runningTimer(timeline, cursor, instance, node) {
   const ended = new Set();
   for (let at = cursor; at > Math.max(cursor - LOOK_BACK, -1); at -= 1) {
-    if (timeline.instanceOf(at) !== instance || !TIMER_EVENTS.has(timeline.eventOf(at)) || timeline.nodeOf(at) !== node) continue;
+    if (timeline.instanceOf(at) !== instance || !TIMER_EVENTS.has(timeline.eventOf(at)) || timeline.nodeOf(at) !== node)
+      continue;
     const { event, timer, token, after_ms: totalMs, pending } = timeline.line(at);
     // The event has not been loaded yet. The ring is drawn again when it arrives.
     if (pending) return null;
     if (!PROPOSER_TIMERS.has(timer)) continue;
     if (event !== "timer_set") ended.add(`${timer} ${token}`);
     else if (ended.has(`${timer} ${token}`) || !(totalMs > 0) || totalMs >= NEVER_MS) return null;
-    else return { timer, totalMs, leftMs: Math.min(Math.max(totalMs - (timeline.ms[cursor] - timeline.ms[at]), 0), totalMs) };
+    else
+      return {
+        timer,
+        totalMs,
+        leftMs: Math.min(Math.max(totalMs - (timeline.ms[cursor] - timeline.ms[at]), 0), totalMs),
+      };
   }
   return null;
 }

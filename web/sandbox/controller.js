@@ -27,7 +27,19 @@ import { afterOf, firstMoment, lastAtSameTime, lengthOf, seenAt } from "./places
 import { positionOf, positionOfEvent, runOf, violationsOf } from "../recipe/positions.js";
 import { forked, isByHand, kept, rewound } from "./recipe.js";
 import { recipeOf, recipeOfForm } from "../recipe/recipes.js";
-import { atEnd, broughtBack, currentBranch, divergence, dropped, goesOn, inRest, inTurn, replaced, sharedLines, shownBranch } from "../state/sandbox.js";
+import {
+  atEnd,
+  broughtBack,
+  currentBranch,
+  divergence,
+  dropped,
+  goesOn,
+  inRest,
+  inTurn,
+  replaced,
+  sharedLines,
+  shownBranch,
+} from "../state/sandbox.js";
 import { sandboxBeside, sandboxStage } from "./view.js";
 import { makeWays } from "./explore_actions.js";
 import { sandbox as texts } from "./words.js";
@@ -71,7 +83,8 @@ export function makeSandbox(acts, catalogue, give) {
     try {
       const result = await (await engine()).run(recipe);
       const files = new Map([["events.jsonl", result.lines]]);
-      for (const part of ["run", "verdict", "why"]) if (result[part]) files.set(`${part}.json`, JSON.stringify(result[part]));
+      for (const part of ["run", "verdict", "why"])
+        if (result[part]) files.set(`${part}.json`, JSON.stringify(result[part]));
       const read = await openShort(catalogue(), files, name);
       if (read.timeline.multi) multi = await loadMulti();
       const old = branchOf(parent);
@@ -96,14 +109,18 @@ export function makeSandbox(acts, catalogue, give) {
    */
   function showing(now, branch, position, keepView, slot) {
     const slots = branch.timeline.multi?.run;
-    const { timeline, cursor } = slots && multi ? multi.viewAt(slots, position, slot) : { timeline: branch.timeline, cursor: position };
+    const { timeline, cursor } =
+      slots && multi ? multi.viewAt(slots, position, slot) : { timeline: branch.timeline, cursor: position };
     const here = change.modeChanged(now, "sandbox");
     const source = { kind: /** @type {const} */ ("sandbox"), name: branch.name };
     const run = { timeline, name: branch.name, source, notice: null, meta: branch.meta, recipe: branch.recipe };
     const { left, scale, panel, instance, node } = here;
     const opened = change.moved(change.opened(here, run), cursor);
     const view = keepView ? { left, scale, panel, instance, node } : { panel: /** @type {const} */ ("do") };
-    return change.moved({ ...opened, ...view, sandbox: { ...opened.sandbox, current: branch.id, whatif: null, turn: null } }, cursor);
+    return change.moved(
+      { ...opened, ...view, sandbox: { ...opened.sandbox, current: branch.id, whatif: null, turn: null } },
+      cursor,
+    );
   }
 
   /** @param {Branch} branch @param {number} cursor @param {boolean} [keepView] @param {number | null} [slot] */
@@ -129,7 +146,12 @@ export function makeSandbox(acts, catalogue, give) {
     const { mode, sandbox, sheet, filter } = get();
     if (sandbox.current !== from) return false;
     if (mode === "sandbox") show(branch, cursor, true, slot);
-    else update((now) => ({ ...change.modeChanged(showing(now, branch, cursor, true, slot), change.tabOf(mode)), sheet, filter }));
+    else
+      update((now) => ({
+        ...change.modeChanged(showing(now, branch, cursor, true, slot), change.tabOf(mode)),
+        sheet,
+        filter,
+      }));
     return mode === "sandbox";
   }
 
@@ -141,7 +163,12 @@ export function makeSandbox(acts, catalogue, give) {
     latest += 1;
     const ticket = latest;
     // Clear the forms, so that values typed for the previous run do not apply to this one.
-    update((now) => ({ ...change.modeChanged(now, "sandbox"), trouble: null, sheet: null, command: { ...now.command, fields: {} } }));
+    update((now) => ({
+      ...change.modeChanged(now, "sandbox"),
+      trouble: null,
+      sheet: null,
+      command: { ...now.command, fields: {} },
+    }));
     set({ making: false, opening: recipe, help: null });
     try {
       const { branch } = await computeBranch(recipe, texts.running, { parent: null, at: -1, name: texts.first });
@@ -198,11 +225,19 @@ export function makeSandbox(acts, catalogue, give) {
     // Stop playback, which would move away from the event that the command applies to.
     if (!last) update((now) => ({ ...now, playing: false }));
     const joins = (cursor === positionOf(now) && inTurn(now)) || isRestUnseen(now, parent, cursor);
-    const order = { parent: parent.id, shown: parent, cursor, after: last ? Infinity : after, joins, watched: goesOn(now) };
+    const order = {
+      parent: parent.id,
+      shown: parent,
+      cursor,
+      after: last ? Infinity : after,
+      joins,
+      watched: goesOn(now),
+    };
     const answer = before.then(async () => {
       const result = await applyCommand(step, order);
       // A refused command changes nothing, so the playback that it stopped continues.
-      if (!result.ok && now.playing && change.isStaged(get()) && runOf(get().timeline) === runOf(parent.timeline)) goOn(parent);
+      if (!result.ok && now.playing && change.isStaged(get()) && runOf(get().timeline) === runOf(parent.timeline))
+        goOn(parent);
       return result;
     });
     before = answer.catch(() => {});
@@ -241,7 +276,9 @@ export function makeSandbox(acts, catalogue, give) {
     // The branch may have been recomputed meanwhile. Fork the version that the user saw.
     const shared = same ? after : sharedLines(parent.text, order.shown.text, after);
     const recipe = forked(shared < after ? order.shown : parent, after, step);
-    const place = same ? { parent: parent.parent, at: parent.at, name: parent.name } : { parent: parent.id, at: shared - 1, name: texts.branch(branches.length) };
+    const place = same
+      ? { parent: parent.parent, at: parent.at, name: parent.name }
+      : { parent: parent.id, at: shared - 1, name: texts.branch(branches.length) };
     const { branch, refused } = await computeBranch(recipe, same ? texts.running : texts.forking, place);
     const no = refused.find((one) => one.command === recipe.commands.length - 1);
     if (no !== undefined) return { ok: false, sentence: no.sentence };
@@ -261,7 +298,11 @@ export function makeSandbox(acts, catalogue, give) {
     if (!last) showFork(result, seen, parent.id, order, slot);
     // Keep the cursor if the user has moved to an earlier event meanwhile.
     else if (lookedBack) arrive(result, positionOf(get()), parent.id, get().timeline?.multi?.slot);
-    else if (arrive(result, order.watched || goesOn(get()) ? Math.min(positionOf(get()), seen) : seen, parent.id, slot) && !byHand) goOn(result);
+    else if (
+      arrive(result, order.watched || goesOn(get()) ? Math.min(positionOf(get()), seen) : seen, parent.id, slot) &&
+      !byHand
+    )
+      goOn(result);
     return { ok: true, sentence: texts.wentOn(lengthOf(branch), branch.stopped) };
   }
 
@@ -336,7 +377,11 @@ export function makeSandbox(acts, catalogue, give) {
   async function turn(parent, recipe, after, { name, seen }) {
     if (get().sandbox.branches.length >= MOST_BRANCHES) return acts.trouble(texts.tooManyBranches);
     try {
-      const { branch, refused } = await computeBranch(recipe, texts.forking, { parent: parent.id, at: after - 1, name });
+      const { branch, refused } = await computeBranch(recipe, texts.forking, {
+        parent: parent.id,
+        at: after - 1,
+        name,
+      });
       if (branchOf(parent.id) === undefined) return;
       if (refused.length > 0) acts.announce(refused[0].sentence);
       set({ branches: [...get().sandbox.branches, branch] });
@@ -351,7 +396,10 @@ export function makeSandbox(acts, catalogue, give) {
     const parent = currentBranch(get().sandbox);
     if (parent === null) return;
     const after = afterOf(parent, positionOf(get()));
-    void turn(parent, rewound(parent, after), after, { name: texts.branch(get().sandbox.branches.length), seen: (branch) => lengthOf(branch) - 1 });
+    void turn(parent, rewound(parent, after), after, {
+      name: texts.branch(get().sandbox.branches.length),
+      seen: (branch) => lengthOf(branch) - 1,
+    });
   }
 
   const ways = makeWays({ ...acts, engine, set, turn, open });
@@ -367,7 +415,9 @@ export function makeSandbox(acts, catalogue, give) {
       const { verdict, why } = await (await engine()).judge(lines, meta);
       if (view !== null) return await (await loadMulti()).showVerdict(acts, view.run, verdict, why);
       // Ignore the verdict if another run is shown by now.
-      update((now) => (now.timeline === timeline ? { ...now, timeline: withWhy(withVerdict(timeline, verdict), why) } : now));
+      update((now) =>
+        now.timeline === timeline ? { ...now, timeline: withWhy(withVerdict(timeline, verdict), why) } : now,
+      );
     } catch (error) {
       acts.trouble(sentenceOf(error));
     } finally {
@@ -416,7 +466,8 @@ export function makeSandbox(acts, catalogue, give) {
 
   /** @param {number} id @param {string} name */
   function rename(id, name) {
-    const renamed = (/** @type {Branch} */ one) => (one.id === id && name.trim() !== "" ? { ...one, name: name.trim() } : one);
+    const renamed = (/** @type {Branch} */ one) =>
+      one.id === id && name.trim() !== "" ? { ...one, name: name.trim() } : one;
     set({ naming: null, branches: get().sandbox.branches.map(renamed) });
   }
 
@@ -447,7 +498,14 @@ export function makeSandbox(acts, catalogue, give) {
     return branch?.timeline.multi ? switchTo(branch, position) : acts.go(position);
   }
 
-  const branchActs = { show: switchTo, drop, rename, compare, go, naming: (/** @type {number | null} */ naming) => set({ naming }) };
+  const branchActs = {
+    show: switchTo,
+    drop,
+    rename,
+    compare,
+    go,
+    naming: (/** @type {number | null} */ naming) => set({ naming }),
+  };
 
   return {
     engine,
@@ -463,7 +521,8 @@ export function makeSandbox(acts, catalogue, give) {
     },
     /** Called after each render. Tracks the cursor, and clears `turn` and `rest` once it has moved. @param {App} app */
     drawn(app) {
-      if (furthest !== null && furthest.run === runOf(app.timeline)) furthest.cursor = Math.max(furthest.cursor, positionOf(app));
+      if (furthest !== null && furthest.run === runOf(app.timeline))
+        furthest.cursor = Math.max(furthest.cursor, positionOf(app));
       if (app.mode === "sandbox" && app.sandbox.rest !== null && !inRest(app)) set({ rest: null });
       if (app.mode === "sandbox" && app.sandbox.turn !== null && !inTurn(app)) set({ turn: null });
     },

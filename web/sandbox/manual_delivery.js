@@ -27,7 +27,9 @@ export function heldList(app, act) {
   `;
   if (app.mode === "live") {
     const held = app.live.info?.held;
-    return held === undefined || app.timeline === null ? nothing : section(null, waiting({ held, timeline: app.timeline }, { isManual: true, canDrop: false }, act));
+    return held === undefined || app.timeline === null
+      ? nothing
+      : section(null, waiting({ held, timeline: app.timeline }, { isManual: true, canDrop: false }, act));
   }
   const branch = currentBranch(app.sandbox);
   if (branch === null || (!isByHand(branch.recipe) && branch.held.length === 0)) return nothing;
@@ -48,7 +50,10 @@ function waiting({ held, timeline }, { isManual, canDrop }, act) {
     <ul class="plain">
       ${can.map((one) => {
         const why = whyNot(one, nodes, steps);
-        const text = one.what === "timer" ? texts.heldTimer(one) : texts.heldMessage(withPayload(timeline, one), one.slot ? slotName(one.slot) : "");
+        const text =
+          one.what === "timer"
+            ? texts.heldTimer(one)
+            : texts.heldMessage(withPayload(timeline, one), one.slot ? slotName(one.slot) : "");
         return html`<li class="held-${one.what} ${one.kind ?? ""}">
           <span>${text}${why === "" ? nothing : html` <span class="muted small">(${why})</span>`}</span>
           <button aria-disabled=${why !== ""} @click=${() => why === "" && act.give(one.step)}>${one.what === "timer" ? texts.fire : texts.deliver}</button>

@@ -13,9 +13,29 @@ const MIN_PNG_PX = 1600;
 
 /** Styles that a child inherits. They are written only where they differ from the parent's. */
 const INHERITED = [
-  "color", "fill", "fill-opacity", "fill-rule", "stroke", "stroke-width", "stroke-opacity", "stroke-dasharray", "stroke-dashoffset",
-  "stroke-linecap", "stroke-linejoin", "paint-order", "marker-start", "marker-mid", "marker-end", "font-family", "font-size",
-  "font-style", "font-weight", "font-variant-numeric", "letter-spacing", "text-anchor", "visibility",
+  "color",
+  "fill",
+  "fill-opacity",
+  "fill-rule",
+  "stroke",
+  "stroke-width",
+  "stroke-opacity",
+  "stroke-dasharray",
+  "stroke-dashoffset",
+  "stroke-linecap",
+  "stroke-linejoin",
+  "paint-order",
+  "marker-start",
+  "marker-mid",
+  "marker-end",
+  "font-family",
+  "font-size",
+  "font-style",
+  "font-weight",
+  "font-variant-numeric",
+  "letter-spacing",
+  "text-anchor",
+  "visibility",
 ];
 /** Styles that are not inherited, with their defaults. They are written only where they differ from these. */
 const OWN = {
@@ -50,7 +70,9 @@ export async function ringPng(title) {
   const scale = Math.max(2, Math.ceil(MIN_PNG_PX / Math.max(width, height)));
   const canvas = Object.assign(document.createElement("canvas"), { width: width * scale, height: height * scale });
   canvas.getContext("2d")?.drawImage(image, 0, 0, canvas.width, canvas.height);
-  return new Promise((done, fail) => canvas.toBlob((blob) => (blob === null ? fail(new ShareError(words.noPicture)) : done(blob)), "image/png"));
+  return new Promise((done, fail) =>
+    canvas.toBlob((blob) => (blob === null ? fail(new ShareError(words.noPicture)) : done(blob)), "image/png"),
+  );
 }
 
 /** @param {string} title @returns {Promise<Picture>} */
@@ -64,21 +86,37 @@ async function picture(title) {
   const style = document.createElementNS(SVG, "style");
   const background = document.createElementNS(SVG, "rect");
   setAttributes(background, { x, y, width, height, fill: getComputedStyle(document.body).backgroundColor });
-  file.append(Object.assign(document.createElementNS(SVG, "title"), { textContent: xmlText(title) }), style, background);
+  file.append(
+    Object.assign(document.createElementNS(SVG, "title"), { textContent: xmlText(title) }),
+    style,
+    background,
+  );
   const rootStyle = getComputedStyle(ring);
   writeStyles(file, rootStyle, null);
   copyChildren(ring, file, rootStyle);
   style.textContent = `@font-face{font-family:Inter;font-weight:100 900;src:url(${await fontUrl()})}`;
-  return { text: `<?xml version="1.0" encoding="UTF-8"?>\n${new XMLSerializer().serializeToString(file)}\n`, width, height };
+  return {
+    text: `<?xml version="1.0" encoding="UTF-8"?>\n${new XMLSerializer().serializeToString(file)}\n`,
+    width,
+    height,
+  };
 }
 
 /** Return the ring's area, including labels that reach beyond it, with a margin. @param {SVGSVGElement} ring */
 function boundsOf(ring) {
   const [view, drawn] = [ring.viewBox.baseVal, ring.getBBox()];
-  const [x, y] = [Math.min(view.x, drawn.x), Math.min(view.y, drawn.y)].map((edge) => Math.floor(Math.max(edge, -MARGIN_PX * 2)) - MARGIN_PX);
+  const [x, y] = [Math.min(view.x, drawn.x), Math.min(view.y, drawn.y)].map(
+    (edge) => Math.floor(Math.max(edge, -MARGIN_PX * 2)) - MARGIN_PX,
+  );
   // The line of a partition may reach far beyond the view, so limit how much the picture grows.
-  const end = (/** @type {number} */ viewEnd, /** @type {number} */ drawnEnd) => Math.ceil(Math.min(Math.max(viewEnd, drawnEnd), viewEnd + MARGIN_PX * 2)) + MARGIN_PX;
-  return { x, y, width: end(view.x + view.width, drawn.x + drawn.width) - x, height: end(view.y + view.height, drawn.y + drawn.height) - y };
+  const end = (/** @type {number} */ viewEnd, /** @type {number} */ drawnEnd) =>
+    Math.ceil(Math.min(Math.max(viewEnd, drawnEnd), viewEnd + MARGIN_PX * 2)) + MARGIN_PX;
+  return {
+    x,
+    y,
+    width: end(view.x + view.width, drawn.x + drawn.width) - x,
+    height: end(view.y + view.height, drawn.y + drawn.height) - y,
+  };
 }
 
 /** Copy the visible elements and the text, without lit-html's comments. @param {Element} from @param {Element} to @param {CSSStyleDeclaration} parentStyle */
@@ -89,7 +127,8 @@ function copyChildren(from, to, parentStyle) {
     const style = getComputedStyle(child);
     if (style.display === "none" && child instanceof SVGGraphicsElement && child.localName !== "defs") continue;
     const copy = document.createElementNS(SVG, child.localName);
-    for (const { name, value } of child.attributes) if (!INTERACTIVE.test(name)) copy.setAttribute(name, xmlText(value));
+    for (const { name, value } of child.attributes)
+      if (!INTERACTIVE.test(name)) copy.setAttribute(name, xmlText(value));
     writeStyles(copy, style, parentStyle);
     copyChildren(child, copy, style);
     to.append(copy);
@@ -114,7 +153,11 @@ function writeStyles(copy, style, parentStyle) {
 function portable(value) {
   return value
     .replace(/url\("[^"#]*(#[^"]+)"\)/g, "url($1)")
-    .replace(/color\(srgb (\S+) (\S+) ([^\s)]+)(?: \/ ([^)]+))?\)/g, (_, red, green, blue, alpha = "1") => `rgba(${[red, green, blue].map((part) => Math.round(part * 255))},${alpha})`);
+    .replace(
+      /color\(srgb (\S+) (\S+) ([^\s)]+)(?: \/ ([^)]+))?\)/g,
+      (_, red, green, blue, alpha = "1") =>
+        `rgba(${[red, green, blue].map((part) => Math.round(part * 255))},${alpha})`,
+    );
 }
 
 /** @param {Element} element @param {Record<string, string | number>} attributes */

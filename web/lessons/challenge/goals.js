@@ -31,8 +31,7 @@ function nodesUp(timeline, at) {
 }
 
 /** @type {Goal} */
-export const twoValuesChosen = ({ chosen }) =>
-  chosen.find(({ value }) => !sameValue(value, chosen[0].value))?.at ?? -1;
+export const twoValuesChosen = ({ chosen }) => chosen.find(({ value }) => !sameValue(value, chosen[0].value))?.at ?? -1;
 
 /** @type {Goal} */
 export const twoValuesLearned = (timeline) =>
@@ -115,8 +114,7 @@ export const noOpChosenIn = (slot) => (timeline) => {
 };
 
 /** @type {Goal} */
-export const staleRead = ({ multi }) =>
-  multi?.run.findings.find((one) => one.entry?.rule === "linearizable")?.at ?? -1;
+export const staleRead = ({ multi }) => multi?.run.findings.find((one) => one.entry?.rule === "linearizable")?.at ?? -1;
 
 /** A compare-and-swap succeeds. @param {{key: string, expected: string, value: string}} swap @returns {Goal} */
 export const swapped =

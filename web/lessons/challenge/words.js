@@ -113,8 +113,7 @@ export const challenges = {
     solved: "Two proposers were each preempted twice with nothing chosen: Paxos alone does not guarantee progress.",
   },
   degradation: {
-    goal:
-      "Kill so many nodes that a proposal times out. Then get a value chosen by starting as few of them as possible.",
+    goal: "Kill so many nodes that a proposal times out. Then get a value chosen by starting as few of them as possible.",
     hint: "Kill three nodes, propose at a fourth, and wait for its timeout. Then start one node.",
     solved:
       "The proposal timed out with fewer than three of the five nodes up, and three were enough to choose a value.",

@@ -53,7 +53,8 @@ export function bars(app, acts, { operations, showsFuture = false } = {}) {
   const percent = (/** @type {number} */ em) => `${((100 * em) / width).toFixed(3)}%`;
   const rows = [...new Set(visible.map(({ row }) => row))].sort((one, other) => one.index - other.index);
   const selected = selectedIn(app);
-  const tabStop = visible.find((one) => one === selected) ?? visible.findLast(({ start }) => start <= moment) ?? visible[0];
+  const tabStop =
+    visible.find((one) => one === selected) ?? visible.findLast(({ start }) => start <= moment) ?? visible[0];
   queueMicrotask(revealMoment);
 
   /** @param {Operation} operation */
@@ -63,7 +64,8 @@ export function bars(app, acts, { operations, showsFuture = false } = {}) {
     // Letters, because the events of a proof have numbers.
     const letter = "ABCDEFGH".charAt(conflict?.operations.indexOf(operation) ?? -1);
     const text = `${letter ? `${words.conflicting(letter)} ` : ""}${described(operation, end <= moment)}`;
-    const result = state === "future" ? "" : resultLabel(state === "pending" ? { ...operation, outcome: state } : operation);
+    const result =
+      state === "future" ? "" : resultLabel(state === "pending" ? { ...operation, outcome: state } : operation);
     return html`<button
       class="operation ${state} ${letter ? "conflicting" : ""}"
       data-index=${visible.indexOf(operation)}
@@ -96,12 +98,22 @@ export function explanation(conflict) {
 }
 
 /** Estimate the width of a text in em. @param {string} text */
-const textWidth = (text) => [...text].reduce((sum, one) => sum + (/[ fijlrt.,]/.test(one) ? 0.35 : /[^mwA-Z@%]/.test(one) && one <= "~" ? 0.64 : 0.95), 0);
+const textWidth = (text) =>
+  [...text].reduce(
+    (sum, one) => sum + (/[ fijlrt.,]/.test(one) ? 0.35 : /[^mwA-Z@%]/.test(one) && one <= "~" ? 0.64 : 0.95),
+    0,
+  );
 
 /** Return the width in em that a bar needs for its label, whether it is pending or has ended. @param {Operation} operation */
 function widthOf(operation) {
   const results = [resultLabel(operation), resultLabel({ ...operation, outcome: "pending" })];
-  return PADDING_EM + Math.max(textWidth(callLabel(operation)), ...results.map((text) => RESULT_EM * textWidth(`${text} ${words.at(operation.node)}`)));
+  return (
+    PADDING_EM +
+    Math.max(
+      textWidth(callLabel(operation)),
+      ...results.map((text) => RESULT_EM * textWidth(`${text} ${words.at(operation.node)}`)),
+    )
+  );
 }
 
 /** Move the focus between the bars with the arrow keys, in the order of their calls. @param {KeyboardEvent} event */
@@ -111,7 +123,9 @@ function moveFocus(event) {
   event.preventDefault();
   event.stopPropagation();
   const index = Number(/** @type {HTMLElement} */ (event.target).dataset.index) + by;
-  /** @type {HTMLElement | null} */ (/** @type {HTMLElement} */ (event.currentTarget).querySelector(`[data-index="${index}"]`))?.focus();
+  /** @type {HTMLElement | null} */ (
+    /** @type {HTMLElement} */ (event.currentTarget).querySelector(`[data-index="${index}"]`)
+  )?.focus();
 }
 
 /** The moment and width with which each chart was last scrolled. Until they change, the user's own scrolling is kept. @type {WeakMap<Element, string>} */
@@ -124,12 +138,20 @@ function revealMoment() {
     if (revealed.get(chart) === moment) continue;
     revealed.set(chart, moment);
     const boxOf = (/** @type {string} */ selector) => (chart.querySelector(selector) ?? chart).getBoundingClientRect();
-    const [frame, names, marker, current] = [chart.getBoundingClientRect(), boxOf(".bars-clients"), boxOf(".bars-now"), boxOf('[tabindex="0"]')];
+    const [frame, names, marker, current] = [
+      chart.getBoundingClientRect(),
+      boxOf(".bars-clients"),
+      boxOf(".bars-now"),
+      boxOf('[tabindex="0"]'),
+    ];
     chart.style.setProperty("--names-width", `${names.width}px`);
     // A button shows another operation after the selection has moved, so the focus must follow.
-    if (chart.contains(document.activeElement)) /** @type {HTMLElement | null} */ (chart.querySelector('[tabindex="0"]'))?.focus({ preventScroll: true });
+    if (chart.contains(document.activeElement))
+      /** @type {HTMLElement | null} */ (chart.querySelector('[tabindex="0"]'))?.focus({ preventScroll: true });
     const freeWidth = frame.right - names.right;
-    if (marker.left < names.right + 0.3 * freeWidth || marker.left > frame.right - 8) chart.scrollLeft += marker.left - (names.right + 0.8 * freeWidth);
-    if (current.top < frame.top || current.bottom > frame.bottom) chart.scrollTop += current.top - (frame.top + frame.height / 2);
+    if (marker.left < names.right + 0.3 * freeWidth || marker.left > frame.right - 8)
+      chart.scrollLeft += marker.left - (names.right + 0.8 * freeWidth);
+    if (current.top < frame.top || current.bottom > frame.bottom)
+      chart.scrollTop += current.top - (frame.top + frame.height / 2);
   }
 }

@@ -48,7 +48,12 @@ const [briefData, fullData] = [shortData(14), shortData(40)];
 /** @param {Record<string, any>} command */
 function textsOf(command) {
   const brief = briefText(command, briefData);
-  return brief === null ? null : { brief: compactText(brief), full: command.txn === undefined ? compactText(brief) : txnText(command.txn, fullData, "=") };
+  return brief === null
+    ? null
+    : {
+        brief: compactText(brief),
+        full: command.txn === undefined ? compactText(brief) : txnText(command.txn, fullData, "="),
+      };
 }
 
 export class History {
@@ -127,10 +132,28 @@ export class History {
     const condition = compare === undefined || wanted === null ? null : `${compactText(compare)} = ${wanted}`;
     /** @type {Operation} */
     const operation = {
-      row, node, incarnation: 0, op: compactText(op), key: compactText(key), value: optionalText(value), condition, session: "", number: 0,
-      texts: textsOf(command), isUpkeep: isHidden,
-      start: at, end: NEVER, arrived: -1, answered: -1, slot: 0, isProposed: false,
-      outcome: "pending", status: "", found: false, seen: null, keyCount: 0,
+      row,
+      node,
+      incarnation: 0,
+      op: compactText(op),
+      key: compactText(key),
+      value: optionalText(value),
+      condition,
+      session: "",
+      number: 0,
+      texts: textsOf(command),
+      isUpkeep: isHidden,
+      start: at,
+      end: NEVER,
+      arrived: -1,
+      answered: -1,
+      slot: 0,
+      isProposed: false,
+      outcome: "pending",
+      status: "",
+      found: false,
+      seen: null,
+      keyCount: 0,
     };
     row.operations.push(operation);
     (isHidden ? this.upkeep : this.operations).push(operation);
@@ -158,15 +181,23 @@ export class History {
       operation = this.#begin(command, isAnonymous ? node : compactText(command.session), isAnonymous, node, at);
       this.external.add(operation);
     }
-    Object.assign(operation, { arrived: at, incarnation, session: compactText(command.session), number: command.number });
+    Object.assign(operation, {
+      arrived: at,
+      incarnation,
+      session: compactText(command.session),
+      number: command.number,
+    });
     addTo(this.unanswered, nameOf(command), operation);
   }
 
   /** @param {Record<string, any>} command @param {number} slot */
   #propose(command, slot) {
     // A broken node may give one name to different calls. Only a client's own session has retries.
-    const calls = (this.unanswered.get(nameOf(command)) ?? []).filter(({ op, key }) => op === compactText(command.op) && key === compactText(command.key));
-    for (const operation of isLent(command.session) ? calls.slice(-1) : calls) Object.assign(operation, { slot, isProposed: true });
+    const calls = (this.unanswered.get(nameOf(command)) ?? []).filter(
+      ({ op, key }) => op === compactText(command.op) && key === compactText(command.key),
+    );
+    for (const operation of isLent(command.session) ? calls.slice(-1) : calls)
+      Object.assign(operation, { slot, isProposed: true });
   }
 
   /** @param {Record<string, any>} result @param {Line} line @param {number} at */
@@ -183,14 +214,21 @@ export class History {
       if (!this.external.delete(operation)) continue;
       const { status, found, entry, lease } = result;
       const outcome = status === "ok" || status === "mismatch" ? "ok" : status === "superseded" ? "unknown" : "failed";
-      Object.assign(operation, { end: at, outcome, status: compactText(status), found, seen: optionalText(entry?.value ?? lease) });
+      Object.assign(operation, {
+        end: at,
+        outcome,
+        status: compactText(status),
+        found,
+        seen: optionalText(entry?.value ?? lease),
+      });
     }
   }
 
   /** End the external calls at a node without a reply. @param {Iterable<Operation>} operations @param {string} node @param {number} at */
   #lose(operations, node, at) {
     for (const operation of operations) {
-      if (operation.node === node && this.external.delete(operation)) Object.assign(operation, { end: at, outcome: "unknown" });
+      if (operation.node === node && this.external.delete(operation))
+        Object.assign(operation, { end: at, outcome: "unknown" });
     }
   }
 }

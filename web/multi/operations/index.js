@@ -31,13 +31,15 @@ function card(app, acts) {
   const canNarrow = conflict !== null && conflict.operations.length > 1 && history.operations.length > FEW_COUNT;
   // Conflicting operations can be far apart, so they are shown by themselves while the cursor is at one of them.
   const selected = selectedIn(app);
-  const isAtConflict = conflict !== null && (conflict.at === moment || conflict.operations.some((one) => one === selected));
+  const isAtConflict =
+    conflict !== null && (conflict.at === moment || conflict.operations.some((one) => one === selected));
   const isNarrowed = canNarrow && isAtConflict && !app.operations.showsAll;
   const operations = isNarrowed ? conflict.operations.toSorted((one, other) => one.start - other.start) : around;
   const toggle = () => acts.update((now) => ({ ...now, operations: { ...now.operations, showsAll: isNarrowed } }));
   /** @param {1 | -1} by @param {string} label @param {string} sign */
   const stepper = (by, label, sign) => {
-    const index = selected === null ? history.calledBy(moment) - (by > 0 ? 0 : 1) : history.operations.indexOf(selected) + by;
+    const index =
+      selected === null ? history.calledBy(moment) - (by > 0 ? 0 : 1) : history.operations.indexOf(selected) + by;
     const target = history.operations[index];
     return html`<button aria-label=${label} title=${label} aria-disabled=${target === undefined} @click=${() => target && void goToOperation(acts, target)}>${sign}</button>`;
   };
@@ -77,7 +79,12 @@ function conflictLink(app, acts, violation) {
 export async function showEvidence(acts, slot, position) {
   const hasOperations = conflictAt(viewOf(acts.get()).run, position)?.at === position;
   await selectSlot(acts, slot, position);
-  acts.update((now) => ({ ...now, details: true, panel: "verdict", operations: { ...now.operations, showsAll: false } }));
+  acts.update((now) => ({
+    ...now,
+    details: true,
+    panel: "verdict",
+    operations: { ...now.operations, showsAll: false },
+  }));
   await drawn();
   const section = document.getElementById(hasOperations ? "operations" : "panel");
   section?.scrollIntoView({ block: "center" });
@@ -88,8 +95,12 @@ export async function showEvidence(acts, slot, position) {
 function limits(verdict) {
   /** @param {any} entries @param {(reason: string) => string} sentence */
   const first = (entries, sentence) => {
-    const found = Array.isArray(entries) ? entries.find((one) => Array.isArray(one?.rules) && one.rules.includes("linearizable")) : undefined;
-    return found === undefined ? nothing : html`<p class="small operations-limit">${sentence(String(found.reason))}</p>`;
+    const found = Array.isArray(entries)
+      ? entries.find((one) => Array.isArray(one?.rules) && one.rules.includes("linearizable"))
+      : undefined;
+    return found === undefined
+      ? nothing
+      : html`<p class="small operations-limit">${sentence(String(found.reason))}</p>`;
   };
   return [first(verdict?.unknown, words.orderUnknown), first(verdict?.not_checked, words.notChecked)];
 }

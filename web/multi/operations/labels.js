@@ -25,12 +25,18 @@ export function callLabel({ op, key, value, texts }, most) {
 }
 
 /** @param {Operation} operation */
-export const resultLabel = (operation) => (operation.outcome === "ok" ? `→ ${reply(operation)}` : words.outcomes[operation.outcome]);
+export const resultLabel = (operation) =>
+  operation.outcome === "ok" ? `→ ${reply(operation)}` : words.outcomes[operation.outcome];
 
 /** Describe an operation in full. @param {Operation} operation @param {boolean} hasEnded whether to give its result */
 export function described(operation, hasEnded) {
   const { row, condition, node } = operation;
-  const call = words.calls(row.isAnonymous ? words.externalClient : row.client, callLabel(operation, Infinity), condition, node);
+  const call = words.calls(
+    row.isAnonymous ? words.externalClient : row.client,
+    callLabel(operation, Infinity),
+    condition,
+    node,
+  );
   return hasEnded ? `${call} ${ending(operation)} ${place(operation)}` : `${call} ${words.waits}`;
 }
 

@@ -21,7 +21,8 @@ export function operationsAround(history, position) {
   const wanted = (Math.ceil(history.calledBy(position) / STEP_COUNT) + 1) * STEP_COUNT - WINDOW_COUNT;
   const first = Math.max(Math.min(wanted, all.length - WINDOW_COUNT), 0);
   const inWindow = all.slice(first, first + WINDOW_COUNT);
-  const earlier = first === 0 ? [] : history.inProgressAt(all[first].start).sort((one, other) => one.start - other.start);
+  const earlier =
+    first === 0 ? [] : history.inProgressAt(all[first].start).sort((one, other) => one.start - other.start);
   return [...earlier.slice(-MAX_EARLIER_COUNT), ...inWindow];
 }
 
@@ -31,7 +32,9 @@ export function operationsAround(history, position) {
  * @returns {{width: number, x: (position: number) => number, now: number}} `x` maps the start or end of one of the operations
  */
 export function placed(operations, moment, widthOf) {
-  const positions = [...new Set(operations.flatMap(({ start, end }) => [start, end]))].sort((one, other) => one - other);
+  const positions = [...new Set(operations.flatMap(({ start, end }) => [start, end]))].sort(
+    (one, other) => one - other,
+  );
   /** @type {Map<number, number>} */
   const xs = new Map();
   const x = (/** @type {number} */ position) => xs.get(position) ?? 0;

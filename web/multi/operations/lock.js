@@ -28,7 +28,8 @@ function believersAt(log, moment, key) {
   for (const { start, end, status } of log.history.operations.filter((one) => one.end <= moment)) {
     const { op, lease, txn } = log.event(start);
     const [put, fence] = [txn?.then[0], txn?.comparisons[0]];
-    if (status === "ok" && put?.key === key) believers.set(put.value, { token: log.event(end).revision, lease: put.lease });
+    if (status === "ok" && put?.key === key)
+      believers.set(put.value, { token: log.event(end).revision, lease: put.lease });
     for (const [name, held] of believers) {
       const isRefused = status === "mismatch" && fence?.key === key && fence.expected === held.token;
       if (isRefused || (op === "revoke" && lease === held.lease)) believers.delete(name);
@@ -59,9 +60,14 @@ export function lockFigure(app, scene) {
   const { holder, token, ttlS, value, clients } = lockAt(viewOf(app).run.log, momentOf(app), scene);
   // A client has no colour, because the grid's colours identify values, whichever client wrote them.
   const badge = (/** @type {string} */ name) => html`<b class="lock-name">${name}</b>`;
-  const tokenText = (/** @type {number | null} */ own) => (scene.showsTokens && own !== null ? html`<p>${words.token(own)}</p>` : nothing);
+  const tokenText = (/** @type {number | null} */ own) =>
+    scene.showsTokens && own !== null ? html`<p>${words.token(own)}</p>` : nothing;
   const [first, second] = clients.map(
-    ({ name, token: own, hasExpired }) => html`<div class="lock-client" data-client=${name} ?data-believes=${own !== null} ?data-expired=${hasExpired}>
+    ({
+      name,
+      token: own,
+      hasExpired,
+    }) => html`<div class="lock-client" data-client=${name} ?data-believes=${own !== null} ?data-expired=${hasExpired}>
       <p class="lock-title">${words.client} ${badge(name)}</p>
       <p class="lock-belief">${own === null ? words.holdsNothing : words.believes}</p>
       ${tokenText(own)} ${hasExpired ? html`<p class="lock-expired">${words.expired}</p>` : nothing}

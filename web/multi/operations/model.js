@@ -21,7 +21,12 @@ const ORIGINAL_DISK = "original";
 const FIRST_LEASE_ID = 2 ** 32;
 const NO_END = "\0";
 /** Each takes the sign of a comparison. @type {Map<string, (sign: number) => boolean>} */
-const RELATIONS = new Map([["=", (sign) => sign === 0], ["!=", (sign) => sign !== 0], ["<", (sign) => sign < 0], [">", (sign) => sign > 0]]);
+const RELATIONS = new Map([
+  ["=", (sign) => sign === 0],
+  ["!=", (sign) => sign !== 0],
+  ["<", (sign) => sign < 0],
+  [">", (sign) => sign > 0],
+]);
 
 export class Model {
   /** @param {boolean} isPartial whether the store had contents before the first command that this model runs */
@@ -51,7 +56,12 @@ export class Model {
 
   /** @returns {Model} */
   copy() {
-    const maps = { entries: new Map(this.entries), sessions: new Map(this.sessions), disks: new Map(this.disks), leases: new Map(this.leases) };
+    const maps = {
+      entries: new Map(this.entries),
+      sessions: new Map(this.sessions),
+      disks: new Map(this.disks),
+      leases: new Map(this.leases),
+    };
     return Object.assign(new Model(this.isPartial), this, maps);
   }
 
@@ -73,7 +83,8 @@ export class Model {
     else if (op === "grant") this.#grant(write);
     else if (op === "revoke") this.#changeLease(write);
     else if (txn !== null) this.#transact(txn.comparisons, txn.success, txn.failure, slot);
-    else if (op === "put" || op === "delete" || op === "cas") this.#transact(comparison === null ? [] : [comparison], [write], [], slot);
+    else if (op === "put" || op === "delete" || op === "cas")
+      this.#transact(comparison === null ? [] : [comparison], [write], [], slot);
     else this.lose();
   }
 
@@ -84,9 +95,15 @@ export class Model {
     const changes = isOpen ? [...success, ...failure] : results.includes(false) ? failure : success;
     if (results.includes(false) && failure.length === 0) this.failedCount += 1;
     const lacksLease = changes.some(({ lease }) => lease !== "" && !this.leases.has(lease));
-    if (this.isPartial && (isOpen || lacksLease || this.limits.store_bytes < LIMITS.store_bytes)) this.#forget(changes, slot);
+    if (this.isPartial && (isOpen || lacksLease || this.limits.store_bytes < LIMITS.store_bytes))
+      this.#forget(changes, slot);
     else if (isOpen) this.lose();
-    else if (!lacksLease) this.#commit(changes.flatMap((change) => this.#keysOf(change)), changes.filter(({ value }) => value !== null), slot);
+    else if (!lacksLease)
+      this.#commit(
+        changes.flatMap((change) => this.#keysOf(change)),
+        changes.filter(({ value }) => value !== null),
+        slot,
+      );
   }
 
   /** Return whether a comparison holds, or null if that is unknown. @param {Comparison} comparison */
@@ -96,9 +113,13 @@ export class Model {
     let sign = null;
     if (field === "value") {
       if (entry === undefined) return false;
-      sign = relation.endsWith("=") ? Number(entry.comparable !== expected) : compareValues(entry.comparable, String(expected));
-    } else if (field === "lease") sign = compareValues((entry?.lease ?? "").padStart(16, "0"), String(expected).padStart(16, "0"));
-    else if (field === "created" || field === "modified" || field === "version") sign = (entry?.[field] ?? 0) - Number(expected);
+      sign = relation.endsWith("=")
+        ? Number(entry.comparable !== expected)
+        : compareValues(entry.comparable, String(expected));
+    } else if (field === "lease")
+      sign = compareValues((entry?.lease ?? "").padStart(16, "0"), String(expected).padStart(16, "0"));
+    else if (field === "created" || field === "modified" || field === "version")
+      sign = (entry?.[field] ?? 0) - Number(expected);
     return sign === null ? null : (RELATIONS.get(relation)?.(sign) ?? null);
   }
 
@@ -111,7 +132,8 @@ export class Model {
   /** Remove keys and write others as one revision, unless the result is too large. @param {string[]} removed @param {Change[]} puts @param {number} slot */
   #commit(removed, puts, slot) {
     const old = new Map(removed.map((key) => [key, /** @type {Entry} */ (this.entries.get(key))]));
-    const growth = puts.reduce((sum, { bytes }) => sum + bytes, 0) - [...old.values()].reduce((sum, { bytes }) => sum + bytes, 0);
+    const growth =
+      puts.reduce((sum, { bytes }) => sum + bytes, 0) - [...old.values()].reduce((sum, { bytes }) => sum + bytes, 0);
     if (old.size + puts.length === 0 || this.byteCount + growth > this.limits.store_bytes) return;
     this.byteCount += growth;
     this.revision += 1;
@@ -119,7 +141,17 @@ export class Model {
     for (const key of removed) this.entries.delete(key);
     for (const { key, name, value, comparable, lease, bytes } of puts) {
       const { created = this.revision, version = 0 } = old.get(key) ?? {};
-      this.entries.set(key, { name, value, comparable, slot, lease, bytes, created, modified: this.revision, version: version + 1 });
+      this.entries.set(key, {
+        name,
+        value,
+        comparable,
+        slot,
+        lease,
+        bytes,
+        created,
+        modified: this.revision,
+        version: version + 1,
+      });
     }
   }
 
@@ -128,7 +160,17 @@ export class Model {
     for (const change of changes) {
       for (const key of change.end === null ? [change.key] : this.#keysOf(change)) {
         const { name } = this.entries.get(key) ?? change;
-        this.entries.set(key, { name, value: null, comparable: "", slot, lease: "", bytes: 0, created: 0, modified: 0, version: 0 });
+        this.entries.set(key, {
+          name,
+          value: null,
+          comparable: "",
+          slot,
+          lease: "",
+          bytes: 0,
+          created: 0,
+          modified: 0,
+          version: 0,
+        });
       }
     }
   }
@@ -154,7 +196,11 @@ export class Model {
       this.leases.set(id, { ...lease, stamp: this.stamp });
     } else {
       this.leases.delete(id);
-      this.#commit([...this.entries].filter(([, entry]) => entry.lease === id).map(([key]) => key), [], 0);
+      this.#commit(
+        [...this.entries].filter(([, entry]) => entry.lease === id).map(([key]) => key),
+        [],
+        0,
+      );
     }
   }
 

@@ -17,15 +17,22 @@ const quoted = (text) => `'${text}'`;
 /** Return the candidate with the highest score. @param {Operation[]} candidates @param {(operation: Operation) => boolean[]} tests @returns {Operation[]} it, or nothing */
 function best(candidates, tests) {
   const scored = candidates.map((operation) => ({ operation, score: tests(operation).filter(Boolean).length }));
-  return scored.sort((one, other) => other.score - one.score).slice(0, 1).map(({ operation }) => operation);
+  return scored
+    .sort((one, other) => other.score - one.score)
+    .slice(0, 1)
+    .map(({ operation }) => operation);
 }
 
 /** Find the operations of a violation of linearizability. @param {MultiLog} log @param {any} key @param {any[]} cited @param {string} sentence the verdict's */
 export function guessConflict(log, key, cited, sentence) {
   const operations = cited.flatMap((entry) => {
-    const positions = (Array.isArray(entry?.lines) ? entry.lines : []).map((/** @type {any} */ id) => log.positionOf(id)).filter((/** @type {number} */ at) => at >= 0);
+    const positions = (Array.isArray(entry?.lines) ? entry.lines : [])
+      .map((/** @type {any} */ id) => log.positionOf(id))
+      .filter((/** @type {number} */ at) => at >= 0);
     const text = String(entry?.text);
-    const candidates = log.history.operations.filter(({ arrived, answered }) => positions.includes(arrived) || positions.includes(answered));
+    const candidates = log.history.operations.filter(
+      ({ arrived, answered }) => positions.includes(arrived) || positions.includes(answered),
+    );
     return best(candidates, (one) => [
       positions.includes(one.arrived),
       positions.includes(one.answered),
@@ -46,7 +53,9 @@ function staleRead(operations) {
   const isWrite = (/** @type {Operation} */ one) => one.outcome === "ok" && one.status !== "mismatch";
   const isInOrder = old.end < newer.start && newer.end < read.start;
   const isStale = read.op === "get" && read.seen !== null && read.seen === old.value && newer.value !== old.value;
-  return isInOrder && isStale && isWrite(old) && isWrite(newer) ? words.staleRead(shown(read.seen ?? "", MAX_CHARS), callLabel(newer, MAX_CHARS)) : null;
+  return isInOrder && isStale && isWrite(old) && isWrite(newer)
+    ? words.staleRead(shown(read.seen ?? "", MAX_CHARS), callLabel(newer, MAX_CHARS))
+    : null;
 }
 
 /**
@@ -67,5 +76,8 @@ export function guessWrongAnswer({ entry, at }, candidates, withEarlierCalls, se
   // The text gives the node's result first, and the correct result last.
   const ranTwice = operations.length > 1 && text.endsWith(" repeat]") && !text.includes(" repeat] (");
   const call = callLabel(wrong, MAX_CHARS);
-  return { operations, sentence: isLocalRead ? words.localRead(wrong.node, call) : ranTwice ? words.ranTwice(wrong.node, call) : sentence };
+  return {
+    operations,
+    sentence: isLocalRead ? words.localRead(wrong.node, call) : ranTwice ? words.ranTwice(wrong.node, call) : sentence,
+  };
 }

@@ -34,7 +34,9 @@ export function storeLine(app) {
     if (keys.size === MAX_PAIR_COUNT) break;
     keys.add(key);
   }
-  const pairs = [...keys].map((key) => `${shown(entries.get(key)?.name ?? "")} = ${shown(entries.get(key)?.value ?? "?")}`).join(", ");
+  const pairs = [...keys]
+    .map((key) => `${shown(entries.get(key)?.name ?? "")} = ${shown(entries.get(key)?.value ?? "?")}`)
+    .join(", ");
   return html`<span class="store-line"><span>${words.storeLine(node, pairs, entries.size - keys.size)}</span></span>`;
 }
 
@@ -49,8 +51,11 @@ export function storeTable(app, acts) {
   const matches = [...(store?.model.entries.values() ?? [])].filter(({ name }) => name.includes(filter));
   const rows = matches.slice(-MAX_ROW_COUNT).reverse();
   const hasLeases = rows.some(({ lease }) => lease !== "");
-  const leaseOf = (/** @type {string} */ id) => (id === "" ? "" : words.leaseOf(shown(id, 16), store?.model.leases.get(id)?.ttlS ?? 0));
-  const mayDiffer = run.findings.some(({ at, entry }) => at <= moment && (entry?.rule === "L2" || entry?.rule === "L3"));
+  const leaseOf = (/** @type {string} */ id) =>
+    id === "" ? "" : words.leaseOf(shown(id, 16), store?.model.leases.get(id)?.ttlS ?? 0);
+  const mayDiffer = run.findings.some(
+    ({ at, entry }) => at <= moment && (entry?.rule === "L2" || entry?.rule === "L3"),
+  );
   /** @param {Partial<App["operations"]>} part */
   const set = (part) => acts.update((now) => ({ ...now, operations: { ...now.operations, ...part } }));
   const choose = (/** @type {Event} */ event) => {
@@ -68,9 +73,10 @@ export function storeTable(app, acts) {
         <span class="muted">${store === null ? words.nothingApplied(node) : store.model.isLost ? words.lost : store.slot === 0 ? words.emptyStore : words.storeSize(slotName(store.slot), size)}</span>
         ${isSearchable ? html`<input type="search" maxlength="80" placeholder=${words.findKey} aria-label=${words.findKey} .value=${filter} @input=${(/** @type {Event} */ event) => set({ keyFilter: typed(event) })} />` : nothing}
       </div>
-      ${rows.length === 0
-        ? nothing
-        : html`<table aria-label="${words.store} ${node}">
+      ${
+        rows.length === 0
+          ? nothing
+          : html`<table aria-label="${words.store} ${node}">
             <thead><tr><th scope="col">${words.key}</th><th scope="col">${words.value}</th><th scope="col">${words.writtenIn}</th>${hasLeases ? html`<th scope="col">${words.lease}</th>` : nothing}</tr></thead>
             <tbody>
               ${rows.map(
@@ -82,7 +88,8 @@ export function storeTable(app, acts) {
                 </tr>`,
               )}
             </tbody>
-          </table>`}
+          </table>`
+      }
       ${[
         isSearchable && rows.length === 0 && words.noMatch,
         matches.length > rows.length && words.moreKeys(matches.length - rows.length),

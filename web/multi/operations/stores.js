@@ -56,7 +56,8 @@ export class Stores {
     if (event === "slot_opened") this.proposed.set(`${slot} ${hashOf(valueKey(line.value))}`, writesOf(line.commands));
     else if (event === "slot_applied") this.#reach(node, at, this.#applied(line));
     else if (event === "multi_recovered") this.#reach(node, at, this.#versionAt(slot, node));
-    else if (event === "snapshot_installed") this.#reach(node, at, this.#versionAt(slot, String(line.learned_from).split("/")[0]));
+    else if (event === "snapshot_installed")
+      this.#reach(node, at, this.#versionAt(slot, String(line.learned_from).split("/")[0]));
     else if (event === "leases_timed_out" && this.expiresWrongly) this.lostAt = Math.min(this.lostAt, at);
     else if (event === "node_started" || event === "run_started") {
       this.limits = { ...this.limits, ...line.limits };
@@ -104,8 +105,14 @@ export class Stores {
     const path = [];
     let base = version;
     const { computed, saved } = this;
-    for (; base !== computed?.version && base !== saved?.version && base.parent !== null; base = base.parent) path.push(base);
-    const model = base === computed?.version ? computed.model : base === saved?.version ? saved.model.copy() : new Model(base.slot > 0, this.limits);
+    for (; base !== computed?.version && base !== saved?.version && base.parent !== null; base = base.parent)
+      path.push(base);
+    const model =
+      base === computed?.version
+        ? computed.model
+        : base === saved?.version
+          ? saved.model.copy()
+          : new Model(base.slot > 0, this.limits);
     for (let index = path.length - 1; index >= 0; index -= 1) {
       const { failedCount } = model;
       for (const write of path[index].writes) model.run(write, path[index].slot);
@@ -153,7 +160,10 @@ export class Stores {
     const commands = writes === undefined && typeof value === "string" ? parsed(value) : null;
     if (isOfKind("commands", commands)) writes = writesOf(commands);
     // Without the batch's commands, nothing is known about the store any more.
-    const version = writes === undefined ? rootAt(slot) : { slot, parent, batch, writes: writes.length === 0 ? NO_WRITES : writes, other: null };
+    const version =
+      writes === undefined
+        ? rootAt(slot)
+        : { slot, parent, batch, writes: writes.length === 0 ? NO_WRITES : writes, other: null };
     if (first === null) this.bySlot.set(slot, version);
     else [version.other, first.other] = [first.other, version];
     return version;

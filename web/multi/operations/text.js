@@ -19,5 +19,7 @@ export function hashOf(text) {
 /** Return a short text unchanged, and a long one as its beginning and a hash, which keeps different texts different. @param {Value} value */
 export function compactText(value) {
   const text = valueText(value);
-  return text.length <= MAX_CHARS ? text : `${shortText(text.slice(0, MAX_CHARS + 1), MAX_CHARS / 2)} #${hashOf(text).toString(36)}`;
+  return text.length <= MAX_CHARS
+    ? text
+    : `${shortText(text.slice(0, MAX_CHARS + 1), MAX_CHARS / 2)} #${hashOf(text).toString(36)}`;
 }

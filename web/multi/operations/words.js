@@ -9,7 +9,8 @@ export const operationWords = {
   now: "now",
   previous: "Previous operation",
   next: "Next operation",
-  legend: "A bar runs from call to reply, in the order of events. Striped: pending. Dashed: outcome unknown. Select a bar to go to its slot.",
+  legend:
+    "A bar runs from call to reply, in the order of events. Striped: pending. Dashed: outcome unknown. Select a bar to go to its slot.",
   onlyConflict: "Only the conflicting operations",
   showConflict: "Show the operations",
   /** @param {number} part @param {number} all */
@@ -36,10 +37,12 @@ export const operationWords = {
   upkeep: (number) => `Renewals and pulses, which are not shown: ${count(number)}.`,
 
   /** @param {string} client @param {string} call @param {string | null} condition @param {string} node */
-  calls: (client, call, condition, node) => `${client} calls ${call}${condition === null ? "" : ` if ${condition}`} at ${node}.`,
+  calls: (client, call, condition, node) =>
+    `${client} calls ${call}${condition === null ? "" : ` if ${condition}`} at ${node}.`,
   waits: "No reply has arrived yet.",
   /** @param {string} reason in brackets, or empty @param {boolean} isWrite */
-  unknown: (reason, isWrite) => `The outcome is unknown${reason}.${isWrite ? " The write may or may not take effect." : ""}`,
+  unknown: (reason, isWrite) =>
+    `The outcome is unknown${reason}.${isWrite ? " The write may or may not take effect." : ""}`,
   /** @param {string} reason in brackets, or empty */
   failed: (reason) => `It failed and had no effect${reason}.`,
   /** @param {string} reply */
@@ -57,7 +60,8 @@ export const operationWords = {
   /** @param {string} letter */
   conflicting: (letter) => `Conflicting operation ${letter}.`,
   /** @param {number} missing */
-  notInLog: (missing) => `${count(missing)} earlier ${missing === 1 ? "operation is" : "operations are"} not in this log.`,
+  notInLog: (missing) =>
+    `${count(missing)} earlier ${missing === 1 ? "operation is" : "operations are"} not in this log.`,
   /** @param {string} reason */
   orderUnknown: (reason) => `It is not known whether these operations are linearizable: ${reason}.`,
   /** @param {string} reason */
@@ -65,11 +69,14 @@ export const operationWords = {
 
   // Only for the verdicts of release 0.3.0.
   /** @param {string} value @param {string} write */
-  staleRead: (value, write) => `Stale read: the get (C) returned ${value}, which A wrote. But ${write} (B) replaced that value, and was acknowledged before the get began.`,
+  staleRead: (value, write) =>
+    `Stale read: the get (C) returned ${value}, which A wrote. But ${write} (B) replaced that value, and was acknowledged before the get began.`,
   /** @param {string} node @param {string} read */
-  localRead: (node, read) => `${node} answered ${read} from its own store. The read is in no slot, so ${node} cannot know that the result is up to date.`,
+  localRead: (node, read) =>
+    `${node} answered ${read} from its own store. The read is in no slot, so ${node} cannot know that the result is up to date.`,
   /** @param {string} node @param {string} write */
-  ranTwice: (node, write) => `The marked calls sent the same command, which must take effect only once. But ${node} ran ${write} again instead of returning its first result.`,
+  ranTwice: (node, write) =>
+    `The marked calls sent the same command, which must take effect only once. But ${node} ran ${write} again instead of returning its first result.`,
 
   store: "Store at",
   key: "Key",

@@ -48,14 +48,19 @@ export function compareValues(one, other) {
 /** Return a key or value as it is shown. Binary data is in hexadecimal. @param {any} data */
 function textOf(data) {
   if (!isBinary(data)) return compactText(data);
-  return compactText(`0x${Array.from(bytesOf(data), (byte) => byte.charCodeAt(0).toString(16).padStart(2, "0")).join("")}`);
+  return compactText(
+    `0x${Array.from(bytesOf(data), (byte) => byte.charCodeAt(0).toString(16).padStart(2, "0")).join("")}`,
+  );
 }
 
 /** @param {Record<string, any>} operation @returns {Change} */
 function changeOf({ key, value, end, lease = "" }) {
   const isPut = value !== undefined;
   return {
-    key: bytesOf(key), name: textOf(key), end: end === undefined || isPut ? null : bytesOf(end), lease,
+    key: bytesOf(key),
+    name: textOf(key),
+    end: end === undefined || isPut ? null : bytesOf(end),
+    lease,
     value: isPut ? textOf(value) : null,
     comparable: isPut ? comparableOf(value) : "",
     bytes: isPut ? sizeOf(key) + sizeOf(value) + BYTES_PER_KEY + (lease ? BYTES_PER_LEASE : 0) : 0,
@@ -64,7 +69,12 @@ function changeOf({ key, value, end, lease = "" }) {
 
 /** @param {Record<string, any>} comparison @returns {Comparison} */
 function comparisonOf({ key, field, relation, expected = "" }) {
-  return { key: bytesOf(key), field, relation, expected: typeof expected === "number" ? expected : comparableOf(expected) };
+  return {
+    key: bytesOf(key),
+    field,
+    relation,
+    expected: typeof expected === "number" ? expected : comparableOf(expected),
+  };
 }
 
 /** @param {Record<string, any>[]} operations */
@@ -78,10 +88,28 @@ export function writesOf(commands) {
       const { op, session, number, compare, expected, txn, ttl_s: ttlS = 0 } = command;
       const { key, name, end, value, comparable, lease, bytes } = changeOf(command);
       return {
-        key, name, end, value, comparable, lease, bytes, op, session, number, ttlS,
+        key,
+        name,
+        end,
+        value,
+        comparable,
+        lease,
+        bytes,
+        op,
+        session,
+        number,
+        ttlS,
         epoch: op === "admit" ? expected : null,
-        comparison: compare === undefined ? null : comparisonOf({ key: command.key, field: compare, relation: "=", expected }),
-        txn: txn === undefined ? null : { comparisons: txn.comparisons.map(comparisonOf), success: changesOf(txn.then), failure: changesOf(txn.otherwise) },
+        comparison:
+          compare === undefined ? null : comparisonOf({ key: command.key, field: compare, relation: "=", expected }),
+        txn:
+          txn === undefined
+            ? null
+            : {
+                comparisons: txn.comparisons.map(comparisonOf),
+                success: changesOf(txn.then),
+                failure: changesOf(txn.otherwise),
+              },
       };
     });
 }
