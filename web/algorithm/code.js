@@ -15,14 +15,21 @@ const TOKEN =
   /("{3}[\s\S]*?"{3}|#.*)|("(?:\\.|[^"\\\n])*")|\b(and|as|def|elif|else|except|for|if|in|is|not|or|raise|return|try|while|with)\b/;
 const DIFF_MARKS = { same: " ", add: "+", del: "−" };
 
-/** @param {Algorithm} state @param {Rule} rule @param {Bug | null} bug @param {unknown} heading @param {CodeActs} act */
+/**
+ * @param {Algorithm} state
+ * @param {Rule} rule
+ * @param {Bug | null} bug
+ * @param {unknown} heading
+ * @param {CodeActs} act
+ */
 export function codeView({ sources, error }, rule, bug, heading, act) {
   const select = (/** @type {Rule} */ one) => {
     document.querySelector(".algorithm-sources")?.scrollTo(0, 0);
     act.show(one);
   };
   const tab = (/** @type {Rule} */ one) =>
-    html`<button class=${bug?.rules.includes(one) ? "bad" : ""} aria-pressed=${one === rule} ?autofocus=${one === rule} @click=${() => select(one)}>${ruleLabel(singleRules[one])}</button>`;
+    html`<button class=${bug?.rules.includes(one) ? "bad" : ""} aria-pressed=${one === rule} ?autofocus=${one === rule}
+      @click=${() => select(one)}>${ruleLabel(singleRules[one])}</button>`;
   return html`
     <div class="algorithm-code-head">
       ${heading}
@@ -44,11 +51,12 @@ export function codeView({ sources, error }, rule, bug, heading, act) {
 
 /** @param {Bug} bug */
 function difference({ name, change, where, diff }) {
+  const lines = diff.map(([kind, text]) => html`<span class=${kind}>${DIFF_MARKS[kind]} ${text}</span>`);
   return html`
     <p class="algorithm-bug"><strong>${words.changedBy(name)}</strong> ${change}</p>
     <figure>
       <figcaption>${where ?? words.settings}</figcaption>
-      <pre class="algorithm-diff">${diff.map(([kind, text]) => html`<span class=${kind}>${DIFF_MARKS[kind]} ${text}</span>`)}</pre>
+      <pre class="algorithm-diff">${lines}</pre>
     </figure>
     <h3>${words.correct}</h3>
   `;

@@ -12,7 +12,9 @@ import { compareBallots } from "../log/lines.js";
 import { broadcastOf, turnAt, turnsOf } from "../ring/key_moments.js";
 import { algorithmWords as words } from "./words.js";
 
-/** @typedef {{rule: Rule, node: string, parts: Part[]}} Current `parts` is empty while the event's fields are still loading */
+/**
+ * @typedef {{rule: Rule, node: string, parts: Part[]}} Current `parts` is empty while the event's fields are still loading
+ */
 /** @typedef {[rule: Rule, text: string, facts?: Record<string, Part[]>]} Match */
 
 /** How many events to search backwards for one that belongs to a rule. */
@@ -25,7 +27,10 @@ const STORES_PROPOSAL = SHAPES.indexOf("accept-disk");
 
 const { now } = words;
 
-/** The rule and the text for each event. null means that this occurrence belongs to no rule. @type {Record<string, (line: Line, timeline: Timeline, at: number) => Match | null>} */
+/**
+ * The rule and the text for each event. null means that this occurrence belongs to no rule.
+ * @type {Record<string, (line: Line, timeline: Timeline, at: number) => Match | null>}
+ */
 const MATCHERS = {
   propose_received: (_, { multi }) => (multi ? ["2a", multi.words.opened] : ["1a", now.request]),
   prepare_sent: () => ["1a", now.prepare],
@@ -148,7 +153,10 @@ function reportsOf(timeline, end) {
 const proposal = (accepted) =>
   accepted === null ? [words.none] : [`(${accepted.ballot},\u00a0`, { value: accepted.value }, ")"];
 
-/** Fill in the placeholders of a text. Return no parts if the event lacks a field. @param {string} text @param {Line} line @param {Record<string, Part[]>} facts @returns {Part[]} */
+/**
+ * Fill in the placeholders of a text. Return no parts if the event lacks a field.
+ * @param {string} text @param {Line} line @param {Record<string, Part[]>} facts @returns {Part[]}
+ */
 function filled(text, line, facts) {
   const pieces = text
     .split(/\{(\w+)\}/)
@@ -164,7 +172,10 @@ function field(name, content) {
   return [name === "value" ? { value: content } : [content].flat().join(", ")];
 }
 
-/** Return the name of the broken variant that the run uses, or null. @param {Pick<App, "timeline" | "recipe" | "meta" | "learn">} app @returns {string | null} */
+/**
+ * Return the name of the broken variant that the run uses, or null.
+ * @param {Pick<App, "timeline" | "recipe" | "meta" | "learn">} app @returns {string | null}
+ */
 export function variantName({ timeline, recipe, meta, learn }) {
   // The page of a variant that only changes settings shows a scenario with the same settings.
   if (learn.page === "variant") return learn.variant;

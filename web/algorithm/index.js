@@ -90,30 +90,29 @@ function panel(app, bug, act) {
   const current = open ? currentRule(app) : null;
   const classes = (/** @type {Rule} */ rule) =>
     `${rule === current?.rule ? "active" : ""} ${bug?.rules.includes(rule) ? "changed" : ""}`;
+  const pythonButton = html`<button class="algorithm-python" aria-haspopup="dialog"
+    @click=${() => act.show(bug?.rules[0] ?? current?.rule ?? RULES[0])}>${words.showPython}</button>`;
+  const python = app.timeline?.multi ? nothing : pythonButton;
+  const buttons = html`<button class="algorithm-python algorithm-all" aria-haspopup="dialog"
+    @click=${() => act.show("all")}>${words.allRules}</button>
+    ${python}`;
+  /** @param {Rule} rule */
+  const item = (rule) =>
+    html`<li class=${classes(rule)} data-rule=${rule}
+      aria-current=${rule === current?.rule}>${row(app, rule, current, bug)}</li>`;
+  const ruleList = () => html`<ol class="plain algorithm-rules">
+    ${RULES.map(item)}
+  </ol>`;
   return html`
     <section class="algorithm ${open ? "open" : ""}" aria-label=${words.title}>
       <div class="algorithm-head">
-        <button class="algorithm-toggle" aria-expanded=${open} title=${open ? words.hide : words.show} @click=${act.toggle}>
+        <button class="algorithm-toggle" aria-expanded=${open} title=${open ? words.hide : words.show}
+          @click=${act.toggle}>
           <svg viewBox="0 0 12 12" aria-hidden="true"><path d="M4 2l4 4-4 4" /></svg>${words.title}
         </button>
-        ${
-          open
-            ? html`<button class="algorithm-python algorithm-all" aria-haspopup="dialog" @click=${() => act.show("all")}>${words.allRules}</button>
-              ${
-                app.timeline?.multi
-                  ? nothing
-                  : html`<button class="algorithm-python" aria-haspopup="dialog" @click=${() => act.show(bug?.rules[0] ?? current?.rule ?? RULES[0])}>${words.showPython}</button>`
-              }`
-            : nothing
-        }
+        ${open ? buttons : nothing}
       </div>
-      ${
-        open
-          ? html`<ol class="plain algorithm-rules">
-            ${RULES.map((rule) => html`<li class=${classes(rule)} data-rule=${rule} aria-current=${rule === current?.rule}>${row(app, rule, current, bug)}</li>`)}
-          </ol>`
-          : nothing
-      }
+      ${open ? ruleList() : nothing}
     </section>
   `;
 }
@@ -126,12 +125,24 @@ function row(app, rule, current, bug) {
     typeof part === "string"
       ? part
       : styledValue(timeline, part.value, timeline.multi ? MAX_BATCH_CHARS : MAX_VALUE_CHARS);
+  const changed =
+    bug !== null && bug.rules.indexOf(rule) > 0
+      ? html`<strong class="algorithm-bug">${words.changed}</strong>`
+      : nothing;
+  const change =
+    bug?.rules[0] === rule
+      ? html`<p class="algorithm-bug"><strong>${words.changedBy(bug.name)}</strong> ${bug.change}</p>`
+      : nothing;
+  const now =
+    current?.rule === rule && current.parts.length > 0
+      ? html`<p class="algorithm-now">${words.nowAt(current.node)} ${current.parts.map(styled)}</p>`
+      : nothing;
   return html`
     <b>${ruleLabel(printed)}.</b>
     <div>
-      <p>${ruleText(printed.text, bug?.clauses[rule])} ${bug !== null && bug.rules.indexOf(rule) > 0 ? html`<strong class="algorithm-bug">${words.changed}</strong>` : nothing}</p>
-      ${bug?.rules[0] === rule ? html`<p class="algorithm-bug"><strong>${words.changedBy(bug.name)}</strong> ${bug.change}</p>` : nothing}
-      ${current?.rule === rule && current.parts.length > 0 ? html`<p class="algorithm-now">${words.nowAt(current.node)} ${current.parts.map(styled)}</p>` : nothing}
+      <p>${ruleText(printed.text, bug?.clauses[rule])} ${changed}</p>
+      ${change}
+      ${now}
     </div>
   `;
 }

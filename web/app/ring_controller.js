@@ -93,14 +93,18 @@ export function makeStage(store, acts, player, commands) {
     if (change.isStaged(app)) keepFocus(app, element, hadFocus);
   }
 
-  /** Position the menu beside the selected node or message. @param {Geometry} geo @param {{x: number, y: number, r: number} | undefined} spot */
+  /**
+   * Position the menu beside the selected node or message.
+   * @param {Geometry} geo @param {{x: number, y: number, r: number} | undefined} spot
+   */
   function beside({ width, height }, spot) {
     const menu = document.getElementById("at");
     if (menu === null || spot === undefined) return;
     const { offsetWidth: wide, offsetHeight: high } = menu;
     const below = spot.y < height / 2;
     menu.style.left = `${Math.min(Math.max(spot.x - wide / 2, 4), width - wide - 4)}px`;
-    menu.style.top = `${below ? Math.min(spot.y + spot.r + 8, height - high) : Math.max(spot.y - spot.r - 8 - high, 0)}px`;
+    const menuTop = below ? Math.min(spot.y + spot.r + 8, height - high) : Math.max(spot.y - spot.r - 8 - high, 0);
+    menu.style.top = `${menuTop}px`;
   }
 
   /** @param {1 | -1} direction */
@@ -125,7 +129,10 @@ export function makeStage(store, acts, player, commands) {
     player.on(next, true);
   }
 
-  /** Finish a Next or Back that has changed the Multi-Paxos slot. @param {1 | -1} direction @param {number} from a cursor */
+  /**
+   * Finish a Next or Back that has changed the Multi-Paxos slot.
+   * @param {1 | -1} direction @param {number} from a cursor
+   */
   function settle(direction, from) {
     const turns = turnsOf(get());
     const { at, rest } = turns[turnAt(turns, from)];

@@ -22,7 +22,11 @@ const MOST_CHARS = 200;
 const SEARCHED_COUNT = 5000;
 const SHOWN_CHARS = 24;
 
-/** Return what an input holds: the user's text, or else what a challenge asks for. Any other write gets the next number. @param {App} app @param {string} name */
+/**
+ * Return what an input holds: the user's text, or else what a challenge asks for. Any other write gets the next
+ * number.
+ * @param {App} app @param {string} name
+ */
 function inputValue(app, name) {
   const { command, recipe } = app;
   const { key = FIRST_KEY, value, expected = "" } = shownChallenge(app)?.inputs ?? {};
@@ -33,7 +37,10 @@ function inputValue(app, name) {
   return command.fields.value ?? asked ?? String(Math.max(command.writeCount, writes.length) + 1);
 }
 
-/** Build a request from the inputs, or return null if the key is empty. @param {string} verb @param {string} at @param {App} app @returns {Step | null} */
+/**
+ * Build a request from the inputs, or return null if the key is empty.
+ * @param {string} verb @param {string} at @param {App} app @returns {Step | null}
+ */
 export function requestStep(verb, at, app) {
   /** @type {Record<string, string | null>} */
   const body = Object.fromEntries(REQUESTS[verb].map((name) => [name, inputValue(app, name)]));
@@ -46,14 +53,20 @@ export function requestInputs(verb, app, act) {
   return REQUESTS[verb].map(
     (name) => html`<span class="field request-field">
       <label class="muted" for="command-${name}">${texts.requestFields[name]}</label>
-      <input id="command-${name}" type="text" maxlength=${MOST_CHARS} autocomplete="off" autocapitalize="off" spellcheck="false"
-        placeholder=${name === "expected" ? texts.noValue : nothing} aria-invalid=${name === "key" && inputValue(app, name) === ""} .value=${inputValue(app, name)}
-        @focus=${(/** @type {Event} */ event) => /** @type {HTMLInputElement} */ (event.target).select()} @input=${(/** @type {Event} */ event) => act.fill(name, typed(event))} />
+      <input id="command-${name}" type="text" maxlength=${MOST_CHARS} autocomplete="off" autocapitalize="off"
+        spellcheck="false"
+        placeholder=${name === "expected" ? texts.noValue : nothing}
+        aria-invalid=${name === "key" && inputValue(app, name) === ""} .value=${inputValue(app, name)}
+        @focus=${(/** @type {Event} */ event) => /** @type {HTMLInputElement} */ (event.target).select()}
+        @input=${(/** @type {Event} */ event) => act.fill(name, typed(event))} />
     </span>`,
   );
 }
 
-/** Describe the latest request or replacement up to the cursor with its result, or return "" if there is none. @param {App} app */
+/**
+ * Describe the latest request or replacement up to the cursor with its result, or return "" if there is none.
+ * @param {App} app
+ */
 export function latestRequest({ timeline, cursor, mode, live }) {
   const view = timeline?.multi;
   if (!view) return "";

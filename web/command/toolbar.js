@@ -75,7 +75,9 @@ export function toolbar(app, state, world, act, status) {
   // aria-disabled, because a disabled button would lose the keyboard focus after its command.
   /** @type {(tool: string, usable: boolean, click: () => void) => unknown} */
   const button = (tool, usable, click) =>
-    html`<button id=${formOf(tool)} title=${texts.toolHints[tool]} aria-disabled=${!usable} aria-expanded=${tool in AT_ONCE ? nothing : tool === open} @click=${() => usable && click()}>${texts.tools[tool]}</button>`;
+    html`<button id=${formOf(tool)} title=${texts.toolHints[tool]} aria-disabled=${!usable}
+      aria-expanded=${tool in AT_ONCE ? nothing : tool === open}
+      @click=${() => usable && click()}>${texts.tools[tool]}</button>`;
 
   function secondRow() {
     if (app.command.asking !== null && app.node === null) return asking(app, world, act);
@@ -83,8 +85,8 @@ export function toolbar(app, state, world, act, status) {
     if (open === "release") return heldPicker(app, world, act);
     if (open !== undefined) return nodePicker(app, world, act, open, isDown);
     const latest = reply(app);
-    if (status === nothing && latest === nothing)
-      return html`<p class="muted" data-hint=${world.knows("partition") ? "drag" : "click"}>${world.knows("partition") ? texts.dragHint : texts.clickHint}</p>`;
+    const [gesture, hint] = world.knows("partition") ? ["drag", texts.dragHint] : ["click", texts.clickHint];
+    if (status === nothing && latest === nothing) return html`<p class="muted" data-hint=${gesture}>${hint}</p>`;
     return html`${latest} ${status}`;
   }
 
@@ -117,29 +119,46 @@ function heldPicker(app, world, act) {
   </div>`;
 }
 
-/** Give a tool's command. The focus returns to the tool's button, because its row closes. @param {string} tool @param {Step | null} step @param {World} world @param {CommandActs} act */
+/**
+ * Give a tool's command. The focus returns to the tool's button, because its row closes.
+ * @param {string} tool @param {Step | null} step @param {World} world @param {CommandActs} act
+ */
 function finish(tool, step, world, act) {
   if (step === null) return;
   document.getElementById(formOf(tool))?.focus();
   order(step, world, whileOpen(act, formOf(tool)));
 }
 
-/** @param {App} app @param {World} world @param {CommandActs} act @param {string} tool @param {(node: string) => boolean} isDown */
+/**
+ * @param {App} app
+ * @param {World} world
+ * @param {CommandActs} act
+ * @param {string} tool
+ * @param {(node: string) => boolean} isDown
+ */
 function nodePicker(app, world, act, tool, isDown) {
   const stepAt = (/** @type {string} */ node) => NODE_TOOLS[tool](node, isDown(node), app);
+  /** @param {string} node */
+  const nodeButton = (node) =>
+    html`<button ?disabled=${stepAt(node) === null}
+      @click=${() => finish(tool, NODE_TOOLS[tool](node, isDown(node), act.now()), world, act)}>${node}</button>`;
   return html`<div class="tool-nodes" role="group" aria-labelledby="tool-prompt">
     ${tool in REQUESTS ? requestInputs(tool, app, act) : nothing}
     <span id="tool-prompt">${tool === "propose" ? texts.proposeAt(nextValue(app)) : texts.toolPrompts[tool]}</span>
-    ${world.members.map((node) => html`<button ?disabled=${stepAt(node) === null} @click=${() => finish(tool, NODE_TOOLS[tool](node, isDown(node), act.now()), world, act)}>${node}</button>`)}
+    ${world.members.map(nodeButton)}
   </div>`;
 }
 
 /** @param {App} app @param {World} world @param {CommandActs} act */
 function sidePicker(app, world, act) {
   const step = (/** @type {App} */ now) => partitionStep(now.picked, world.members);
+  /** @param {string} node */
+  const nodeButton = (node) =>
+    html`<button aria-pressed=${app.picked.includes(node)} @click=${() => act.mark(node)}>${node}</button>`;
+  const apply = () => finish("partition", step(act.now()), world, act);
   return html`<div class="tool-nodes" role="group" aria-labelledby="tool-prompt">
     <span id="tool-prompt">${texts.toolPrompts.partition}</span>
-    ${world.members.map((node) => html`<button aria-pressed=${app.picked.includes(node)} @click=${() => act.mark(node)}>${node}</button>`)}
-    <button class="primary" ?disabled=${step(app) === null} @click=${() => finish("partition", step(act.now()), world, act)}>${texts.apply}</button>
+    ${world.members.map(nodeButton)}
+    <button class="primary" ?disabled=${step(app) === null} @click=${apply}>${texts.apply}</button>
   </div>`;
 }

@@ -6,7 +6,10 @@
 import { valueKey } from "../log/lines.js";
 import { command as texts } from "./words.js";
 
-/** Return a value that is neither in the run's log nor in a command that is still pending. @param {Pick<App, "timeline" | "command">} app */
+/**
+ * Return a value that is neither in the run's log nor in a command that is still pending.
+ * @param {Pick<App, "timeline" | "command">} app
+ */
 export function nextValue({ timeline, command }) {
   const pending = command.sent.filter(({ state }) => state === "pending").map(({ step }) => step.propose?.value);
   const isNew = (/** @type {string} */ value) => !timeline?.values.has(valueKey(value)) && !pending.includes(value);

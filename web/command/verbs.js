@@ -30,7 +30,10 @@ const verbsOf = (protocol) => table.filter(({ protocols = ["single"] }) => proto
 /** Return the verb of a step, in the form of this protocol if the protocol has it. @param {Step} step */
 export const verbOf = (step, protocol = "single") => [...verbsOf(protocol), ...table].find(({ name }) => name in step);
 
-/** List the verbs of these button groups that the cluster supports. @param {{knows: (verb: string) => boolean, protocol?: string}} world @param {string[]} groups */
+/**
+ * List the verbs of these button groups that the cluster supports.
+ * @param {{knows: (verb: string) => boolean, protocol?: string}} world @param {string[]} groups
+ */
 export const offers = (world, ...groups) =>
   /** @type {Offer[]} */ (
     verbsOf(world.protocol ?? "single").filter(

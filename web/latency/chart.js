@@ -112,8 +112,13 @@ function timeAxis({ duration_s }) {
     seconds: at * step,
     x: `${(100 * at * step) / duration_s}%`,
   }));
+  const marks = ticks.map(
+    ({ seconds, x }) =>
+      svg`<line class="plot-max" x1=${x} x2=${x} y2="5" /><text x=${x} y="1.5em"
+        text-anchor="middle">${texts.number(seconds, 2)}</text>`,
+  );
   return html`<svg class="latency-plot latency-time">
-      ${ticks.map(({ seconds, x }) => svg`<line class="plot-max" x1=${x} x2=${x} y2="5" /><text x=${x} y="1.5em" text-anchor="middle">${texts.number(seconds, 2)}</text>`)}
+      ${marks}
     </svg>
     <span class="latency-unit">${texts.time}</span>`;
 }
@@ -126,12 +131,20 @@ function heading(title, legend) {
       : style === "max"
         ? level(style, 33, 34, 50)
         : bar(style, 0, 0, 100, 100);
-  return html`<div class="latency-heading"><b>${title}</b>${legend.map(([style, meaning]) => html`<span><svg class="latency-key">${key(style)}</svg> ${meaning}</span>`)}</div>`;
+  const entries = legend.map(
+    ([style, meaning]) => html`<span><svg class="latency-key">${key(style)}</svg> ${meaning}</span>`,
+  );
+  return html`<div class="latency-heading"><b>${title}</b>${entries}</div>`;
 }
 
-/** @param {string} name @param {[number, string][]} ticks the position and label of each grid line @param {unknown} marks */
+/**
+ * @param {string} name
+ * @param {[number, string][]} ticks the position and label of each grid line
+ * @param {unknown} marks
+ */
 function plot(name, ticks, marks) {
-  return html`<svg class="latency-scale latency-${name}">${ticks.map(([y, label]) => svg`<text x="100%" y="${y}%" dy="0.35em" text-anchor="end">${label}</text>`)}</svg>
+  const labels = ticks.map(([y, label]) => svg`<text x="100%" y="${y}%" dy="0.35em" text-anchor="end">${label}</text>`);
+  return html`<svg class="latency-scale latency-${name}">${labels}</svg>
     <svg class="latency-plot latency-${name}">${ticks.map(([y]) => level("grid", 0, 100, y))}${marks}</svg>`;
 }
 

@@ -39,7 +39,8 @@ export function latencySheet({ timeline, cursor, details }, acts) {
       ${chart(latency)}
       <svg class="latency-cursor"><line x1=${now} x2=${now} y2="100%" /></svg>
     </div>
-    <details class="latency-data"><summary>${texts.table}</summary><div class="scroll-x" @click=${picked}>${table(latency)}</div></details>
+    <details class="latency-data"><summary>${texts.table}</summary><div class="scroll-x"
+      @click=${picked}>${table(latency)}</div></details>
   `;
 }
 
@@ -65,18 +66,25 @@ const table = remembering((/** @type {Latency} */ { buckets, duration_s, faults 
     row.active_percent[at] > 0 ||
     row.spans.some((span) => span.start_s < (at + 1) * bucket_s && span.end_s >= at * bucket_s);
   const { from, latencies, faults: active } = texts.columns;
+  const headings = [from, ...OUTCOMES, ...latencies, active].map((name) => html`<th scope="col">${name}</th>`);
+  /** @param {Latency["buckets"][number]} bucket */
+  const latencyCells = (bucket) =>
+    [bucket.p50_ms, bucket.p99_ms, bucket.max_ms].map((ms) => html`<td>${bucket.chosen > 0 ? texts.ms(ms) : "–"}</td>`);
+  /** @param {number} at */
+  const activeFaults = (at) =>
+    faults
+      .filter((row) => isActive(row, at))
+      .map((row) => row.kind)
+      .join(", ");
   return html`<table>
-    <thead><tr>${[from, ...OUTCOMES, ...latencies, active].map((name) => html`<th scope="col">${name}</th>`)}</tr></thead>
+    <thead><tr>${headings}</tr></thead>
     <tbody>
       ${buckets.map(
         (bucket, at) => html`<tr>
           <th scope="row"><button class="link" value=${at * bucket_s}>${texts.seconds(at * bucket_s)}</button></th>
           ${OUTCOMES.map((name) => html`<td>${texts.number(bucket[name])}</td>`)}
-          ${[bucket.p50_ms, bucket.p99_ms, bucket.max_ms].map((ms) => html`<td>${bucket.chosen > 0 ? texts.ms(ms) : "–"}</td>`)}
-          <td>${faults
-            .filter((row) => isActive(row, at))
-            .map((row) => row.kind)
-            .join(", ")}</td>
+          ${latencyCells(bucket)}
+          <td>${activeFaults(at)}</td>
         </tr>`,
       )}
     </tbody>

@@ -35,8 +35,9 @@ export function lessonList(app, acts) {
 function card(app, acts, id, number) {
   const { title, insight } = words.lessons[id];
   const isAnswered = Object.keys(app.learn.answers).some((key) => key.startsWith(`exhibit/${id}/`));
+  const open = () => acts.update((now) => guided(now, "exhibit", id, 0));
   return html`<li>
-    <button class="run lesson" data-lesson=${id} ?data-answered=${isAnswered} @click=${() => acts.update((now) => guided(now, "exhibit", id, 0))}>
+    <button class="run lesson" data-lesson=${id} ?data-answered=${isAnswered} @click=${open}>
       <span class="lesson-number" aria-hidden="true">${number}</span>
       <strong>${title}</strong>
       <span>${insight}</span>

@@ -24,7 +24,11 @@ export function gridInGuide(app, acts) {
   return gridPlace(app) === "guide" ? (app.timeline?.multi?.grid(app, acts) ?? nothing) : nothing;
 }
 
-/** Render the clients' operations or their lock if the scene asks for that. Details has its own chart of operations. @param {App} app @param {Acts} acts */
+/**
+ * Render the clients' operations or their lock if the scene asks for that. Details has its own chart of
+ * operations.
+ * @param {App} app @param {Acts} acts
+ */
 export function operationsInGuide(app, acts) {
   const scene = sceneOf(app)?.scene;
   if (scene?.lock && isShown(app, scene.story))

@@ -14,6 +14,7 @@ export function withTerms(text, marked = skippedTerms(false)) {
   return splitAtTerms(text, marked).map(({ text: piece, entry }) => {
     if (entry === undefined) return piece;
     const { show, leave, hide } = tooltipActs(entry);
-    return html`<span class="term" tabindex="0" aria-description=${entry.meaning} @pointermove=${show} @click=${show} @focus=${show} @pointerleave=${leave} @blur=${hide}>${piece}</span>`;
+    return html`<span class="term" tabindex="0" aria-description=${entry.meaning} @pointermove=${show} @click=${show}
+      @focus=${show} @pointerleave=${leave} @blur=${hide}>${piece}</span>`;
   });
 }

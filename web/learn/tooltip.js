@@ -27,10 +27,8 @@ function show(anchor, { term, meaning, paper = term }) {
   if (open?.anchor === anchor) return;
   hide();
   const tip = Object.assign(document.createElement("div"), { className: "term-tip", role: "tooltip" });
-  render(
-    html`<p><strong>${term}</strong> ${prose(meaning)}</p>${paper === term ? nothing : html`<p class="paper">${words.inThePaper(paper)}</p>`}`,
-    tip,
-  );
+  const paperTerm = paper === term ? nothing : html`<p class="paper">${words.inThePaper(paper)}</p>`;
+  render(html`<p><strong>${term}</strong> ${prose(meaning)}</p>${paperTerm}`, tip);
   tip.addEventListener("pointerleave", leave);
   (anchor.closest("main") ?? document.body).append(tip);
   open = { anchor, text: anchor.textContent, tip };
@@ -68,7 +66,10 @@ function isInside(target) {
   return open !== null && target instanceof Node && (open.anchor.contains(target) || open.tip.contains(target));
 }
 
-/** Close when the mouse leaves both the term and the tooltip. Lifting a finger does not count. @param {PointerEvent} event */
+/**
+ * Close when the mouse leaves both the term and the tooltip. Lifting a finger does not count.
+ * @param {PointerEvent} event
+ */
 function leave(event) {
   if (event.pointerType !== "touch" && !isInside(event.relatedTarget)) hide();
 }

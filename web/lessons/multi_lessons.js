@@ -22,13 +22,22 @@ const sent = (kind, node, slot) => ({ event: `multi_${kind}_sent`, node, slot, t
 /** @param {string} node @param {number} slot */
 const applied = (node, slot) => ({ event: "slot_applied", node, slot });
 
-/** Ask a question with three answers. Their reasons take the place of the algorithm panel. @param {number} right @param {Partial<Scene>} then */
+/**
+ * Ask a question with three answers. Their reasons take the place of the algorithm panel.
+ * @param {number} right @param {Partial<Scene>} then
+ */
 const asking = (right, then) => ({ algorithm: false, question: { answers: 3, right, then } });
 
-/** The lesson on reads shows the clients' operations in place of the algorithm panel, whose rules do not cover reads. */
+/**
+ * The lesson on reads shows the clients' operations in place of the algorithm panel, whose rules do not cover
+ * reads.
+ */
 const CLIENTS = { operations: true, algorithm: false, focus: ALL };
 
-/** A scene of the lesson on locks, with what A and B are doing. @param {number} slot @param {Scene["at"]} at @param {string} A @param {string} B @returns {Scene} */
+/**
+ * A scene of the lesson on locks, with what A and B are doing.
+ * @param {number} slot @param {Scene["at"]} at @param {string} A @param {string} B @returns {Scene}
+ */
 const locking = (slot, at, A, B, showsTokens = false) => ({
   story: LOCK,
   slot,

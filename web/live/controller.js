@@ -63,7 +63,10 @@ export function makeLive(acts, catalogue) {
     );
   }
 
-  /** Return whether the cursor goes straight to the newest event. The stage animates new events instead. @param {App} now */
+  /**
+   * Return whether the cursor goes straight to the newest event. The stage animates new events instead.
+   * @param {App} now
+   */
   const jumps = (now) => now.live.following && (!change.isStaged(now) || calm.matches);
 
   /** @param {App} now @param {Line[]} lines @returns {App} */

@@ -51,7 +51,10 @@ export function briefText(command, data) {
   return comparisons.length > 0 || then.length > 1 ? `txn ${text}` : text;
 }
 
-/** Return a format that shortens text, and gives only the size of other data. @param {number} most characters @returns {Format} */
+/**
+ * Return a format that shortens text, and gives only the size of other data.
+ * @param {number} most characters @returns {Format}
+ */
 export const shortData = (most) => (data) => {
   if (typeof data === "string") return data === "" ? '""' : shortText(data, most);
   return words.size("base64" in data ? binarySize(data) : data.bytes);
@@ -60,7 +63,10 @@ export const shortData = (most) => (data) => {
 /** Whether a command is the read with which a node checks that it reaches a majority. @param {any} command */
 export const isPulse = ({ op, key }) => op === "get" && key === "paxos-lab/pulse";
 
-/** Whether a command repeats for as long as a lease or a watch exists, and would bury all others. @param {any} command */
+/**
+ * Whether a command repeats for as long as a lease or a watch exists, and would bury all others.
+ * @param {any} command
+ */
 export const isUpkeep = (command) => command.op === "renew" || isPulse(command);
 
 /** Return the first write, or else the first read. @param {any[]} operations */
@@ -86,7 +92,8 @@ function branchText(operations, data, equals) {
   if (operations.length === 0) return words.nothing;
   const one = mainOperation(operations);
   const value = "value" in one ? equals + data(one.value) : "";
-  return `${one.op} ${rangeText(one, data)}${value}${"lease" in one ? words.withLease(one.lease) : ""}${more(operations)}`;
+  const lease = "lease" in one ? words.withLease(one.lease) : "";
+  return `${one.op} ${rangeText(one, data)}${value}${lease}${more(operations)}`;
 }
 
 /** @param {any} comparison @param {any} ownKey @param {Format} data */

@@ -15,7 +15,10 @@ import { logWords } from "./words.js";
  * @property {() => number} waitingCount the number of texts that are not compressed yet
  */
 
-/** The worker's pending jobs. @type {Map<number, {text: string, done: (bytes: ArrayBuffer) => void, failed: (reason: unknown) => void}>} */
+/**
+ * The worker's pending jobs.
+ * @type {Map<number, {text: string, done: (bytes: ArrayBuffer) => void, failed: (reason: unknown) => void}>}
+ */
 const jobs = new Map();
 let jobCount = 0;
 /** @type {Worker | null} */

@@ -4,7 +4,9 @@ import { parsed } from "./files.js";
 
 export const OUTCOMES = /** @type {const} */ (["chosen", "failed", "unknown", "unavailable"]);
 
-/** @typedef {Record<(typeof OUTCOMES)[number] | "p50_ms" | "p99_ms" | "max_ms", number>} Bucket the latencies are 0 if no request was chosen */
+/**
+ * @typedef {Record<(typeof OUTCOMES)[number] | "p50_ms" | "p99_ms" | "max_ms", number>} Bucket the latencies are 0 if no request was chosen
+ */
 /** @typedef {{start_s: number, end_s: number, nodes: string}} Span */
 /** @typedef {{kind: string, count: number, spans: Span[], active_percent: number[]}} FaultRow */
 /** @typedef {{duration_s: number, buckets: Bucket[], faults: FaultRow[]}} Latency */

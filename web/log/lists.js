@@ -24,7 +24,10 @@ export function countWhile(count, holds) {
   return low;
 }
 
-/** Memoize a function of one object. @template {object} K @template T @param {(key: K) => T} make @returns {(key: K) => T} */
+/**
+ * Memoize a function of one object.
+ * @template {object} K @template T @param {(key: K) => T} make @returns {(key: K) => T}
+ */
 export function remembering(make) {
   const known = new WeakMap();
   return (key) => known.get(key) ?? known.set(key, make(key)).get(key);

@@ -13,7 +13,11 @@ const MAX_KEY_CHARS = 16;
 const MAX_VALUE_CHARS = 16;
 const MAX_BRIEF_CHARS = 40;
 
-/** Whether a command is the read with which a replacement tests the cluster: `READ_KEY` in paxos/lab/_multi/replace_interface.py. @param {{op: string, key: string}} command */
+/**
+ * Whether a command is the read with which a replacement tests the cluster: `READ_KEY` in
+ * paxos/lab/_multi/replace_interface.py.
+ * @param {{op: string, key: string}} command
+ */
 const isInternal = ({ op, key }) => op === "get" && key === "paxos-lab/replace";
 
 /** @param {{op: string, key: string, value?: Value}} command */
@@ -29,14 +33,19 @@ function commandName(command) {
   return op === "put" ? subject : `${shortText(op)} ${subject}`;
 }
 
-/** Name a batch after its first command from a client, and count the others. @param {{op: string, key: string, value?: Value}[]} commands */
+/**
+ * Name a batch after its first command from a client, and count the others.
+ * @param {{op: string, key: string, value?: Value}[]} commands
+ */
 export function batchName(commands) {
   if (commands.length === 0) return words.noOp;
   const first = commandName(commands.find((command) => !isInternal(command) && !isUpkeep(command)) ?? commands[0]);
   return commands.length === 1 ? first : `${first} +${commands.length - 1}`;
 }
 
-/** @typedef {{key: string, name: string, isDecoded: boolean, isUpkeep: boolean}} Batch `isDecoded`: whether its commands are known; `isUpkeep`: whether all are renewals or pulses */
+/**
+ * @typedef {{key: string, name: string, isDecoded: boolean, isUpkeep: boolean}} Batch `isDecoded`: whether its commands are known; `isUpkeep`: whether all are renewals or pulses
+ */
 
 /**
  * Return the index of a value among the batches of one slot, and add the value if it is new.
@@ -60,10 +69,16 @@ export function batchIndex(batches, value, listed) {
   return index;
 }
 
-/** The index of the grey of a no-op, a renewal or a pulse. Higher indexes are for slots with more batches than the palette has colours. */
+/**
+ * The index of the grey of a no-op, a renewal or a pulse. Higher indexes are for slots with more batches than the
+ * palette has colours.
+ */
 export const NO_OP_COLOUR = VALUE_COLOURS.length;
 
-/** Return the colour with this index. Beyond the palette, the golden angle keeps the hues apart. @param {number} index */
+/**
+ * Return the colour with this index. Beyond the palette, the golden angle keeps the hues apart.
+ * @param {number} index
+ */
 export function colourAt(index) {
   return (
     VALUE_COLOURS[index] ??
@@ -71,7 +86,10 @@ export function colourAt(index) {
   );
 }
 
-/** Return the style of each batch of one slot, by the key of its name. No two get the same colour. @param {Batch[]} batches @returns {ValueStyles} */
+/**
+ * Return the style of each batch of one slot, by the key of its name. No two get the same colour.
+ * @param {Batch[]} batches @returns {ValueStyles}
+ */
 export function batchStyles(batches) {
   // A write has the colour of its value, so fruit=apple and fruit=pear differ as apple and pear do.
   const colours = new ValueColours((name) => name.slice(name.indexOf("=") + 1));

@@ -24,7 +24,10 @@ const WIDE_COLUMN_EM = 8.2;
 /** Where each run's window began when it was last drawn. @type {WeakMap<MultiRun, number>} */
 const starts = new WeakMap();
 
-/** Return how many columns fit. The first drawing guesses, and the stage draws again once it has a size. @param {number} columnEm */
+/**
+ * Return how many columns fit. The first drawing guesses, and the stage draws again once it has a size.
+ * @param {number} columnEm
+ */
 function columnCount(columnEm) {
   const grid = document.querySelector(".slot-grid");
   if (grid === null) return MIN_COLUMNS;
@@ -45,7 +48,8 @@ function defineColours(batchCount) {
   for (; colourCount <= Math.max(batchCount, NO_OP_COLOUR); colourCount += 1) {
     const [sheet, index] = [new CSSStyleSheet(), colourCount];
     sheet.replaceSync(
-      `.v${index}, .uv${index}, .sv${index} { --of-value: ${colourAt(index)} } .v${index} { fill: var(--of-value); background-color: var(--of-value) }`,
+      `.v${index}, .uv${index}, .sv${index} { --of-value: ${colourAt(index)} } ` +
+        `.v${index} { fill: var(--of-value); background-color: var(--of-value) }`,
     );
     document.adoptedStyleSheets = [...document.adoptedStyleSheets, sheet];
   }
@@ -87,57 +91,80 @@ export function slotGrid(app, acts) {
     );
   };
   const look = (/** @type {Column} */ column) =>
-    `${column.slot === selected ? "selected" : ""} ${column.endsEpoch ? "epoch-end" : ""} ${column.isSkipped ? "skipped" : ""} ${run.log.hasSlot(column.slot) ? "" : "unused"}`;
+    [
+      column.slot === selected ? "selected" : "",
+      column.endsEpoch ? "epoch-end" : "",
+      column.isSkipped ? "skipped" : "",
+      run.log.hasSlot(column.slot) ? "" : "unused",
+    ].join(" ");
   /** @param {Cell[]} cells @param {number} promisedFrom */
   const row = (cells, promisedFrom) =>
     cells.map((cell, index) => {
       const column = columns[index];
       const joins = cell.state === "snapshot" && cells[index - 1]?.state === "snapshot";
-      return html`<td class="${look(column)} ${column.slot >= promisedFrom ? "promised" : ""}" data-slot=${column.name} @click=${() => void select(column.slot)}>${drawCell(cell, column, joins)}</td>`;
+      return html`<td class="${look(column)} ${column.slot >= promisedFrom ? "promised" : ""}" data-slot=${column.name}
+        @click=${() => void select(column.slot)}>${drawCell(cell, column, joins)}</td>`;
     });
 
+  /** @param {Column} column */
+  const hint = (column) => (column.endsEpoch ? words.epochEnd : column.followsUpkeep ? words.upkeepBefore : nothing);
+  /** @param {Column} column */
+  const heading = (column) => html`<th scope="col" class=${look(column)} data-slot=${column.slot} title=${hint(column)}>
+    <button aria-label=${column.isFolded ? words.folded(column.name) : multiWords.slotTitle(column.name)}
+      aria-pressed=${column.slot === selected} aria-disabled=${!run.log.hasSlot(column.slot)}
+      tabindex=${column.slot === selected ? 0 : -1}
+      @click=${() => void select(column.slot)}>${column.followsUpkeep ? "… " : ""}${column.name}</button>
+  </th>`;
+  const nodeRows = rows.map(({ node, leads, replaced, promise, cells }) => {
+    const { status = "up", ended_by: endedBy = null } = nodes[node] ?? {};
+    const halted =
+      status === "down"
+        ? endedBy === "stop"
+          ? ringWords.stopped
+          : ringWords.crashed
+        : status === "paused"
+          ? ringWords.paused
+          : null;
+    const promised = promise === null ? "" : words.promise(promise.ballot, slotName(promise.from));
+    const leaderMark =
+      leads === null || status === "down"
+        ? nothing
+        : html` <span class="leads" role="img" aria-label=${multiWords.leads(leads)}
+          title=${multiWords.leads(leads)}>★</span>`;
+    const diskHint = replaced === null ? nothing : multiWords.disks[replaced];
+    const condition =
+      halted === null && replaced === null
+        ? nothing
+        : html`<small title=${diskHint}>${halted ?? words.disks[replaced ?? "new"]}</small>`;
+    const ballot = promise === null ? nothing : html`<span role="img" aria-label=${promised}>${promise.ballot}</span>`;
+    return html`<tr data-row=${node} class=${status}>
+      <th scope="row">
+        ${node}${leaderMark}
+        ${condition}
+      </th>
+      ${row(cells, promise?.from ?? Infinity)}
+      <td class="promise" title=${promised}>${ballot}</td>
+    </tr>`;
+  });
+  const legend = [...words.legend, ...(columns.some((one) => one.followsUpkeep) ? [words.upkeepLegend] : [])].map(
+    (part) => html`<span>${part}</span> `,
+  );
   return html`
     <div class="slot-grid">
       <table aria-label=${words.label}>
         <thead @keydown=${walk}>
           <tr>
             <th scope="col" class="muted">${words.slot}</th>
-            ${columns.map(
-              (
-                column,
-              ) => html`<th scope="col" class=${look(column)} data-slot=${column.slot} title=${column.endsEpoch ? words.epochEnd : column.followsUpkeep ? words.upkeepBefore : nothing}>
-                <button aria-label=${column.isFolded ? words.folded(column.name) : multiWords.slotTitle(column.name)} aria-pressed=${column.slot === selected} aria-disabled=${!run.log.hasSlot(column.slot)}
-                  tabindex=${column.slot === selected ? 0 : -1} @click=${() => void select(column.slot)}>${column.followsUpkeep ? "… " : ""}${column.name}</button>
-              </th>`,
-            )}
+            ${columns.map(heading)}
             <th scope="col"><span class="visually-hidden">${words.promised}</span></th>
           </tr>
         </thead>
         <tbody>
           <tr data-row="chosen"><th scope="row">${words.chosen}</th>${row(chosen, Infinity)}<td></td></tr>
-          ${rows.map(({ node, leads, replaced, promise, cells }) => {
-            const { status = "up", ended_by: endedBy = null } = nodes[node] ?? {};
-            const halted =
-              status === "down"
-                ? endedBy === "stop"
-                  ? ringWords.stopped
-                  : ringWords.crashed
-                : status === "paused"
-                  ? ringWords.paused
-                  : null;
-            const promised = promise === null ? "" : words.promise(promise.ballot, slotName(promise.from));
-            return html`<tr data-row=${node} class=${status}>
-              <th scope="row">
-                ${node}${leads === null || status === "down" ? nothing : html` <span class="leads" role="img" aria-label=${multiWords.leads(leads)} title=${multiWords.leads(leads)}>★</span>`}
-                ${halted === null && replaced === null ? nothing : html`<small title=${replaced === null ? nothing : multiWords.disks[replaced]}>${halted ?? words.disks[replaced ?? "new"]}</small>`}
-              </th>
-              ${row(cells, promise?.from ?? Infinity)}
-              <td class="promise" title=${promised}>${promise === null ? nothing : html`<span role="img" aria-label=${promised}>${promise.ballot}</span>`}</td>
-            </tr>`;
-          })}
+          ${nodeRows}
         </tbody>
       </table>
-      <p class="slot-legend muted">${[...words.legend, ...(columns.some((one) => one.followsUpkeep) ? [words.upkeepLegend] : [])].map((part) => html`<span>${part}</span> `)}</p>
+      <p class="slot-legend muted">${legend}</p>
     </div>
   `;
 }
@@ -151,9 +178,12 @@ function drawCell(cell, { isSkipped }, joins) {
     .join(" · ");
   const note = isSkipped && batches.length > 0 ? words.states.skipped : noteOf(cell);
   const isNamed = state === "gap" || (state === "snapshot" && !joins);
+  const content = isNamed
+    ? html`<small>${words.states[state]}</small>`
+    : batches.map(({ name, colour }) => html`<b class="sv${colour}">${name}</b>`);
   return html`<div class="cell ${state} ${joins ? "joins" : ""} ${batches.length === 1 ? `sv${batches[0].colour}` : ""}"
     ?data-failed=${failures?.isAll} role="img" aria-label=${text} title=${text}>
-    ${isNamed ? html`<small>${words.states[state]}</small>` : batches.map(({ name, colour }) => html`<b class="sv${colour}">${name}</b>`)}
+    ${content}
     ${note === undefined ? nothing : html`<small class="note">${note}</small>`}
   </div>`;
 }

@@ -12,7 +12,13 @@ import { MultiRun } from "./run.js";
 /** Playback skips to the newest slot when it would have to change slots more often than this to get there. */
 const MAX_STOPS_BEHIND = 12;
 
-/** Return the timeline of the newest slot of a run that has just started. @param {Catalogue} catalogue @param {Line[]} lines @param {any} meta @param {{verdict?: any, why?: any}} checked */
+/**
+ * Return the timeline of the newest slot of a run that has just started.
+ * @param {Catalogue} catalogue
+ * @param {Line[]} lines
+ * @param {any} meta
+ * @param {{verdict?: any, why?: any}} checked
+ */
 export function startRun(catalogue, lines, meta, { verdict, why }) {
   const run = new MultiRun(catalogue, new MultiLog(), meta);
   for (const line of lines) run.log.add(line);

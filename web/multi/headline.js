@@ -23,7 +23,10 @@ function isAtMain(app) {
 /** @param {Acts} acts @param {Finding} main */
 const show = (acts, { slot, at }) => void showEvidence(acts, slot, at);
 
-/** Render the headline as the stage's caption, or return null at any other key moment. @param {App} app @param {Acts} acts */
+/**
+ * Render the headline as the stage's caption, or return null at any other key moment.
+ * @param {App} app @param {Acts} acts
+ */
 function caption(app, acts) {
   const { headline, main } = viewOf(app).run;
   if (main === null || !isAtMain(app)) return null;
@@ -35,7 +38,10 @@ function caption(app, acts) {
   </button>`;
 }
 
-/** Render the headline for the page's header, unless the caption has it. @param {App} app @param {Acts} acts @param {boolean} hasCaption */
+/**
+ * Render the headline for the page's header, unless the caption has it.
+ * @param {App} app @param {Acts} acts @param {boolean} hasCaption
+ */
 function link(app, acts, hasCaption) {
   const { headline, main } = viewOf(app).run;
   if (main === null || (hasCaption && isAtMain(app))) return nothing;

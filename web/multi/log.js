@@ -50,7 +50,10 @@ export class MultiLog {
     this.bySlot = new Map();
     /** The position of each slot's first event, in log order. @type {{at: number, slot: number}[]} */
     this.openings = [];
-    /** The Prepare and Promise events of each ballot, and the lowest slot that they cover. @type {Map<string, {slot: number, positions: number[]}>} */
+    /**
+     * The Prepare and Promise events of each ballot, and the lowest slot that they cover.
+     * @type {Map<string, {slot: number, positions: number[]}>}
+     */
     this.ballots = new Map();
     /** The events that concern every slot: faults, restarts, snapshots and new promises on disk. @type {number[]} */
     this.shared = [];
@@ -64,7 +67,10 @@ export class MultiLog {
     this.kept = new Map();
     /** The byte offset in `file` of each event, and of the end of the last. */
     this.offsets = [0];
-    /** The range and number of the events of each incarnation, by node and incarnation. @type {Map<string, {node: string, first: number, last: number, count: number}>} */
+    /**
+     * The range and number of the events of each incarnation, by node and incarnation.
+     * @type {Map<string, {node: string, first: number, last: number, count: number}>}
+     */
     this.parts = new Map();
     /** The IDs of the events that occur more than once. @type {string[]} */
     this.repeated = [];

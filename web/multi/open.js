@@ -23,7 +23,13 @@ export function openLines(catalogue, { lines, torn }, files, name) {
   return opened(catalogue, log, torn, files, name);
 }
 
-/** @param {Catalogue} catalogue @param {File} file @param {Map<string, string>} files the accompanying files @param {string} name @param {Progress} progress */
+/**
+ * @param {Catalogue} catalogue
+ * @param {File} file
+ * @param {Map<string, string>} files the accompanying files
+ * @param {string} name
+ * @param {Progress} progress
+ */
 export async function openFile(catalogue, file, files, name, progress) {
   const log = new MultiLog(file);
   let end = 0;
@@ -40,7 +46,14 @@ export async function openFile(catalogue, file, files, name, progress) {
   return opened(catalogue, log, torn, files, name);
 }
 
-/** @param {Catalogue} catalogue @param {MultiLog} log @param {boolean} torn @param {Map<string, string>} files @param {string} name @returns {Promise<Opened>} */
+/**
+ * @param {Catalogue} catalogue
+ * @param {MultiLog} log
+ * @param {boolean} torn
+ * @param {Map<string, string>} files
+ * @param {string} name
+ * @returns {Promise<Opened>}
+ */
 async function opened(catalogue, log, torn, files, name) {
   const meta = runTable(files);
   const run = new MultiRun(catalogue, log, meta);

@@ -14,7 +14,10 @@ import { multiWords as words } from "./words.js";
 /** The slot that is being loaded, so that a second click goes on from it. @type {{slot: number} | null} */
 let pending = null;
 
-/** Show another timeline of the same run. @param {App} app @param {Timeline} timeline @param {number} cursor @returns {App} */
+/**
+ * Show another timeline of the same run.
+ * @param {App} app @param {Timeline} timeline @param {number} cursor @returns {App}
+ */
 export function slotShown(app, timeline, cursor) {
   return change.moved(change.narrowed({ ...app, timeline, cursor, playing: false, slotWanted: null }, 0), cursor);
 }
@@ -98,22 +101,28 @@ export function slotPicker(view, acts) {
   const last = slotName(Math.max(view.slot, slots[slots.length - 1]));
   const first = view.run.opening();
   // aria-disabled, because a disabled button would lose the keyboard focus.
+  const toggleStay = () => acts.update((now) => ({ ...now, staysInSlot: !now.staysInSlot }));
+  const violationLink =
+    first === undefined || first.slot === view.slot
+      ? nothing
+      : html`<button class="link slot-violation" data-slot=${first.slot}
+        @click=${() => void selectSlot(acts, first.slot)}>${words.violationIn(slotName(first.slot))}</button>`;
   return html`
-    <div class="slot-picker" data-slot=${view.slot} data-last-slot=${slots[slots.length - 1]} role="group" aria-label=${words.picker}>
+    <div class="slot-picker" data-slot=${view.slot} data-last-slot=${slots[slots.length - 1]} role="group"
+      aria-label=${words.picker}>
       <div>
-        <button aria-label=${words.previous} title=${words.previous} aria-disabled=${rank === 0} @click=${() => step(-1)}>‹</button>
-        <input id="slot" type="text" autocomplete="off" maxlength="17" size=${Math.max(last.length, 2)} aria-label=${words.slot} .value=${view.name} @change=${entered} />
+        <button aria-label=${words.previous} title=${words.previous} aria-disabled=${rank === 0}
+          @click=${() => step(-1)}>‹</button>
+        <input id="slot" type="text" autocomplete="off" maxlength="17" size=${Math.max(last.length, 2)}
+          aria-label=${words.slot} .value=${view.name} @change=${entered} />
         <span class="muted">${words.of(last)}</span>
-        <button aria-label=${words.next} title=${words.next} aria-disabled=${rank >= slots.length - 1} @click=${() => step(1)}>›</button>
+        <button aria-label=${words.next} title=${words.next} aria-disabled=${rank >= slots.length - 1}
+          @click=${() => step(1)}>›</button>
       </div>
       <label class="slot-stay muted" title=${words.stayHow}>
-        <input type="checkbox" .checked=${acts.get().staysInSlot} @change=${() => acts.update((now) => ({ ...now, staysInSlot: !now.staysInSlot }))} /> ${words.stay}
+        <input type="checkbox" .checked=${acts.get().staysInSlot} @change=${toggleStay} /> ${words.stay}
       </label>
-      ${
-        first === undefined || first.slot === view.slot
-          ? nothing
-          : html`<button class="link slot-violation" data-slot=${first.slot} @click=${() => void selectSlot(acts, first.slot)}>${words.violationIn(slotName(first.slot))}</button>`
-      }
+      ${violationLink}
     </div>
   `;
 }

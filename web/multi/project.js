@@ -49,7 +49,10 @@ class Projection {
     this.name = name;
     this.quorum = Math.floor((lines.find(({ members }) => members !== undefined)?.members.length ?? 0) / 2) + 1;
     const own = lines.filter((line) => line.slot === slot);
-    /** The lowest ballot with an Accept in this slot. Phase 1 of a lower ballot has no effect here. @type {string | undefined} */
+    /**
+     * The lowest ballot with an Accept in this slot. Phase 1 of a lower ballot has no effect here.
+     * @type {string | undefined}
+     */
     this.lowest = own
       .filter(({ event }) => event === "multi_accept_sent")
       .map(({ ballot }) => ballot)
@@ -66,7 +69,10 @@ class Projection {
     this.values = new Map();
     /** The last Prepare or Accept that each node received. @type {Map<string, Line>} */
     this.requests = new Map();
-    /** The replies that a proposer has counted, by kind and ballot, and then by sender. @type {Map<string, Map<string, Proposal | null>>} */
+    /**
+     * The replies that a proposer has counted, by kind and ballot, and then by sender.
+     * @type {Map<string, Map<string, Proposal | null>>}
+     */
     this.replies = new Map();
     /** The quorum behind the value that each node has learned. @type {Map<string, Learned>} */
     this.learned = new Map();
@@ -196,7 +202,10 @@ class Projection {
     return message;
   }
 
-  /** Return the fields of a message of phase 1 or 2 in this slot, or null for any other. @param {Line} line @param {string} kind @param {boolean} isSent @returns {object | null} */
+  /**
+   * Return the fields of a message of phase 1 or 2 in this slot, or null for any other.
+   * @param {Line} line @param {string} kind @param {boolean} isSent @returns {object | null}
+   */
   #ownFields(line, kind, isSent) {
     const { node, ballot } = line;
     if (kind === "prepare" || kind === "promise" ? !this.#covers(line) : line.slot !== this.slot) return null;
@@ -247,7 +256,10 @@ class Projection {
       : {};
   }
 
-  /** Return the fields of a Learn for a message that taught its receiver this slot, or else null. @param {Line} line @param {string} carrier @param {boolean} isSent */
+  /**
+   * Return the fields of a Learn for a message that taught its receiver this slot, or else null.
+   * @param {Line} line @param {string} carrier @param {boolean} isSent
+   */
   #learnFields(line, carrier, isSent) {
     if (!isSent) {
       const sent = this.sent.get(line.cause);

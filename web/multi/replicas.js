@@ -20,8 +20,12 @@ import { epochOf } from "../log/slots.js";
  * @property {string[]} disks the disks that it has had, in order of their first use
  * @property {string} disk
  */
-/** @typedef {{at: number, node: string, state: "accepted" | "learned" | "applied", batch: number, ballot: string}} Mark `batch` is an index into the slot's batches */
-/** @typedef {{batches: Batch[], marks: number[], choices: {at: number, batch: number}[]}} SlotHistory each mark takes MARK_SIZE numbers */
+/**
+ * @typedef {{at: number, node: string, state: "accepted" | "learned" | "applied", batch: number, ballot: string}} Mark `batch` is an index into the slot's batches
+ */
+/**
+ * @typedef {{batches: Batch[], marks: number[], choices: {at: number, batch: number}[]}} SlotHistory each mark takes MARK_SIZE numbers
+ */
 
 /** The name of every disk that the cluster was created with. */
 const ORIGINAL_DISK = "original";
@@ -40,7 +44,10 @@ const UNSTARTED = {
   disk: ORIGINAL_DISK,
 };
 
-/** Return the last entry at or before a position. @template {{at: number}} T @param {T[]} entries in log order @param {number} at @returns {T | undefined} */
+/**
+ * Return the last entry at or before a position.
+ * @template {{at: number}} T @param {T[]} entries in log order @param {number} at @returns {T | undefined}
+ */
 const lastAt = (entries, at) => entries[countWhile(entries.length, (index) => entries[index].at <= at) - 1];
 
 export class Replicas {
@@ -55,7 +62,10 @@ export class Replicas {
     this.nodes = new Map();
     /** Each rise of the highest chosen slot. @type {{at: number, slot: number}[]} */
     this.highest = [];
-    /** The start of each later epoch, with the slot that ended the one before, if the log has it. @type {{at: number, epoch: number, ended: number | null, disks: Record<string, unknown>}[]} */
+    /**
+     * The start of each later epoch, with the slot that ended the one before, if the log has it.
+     * @type {{at: number, epoch: number, ended: number | null, disks: Record<string, unknown>}[]}
+     */
     this.epochs = [];
     /** The last slot that each node has applied so far. @type {Map<string, number>} */
     this.applied = new Map();
@@ -65,7 +75,10 @@ export class Replicas {
     this.indexes = new Map();
   }
 
-  /** Add the next event, and return whether it makes a batch chosen, or known for the first time. @param {Line} line @param {number} at */
+  /**
+   * Add the next event, and return whether it makes a batch chosen, or known for the first time.
+   * @param {Line} line @param {number} at
+   */
   add(line, at) {
     const { event, node, slot, promised } = line;
     switch (event) {
@@ -149,7 +162,14 @@ export class Replicas {
     return /** @type {number} */ (this.indexes.get(text));
   }
 
-  /** @param {number} slot @param {number} at @param {string} node @param {Mark["state"]} state @param {Value} value @param {string} [ballot] */
+  /**
+   * @param {number} slot
+   * @param {number} at
+   * @param {string} node
+   * @param {Mark["state"]} state
+   * @param {Value} value
+   * @param {string} [ballot]
+   */
   #mark(slot, at, node, state, value, ballot = NO_BALLOT) {
     const { batches, marks } = this.#slot(slot);
     const batch = batchIndex(batches, value);
@@ -157,7 +177,10 @@ export class Replicas {
     return batch;
   }
 
-  /** Mark a proposal on a disk, and return whether that makes it chosen. @param {number} slot @param {number} at @param {string} node @param {{ballot: string, value: Value}} proposal */
+  /**
+   * Mark a proposal on a disk, and return whether that makes it chosen.
+   * @param {number} slot @param {number} at @param {string} node @param {{ballot: string, value: Value}} proposal
+   */
   #accepted(slot, at, node, { ballot, value }) {
     const batch = this.#mark(slot, at, node, "accepted", value, ballot);
     const { choices } = this.#slot(slot);
@@ -185,7 +208,10 @@ export class Replicas {
     return found;
   }
 
-  /** Return the batches that a majority of disks has held in a slot up to a position. Two are a violation. @param {number} slot @param {number} at */
+  /**
+   * Return the batches that a majority of disks has held in a slot up to a position. Two are a violation.
+   * @param {number} slot @param {number} at
+   */
   chosenAt(slot, at) {
     return (this.slots.get(slot)?.choices ?? []).filter((choice) => choice.at <= at).map(({ batch }) => batch);
   }
@@ -195,7 +221,10 @@ export class Replicas {
     return lastAt(this.highest, at)?.slot ?? 0;
   }
 
-  /** Return the last slot that counts in a slot's epoch, or null if that epoch has not ended at a position. @param {number} slot @param {number} at */
+  /**
+   * Return the last slot that counts in a slot's epoch, or null if that epoch has not ended at a position.
+   * @param {number} slot @param {number} at
+   */
   epochEndAt(slot, at) {
     return this.epochs.find((start) => start.epoch === epochOf(slot) + 1 && start.at <= at)?.ended ?? null;
   }

@@ -16,7 +16,11 @@ export class Route {
     this.prepared = new Set();
     /** The positions of the scenario's steps. @type {number[]} */
     this.steps = [];
-    /** The positions of the key moments that belong to no single slot: snapshots, new epochs, resignations and timeouts of leases. @type {number[]} */
+    /**
+     * The positions of the key moments that belong to no single slot: snapshots, new epochs, resignations and timeouts
+     * of leases.
+     * @type {number[]}
+     */
     this.notes = [];
     /** The highest epoch so far, and the nodes that lead. */
     this.epoch = 0;
@@ -69,7 +73,10 @@ export class Route {
     return isNew;
   }
 
-  /** Return the index of the stop that a position belongs to. The first stop includes all earlier positions. @param {number} at */
+  /**
+   * Return the index of the stop that a position belongs to. The first stop includes all earlier positions.
+   * @param {number} at
+   */
   #indexAt(at) {
     return Math.max(countWhile(this.stops.length, (index) => this.stops[index].at <= at) - 1, 0);
   }
@@ -95,7 +102,10 @@ export class Route {
     return this.stops.slice(index, index + 3).find((stop) => stop.at > at && stop.slot !== slot) ?? null;
   }
 
-  /** Return the last position before `at` at which playback shows another slot, or null. @param {number} at @param {number} slot @returns {Stop | null} */
+  /**
+   * Return the last position before `at` at which playback shows another slot, or null.
+   * @param {number} at @param {number} slot @returns {Stop | null}
+   */
   before(at, slot) {
     const index = this.#indexAt(at - 1);
     const stop = this.stops[index];

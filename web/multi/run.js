@@ -25,7 +25,9 @@ import { NOTE, noteOf, project } from "./project.js";
 import { instanceOfSlot, parseSlot, slotName } from "../log/slots.js";
 import { CAPTIONS, SENTENCES, multiWords as words } from "./words.js";
 
-/** @typedef {{slot: number, at: number, evidence: number[], entry: any}} Finding a violation with its slot and the positions of its events; `entry` is from verdict.json */
+/**
+ * @typedef {{slot: number, at: number, evidence: number[], entry: any}} Finding a violation with its slot and the positions of its events; `entry` is from verdict.json
+ */
 
 /** @typedef {{at: number, id: string}} Anchor the position and ID of the event at which a slot was selected */
 
@@ -97,7 +99,10 @@ export class MultiRun {
     this.findings = findings.sort((one, other) => one.at - other.at || Number(other === main) - Number(one === main));
   }
 
-  /** Return the violation at which the run opens: the one that the headline names, or else the first. @returns {Finding | undefined} */
+  /**
+   * Return the violation at which the run opens: the one that the headline names, or else the first.
+   * @returns {Finding | undefined}
+   */
   opening() {
     return this.main ?? this.findings[0];
   }
@@ -119,7 +124,10 @@ export class MultiRun {
     return [at, ...(answers.length > 0 ? answers.slice(1 - MAX_PROOF_COUNT) : cited.slice(0, MAX_PROOF_COUNT - 1))];
   }
 
-  /** Return the violations that a slot's view shows: its own, and the first of each rule in the run. @param {number} slot */
+  /**
+   * Return the violations that a slot's view shows: its own, and the first of each rule in the run.
+   * @param {number} slot
+   */
   findingsFor(slot) {
     const firsts = new Set(
       new Map(this.findings.toReversed().map((finding) => [finding.entry?.rule, finding])).values(),
@@ -133,7 +141,11 @@ export class MultiRun {
     return inOrder([0, ...this.log.positionsOf(slot), ...this.findingsFor(slot).flatMap(({ evidence }) => evidence)]);
   }
 
-  /** Build the timeline of a slot. @param {number} slot @param {number} [position] a moment to keep exactly, although its event may belong to another slot */
+  /**
+   * Build the timeline of a slot.
+   * @param {number} slot
+   * @param {number} [position] a moment to keep exactly, although its event may belong to another slot
+   */
   async open(slot, position = -1) {
     const positions = this.#positions(slot);
     const reads = [positions, position >= 0 && position < this.log.length ? [position] : []].map((some) =>
@@ -159,7 +171,14 @@ export class MultiRun {
     );
   }
 
-  /** @param {number} slot @param {number[]} positions @param {Line[]} real @param {Timeline | null} shown @param {Anchor | null} anchor @returns {Timeline} */
+  /**
+   * @param {number} slot
+   * @param {number[]} positions
+   * @param {Line[]} real
+   * @param {Timeline | null} shown
+   * @param {Anchor | null} anchor
+   * @returns {Timeline}
+   */
   #timeline(slot, positions, real, shown, anchor) {
     const { replicas } = this.log;
     const findings = this.findingsFor(slot);
@@ -265,13 +284,20 @@ export class SlotView {
       : lineId(this.events[cursor].line);
   }
 
-  /** Return where playback leaves this slot after a cursor, with this slot's last cursor before that, or null. @param {number} cursor */
+  /**
+   * Return where playback leaves this slot after a cursor, with this slot's last cursor before that, or null.
+   * @param {number} cursor
+   */
   exitAfter(cursor) {
     const stop = this.run.log.route.after(this.momentAt(cursor), this.slot);
     return stop === null ? null : { ...stop, cursor: Math.max(this.cursorAt(stop.at - 1), cursor) };
   }
 
-  /** Return the cursor at which playback enters this slot: its next key moment, so that no earlier caption flashes up. @param {Timeline} timeline @param {number} position */
+  /**
+   * Return the cursor at which playback enters this slot: its next key moment, so that no earlier caption flashes
+   * up.
+   * @param {Timeline} timeline @param {number} position
+   */
   entryAt(timeline, position) {
     const cursor = this.cursorAt(position);
     const turn = turnsOf({ timeline, instance: 0 }).find(({ at }) => this.positionAt(at) >= position);
@@ -280,7 +306,10 @@ export class SlotView {
       : cursor;
   }
 
-  /** Return the last cursor to which playback can go on from an event without leaving this slot. @param {number} cursor */
+  /**
+   * Return the last cursor to which playback can go on from an event without leaving this slot.
+   * @param {number} cursor
+   */
   lastBeforeExit(cursor) {
     return this.cursorAt((this.run.log.route.after(this.positionAt(cursor), this.slot)?.at ?? Infinity) - 1);
   }
@@ -302,7 +331,10 @@ export class SlotView {
     return entry === null || this.positionAt(previous.at) > entry.at ? null : entry;
   }
 
-  /** Return the texts for a node's tags on the ring: whether it leads, and whether its disk lacks a vote. @param {string} node @param {number} cursor @returns {Role} */
+  /**
+   * Return the texts for a node's tags on the ring: whether it leads, and whether its disk lacks a vote.
+   * @param {string} node @param {number} cursor @returns {Role}
+   */
   roleOf(node, cursor) {
     const { leads, replaced } = this.run.log.replicas.nodeAt(node, this.momentAt(cursor));
     return {
@@ -316,7 +348,10 @@ export class SlotView {
     return Math.max(countWhile(this.events.length, (index) => this.events[index].at <= position) - 1, 0);
   }
 
-  /** Return where the slot opens: at the main violation, or else at its first violation, or else at its first Accept. @param {Timeline} timeline */
+  /**
+   * Return where the slot opens: at the main violation, or else at its first violation, or else at its first Accept.
+   * @param {Timeline} timeline
+   */
   firstCursor(timeline) {
     const { main } = this.run;
     const finding =
@@ -376,7 +411,10 @@ export class SlotView {
     return [...kept.map((turn) => (hasResult(turn) ? { ...turn, rest: turn.at + 1 } : turn)), ...prepares, ...notes];
   }
 
-  /** Return whether an event of phase 1 happened for an earlier slot, and only carries over to this one. @param {number} cursor */
+  /**
+   * Return whether an event of phase 1 happened for an earlier slot, and only carries over to this one.
+   * @param {number} cursor
+   */
   #isEarlier(cursor) {
     const { real, at } = this.events[cursor];
     return real.slot < this.slot && this.run.log.route.slotAt(at) !== this.slot;
@@ -396,7 +434,10 @@ export class SlotView {
     ];
   }
 
-  /** Return the state of a node's disk if the node has just started without a vote, or else null. @param {string} node @param {number} position */
+  /**
+   * Return the state of a node's disk if the node has just started without a vote, or else null.
+   * @param {string} node @param {number} position
+   */
   #otherDisk(node, position) {
     const { replaced } = this.run.log.replicas.nodeAt(node, position);
     return replaced === "new" ? null : replaced;

@@ -10,7 +10,10 @@ const ABOUT_A_SLOT =
 /** How many events after a command are searched for its slot. */
 const SEARCHED_COUNT = 2000;
 
-/** Return the first slot on which the nodes work from a position on, or null if there is none. @param {MultiLog} log @param {number} position */
+/**
+ * Return the first slot on which the nodes work from a position on, or null if there is none.
+ * @param {MultiLog} log @param {number} position
+ */
 export function slotFrom(log, position) {
   for (let at = Math.max(position, 0); at < Math.min(position + SEARCHED_COUNT, log.length); at += 1) {
     const { event, slot, message, instance } = log.event(at);

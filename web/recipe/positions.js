@@ -4,7 +4,10 @@
 /** @import {App} from "../state/app.js" */
 /** @import {Timeline} from "../log/timeline.js" */
 
-/** Return the position of a cursor, by default the current one. @param {Pick<App, "timeline" | "cursor">} app @param {number} [cursor] */
+/**
+ * Return the position of a cursor, by default the current one.
+ * @param {Pick<App, "timeline" | "cursor">} app @param {number} [cursor]
+ */
 export const positionOf = (app, cursor = app.cursor) => app.timeline?.multi?.momentAt(cursor) ?? cursor;
 
 /** Return the position of an event, or -1. @param {Timeline} timeline @param {string} id */

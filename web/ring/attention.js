@@ -21,7 +21,12 @@ import { captionOf, turnAt, turnsOf } from "./key_moments.js";
 const GENERAL_TURNS = new Set(["start", "step", "wall", "heal", "all_learned", "violation"]);
 const NODE_FAULTS = new Set(["kill", "stop", "power_loss", "pause"]);
 
-/** @param {App} app @param {InstanceView} view @param {boolean} moving whether the ring is being animated @returns {Attention} */
+/**
+ * @param {App} app
+ * @param {InstanceView} view
+ * @param {boolean} moving whether the ring is being animated
+ * @returns {Attention}
+ */
 export function attentionOf(app, view, moving) {
   const timeline = /** @type {Timeline} */ (app.timeline);
   const beat = sceneOf(app)?.scene;
@@ -83,7 +88,10 @@ export function attentionOf(app, view, moving) {
   };
 }
 
-/** The proposer of a ballot, the acceptors that replied to it, and those that hold its value. @param {InstanceView} view @param {string | undefined} name */
+/**
+ * The proposer of a ballot, the acceptors that replied to it, and those that hold its value.
+ * @param {InstanceView} view @param {string | undefined} name
+ */
 function participants({ ballots, acceptors }, name) {
   const ballot = ballots[name ?? ""];
   if (ballot === undefined) return [];

@@ -17,14 +17,23 @@ import { runningTimer } from "./timers.js";
 
 /** @typedef {{text: string, have: number, need: number}} Replies */
 /** @typedef {{node: string, spot: Circle, text: string, replies: Replies | null, timer: Timer | null}} Badge */
-/** @typedef {{badge: Badge, box: Box, leader: Point, font: number}} Progress the box beside a proposer, with its replies and timer */
+/**
+ * @typedef {{badge: Badge, box: Box, leader: Point, font: number}} Progress the box beside a proposer, with its replies and timer
+ */
 
 const ROW_HEIGHT = 1.35;
 const DOT_STEP = 0.85;
 /** How many events to search backwards for a proposer's restart. */
 const MAX_RESTART_SEARCH = 2000;
 
-/** @param {Timeline} timeline @param {number} cursor @param {State} state @param {number} instance @param {Geometry} geo @returns {Badge[]} */
+/**
+ * @param {Timeline} timeline
+ * @param {number} cursor
+ * @param {State} state
+ * @param {number} instance
+ * @param {Geometry} geo
+ * @returns {Badge[]}
+ */
 export function badgesOf(timeline, cursor, state, instance, geo) {
   const view = instanceOf(state, instance);
   return Object.entries(proposersOf(view)).flatMap(([node, { wanted, phase, ballot }]) => {
@@ -76,7 +85,12 @@ export function badgeTexts({ text, replies, timer }) {
   ];
 }
 
-/** @param {Badge} badge @param {Space} space @param {boolean} outside only outside the ring, where no message passes @returns {Progress | null} */
+/**
+ * @param {Badge} badge
+ * @param {Space} space
+ * @param {boolean} outside only outside the ring, where no message passes
+ * @returns {Progress | null}
+ */
 export function placeProgress(badge, space, outside) {
   const { spot, replies, timer } = badge;
   const { geo } = space;
@@ -105,11 +119,23 @@ export function drawProgress(progress) {
   const [left, top] = [box.x - box.width / 2, box.y - box.height / 2];
   const row = (/** @type {number} */ index) => top + font * (0.2 + (index + 0.5) * ROW_HEIGHT);
   const dot = (/** @type {Replies} */ { have, need }, /** @type {number} */ index) =>
-    svg`<circle class=${index < have ? "heard" : ""} cx=${left + box.width - font * (0.75 + (need - 1 - index) * DOT_STEP)} cy=${row(0)} r=${font * 0.3} />`;
+    svg`<circle class=${index < have ? "heard" : ""}
+      cx=${left + box.width - font * (0.75 + (need - 1 - index) * DOT_STEP)} cy=${row(0)} r=${font * 0.3} />`;
+  /** @param {Replies} replies */
+  const dots = (replies) => Array.from({ length: replies.need }, (_, index) => dot(replies, index));
+  const replyRow =
+    replies === null
+      ? nothing
+      : svg`<text x=${left + font * 0.4} y=${row(0)} font-size=${font}>${replies.text}</text>${dots(replies)}`;
+  const timerRow =
+    timer === null
+      ? nothing
+      : svg`<text class="minor" x=${left + font * 0.4} y=${row(replies === null ? 0 : 1)}
+        font-size=${font}>${texts.timer(timer.timer, timer.leftMs)}</text>`;
   return svg`<g class="progress" data-of=${node}>
     ${drawLeader(progress)}
     <rect x=${left} y=${top} width=${box.width} height=${box.height} rx=${font * 0.4} />
-    ${replies === null ? nothing : svg`<text x=${left + font * 0.4} y=${row(0)} font-size=${font}>${replies.text}</text>${Array.from({ length: replies.need }, (_, index) => dot(replies, index))}`}
-    ${timer === null ? nothing : svg`<text class="minor" x=${left + font * 0.4} y=${row(replies === null ? 0 : 1)} font-size=${font}>${texts.timer(timer.timer, timer.leftMs)}</text>`}
+    ${replyRow}
+    ${timerRow}
   </g>`;
 }

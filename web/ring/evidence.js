@@ -13,8 +13,12 @@ import { messageRows, valueIn } from "./labels.js";
 import { violationAt, provedBy } from "./proofs.js";
 import { ring as texts } from "./ring_words.js";
 
-/** @typedef {{nodes: string[], value: Value | null, rows: Row[], pin: number}} Majority `nodes` are in clockwise order */
-/** @typedef {{node: string, spot: Circle, rows: Row[], pin: number, routes: Route[], flights: number[], isFault: boolean}} EvidenceItem one event of a proof; `flights` are the messages that it sent */
+/**
+ * @typedef {{nodes: string[], value: Value | null, rows: Row[], pin: number}} Majority `nodes` are in clockwise order
+ */
+/**
+ * @typedef {{node: string, spot: Circle, rows: Row[], pin: number, routes: Route[], flights: number[], isFault: boolean}} EvidenceItem one event of a proof; `flights` are the messages that it sent
+ */
 
 /** @param {App} app @param {Geometry} geo @returns {{majorities: Majority[], evidence: EvidenceItem[]}} */
 export function evidenceOf(app, geo) {
@@ -24,7 +28,13 @@ export function evidenceOf(app, geo) {
     ...one,
     pin: index + 1,
   }));
-  /** @param {string[]} names @param {Value | null} value @param {Row[]} title @param {number} pin @returns {Majority} */
+  /**
+   * @param {string[]} names
+   * @param {Value | null} value
+   * @param {Row[]} title
+   * @param {number} pin
+   * @returns {Majority}
+   */
   const majority = (names, value, title, pin) => {
     const nodes = [...geo.spots.keys()].filter((node) => names.includes(node));
     return {
@@ -84,7 +94,10 @@ export function evidenceOf(app, geo) {
   return { majorities: majorities.filter(({ nodes }) => nodes.length > 0), evidence };
 }
 
-/** The messages of the broadcast that an event belongs to. @param {Timeline} timeline @param {number} at @returns {number[]} */
+/**
+ * The messages of the broadcast that an event belongs to.
+ * @param {Timeline} timeline @param {number} at @returns {number[]}
+ */
 function broadcastAt({ head, flightAt, length }, at) {
   const flights = [];
   for (let line = head[at]; line < length && (line <= at || head[line] === head[at]); line += 1) {
@@ -93,7 +106,10 @@ function broadcastAt({ head, flightAt, length }, at) {
   return flights;
 }
 
-/** A short label for an event; no rows if only its number can be shown. @param {Timeline} timeline @param {number} at @param {Line} line @param {Geometry} geo @returns {Row[]} */
+/**
+ * A short label for an event; no rows if only its number can be shown.
+ * @param {Timeline} timeline @param {number} at @param {Line} line @param {Geometry} geo @returns {Row[]}
+ */
 function eventRows(timeline, at, { event, value, accepted, promised }, geo) {
   if (timeline.flightAt[at] >= 0) {
     return [

@@ -7,7 +7,10 @@
 let opened = "";
 let home = "";
 
-/** Call after each drawing. @param {App} app @param {Element} ring @param {boolean} had whether the ring had the focus before the drawing */
+/**
+ * Call after each drawing.
+ * @param {App} app @param {Element} ring @param {boolean} had whether the ring had the focus before the drawing
+ */
 export function keepFocus({ node, selected, timeline, command }, ring, had) {
   const menu = document.getElementById("at");
   const about = menu === null ? "" : `${node} ${selected}${command.form === "propose" ? " propose" : ""}`;

@@ -41,7 +41,10 @@ const WEIGHTS = {
   answered: 2,
   step: 1,
 };
-/** These kinds merge with the scenario step directly before them, and use its text. Any other step is a separate turn. */
+/**
+ * These kinds merge with the scenario step directly before them, and use its text. Any other step is a separate
+ * turn.
+ */
 const OPENS = new Set(["propose", "kill", "restart", "pause", "resume", "wall", "heal", "all_learned"]);
 /** Events within this distance belong to the same moment. */
 const NEAR = 12;
@@ -55,7 +58,10 @@ const UNSETTLED = 4;
 /** A cache by run and instance, for the run's newest timeline. @type {WeakMap<Core, Map<number, Made>>} */
 const made = new WeakMap();
 
-/** Return the turns of the displayed run and instance, in order. @param {Pick<App, "timeline" | "instance">} app @returns {Turn[]} */
+/**
+ * Return the turns of the displayed run and instance, in order.
+ * @param {Pick<App, "timeline" | "instance">} app @returns {Turn[]}
+ */
 export function turnsOf({ timeline, instance }) {
   if (timeline === null) return [];
   const known = made.get(timeline.core) ?? new Map();
@@ -72,7 +78,10 @@ export function turnsOf({ timeline, instance }) {
   return turns;
 }
 
-/** Return the cached turns that are still valid after the run has grown. @param {Made} last @param {Timeline} timeline */
+/**
+ * Return the cached turns that are still valid after the run has grown.
+ * @param {Made} last @param {Timeline} timeline
+ */
 function settledOf({ timeline: before, turns }, timeline) {
   const settled = turns.slice(0, -UNSETTLED);
   const at = endOf(settled.at(-1));
@@ -94,7 +103,10 @@ export function turnAt(turns, cursor) {
   return Math.max(pointsUpTo(turns, cursor) - 1, 0);
 }
 
-/** Find the turns after an event. @param {Timeline} timeline @param {number} instance 0 for all @param {number} after @returns {Turn[]} */
+/**
+ * Find the turns after an event.
+ * @param {Timeline} timeline @param {number} instance 0 for all @param {number} after @returns {Turn[]}
+ */
 function found(timeline, instance, after) {
   const { points, steps, stepTexts, length } = timeline;
   const fits = (/** @type {number | null} */ about) => instance === 0 || !about || about === instance;
@@ -119,7 +131,10 @@ function found(timeline, instance, after) {
 /** @param {Turn} turn */
 const weight = ({ kind }) => WEIGHTS[kind] ?? 3;
 
-/** Merge turns that belong to the same moment. @param {Timeline} timeline @param {Turn[]} settled @param {Turn[]} found @returns {Turn[]} */
+/**
+ * Merge turns that belong to the same moment.
+ * @param {Timeline} timeline @param {Turn[]} settled @param {Turn[]} found @returns {Turn[]}
+ */
 function joined(timeline, settled, found) {
   const turns = settled.length > 0 ? [...settled] : [{ at: -1, kind: "start", say: "", rest: 0 }];
   // A scenario's step announces what follows. In a Multi-Paxos sandbox, a step only switches the delivery.
@@ -153,7 +168,10 @@ function joined(timeline, settled, found) {
   return turns;
 }
 
-/** Set where playback stops for each turn: when the messages that it sends are in flight. @param {Timeline} timeline @param {Turn[]} turns @param {number} settled how many turns already have their stop */
+/**
+ * Set where playback stops for each turn: when the messages that it sends are in flight.
+ * @param {Timeline} timeline @param {Turn[]} turns @param {number} settled how many turns already have their stop
+ */
 function withStops(timeline, turns, settled) {
   const ms = paceOf(timeline);
   return turns.map((turn, place) => {
@@ -176,10 +194,16 @@ const SENDS = { propose: "prepare_sent", quorum: "accept_sent", yield: "accept_s
 /** In a Multi-Paxos slot, phase 1 precedes the proposal. @type {Record<string, string>} */
 const SLOT_SENDS = { prepare: "prepare_sent", propose: "accept_sent" };
 
-/** Return the event of the broadcast that follows a kind of turn. @param {Timeline} timeline @param {string} kind @returns {string | undefined} */
+/**
+ * Return the event of the broadcast that follows a kind of turn.
+ * @param {Timeline} timeline @param {string} kind @returns {string | undefined}
+ */
 export const broadcastOf = (timeline, kind) => (timeline.multi ? SLOT_SENDS : SENDS)[kind];
 
-/** Return the last event of the broadcast that follows a turn, or -1. @param {Timeline} timeline @param {Turn} turn @param {number} next the event of the next turn */
+/**
+ * Return the last event of the broadcast that follows a turn, or -1.
+ * @param {Timeline} timeline @param {Turn} turn @param {number} next the event of the next turn
+ */
 function sending(timeline, { kind, at }, next) {
   const event = broadcastOf(timeline, kind);
   const node = timeline.nodeOf(at);
@@ -250,7 +274,10 @@ function filled(text, facts, numbers) {
   });
 }
 
-/** Split a scenario's text into parts, and mark the run's values in it. @param {Timeline} timeline @param {string} say @returns {Part[]} */
+/**
+ * Split a scenario's text into parts, and mark the run's values in it.
+ * @param {Timeline} timeline @param {string} say @returns {Part[]}
+ */
 function scenarioParts(timeline, say) {
   const texts = timeline.core.known.values.filter((value) => typeof value === "string" && /^\w+$/.test(value));
   if (texts.length === 0) return [say];
@@ -327,7 +354,10 @@ function factsOf(timeline, { kind, at, rest, more = [] }) {
   }
 }
 
-/** Return whether a node answers a client request with Accept at once, as a broken proposer does. @param {Timeline} timeline @param {number} at */
+/**
+ * Return whether a node answers a client request with Accept at once, as a broken proposer does.
+ * @param {Timeline} timeline @param {number} at
+ */
 function skipsPrepare(timeline, at) {
   for (let line = at + 1; line < Math.min(timeline.length, at + NEAR); line += 1) {
     if (timeline.nodeOf(line) !== timeline.nodeOf(at) || timeline.instanceOf(line) !== timeline.instanceOf(at))
@@ -338,12 +368,20 @@ function skipsPrepare(timeline, at) {
   return false;
 }
 
-/** Return the nodes that an event is about. A fault is logged by the orchestrator, not by its target. @param {import("../log/types.d.ts").Line} line */
+/**
+ * Return the nodes that an event is about. A fault is logged by the orchestrator, not by its target.
+ * @param {import("../log/types.d.ts").Line} line
+ */
 function subjectsOf({ node, of, targets }) {
   return Array.isArray(targets) && targets.length > 0 ? targets : [of ?? node];
 }
 
-/** Return the facts about a majority of Promises and the Accept that follows it. @param {Timeline} timeline @param {number} at @param {import("../log/types.d.ts").BallotView | undefined} ballot */
+/**
+ * Return the facts about a majority of Promises and the Accept that follows it.
+ * @param {Timeline} timeline
+ * @param {number} at
+ * @param {import("../log/types.d.ts").BallotView | undefined} ballot
+ */
 function promised(timeline, at, ballot) {
   const have = ballot?.promises_heard.length ?? 0;
   for (let line = at + 1; line < Math.min(timeline.length, at + NEAR); line += 1) {

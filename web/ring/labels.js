@@ -10,9 +10,13 @@ import { xy } from "./geometry.js";
 import { ring as texts } from "./ring_words.js";
 import { widthOf } from "./text.js";
 
-/** @typedef {{text: string, minor?: boolean, value?: Value | null}} Row `minor`: in a smaller font; `value`: on that value's colour */
+/**
+ * @typedef {{text: string, minor?: boolean, value?: Value | null}} Row `minor`: in a smaller font; `value`: on that value's colour
+ */
 /** @typedef {Size & {rows: Row[], font: number, pin: number}} Label `pin`: its number in a proof, or 0 */
-/** @typedef {{label: Label, box: Box, leader: Point | null}} Placed `leader`: what the label belongs to, if it does not touch it */
+/**
+ * @typedef {{label: Label, box: Box, leader: Point | null}} Placed `leader`: what the label belongs to, if it does not touch it
+ */
 
 const ROW_HEIGHT = 1.3;
 const PADDING = 0.22;
@@ -86,11 +90,19 @@ export function drawLabel(timeline, { label: { rows, font, pin }, box }) {
   });
   const frame = (/** @type {string} */ name) =>
     svg`<rect class=${name} x=${left} y=${top} width=${box.width} height=${box.height} rx=${radius} />`;
+  const bands = lines.map(({ row, fill }) =>
+    row.value == null ? nothing : svg`<path class="band ${colourOf(timeline, row.value)}" d=${fill} />`,
+  );
+  const captions = lines.map(
+    ({ row, size, middle }) =>
+      svg`<text class="${row.minor ? "minor" : ""} ${row.value == null ? "" : "on-value"}" x=${box.x + indent / 2}
+        y=${middle} font-size=${size}>${row.text}</text>`,
+  );
   return svg`
     ${frame("pill")}
-    ${lines.map(({ row, fill }) => (row.value == null ? nothing : svg`<path class="band ${colourOf(timeline, row.value)}" d=${fill} />`))}
+    ${bands}
     ${frame("frame")}
-    ${lines.map(({ row, size, middle }) => svg`<text class="${row.minor ? "minor" : ""} ${row.value == null ? "" : "on-value"}" x=${box.x + indent / 2} y=${middle} font-size=${size}>${row.text}</text>`)}
+    ${captions}
     ${pin === 0 ? nothing : drawPin({ x: left + font * 0.98, y: box.y }, pin, font * 0.68)}`;
 }
 
@@ -101,12 +113,23 @@ export function drawLeader({ box, leader }) {
 
 /** The number of an event in a proof. @param {Point} point @param {number} number @param {number} r */
 export function drawPin({ x, y }, number, r) {
-  return svg`<g class="pin"><circle cx=${x} cy=${y} r=${r} /><text x=${x} y=${y} font-size=${r * 1.25}>${number}</text></g>`;
+  return svg`<g class="pin"><circle cx=${x} cy=${y} r=${r} /><text x=${x} y=${y}
+    font-size=${r * 1.25}>${number}</text></g>`;
 }
 
-/** A rectangle with rounded top and bottom corners. @param {number} left @param {number} width @param {number} top @param {number} bottom @param {number} upper radius @param {number} lower radius */
+/**
+ * A rectangle with rounded top and bottom corners.
+ * @param {number} left
+ * @param {number} width
+ * @param {number} top
+ * @param {number} bottom
+ * @param {number} upper radius
+ * @param {number} lower radius
+ */
 function band(left, width, top, bottom, upper, lower) {
   const corner = (/** @type {number} */ r, /** @type {number} */ dx, /** @type {number} */ dy) =>
     `a${r} ${r} 0 0 1 ${dx * r} ${dy * r}`;
-  return `M${left} ${top + upper}${corner(upper, 1, -1)}h${width - 2 * upper}${corner(upper, 1, 1)}V${bottom - lower}${corner(lower, -1, 1)}h${2 * lower - width}${corner(lower, -1, -1)}Z`;
+  const upperEdge = `${corner(upper, 1, -1)}h${width - 2 * upper}${corner(upper, 1, 1)}`;
+  const lowerEdge = `${corner(lower, -1, 1)}h${2 * lower - width}${corner(lower, -1, -1)}`;
+  return `M${left} ${top + upper}${upperEdge}V${bottom - lower}${lowerEdge}Z`;
 }

@@ -74,7 +74,12 @@ export function messagesOf(timeline, cursor, state, instance, { ms, now }, isMan
   });
 }
 
-/** @param {Flight} flight @param {string | null} held the node whose gate holds it @param {Float64Array} ms @param {number} now */
+/**
+ * @param {Flight} flight
+ * @param {string | null} held the node whose gate holds it
+ * @param {Float64Array} ms
+ * @param {number} now
+ */
 function progressOf(flight, held, ms, now) {
   if (held !== null) return held === flight.source ? HELD_AT.out : HELD_AT.in;
   const released = flight.holds.filter((hold) => hold.to < ms.length && ms[hold.to] <= now);
@@ -120,7 +125,10 @@ function isObsolete({ kind, source, to, ballot }, view) {
   }
 }
 
-/** The messages that were lost a moment ago. @param {Timeline} timeline @param {number} cursor @param {Geometry} geo @param {Clock} clock @returns {Loss[]} */
+/**
+ * The messages that were lost a moment ago.
+ * @param {Timeline} timeline @param {number} cursor @param {Geometry} geo @param {Clock} clock @returns {Loss[]}
+ */
 export function lossesOf(timeline, cursor, geo, { ms, now }) {
   /** @type {Map<number, Loss>} */
   const found = new Map();

@@ -70,7 +70,14 @@ export function nodesOf(state, instance, geo, badges, shared, roleOf) {
   });
 }
 
-/** @param {string} kind @param {string} text @param {Circle} spot @param {1 | -1} side bottom or top edge @param {Geometry} geo @returns {Tag} */
+/**
+ * @param {string} kind
+ * @param {string} text
+ * @param {Circle} spot
+ * @param {1 | -1} side bottom or top edge
+ * @param {Geometry} geo
+ * @returns {Tag}
+ */
 function tag(kind, text, spot, side, { tagFont }) {
   const font = fitting(text, tagFont, tagWidth(spot) - tagFont);
   return {
@@ -86,7 +93,12 @@ function tag(kind, text, spot, side, { tagFont }) {
   };
 }
 
-/** @param {Timeline} timeline @param {NodeShape} node @param {{picked: boolean, dimmed: boolean}} look @param {(name: string) => void} pick */
+/**
+ * @param {Timeline} timeline
+ * @param {NodeShape} node
+ * @param {{picked: boolean, dimmed: boolean}} look
+ * @param {(name: string) => void} pick
+ */
 export function drawNode(timeline, node, { picked, dimmed }, pick) {
   const { name, spot, status, isGuest, memory, learned, badge, role } = node;
   const most = timeline.multi ? MAX_BATCH_CHARS : undefined;
@@ -101,15 +113,25 @@ export function drawNode(timeline, node, { picked, dimmed }, pick) {
     learned === null ? null : shortText(learned, most),
     badge === undefined ? [role?.leader, role?.disk].flatMap((text) => text ?? []) : badgeTexts(badge),
   );
+  const learnedFill =
+    learned === null
+      ? nothing
+      : svg`<path class="knows v${styleOf(timeline.values, learned).index}" d=${segment(spot, r * CHORD, "above")} />`;
+  const contents = isGuest
+    ? svg`<text class="minor" x=${x} y=${y + r * 0.32} font-size=${r * 0.32}>${texts.guest}</text>`
+    : [promised(node), accepted(timeline, node)];
+  const edgeWidth = Math.max(r * (badge === undefined && !role?.leader ? 0.022 : 0.04), 1.2);
   return svg`
     <circle class="backing" cx=${x} cy=${y} r=${r} />
-    <g class="node ${status} ${picked ? "picked" : ""} ${dimmed ? "dimmed" : ""} ${isGuest ? "guest" : ""}" role="button" tabindex="0"
+    <g class="node ${status} ${picked ? "picked" : ""} ${dimmed ? "dimmed" : ""} ${isGuest ? "guest" : ""}"
+      role="button" tabindex="0"
       aria-pressed=${picked} aria-label=${label} data-node=${name} @click=${() => pick(name)}>
       <circle class="body" cx=${x} cy=${y} r=${r} />
-      ${learned === null ? nothing : svg`<path class="knows v${styleOf(timeline.values, learned).index}" d=${segment(spot, r * CHORD, "above")} />`}
-      <text class="name" x=${x} y=${y - r * (isGuest ? 0.2 : 0.52)} font-size=${r * (isGuest ? 0.5 : 0.35)}>${name}</text>
-      ${isGuest ? svg`<text class="minor" x=${x} y=${y + r * 0.32} font-size=${r * 0.32}>${texts.guest}</text>` : [promised(node), accepted(timeline, node)]}
-      <circle class="edge" cx=${x} cy=${y} r=${r} stroke-width=${Math.max(r * (badge === undefined && !role?.leader ? 0.022 : 0.04), 1.2)} />
+      ${learnedFill}
+      <text class="name" x=${x} y=${y - r * (isGuest ? 0.2 : 0.52)}
+        font-size=${r * (isGuest ? 0.5 : 0.35)}>${name}</text>
+      ${contents}
+      <circle class="edge" cx=${x} cy=${y} r=${r} stroke-width=${edgeWidth} />
       ${badge?.timer ? timerArc(spot, badge.timer) : nothing}
       ${node.tags.map(drawTag)}
     </g>`;
@@ -124,16 +146,21 @@ function promised({ spot: { x, y, r }, memory, disk }) {
   if (memory.promised === NO_BALLOT)
     return svg`<text class="promised minor" x=${x} y=${top} font-size=${wordSize(r)}>${texts.nothingPromised}</text>`;
   const size = fitting(`${texts.promised} ${memory.promised}`, wordSize(r), r * 1.8);
-  return svg`<text class="promised state ${memory.promised === disk.promised ? "" : "volatile"}" x=${x} y=${top} font-size=${size}>${texts.promised} <tspan class="ballot">${memory.promised}</tspan></text>`;
+  return svg`<text class="promised state ${memory.promised === disk.promised ? "" : "volatile"}" x=${x} y=${top}
+    font-size=${size}>${texts.promised} <tspan class="ballot">${memory.promised}</tspan></text>`;
 }
 
-/** The lower half: filled with the value's colour once it is on disk, and dashed before that. @param {Timeline} timeline @param {NodeShape} node */
+/**
+ * The lower half: filled with the value's colour once it is on disk, and dashed before that.
+ * @param {Timeline} timeline @param {NodeShape} node
+ */
 function accepted(timeline, { spot, memory, disk }) {
   const { x, y, r } = spot;
   const shown = disk.accepted ?? memory.accepted;
   if (shown === null) {
     return svg`<path class="chord" d="M${x - r} ${y + r * CHORD}h${2 * r}" />
-      <text class="minor" x=${x} y=${y + r * 0.34} font-size=${fitting(texts.nothingAccepted, wordSize(r), r * 1.75)}>${texts.nothingAccepted}</text>`;
+      <text class="minor" x=${x} y=${y + r * 0.34}
+        font-size=${fitting(texts.nothingAccepted, wordSize(r), r * 1.75)}>${texts.nothingAccepted}</text>`;
   }
   const text = shortText(shown.value, timeline.multi ? MAX_BATCH_CHARS : 10);
   const size = fitting(text, r * 0.29, r * 1.36);
@@ -141,14 +168,34 @@ function accepted(timeline, { spot, memory, disk }) {
   const small = Math.min(...rows.map((row, index) => fitting(row, r * 0.19, r * (index === 0 ? 1.6 : 1.3))));
   const unsaved = memory.accepted?.ballot === disk.accepted?.ballot ? null : memory.accepted;
   const tone = disk.accepted === null ? "volatile" : "on-value";
+  const savedFill =
+    disk.accepted === null
+      ? nothing
+      : svg`<path class="lower v${styleOf(timeline.values, disk.accepted.value).index}"
+        d=${segment(spot, r * CHORD, "below")} />`;
+  const unsavedOutline =
+    unsaved === null
+      ? nothing
+      : svg`<path class="unsaved ${colourOf(timeline, unsaved.value)}" stroke-width=${r * 0.06}
+        stroke-dasharray="${r * 0.1} ${r * 0.07}" d=${segment({ ...spot, r: r * 0.95 }, r * CHORD, "below")} />`;
+  const ballotSize = fitting(`${texts.accepted} ${shown.ballot}`, wordSize(r), r * 1.72);
+  const valueRows = rows.map(
+    (row, index) =>
+      svg`<text class="value ${tone}" x=${x} y=${y + r * (rows.length > 1 ? 0.44 + index * 0.21 : 0.56)}
+        font-size=${rows.length > 1 ? small : size}>${row}</text>`,
+  );
   return svg`
-    ${disk.accepted === null ? nothing : svg`<path class="lower v${styleOf(timeline.values, disk.accepted.value).index}" d=${segment(spot, r * CHORD, "below")} />`}
-    ${unsaved === null ? nothing : svg`<path class="unsaved ${colourOf(timeline, unsaved.value)}" stroke-width=${r * 0.06} stroke-dasharray="${r * 0.1} ${r * 0.07}" d=${segment({ ...spot, r: r * 0.95 }, r * CHORD, "below")} />`}
-    <text class="state ${tone}" x=${x} y=${y + r * (rows.length > 1 ? 0.21 : 0.26)} font-size=${fitting(`${texts.accepted} ${shown.ballot}`, wordSize(r), r * 1.72)}>${texts.accepted} <tspan>${shown.ballot}</tspan></text>
-    ${rows.map((row, index) => svg`<text class="value ${tone}" x=${x} y=${y + r * (rows.length > 1 ? 0.44 + index * 0.21 : 0.56)} font-size=${rows.length > 1 ? small : size}>${row}</text>`)}`;
+    ${savedFill}
+    ${unsavedOutline}
+    <text class="state ${tone}" x=${x} y=${y + r * (rows.length > 1 ? 0.21 : 0.26)}
+      font-size=${ballotSize}>${texts.accepted} <tspan>${shown.ballot}</tspan></text>
+    ${valueRows}`;
 }
 
-/** Split a batch's name into two rows, after the space or equals sign that is nearest to its middle. @param {string} text */
+/**
+ * Split a batch's name into two rows, after the space or equals sign that is nearest to its middle.
+ * @param {string} text
+ */
 function halves(text) {
   const letters = [...text];
   const middle = Math.ceil(letters.length * 0.55);
@@ -159,14 +206,19 @@ function halves(text) {
   return [letters.slice(0, cut).join(""), letters.slice(cut).join("")];
 }
 
-/** An arc around the node that shrinks as the timer runs. @param {Circle} spot @param {import("./timers.js").Timer} timer */
+/**
+ * An arc around the node that shrinks as the timer runs.
+ * @param {Circle} spot @param {import("./timers.js").Timer} timer
+ */
 function timerArc({ x, y, r }, { timer, leftMs, totalMs }) {
   const radius = r * 1.075;
   const length = 2 * Math.PI * radius;
-  return svg`<circle class="timer ${timer}" cx=${x} cy=${y} r=${radius} stroke-width=${r * 0.045} stroke-dasharray="${(length * leftMs) / totalMs} ${length}" transform="rotate(-90 ${x} ${y})" />`;
+  return svg`<circle class="timer ${timer}" cx=${x} cy=${y} r=${radius} stroke-width=${r * 0.045}
+    stroke-dasharray="${(length * leftMs) / totalMs} ${length}" transform="rotate(-90 ${x} ${y})" />`;
 }
 
 /** @param {Tag} tag */
 function drawTag({ kind, text, font, box: { x, y, width, height } }) {
-  return svg`<g class="tag ${kind}"><rect x=${x - width / 2} y=${y - height / 2} width=${width} height=${height} rx=${height / 2} /><text x=${x} y=${y} font-size=${font}>${text}</text></g>`;
+  return svg`<g class="tag ${kind}"><rect x=${x - width / 2} y=${y - height / 2} width=${width} height=${height}
+    rx=${height / 2} /><text x=${x} y=${y} font-size=${font}>${text}</text></g>`;
 }

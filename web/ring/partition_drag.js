@@ -16,7 +16,10 @@ import { svg } from "../vendor/lit-html/lit-html.js";
 /** A shorter drag is ignored. */
 const MIN_LINE_PX = 40;
 
-/** The nodes on one side of a line. @param {Pick<Line, "from" | "to">} line @param {Geometry} geo @param {string[]} members */
+/**
+ * The nodes on one side of a line.
+ * @param {Pick<Line, "from" | "to">} line @param {Geometry} geo @param {string[]} members
+ */
 function sideOf({ from, to }, { spots }, members) {
   const [dx, dy] = [to[0] - from[0], to[1] - from[1]];
   if (Math.hypot(dx, dy) < MIN_LINE_PX) return [];
@@ -54,14 +57,21 @@ function placeOn(ring, event) {
   return [(event.clientX - left) / zoom, (event.clientY - top) / zoom];
 }
 
-/** Draw the line that is being dragged and circle the nodes on one side of it, or else the marked nodes. @param {App} app @param {Geometry} geo */
+/**
+ * Draw the line that is being dragged and circle the nodes on one side of it, or else the marked nodes.
+ * @param {App} app @param {Geometry} geo
+ */
 export function sides({ command, picked }, geo) {
   const { line } = command;
   const marked = line?.side ?? picked;
+  const dragLine =
+    line === null
+      ? ""
+      : svg`<line class="split-line" x1=${line.from[0]} y1=${line.from[1]} x2=${line.to[0]} y2=${line.to[1]} />`;
   return svg`
     ${marked.map((node) => {
       const { x, y, r } = geo.spots.get(node) ?? { x: 0, y: 0, r: 0 };
       return svg`<circle class="halo" cx=${x} cy=${y} r=${r + 7} />`;
     })}
-    ${line === null ? "" : svg`<line class="split-line" x1=${line.from[0]} y1=${line.from[1]} x2=${line.to[0]} y2=${line.to[1]} />`}`;
+    ${dragLine}`;
 }

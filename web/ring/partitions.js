@@ -65,7 +65,10 @@ export function partitionOf({ members, cuts }, geo) {
   };
 }
 
-/** The point between a node and its clockwise neighbour. @param {Point} one @param {Point} next @param {Geometry} geo @returns {Point} */
+/**
+ * The point between a node and its clockwise neighbour.
+ * @param {Point} one @param {Point} next @param {Geometry} geo @returns {Point}
+ */
 function gapAfter(one, next, { cx, cy, r }) {
   const middle = between(one, next, 0.5);
   // The middle of two opposite nodes is the centre, which gives no direction.
@@ -74,7 +77,10 @@ function gapAfter(one, next, { cx, cy, r }) {
     : towards(middle, { x: middle.x + next.y - one.y, y: middle.y - next.x + one.x }, r);
 }
 
-/** Samples of a line that enters the ring at one gap and leaves it at another. @param {Point} from @param {Point} to @param {Geometry} geo @returns {Point[]} */
+/**
+ * Samples of a line that enters the ring at one gap and leaves it at another.
+ * @param {Point} from @param {Point} to @param {Geometry} geo @returns {Point[]}
+ */
 function curve(from, to, geo) {
   const centre = { x: geo.cx, y: geo.cy };
   const [inFrom, inTo] = [from, to].map((point) => between(centre, point, 0.45));
@@ -98,13 +104,14 @@ function stub(from, to, { r }) {
   const unit = towards({ x: 0, y: 0 }, { x: to.x - from.x, y: to.y - from.y }, r * 0.07);
   const stroke = (/** @type {number} */ dx, /** @type {number} */ dy) =>
     `M${xy({ x: end.x - dx, y: end.y - dy })}L${xy({ x: end.x + dx, y: end.y + dy })}`;
-  return {
-    end,
-    path: `M${xy(start)}L${xy(end)}${stroke(unit.x - unit.y, unit.y + unit.x)}${stroke(unit.x + unit.y, unit.y - unit.x)}`,
-  };
+  const cross = stroke(unit.x - unit.y, unit.y + unit.x) + stroke(unit.x + unit.y, unit.y - unit.x);
+  return { end, path: `M${xy(start)}L${xy(end)}${cross}` };
 }
 
-/** Describe cut links, grouping the senders that have lost the same receivers. @param {string[][]} links each as sender and receiver */
+/**
+ * Describe cut links, grouping the senders that have lost the same receivers.
+ * @param {string[][]} links each as sender and receiver
+ */
 function linkTexts(links) {
   const isCut = (/** @type {string} */ from, /** @type {string} */ to) =>
     links.some((link) => link[0] === from && link[1] === to);

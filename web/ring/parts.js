@@ -20,7 +20,11 @@ export function styledParts(timeline, parts) {
   );
 }
 
-/** @param {Timeline} timeline @param {import("../log/types.d.ts").Value} value @param {number} maxChars a longer value is shortened */
+/**
+ * @param {Timeline} timeline
+ * @param {import("../log/types.d.ts").Value} value
+ * @param {number} maxChars a longer value is shortened
+ */
 export function styledValue(timeline, value, maxChars) {
   return html`<span class="value uv${styleOf(timeline.values, value).index}">${shortText(value, maxChars)}</span>`;
 }

@@ -16,7 +16,14 @@ const OTHERS_SHOWN = 2;
 /** The space above the first row, in font sizes. */
 const TOP = 0.3;
 
-/** @param {Timeline} timeline @param {number} cursor @param {number} instance @param {InstanceView} view @param {Geometry} geo @param {string} [decider] the only acceptor, in the tour's first idea */
+/**
+ * @param {Timeline} timeline
+ * @param {number} cursor
+ * @param {number} instance
+ * @param {InstanceView} view
+ * @param {Geometry} geo
+ * @param {string} [decider] the only acceptor, in the tour's first idea
+ */
 export function drawResults(timeline, cursor, instance, view, geo, decider) {
   const {
     font,
@@ -37,23 +44,47 @@ export function drawResults(timeline, cursor, instance, view, geo, decider) {
   const minor = Math.max(font * 0.84, 10);
   const { shown, more } = otherResults(timeline, cursor, instance);
   const end = right.x + right.width / 2;
+  const noChoice = line("minor", decider === undefined ? texts.nothingChosen : texts.decidesAlone(decider), 2.2, font);
+  const chosenBy = () =>
+    line("minor", texts.chosenBy(first.acceptors.toSorted(compareNodes), first.ballot), 3.5, minor);
+  const violation = () => line("violated", texts.twoChosen, 3.5, minor);
+  const result =
+    first === undefined
+      ? svg`<g class="result-empty">${noChoice}</g>`
+      : second === undefined
+        ? svg`<g class="result-chosen">${chosen(first)}${chosenBy()}</g>`
+        : svg`<g class="result-broken">${chosen(first, texts.and, second)}${violation()}</g>`;
+  /** @param {(typeof shown)[number]} choice @param {number} row */
+  const otherResult = (choice, row) =>
+    phrase(
+      timeline,
+      geo,
+      [texts.instanceChose(choice.instance), choice],
+      end,
+      font * (TOP + 0.8 + row * 1.4),
+      minor,
+      "end",
+    );
+  const others = shown.map((choice, row) => svg`<g>${otherResult(choice, row)}</g>`);
+  const moreNote =
+    more === 0
+      ? nothing
+      : svg`<text class="minor end" x=${end} y=${font * (TOP + 3.5)}
+        font-size=${minor}>${texts.moreChosen(more)}</text>`;
   return svg`<g class="results" data-slot=${timeline.multi?.slot ?? nothing}>
     ${line("instance", timeline.multi?.title ?? texts.instance(instance), 0.8, font * 1.2)}
-    ${
-      first === undefined
-        ? svg`<g class="result-empty">${line("minor", decider === undefined ? texts.nothingChosen : texts.decidesAlone(decider), 2.2, font)}</g>`
-        : second === undefined
-          ? svg`<g class="result-chosen">${chosen(first)}${line("minor", texts.chosenBy(first.acceptors.toSorted(compareNodes), first.ballot), 3.5, minor)}</g>`
-          : svg`<g class="result-broken">${chosen(first, texts.and, second)}${line("violated", texts.twoChosen, 3.5, minor)}</g>`
-    }
+    ${result}
     <g class="other-instances">
-      ${shown.map((choice, row) => svg`<g>${phrase(timeline, geo, [texts.instanceChose(choice.instance), choice], end, font * (TOP + 0.8 + row * 1.4), minor, "end")}</g>`)}
-      ${more === 0 ? nothing : svg`<text class="minor end" x=${end} y=${font * (TOP + 3.5)} font-size=${minor}>${texts.moreChosen(more)}</text>`}
+      ${others}
+      ${moreNote}
     </g>
   </g>`;
 }
 
-/** The latest choices of other instances up to the cursor, and how many more there are. @param {Timeline} timeline @param {number} cursor @param {number} instance */
+/**
+ * The latest choices of other instances up to the cursor, and how many more there are.
+ * @param {Timeline} timeline @param {number} cursor @param {number} instance
+ */
 function otherResults({ chosen }, cursor, instance) {
   const count = pointsUpTo(chosen, cursor);
   const shown = [];
@@ -82,6 +113,8 @@ function phrase(timeline, geo, parts, x, y, font, anchor) {
     const [from, width] = [left, wide * size];
     left += width + space * size;
     if (value === null) return svg`<text class="word" x=${from} y=${y} font-size=${size}>${text}</text> `;
-    return svg`<rect class="band ${colourOf(timeline, value)}" x=${from} y=${y - size * 0.66} width=${width} height=${size * 1.32} rx=${size * 0.35} /><text class="strong on-value" x=${from + width / 2} y=${y} font-size=${size}>${text}</text> `;
+    return svg`<rect class="band ${colourOf(timeline, value)}" x=${from} y=${y - size * 0.66} width=${width}
+      height=${size * 1.32} rx=${size * 0.35} /><text class="strong on-value" x=${from + width / 2} y=${y}
+      font-size=${size}>${text}</text> `;
   });
 }

@@ -39,7 +39,14 @@ export const ring = {
   notOnDisk: "not on disk yet",
   /** @param {string} value */
   learned: (value) => `learned ${value}`,
-  /** @param {string} node @param {string} status @param {string} promised @param {{ballot: string, text: string} | null} accepted @param {string | null} learned @param {string[]} more */
+  /**
+   * @param {string} node
+   * @param {string} status
+   * @param {string} promised
+   * @param {{ballot: string, text: string} | null} accepted
+   * @param {string | null} learned
+   * @param {string[]} more
+   */
   nodeLabel: (node, status, promised, accepted, learned, more) =>
     [
       words.nodeLabel(node, words.statuses[status], promised),

@@ -57,7 +57,10 @@ export class Space {
   }
 }
 
-/** Points on growing circles around `origin`; the cost is the distance. @param {Point} origin @param {number} reach @param {number} step */
+/**
+ * Points on growing circles around `origin`; the cost is the distance.
+ * @param {Point} origin @param {number} reach @param {number} step
+ */
 function* around({ x, y }, reach, step) {
   for (let radius = 0; radius <= reach; radius += step) {
     const count = 4 * Math.ceil((Math.PI * radius) / step / 2) || 1;

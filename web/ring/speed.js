@@ -8,7 +8,10 @@ import { stage as texts } from "./words.js";
 
 export const SPEEDS = [0.25, 0.5, 1, 2, 4];
 
-/** Select the next slower or faster speed, if there is one. @param {App} app @param {1 | -1} direction @returns {App} */
+/**
+ * Select the next slower or faster speed, if there is one.
+ * @param {App} app @param {1 | -1} direction @returns {App}
+ */
 export function speedChanged(app, direction) {
   return { ...app, speed: SPEEDS[SPEEDS.indexOf(app.speed) + direction] ?? app.speed };
 }
@@ -20,9 +23,11 @@ export function speedChanged(app, direction) {
  */
 export function speedControl({ speed }, change) {
   return html`<div class="stage-speed" role="group" aria-label=${texts.speedLabel}>
-    <button aria-label=${texts.slower} title=${texts.slowerTitle} aria-disabled=${speed === SPEEDS[0]} @click=${() => change(-1)}>−</button>
+    <button aria-label=${texts.slower} title=${texts.slowerTitle} aria-disabled=${speed === SPEEDS[0]}
+      @click=${() => change(-1)}>−</button>
     <span aria-live="polite">${words.times(speed)}</span>
-    <button aria-label=${texts.faster} title=${texts.fasterTitle} aria-disabled=${speed === SPEEDS.at(-1)} @click=${() => change(1)}>+</button>
+    <button aria-label=${texts.faster} title=${texts.fasterTitle} aria-disabled=${speed === SPEEDS.at(-1)}
+      @click=${() => change(1)}>+</button>
     <span class="stage-speed-name" aria-hidden="true">${words.speed}</span>
   </div>`;
 }

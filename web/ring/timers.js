@@ -12,7 +12,13 @@ const LOOK_BACK = 2000;
 /** A run sets a timeout this long in order to switch it off, so it is not shown. */
 const NEVER_MS = 600_000;
 
-/** @param {Timeline} timeline @param {number} cursor @param {number} instance @param {string} node @returns {Timer | null} */
+/**
+ * @param {Timeline} timeline
+ * @param {number} cursor
+ * @param {number} instance
+ * @param {string} node
+ * @returns {Timer | null}
+ */
 export function runningTimer(timeline, cursor, instance, node) {
   const ended = new Set();
   for (let at = cursor; at > Math.max(cursor - LOOK_BACK, -1); at -= 1) {

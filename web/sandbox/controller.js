@@ -62,9 +62,15 @@ export function makeSandbox(acts, catalogue, give) {
   let placed = -1;
   /** Settles when the previous command has finished. @type {Promise<unknown>} */
   let before = Promise.resolve();
-  /** The furthest event that has been shown of the last command's result. @type {{run: unknown, cursor: number} | null} */
+  /**
+   * The furthest event that has been shown of the last command's result.
+   * @type {{run: unknown, cursor: number} | null}
+   */
   let furthest = null;
-  /** The code for Multi-Paxos runs, once such a run has been computed. @type {Awaited<ReturnType<typeof loadMulti>> | null} */
+  /**
+   * The code for Multi-Paxos runs, once such a run has been computed.
+   * @type {Awaited<ReturnType<typeof loadMulti>> | null}
+   */
   let multi = null;
 
   /** @param {Partial<Sandbox>} part */
@@ -129,7 +135,11 @@ export function makeSandbox(acts, catalogue, give) {
     placed = positionOf(get());
   }
 
-  /** Return the slot that shows the effect of a command under manual delivery: the next one with any activity, or else the current one. @param {Branch} branch @param {number} after */
+  /**
+   * Return the slot that shows the effect of a command under manual delivery: the next one with any activity, or
+   * else the current one.
+   * @param {Branch} branch @param {number} after
+   */
   function slotOfCommand({ timeline }, after) {
     if (!timeline.multi || multi === null) return null;
     return multi.slotFrom(timeline.multi.run.log, after) ?? get().timeline?.multi?.slot ?? null;
@@ -204,7 +214,10 @@ export function makeSandbox(acts, catalogue, give) {
     show(branch, sandbox.before?.cursor ?? 0);
   }
 
-  /** Open the form for a proposal or a put, because an empty run needs a client request first. @param {App} now @returns {App} */
+  /**
+   * Open the form for a proposal or a put, because an empty run needs a client request first.
+   * @param {App} now @returns {App}
+   */
   function withProposalForm(now) {
     return { ...now, node: "n1", command: { ...now.command, form: now.timeline?.multi ? "put" : "propose" } };
   }
@@ -355,7 +368,10 @@ export function makeSandbox(acts, catalogue, give) {
     return now.mode === "sandbox" && !atEnd(now) && positionOf(now) !== cursor && positionOf(now) !== placed;
   }
 
-  /** Open the current run in the sandbox at the same event, and optionally give a command there. @param {Step} [step] */
+  /**
+   * Open the current run in the sandbox at the same event, and optionally give a command there.
+   * @param {Step} [step]
+   */
   async function fork(step) {
     const app = get();
     if (app.mode !== "sandbox") {
@@ -559,7 +575,10 @@ export function makeSandbox(acts, catalogue, give) {
       if (branch.timeline.multi) return "";
       return atEnd(app) ? texts.clickToDeliver : texts.heldPast;
     },
-    /** Deliver a clicked message, if it is waiting for manual delivery. @param {number} flight @returns {boolean} whether it was waiting */
+    /**
+     * Deliver a clicked message, if it is waiting for manual delivery.
+     * @param {number} flight @returns {boolean} whether it was waiting
+     */
     delivers(flight) {
       const step = deliveryOf(get(), flight);
       if (step !== null) give(step);

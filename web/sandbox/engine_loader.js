@@ -6,7 +6,10 @@
 import { sentenceOf } from "../state/actions.js";
 import { sandbox as texts } from "./words.js";
 
-/** The approximate start and length of each stage, as fractions of the start-up. @type {Record<string, [number, number]>} */
+/**
+ * The approximate start and length of each stage, as fractions of the start-up.
+ * @type {Record<string, [number, number]>}
+ */
 const PARTS = { pyodide: [0, 0.5], core: [0.5, 0.05], python: [0.55, 0.45], ready: [1, 0] };
 
 /** @param {(part: Partial<Sandbox>) => void} set */

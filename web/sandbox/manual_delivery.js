@@ -21,7 +21,8 @@ export function heldList(app, act) {
   /** @type {(count: number | null, content: unknown) => unknown} */
   const section = (count, content) => html`
     <section class="held" aria-labelledby="held-title">
-      <h3 id="held-title" aria-level=${app.details ? nothing : 2}>${texts.held}${count === null ? nothing : ` (${count})`}</h3>
+      <h3 id="held-title"
+        aria-level=${app.details ? nothing : 2}>${texts.held}${count === null ? nothing : ` (${count})`}</h3>
       ${content}
     </section>
   `;
@@ -38,7 +39,11 @@ export function heldList(app, act) {
   return section(isMulti ? branch.held.length : null, waiting(branch, { isManual, canDrop: isManual && isMulti }, act));
 }
 
-/** @param {Pick<Branch, "held" | "timeline">} run @param {{isManual: boolean, canDrop: boolean}} options @param {{give: (step: Step, cursor?: number) => void}} act */
+/**
+ * @param {Pick<Branch, "held" | "timeline">} run
+ * @param {{isManual: boolean, canDrop: boolean}} options
+ * @param {{give: (step: Step, cursor?: number) => void}} act
+ */
 function waiting({ held, timeline }, { isManual, canDrop }, act) {
   const can = held.filter((one) => one.step !== null && one.step !== undefined);
   if (can.length === 0) return html`<p class="small muted">${texts.heldNone}</p>`;
@@ -54,10 +59,16 @@ function waiting({ held, timeline }, { isManual, canDrop }, act) {
           one.what === "timer"
             ? texts.heldTimer(one)
             : texts.heldMessage(withPayload(timeline, one), one.slot ? slotName(one.slot) : "");
+        const label = one.what === "timer" ? texts.fire : texts.deliver;
+        const dropButton =
+          canDrop && one.what === "message"
+            ? html`<button aria-label=${texts.dropHeld(text)}
+              @click=${() => act.give({ drop_message: one.line })}>${texts.dropShort}</button>`
+            : nothing;
         return html`<li class="held-${one.what} ${one.kind ?? ""}">
           <span>${text}${why === "" ? nothing : html` <span class="muted small">(${why})</span>`}</span>
-          <button aria-disabled=${why !== ""} @click=${() => why === "" && act.give(one.step)}>${one.what === "timer" ? texts.fire : texts.deliver}</button>
-          ${canDrop && one.what === "message" ? html`<button aria-label=${texts.dropHeld(text)} @click=${() => act.give({ drop_message: one.line })}>${texts.dropShort}</button>` : nothing}
+          <button aria-disabled=${why !== ""} @click=${() => why === "" && act.give(one.step)}>${label}</button>
+          ${dropButton}
         </li>`;
       })}
     </ul>
@@ -77,7 +88,10 @@ function whyNot({ what, rule, step, to }, nodes, steps) {
   return second ? texts.olderFirst : "";
 }
 
-/** Add the ballot and value from the log, because the message filter does not report them. @param {import("../log/timeline.js").Timeline} timeline @param {any} one */
+/**
+ * Add the ballot and value from the log, because the message filter does not report them.
+ * @param {import("../log/timeline.js").Timeline} timeline @param {any} one
+ */
 function withPayload(timeline, one) {
   const at = one.line === undefined ? -1 : timeline.at(one.line);
   if (timeline.multi || one.ballot || at < 0 || timeline.flightAt[at] < 0) return one;
@@ -92,7 +106,10 @@ function past(branch, act) {
     <button @click=${act.rewind}>${texts.goBackHere}</button>`;
 }
 
-/** Return the step that delivers a held message, or null if it is not held. @param {App} app @param {number} place @returns {Step | null} */
+/**
+ * Return the step that delivers a held message, or null if it is not held.
+ * @param {App} app @param {number} place @returns {Step | null}
+ */
 export function deliveryOf(app, place) {
   const branch = shownBranch(app);
   if (branch === null || app.timeline === null || !atEnd(app) || !isByHandAt(branch, positionOf(app) + 1)) return null;

@@ -119,7 +119,10 @@ function boundsOf(ring) {
   };
 }
 
-/** Copy the visible elements and the text, without lit-html's comments. @param {Element} from @param {Element} to @param {CSSStyleDeclaration} parentStyle */
+/**
+ * Copy the visible elements and the text, without lit-html's comments.
+ * @param {Element} from @param {Element} to @param {CSSStyleDeclaration} parentStyle
+ */
 function copyChildren(from, to, parentStyle) {
   for (const child of from.childNodes) {
     if (child instanceof Text) to.append(xmlText(child.data));
@@ -149,7 +152,10 @@ function writeStyles(copy, style, parentStyle) {
   for (const [name, initial] of Object.entries(OWN)) write(name, initial);
 }
 
-/** Make references local to the file, and turn the result of color-mix() into the older rgba(). @param {string} value */
+/**
+ * Make references local to the file, and turn the result of color-mix() into the older rgba().
+ * @param {string} value
+ */
 function portable(value) {
   return value
     .replace(/url\("[^"#]*(#[^"]+)"\)/g, "url($1)")

@@ -5,7 +5,10 @@ import { laneWidth } from "./layout.js";
 /** A pointer that moves less than this is a click, not a drag. */
 const CLICK_PX = 4;
 
-/** Resize a canvas and return a context whose units are CSS pixels. @param {HTMLCanvasElement} canvas @param {number} width @param {number} height */
+/**
+ * Resize a canvas and return a context whose units are CSS pixels.
+ * @param {HTMLCanvasElement} canvas @param {number} width @param {number} height
+ */
 export function sized(canvas, width, height) {
   const ratio = window.devicePixelRatio || 1;
   const [w, h] = [Math.round(width * ratio), Math.round(height * ratio)];

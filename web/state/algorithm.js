@@ -2,8 +2,12 @@
 
 /** @typedef {"1a" | "1b" | "2a" | "2b" | "learn" | "restart"} Rule */
 /** @typedef {{name: string, where: string, line: number, source: string}} Handler */
-/** @typedef {{name: string, rules: Rule[], clauses: Partial<Record<Rule, string>>, change: string, where: string | null, diff: ["same" | "add" | "del", string][]}} Bug a broken variant, and the clauses that it contradicts */
-/** @typedef {{rules: Record<Rule, Handler[]>, variants: Bug[], multi_variants: Bug[]}} Sources the content of algorithm.json */
+/**
+ * @typedef {{name: string, rules: Rule[], clauses: Partial<Record<Rule, string>>, change: string, where: string | null, diff: ["same" | "add" | "del", string][]}} Bug a broken variant, and the clauses that it contradicts
+ */
+/**
+ * @typedef {{rules: Record<Rule, Handler[]>, variants: Bug[], multi_variants: Bug[]}} Sources the content of algorithm.json
+ */
 
 /** @type {Rule[]} */
 export const RULES = ["1a", "1b", "2a", "2b", "learn", "restart"];

@@ -77,14 +77,22 @@ export function bars(app, acts, { operations, showsFuture = false } = {}) {
       @click=${() => void goToOperation(acts, operation)}
     >
       ${letter ? html`<span class="operation-letter">${letter}</span>` : nothing}
-      <span class="operation-label"><b>${callLabel(operation)}</b> <span>${result} <i>${words.at(node)}</i></span></span>
+      <span
+        class="operation-label"><b>${callLabel(operation)}</b> <span>${result} <i>${words.at(node)}</i></span></span>
     </button>`;
   };
+  const clients = rows.map((row) => html`<div><span title=${clientLabel(row)}>${clientLabel(row)}</span></div>`);
+  const lanes = rows.map(
+    (row) =>
+      html`<div class="bars-row" role="group"
+        aria-label=${clientLabel(row)}>${visible.filter((one) => one.row === row).map(bar)}</div>`,
+  );
   return html`
-    <div class="bars" role="group" aria-label=${words.title} data-moment="${moment} ${visible.length} ${visible.indexOf(tabStop)}" @keydown=${moveFocus}>
-      <div class="bars-clients" aria-hidden="true">${rows.map((row) => html`<div><span title=${clientLabel(row)}>${clientLabel(row)}</span></div>`)}</div>
+    <div class="bars" role="group" aria-label=${words.title}
+      data-moment="${moment} ${visible.length} ${visible.indexOf(tabStop)}" @keydown=${moveFocus}>
+      <div class="bars-clients" aria-hidden="true">${clients}</div>
       <div class="bars-rows" .style=${`min-width: ${width.toFixed(1)}em`}>
-        ${rows.map((row) => html`<div class="bars-row" role="group" aria-label=${clientLabel(row)}>${visible.filter((one) => one.row === row).map(bar)}</div>`)}
+        ${lanes}
         <div class="bars-now" aria-hidden="true" .style=${`left: ${percent(now)}`}><span>${words.now}</span></div>
       </div>
     </div>
@@ -94,7 +102,8 @@ export function bars(app, acts, { operations, showsFuture = false } = {}) {
 /** Render the sentence that explains a conflict. @param {Conflict | null} conflict */
 export function explanation(conflict) {
   if (conflict === null) return nothing;
-  return html`<p class="conflict-sentence">${conflict.sentence}${conflict.missingCount ? ` ${words.notInLog(conflict.missingCount)}` : ""}</p>`;
+  const missing = conflict.missingCount ? ` ${words.notInLog(conflict.missingCount)}` : "";
+  return html`<p class="conflict-sentence">${conflict.sentence}${missing}</p>`;
 }
 
 /** Estimate the width of a text in em. @param {string} text */
@@ -104,7 +113,10 @@ const textWidth = (text) =>
     0,
   );
 
-/** Return the width in em that a bar needs for its label, whether it is pending or has ended. @param {Operation} operation */
+/**
+ * Return the width in em that a bar needs for its label, whether it is pending or has ended.
+ * @param {Operation} operation
+ */
 function widthOf(operation) {
   const results = [resultLabel(operation), resultLabel({ ...operation, outcome: "pending" })];
   return (
@@ -128,7 +140,11 @@ function moveFocus(event) {
   )?.focus();
 }
 
-/** The moment and width with which each chart was last scrolled. Until they change, the user's own scrolling is kept. @type {WeakMap<Element, string>} */
+/**
+ * The moment and width with which each chart was last scrolled. Until they change, the user's own scrolling is
+ * kept.
+ * @type {WeakMap<Element, string>}
+ */
 const revealed = new WeakMap();
 
 /** Scroll each chart so that the current moment is visible. Runs after rendering. */

@@ -51,7 +51,10 @@ export function conflictAt(run, position) {
   return cache.get(finding) ?? null;
 }
 
-/** Return the verdict's entry in `conflicts` for a violation, if it has one. @param {MultiRun} run @param {Finding} finding @returns {{key: any, cited: any[]}} */
+/**
+ * Return the verdict's entry in `conflicts` for a violation, if it has one.
+ * @param {MultiRun} run @param {Finding} finding @returns {{key: any, cited: any[]}}
+ */
 export function citedBy({ verdict }, finding) {
   const isOwn = (/** @type {any} */ one) =>
     one?.sentence === sentenceOf(finding) &&

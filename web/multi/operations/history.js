@@ -31,7 +31,9 @@ import { compactText } from "./text.js";
  * @property {string | null} seen the value that the reply reported, or the lease that it granted
  * @property {number} keyCount the number of keys or leases that the reply listed
  */
-/** @typedef {{client: string, isAnonymous: boolean, index: number, operations: Operation[]}} Row operations of one client that do not overlap; an anonymous client is named after its node */
+/**
+ * @typedef {{client: string, isAnonymous: boolean, index: number, operations: Operation[]}} Row operations of one client that do not overlap; an anonymous client is named after its node
+ */
 
 /** Larger than any position, and small enough for the engine to store it without a heap object. */
 export const NEVER = 2 ** 30 - 1;
@@ -62,14 +64,23 @@ export class History {
     this.positionOf = positionOf;
     /** In the order of their calls. @type {Operation[]} */
     this.operations = [];
-    /** The pulses and the external clients' renewals. They are not in `operations`, and are shown only in a conflict. @type {Operation[]} */
+    /**
+     * The pulses and the external clients' renewals. They are not in `operations`, and are shown only in a conflict.
+     * @type {Operation[]}
+     */
     this.upkeep = [];
     /** The rows of each client. It has several if its calls overlap. @type {Map<string, Row[]>} */
     this.rows = new Map();
     this.rowCount = 0;
-    /** The orchestrator's pending calls, by its incarnation and the operation's number. @type {Map<string, Operation>} */
+    /**
+     * The orchestrator's pending calls, by its incarnation and the operation's number.
+     * @type {Map<string, Operation>}
+     */
     this.pending = new Map();
-    /** The operations that arrived at a node and were not answered, by command name. @type {Map<string, Operation[]>} */
+    /**
+     * The operations that arrived at a node and were not answered, by command name.
+     * @type {Map<string, Operation[]>}
+     */
     this.unanswered = new Map();
     /** The external clients' pending calls. @type {Set<Operation>} */
     this.external = new Set();
@@ -118,7 +129,13 @@ export class History {
     });
   }
 
-  /** @param {Record<string, any>} command @param {string} client @param {boolean} isAnonymous @param {string} node @param {number} at */
+  /**
+   * @param {Record<string, any>} command
+   * @param {string} client
+   * @param {boolean} isAnonymous
+   * @param {string} node
+   * @param {number} at
+   */
   #begin(command, client, isAnonymous, node, at) {
     const { op, key, value, compare, expected } = command;
     const isHidden = isAnonymous && isUpkeep(command);
@@ -224,7 +241,10 @@ export class History {
     }
   }
 
-  /** End the external calls at a node without a reply. @param {Iterable<Operation>} operations @param {string} node @param {number} at */
+  /**
+   * End the external calls at a node without a reply.
+   * @param {Iterable<Operation>} operations @param {string} node @param {number} at
+   */
   #lose(operations, node, at) {
     for (const operation of operations) {
       if (operation.node === node && this.external.delete(operation))

@@ -41,26 +41,41 @@ function card(app, acts) {
     const index =
       selected === null ? history.calledBy(moment) - (by > 0 ? 0 : 1) : history.operations.indexOf(selected) + by;
     const target = history.operations[index];
-    return html`<button aria-label=${label} title=${label} aria-disabled=${target === undefined} @click=${() => target && void goToOperation(acts, target)}>${sign}</button>`;
+    return html`<button aria-label=${label} title=${label} aria-disabled=${target === undefined}
+      @click=${() => target && void goToOperation(acts, target)}>${sign}</button>`;
   };
+  const count = words.shownOf(operations.length, history.operations.length);
+  const conflictFilter =
+    canNarrow && isAtConflict
+      ? html`<label><input type="checkbox" .checked=${isNarrowed} @change=${toggle} /> ${words.onlyConflict}</label>`
+      : nothing;
+  const description = selected === null ? words.legend : described(selected, selected.end <= moment);
+  const upkeepNote =
+    history.upkeep.length === 0
+      ? nothing
+      : html`<p class="small muted">${words.upkeep(history.upkeep.length - upkeep.length)}</p>`;
   return html`
     <section class="card operations" id="operations" aria-labelledby="operations-title" tabindex="-1">
       <div class="operations-head">
-        <h2 id="operations-title">${words.title} <span class="muted">${words.shownOf(operations.length, history.operations.length)}</span></h2>
-        ${canNarrow && isAtConflict ? html`<label><input type="checkbox" .checked=${isNarrowed} @change=${toggle} /> ${words.onlyConflict}</label>` : nothing}
+        <h2 id="operations-title">${words.title} <span class="muted">${count}</span></h2>
+        ${conflictFilter}
         <span class="operations-steps">${stepper(-1, words.previous, "‹")} ${stepper(1, words.next, "›")}</span>
       </div>
       ${bars(app, acts, { operations, showsFuture: app.future })} ${explanation(conflict)} ${limits(run.verdict)}
-      <p class="small operation-text ${selected === null ? "muted" : ""}">${selected === null ? words.legend : described(selected, selected.end <= moment)}</p>
-      ${history.upkeep.length === 0 ? nothing : html`<p class="small muted">${words.upkeep(history.upkeep.length - upkeep.length)}</p>`}
+      <p class="small operation-text ${selected === null ? "muted" : ""}">${description}</p>
+      ${upkeepNote}
       ${storeTable(app, acts)}
     </section>
   `;
 }
 
-/** The bars up to the current moment and the explanation of a conflict, for use on the stage. @param {App} app @param {Acts} acts */
+/**
+ * The bars up to the current moment and the explanation of a conflict, for use on the stage.
+ * @param {App} app @param {Acts} acts
+ */
 function figure(app, acts) {
-  return html`<div class="operations-figure">${bars(app, acts)} ${explanation(conflictAt(viewOf(app).run, momentOf(app)))}</div>`;
+  const sentence = explanation(conflictAt(viewOf(app).run, momentOf(app)));
+  return html`<div class="operations-figure">${bars(app, acts)} ${sentence}</div>`;
 }
 
 /**
@@ -72,10 +87,14 @@ function conflictLink(app, acts, violation) {
   if (violation?.rule !== "linearizable" && violation?.rule !== "L3") return nothing;
   const position = view.positionAt(violation.at);
   if (conflictAt(view.run, position)?.at !== position) return nothing;
-  return html`<button class="link conflict-link" @click=${() => void showEvidence(acts, view.slot, position)}>${words.showConflict}</button>`;
+  const show = () => void showEvidence(acts, view.slot, position);
+  return html`<button class="link conflict-link" @click=${show}>${words.showConflict}</button>`;
 }
 
-/** Open Details at a violation, and go to its operations, or to the verdict if it concerns none. @param {Acts} acts @param {number} slot @param {number} position */
+/**
+ * Open Details at a violation, and go to its operations, or to the verdict if it concerns none.
+ * @param {Acts} acts @param {number} slot @param {number} position
+ */
 export async function showEvidence(acts, slot, position) {
   const hasOperations = conflictAt(viewOf(acts.get()).run, position)?.at === position;
   await selectSlot(acts, slot, position);
@@ -91,7 +110,10 @@ export async function showEvidence(acts, slot, position) {
   section?.focus({ preventScroll: true });
 }
 
-/** Render the reasons why linearizability is not established, such as an unknown order in real time. @param {any} verdict */
+/**
+ * Render the reasons why linearizability is not established, such as an unknown order in real time.
+ * @param {any} verdict
+ */
 function limits(verdict) {
   /** @param {any} entries @param {(reason: string) => string} sentence */
   const first = (entries, sentence) => {
@@ -105,7 +127,10 @@ function limits(verdict) {
   return [first(verdict?.unknown, words.orderUnknown), first(verdict?.not_checked, words.notChecked)];
 }
 
-/** The line beside the stage's buttons: the link of the current violation, or else the store. @param {App} app @param {Acts} acts */
+/**
+ * The line beside the stage's buttons: the link of the current violation, or else the store.
+ * @param {App} app @param {Acts} acts
+ */
 function summary(app, acts) {
   const link = conflictLink(app, acts, violationAt(app));
   return link === nothing ? storeLine(app) : link;

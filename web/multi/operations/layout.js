@@ -15,7 +15,10 @@ const MAX_EARLIER_COUNT = 32;
 /** The least distance between two calls or replies, in the unit of the bars' widths. */
 const GAP = 0.7;
 
-/** Return a bounded number of operations around a position, in the order of their calls. @param {History} history @param {number} position */
+/**
+ * Return a bounded number of operations around a position, in the order of their calls.
+ * @param {History} history @param {number} position
+ */
 export function operationsAround(history, position) {
   const all = history.operations;
   const wanted = (Math.ceil(history.calledBy(position) / STEP_COUNT) + 1) * STEP_COUNT - WINDOW_COUNT;

@@ -43,7 +43,10 @@ export class Model {
     this.sessions = new Map();
     /** The admitted disk of each node that has one. @type {Map<string, string | null>} */
     this.disks = new Map();
-    /** A partial model has none, because it does not know their stamps. @type {Map<string, {ttlS: number, stamp: number}>} */
+    /**
+     * A partial model has none, because it does not know their stamps.
+     * @type {Map<string, {ttlS: number, stamp: number}>}
+     */
     this.leases = new Map();
     this.stamp = 0;
     this.epoch = 0;
@@ -129,7 +132,10 @@ export class Model {
     return [...this.entries.keys()].filter((one) => key <= one && (end === NO_END || one < end));
   }
 
-  /** Remove keys and write others as one revision, unless the result is too large. @param {string[]} removed @param {Change[]} puts @param {number} slot */
+  /**
+   * Remove keys and write others as one revision, unless the result is too large.
+   * @param {string[]} removed @param {Change[]} puts @param {number} slot
+   */
   #commit(removed, puts, slot) {
     const old = new Map(removed.map((key) => [key, /** @type {Entry} */ (this.entries.get(key))]));
     const growth =
@@ -155,7 +161,10 @@ export class Model {
     }
   }
 
-  /** Mark the keys of changes that may or may not have happened, depending on the store before the log starts. @param {Change[]} changes @param {number} slot */
+  /**
+   * Mark the keys of changes that may or may not have happened, depending on the store before the log starts.
+   * @param {Change[]} changes @param {number} slot
+   */
   #forget(changes, slot) {
     for (const change of changes) {
       for (const key of change.end === null ? [change.key] : this.#keysOf(change)) {
@@ -204,7 +213,10 @@ export class Model {
     }
   }
 
-  /** Record a write in its session. Return false if it is a repeat, or if its session is refused. @param {Write} write */
+  /**
+   * Record a write in its session. Return false if it is a repeat, or if its session is refused.
+   * @param {Write} write
+   */
   #isNew({ session, number }) {
     const last = this.sessions.get(session);
     if (last !== undefined && number <= last) return false;

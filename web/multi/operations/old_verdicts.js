@@ -14,7 +14,12 @@ const MAX_CHARS = 40;
 /** Quote a key or value as the verdict does. @param {string | null} text */
 const quoted = (text) => `'${text}'`;
 
-/** Return the candidate with the highest score. @param {Operation[]} candidates @param {(operation: Operation) => boolean[]} tests @returns {Operation[]} it, or nothing */
+/**
+ * Return the candidate with the highest score.
+ * @param {Operation[]} candidates
+ * @param {(operation: Operation) => boolean[]} tests
+ * @returns {Operation[]} it, or nothing
+ */
 function best(candidates, tests) {
   const scored = candidates.map((operation) => ({ operation, score: tests(operation).filter(Boolean).length }));
   return scored
@@ -23,7 +28,10 @@ function best(candidates, tests) {
     .map(({ operation }) => operation);
 }
 
-/** Find the operations of a violation of linearizability. @param {MultiLog} log @param {any} key @param {any[]} cited @param {string} sentence the verdict's */
+/**
+ * Find the operations of a violation of linearizability.
+ * @param {MultiLog} log @param {any} key @param {any[]} cited @param {string} sentence the verdict's
+ */
 export function guessConflict(log, key, cited, sentence) {
   const operations = cited.flatMap((entry) => {
     const positions = (Array.isArray(entry?.lines) ? entry.lines : [])

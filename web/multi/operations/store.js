@@ -15,7 +15,10 @@ import { operationWords as words } from "./words.js";
 const MAX_ROW_COUNT = 8;
 const MAX_PAIR_COUNT = 2;
 
-/** Return the node whose store is shown: the user's choice, or else the node that has applied the most slots. @param {App} app */
+/**
+ * Return the node whose store is shown: the user's choice, or else the node that has applied the most slots.
+ * @param {App} app
+ */
 function nodeOf(app) {
   const { members } = /** @type {Timeline} */ (app.timeline);
   const { stores } = viewOf(app).run.log;
@@ -63,6 +66,34 @@ export function storeTable(app, acts) {
     // A node that is selected on the ring would override the choice.
     acts.update((now) => (now.node === null ? now : { ...now, node: null, filter: { ...now.filter, node: "" } }));
   };
+  const summary =
+    store === null
+      ? words.nothingApplied(node)
+      : store.model.isLost
+        ? words.lost
+        : store.slot === 0
+          ? words.emptyStore
+          : words.storeSize(slotName(store.slot), size);
+  const search = isSearchable
+    ? html`<input type="search" maxlength="80" placeholder=${words.findKey} aria-label=${words.findKey} .value=${filter}
+      @input=${(/** @type {Event} */ event) => set({ keyFilter: typed(event) })} />`
+    : nothing;
+  const headings = [words.key, words.value, words.writtenIn].map((text) => html`<th scope="col">${text}</th>`);
+  const leaseHeading = hasLeases ? html`<th scope="col">${words.lease}</th>` : nothing;
+  const entries = rows.map(
+    ({ name, value, slot, lease }) => html`<tr>
+      <th scope="row">${shown(name, Infinity)}</th>
+      <td>${value === null ? html`<i class="muted">${words.unknownValue}</i>` : shown(value, Infinity)}</td>
+      <td><button class="link" @click=${() => void selectSlot(acts, slot)}>${slotName(slot)}</button></td>
+      ${hasLeases ? html`<td>${leaseOf(lease)}</td>` : nothing}
+    </tr>`,
+  );
+  const table = html`<table aria-label="${words.store} ${node}">
+    <thead><tr>${headings}${leaseHeading}</tr></thead>
+    <tbody>
+      ${entries}
+    </tbody>
+  </table>`;
   return html`
     <div class="store">
       <div class="operations-head">
@@ -70,26 +101,10 @@ export function storeTable(app, acts) {
         <select id="store-node" @change=${choose}>
           ${app.timeline?.members.map((one) => html`<option .selected=${one === node}>${one}</option>`)}
         </select>
-        <span class="muted">${store === null ? words.nothingApplied(node) : store.model.isLost ? words.lost : store.slot === 0 ? words.emptyStore : words.storeSize(slotName(store.slot), size)}</span>
-        ${isSearchable ? html`<input type="search" maxlength="80" placeholder=${words.findKey} aria-label=${words.findKey} .value=${filter} @input=${(/** @type {Event} */ event) => set({ keyFilter: typed(event) })} />` : nothing}
+        <span class="muted">${summary}</span>
+        ${search}
       </div>
-      ${
-        rows.length === 0
-          ? nothing
-          : html`<table aria-label="${words.store} ${node}">
-            <thead><tr><th scope="col">${words.key}</th><th scope="col">${words.value}</th><th scope="col">${words.writtenIn}</th>${hasLeases ? html`<th scope="col">${words.lease}</th>` : nothing}</tr></thead>
-            <tbody>
-              ${rows.map(
-                ({ name, value, slot, lease }) => html`<tr>
-                  <th scope="row">${shown(name, Infinity)}</th>
-                  <td>${value === null ? html`<i class="muted">${words.unknownValue}</i>` : shown(value, Infinity)}</td>
-                  <td><button class="link" @click=${() => void selectSlot(acts, slot)}>${slotName(slot)}</button></td>
-                  ${hasLeases ? html`<td>${leaseOf(lease)}</td>` : nothing}
-                </tr>`,
-              )}
-            </tbody>
-          </table>`
-      }
+      ${rows.length === 0 ? nothing : table}
       ${[
         isSearchable && rows.length === 0 && words.noMatch,
         matches.length > rows.length && words.moreKeys(matches.length - rows.length),

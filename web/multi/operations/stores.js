@@ -36,13 +36,22 @@ export class Stores {
   constructor() {
     /** @type {Map<number, Version>} */
     this.bySlot = new Map([[0, rootAt(0)]]);
-    /** The writes of the batches that are proposed and not yet applied, by slot and hash. @type {Map<string, Write[]>} */
+    /**
+     * The writes of the batches that are proposed and not yet applied, by slot and hash.
+     * @type {Map<string, Write[]>}
+     */
     this.proposed = new Map();
-    /** The versions that each node went through, and the position at which it reached each. @type {Map<string, {positions: number[], versions: Version[]}>} */
+    /**
+     * The versions that each node went through, and the position at which it reached each.
+     * @type {Map<string, {positions: number[], versions: Version[]}>}
+     */
     this.nodes = new Map();
     /** The contents that were computed last. @type {{version: Version, model: Model} | null} */
     this.computed = null;
-    /** Somewhat older contents, so that a step back does not run the whole log again. @type {{version: Version, model: Model} | null} */
+    /**
+     * Somewhat older contents, so that a step back does not run the whole log again.
+     * @type {{version: Version, model: Model} | null}
+     */
     this.saved = null;
     this.limits = LIMITS;
     this.expiresWrongly = false;
@@ -68,13 +77,19 @@ export class Stores {
     }
   }
 
-  /** Return the node that was the first to apply the highest slot at a position. That is usually the leader. @param {number} position @returns {string | undefined} */
+  /**
+   * Return the node that was the first to apply the highest slot at a position. That is usually the leader.
+   * @param {number} position @returns {string | undefined}
+   */
   furthestAt(position) {
     const all = [...this.nodes.keys()].flatMap((node) => this.#reached(node, position) ?? []);
     return all.sort((one, other) => other.version.slot - one.version.slot || one.at - other.at)[0]?.node;
   }
 
-  /** Return a node's store at a position, or null if the log shows none yet. The model is valid until the next call. @param {string} node @param {number} position */
+  /**
+   * Return a node's store at a position, or null if the log shows none yet. The model is valid until the next call.
+   * @param {string} node @param {number} position
+   */
   at(node, position) {
     const version = this.#reached(node, position)?.version;
     if (version === undefined) return null;
@@ -93,7 +108,10 @@ export class Stores {
     return count ? { count, isAll: count === writes.length } : null;
   }
 
-  /** Return the version that a node had at a position, and where it reached that version. @param {string} node @param {number} position */
+  /**
+   * Return the version that a node had at a position, and where it reached that version.
+   * @param {string} node @param {number} position
+   */
   #reached(node, position) {
     const { positions = [], versions = [] } = this.nodes.get(node) ?? {};
     const index = countWhile(positions.length, (one) => positions[one] <= position) - 1;
@@ -136,7 +154,10 @@ export class Stores {
     own.versions.push(version);
   }
 
-  /** Return the version at a slot. If there are several, prefer the one that a node went through. @param {number} slot @param {string} node */
+  /**
+   * Return the version at a slot. If there are several, prefer the one that a node went through.
+   * @param {number} slot @param {string} node
+   */
   #versionAt(slot, node) {
     const first = this.bySlot.get(slot) ?? rootAt(slot);
     this.bySlot.set(slot, first);

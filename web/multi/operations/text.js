@@ -16,7 +16,11 @@ export function hashOf(text) {
   return (high >>> 11) * 2 ** 32 + (low >>> 0);
 }
 
-/** Return a short text unchanged, and a long one as its beginning and a hash, which keeps different texts different. @param {Value} value */
+/**
+ * Return a short text unchanged, and a long one as its beginning and a hash, which keeps different texts
+ * different.
+ * @param {Value} value
+ */
 export function compactText(value) {
   const text = valueText(value);
   return text.length <= MAX_CHARS

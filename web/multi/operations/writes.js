@@ -6,9 +6,13 @@ import { valueText } from "../../log/values.js";
 import { compactText, hashOf } from "./text.js";
 
 /** @typedef {{key: string, field: string, relation: string, expected: string | number}} Comparison */
-/** @typedef {{key: string, name: string, end: string | null, value: string | null, comparable: string, lease: string, bytes: number}} Change a put, or a delete if `value` is null; see `Entry` */
+/**
+ * @typedef {{key: string, name: string, end: string | null, value: string | null, comparable: string, lease: string, bytes: number}} Change a put, or a delete if `value` is null; see `Entry`
+ */
 /** @typedef {{comparisons: Comparison[], success: Change[], failure: Change[]}} Txn */
-/** @typedef {Change & {op: string, session: string, number: number, comparison: Comparison | null, txn: Txn | null, ttlS: number, epoch: unknown}} Write */
+/**
+ * @typedef {Change & {op: string, session: string, number: number, comparison: Comparison | null, txn: Txn | null, ttlS: number, epoch: unknown}} Write
+ */
 
 const BYTES_PER_KEY = 100;
 const BYTES_PER_LEASE = 32;
@@ -38,7 +42,10 @@ function comparableOf(value) {
   return bytes.length <= KEPT_BYTES ? bytes : [...bytes.slice(0, KEPT_BYTES), hashOf(bytes)].join("");
 }
 
-/** Return the sign of a comparison, or null if two long values differ only after the bytes that are kept. @param {string} one @param {string} other */
+/**
+ * Return the sign of a comparison, or null if two long values differ only after the bytes that are kept.
+ * @param {string} one @param {string} other
+ */
 export function compareValues(one, other) {
   if (one === other) return 0;
   const isOpen = Math.min(one.length, other.length) > KEPT_BYTES && one.startsWith(other.slice(0, KEPT_BYTES));
@@ -80,7 +87,10 @@ function comparisonOf({ key, field, relation, expected = "" }) {
 /** @param {Record<string, any>[]} operations */
 const changesOf = (operations) => operations.filter(({ op }) => op !== "get").map(changeOf);
 
-/** Return the commands of a batch that can change the store. @param {Record<string, any>[]} commands @returns {Write[]} */
+/**
+ * Return the commands of a batch that can change the store.
+ * @param {Record<string, any>[]} commands @returns {Write[]}
+ */
 export function writesOf(commands) {
   return commands
     .filter(({ op }) => !READS.has(op))
