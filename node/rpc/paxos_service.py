@@ -19,6 +19,7 @@ from node.codec import Asked, Codec, Question, WireError
 from node.config import Config
 from node.log import LineName, Log
 from node.rpc._identity import check_identity
+from node.rpc._logged_reason import REASON_KEY, REASON_LIMIT_CHARS
 from node.rpc._stall_timeout import stall_timeout
 from node.rpc.rejections import Refusals, Refused
 from node.runtime._answers import TooFewPromises
@@ -111,7 +112,8 @@ def _handler(
         except Exception as error:  # gRPC would only log the error and keep serving.
             tasks.end_for(error)
         refusals.note(method, refused)
-        await context.abort(refused.status, display_text("reason", str(refused)))
+        logged = ((REASON_KEY, str(refused)[:REASON_LIMIT_CHARS].encode()),)
+        await context.abort(refused.status, display_text("reason", str(refused)), logged)
         raise AssertionError("context.abort() should have raised")
 
     return handle

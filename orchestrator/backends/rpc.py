@@ -13,6 +13,7 @@ import grpc
 from grpc_health.v1 import health_pb2, health_pb2_grpc
 
 from node.codec import NUMBER_LIMIT
+from node.rpc._logged_reason import REASON_KEY
 from node.wire import control_pb2, control_pb2_grpc, paxos_pb2, paxos_pb2_grpc
 from orchestrator.backends._node_api import node_api
 from orchestrator.backends._timeouts import MANUAL_LIMIT_S, WAIT_LIMIT_S
@@ -346,7 +347,7 @@ def _answer_from_error(error: grpc.RpcError) -> ClientAnswer:
         outcome,
         None,
         yours=False,
-        reason=f"{code}: {_details(error)}"[:200],
+        reason=f"{code}: {_logged_reason(error)}"[:200],
         details={"error_code": code},
     )
 
@@ -355,6 +356,14 @@ def _code(error: grpc.RpcError) -> str:
     with contextlib.suppress(AttributeError):
         return str(error.code().name)
     return "no status"
+
+
+def _logged_reason(error: grpc.RpcError) -> str:
+    with contextlib.suppress(AttributeError):
+        metadata: Any = error.trailing_metadata() or ()
+        if reason := dict(metadata).get(REASON_KEY):
+            return str(reason, "utf-8", "replace").replace("\n", " ")
+    return _details(error)
 
 
 def _details(error: grpc.RpcError) -> str:

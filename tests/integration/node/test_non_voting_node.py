@@ -7,6 +7,7 @@ import pytest
 
 from node.state.recovery import replace_disk
 from node.wire import control_pb2, paxos_pb2
+from orchestrator.backends import rpc
 from paxos.conformance.replay import NodeReplay
 from paxos.events import line_id
 from tests.support.node_cluster import PATIENCE_S, accept, cluster, prepare
@@ -59,6 +60,14 @@ def test_non_voting_node_rejects_guests_and_counts_for_no_quorum(made):
         with pytest.raises(grpc.RpcError, match=r"(?s)FAILED_PRECONDITION.*non-voting"):
             ask()
     assert made["n1"].propose(1, "apple", 200).outcome == Reply.FAILED
+
+
+def test_client_logs_the_released_text_of_a_rejection(made):
+    made.start("n3")
+    with pytest.raises(grpc.RpcError, match="must be at most") as rejected:
+        made["n3"].propose(1, "apple", 600_001)
+    reason = "INVALID_ARGUMENT: timeout_ms is 600001; a client waits 600000 at most"
+    assert rpc._answer_from_error(rejected.value).reason == reason
 
 
 def test_forwarded_proposal_is_unknown_if_its_call_fails(made):
