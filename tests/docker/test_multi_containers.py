@@ -1,5 +1,6 @@
 """Multi-Paxos on containers: a session with the real etcdctl, and the scenarios."""
 
+import re
 from dataclasses import replace
 
 import pytest
@@ -60,35 +61,44 @@ def test_etcdctl_session_is_checked_and_its_volumes_are_kept(lab):
     assert volumes_of(lab.api, lab.layout) == []
 
 
-@needs_etcdctl
-def test_running_node_and_removed_volume_are_replaced(lab):
-    port, layout = lab.layout.paxos_port, lab.layout
-    lab.done(*UP)
-    etcdctl(port(1), "put", "fruit", "apple")
-    assert "aside-1/ of the volume" in one_line(lab.done("replace", "n3"))
-    for name in (layout.container_name(2), f"{layout.project}_format"):
-        lab.api.remove_container(name, force=True)
-    lab.api.remove_volume(replace(layout, protocol="multi").volume_name(2))
-    assert "replace NODE=n2" in lab.json("status")["out"][0]["next"]
-    lab.done("replace", "n2")
-    status = lab.json("status")
-    assert (status["epoch"], status["voters"]) == (2, ["n1", "n2", "n3"])
-    lab.done("kill", "n1")
-    assert etcdctl(port(2), "get", "fruit") == ["fruit", "apple"]
-    lab.done("down", "--nodes", "3")
-    assert latest_verdict(lab.home)["verdict"] == "ok"
+@pytest.fixture(scope="class")
+def running(tmp_path_factory):
+    """A cluster that a class shares. Its live run must pass the checker at the end."""
+    with lab_of(3, tmp_path_factory.mktemp("home")) as found:
+        found.done(*UP)
+        yield found
+        found.done("down", "--nodes", "3")
+        assert latest_verdict(found.home)["verdict"] == "ok"
 
 
 @needs_etcdctl
-def test_locks_and_watches_outlast_a_killed_an_isolated_and_a_replaced_leader(lab):
-    lab.done(*UP)
-    ports = [lab.layout.paxos_port(number) for number in (1, 2, 3)]
-    with Etcdctl([*ETCDCTLS.values()][-1], ports, lab.home) as newest:
-        show_locks_under_faults(
-            newest, lambda words: lab.done(*words.split()), lambda: lab.json("status")["leader"]
-        )
-    lab.done("down", "--nodes", "3")
-    assert latest_verdict(lab.home)["verdict"] == "ok"
+class TestOnOneCluster:
+    """Each test leaves three voters running."""
+
+    def test_locks_and_watches_outlast_a_killed_an_isolated_and_a_replaced_leader(self, running):
+        ports = [running.layout.paxos_port(number) for number in (1, 2, 3)]
+        with Etcdctl([*ETCDCTLS.values()][-1], ports, running.home) as newest:
+            show_locks_under_faults(
+                newest,
+                lambda words: running.done(*words.split()),
+                lambda: running.json("status")["leader"],
+            )
+
+    def test_running_node_and_removed_volume_are_replaced(self, running):
+        port, layout = running.layout.paxos_port, running.layout
+        epoch = running.json("status")["epoch"]
+        etcdctl(port(1), "put", "fruit", "apple")
+        assert re.search(r"aside-\d/ of the volume", one_line(running.done("replace", "n3")))
+        for name in (layout.container_name(2), f"{layout.project}_format"):
+            running.api.remove_container(name, force=True)
+        running.api.remove_volume(replace(layout, protocol="multi").volume_name(2))
+        assert "replace NODE=n2" in running.json("status")["out"][0]["next"]
+        running.done("replace", "n2")
+        status = running.json("status")
+        assert (status["epoch"], status["voters"]) == (epoch + 2, ["n1", "n2", "n3"])
+        running.done("kill", "n1")
+        assert etcdctl(port(2), "get", "fruit") == ["fruit", "apple"]
+        running.done("start", "n1")
 
 
 def test_node_survives_200_clients_that_list_a_full_store_at_once(lab):

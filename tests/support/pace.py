@@ -37,7 +37,8 @@ def share_out(config: pytest.Config, items: list[pytest.Item]) -> None:
     All Docker tests form one group, because they share an engine, names and addresses.
     """
     groups: dict[str, list[pytest.Item]] = defaultdict(list)
-    for item in items:
+    # pytest moves browser tests away from the rest of their file, which would repeat its fixtures.
+    for item in sorted(items, key=lambda item: _file_of(item.nodeid)):
         marker = item.get_closest_marker("xdist_group")
         if marker is not None:
             name = marker.args[0]
