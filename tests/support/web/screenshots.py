@@ -16,7 +16,7 @@ from tests.benchmarks.web_ui import FLAGS
 from tests.support.machine import browser_path
 from tests.support.paths import ROOT
 from tests.support.web import quiet_browser
-from tests.support.web.page import settled, visiting
+from tests.support.web.page import LIMIT_MS, settled, visiting
 from tests.support.web.sandbox import packed, propose, recipe
 from tests.support.web.server import lab_web
 from tests.support.web.stage import SIZES, node, say
@@ -94,6 +94,7 @@ _SCENES: Final[dict[str, tuple[str, Callable[[Page], None]]]] = {
 
 def main() -> None:
     """Take all pictures, or those named on the command line."""
+    expect.set_options(timeout=LIMIT_MS)
     PICTURES.mkdir(exist_ok=True)
     wanted = sys.argv[1:] or [*_SCENES]
     with sync_playwright() as playwright, tempfile.TemporaryDirectory() as home:
