@@ -8,5 +8,5 @@
 - ``world``: the interface that each backend implements.
 
 Step failures and the evidence of faults are written to the log, where stored scenarios match
-them. Do not reword those texts.
+them. Do not reword the evidence. If you reword a failure, add it to ``_logged_failures.py``.
 """

@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from paxos._protocols import MULTI
+from paxos.lab._logged_failures import logged_failure
 from paxos.lab._multi.backend import multi_backend_of
 from paxos.lab.errors import StepFailed
 from paxos.lab.operations import Operation, Operations
@@ -92,7 +93,8 @@ class Player:
         """Abandon pending client requests and log ``run_finished``."""
         self._world.begin_step()
         self.stage.operations.give_up()
-        self._world.write("run_finished", completed=failure is None, reason=failure or "")
+        reason = logged_failure(failure or "")
+        self._world.write("run_finished", completed=failure is None, reason=reason)
 
     def _reach(self, moment: AtLine) -> None:
         world = self._world
