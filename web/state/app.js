@@ -165,14 +165,14 @@ export function opened(app, { timeline, name, source, notice, meta, recipe = nul
 }
 
 /**
- * Return the event at which a run opens: the one in the link, else the harm that a violation did,
+ * Return the event at which a run opens: the one in the link, else the harm that a broken variant did,
  * else the first violation, else the first main event.
  * @param {Timeline} timeline @param {Moment} moment
  */
 function firstCursor(timeline, { at }) {
   const place = typeof at === "string" ? timeline.at(at) : (at ?? -1);
   if (place >= 0) return place;
-  const harm = timeline.multi === null ? harmAndCause(timeline).harm : undefined;
+  const harm = timeline.multi === null && timeline.run?.variant ? harmAndCause(timeline).harm : undefined;
   const violation = harm ?? timeline.points.find((point) => point.kind === "violation");
   return violation?.at ?? Math.max(timeline.rank.indexOf(0), 0);
 }
