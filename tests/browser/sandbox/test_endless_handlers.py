@@ -19,7 +19,7 @@ def test_a_handler_that_never_ends_is_stopped(sandbox: Page) -> None:
     expect(stage(page).locator(".repair [role=status]")).to_contain_text("Checking your fix")
     stop.click()
     told = stage(page).locator(".repair [role=status]")
-    expect(told).to_contain_text("Stopped before your handler")
+    expect(told).to_contain_text("Stopped before the checks")
     expect(stop).to_have_count(0)
     editor.fill("def")
     ways.get_by_role("button", name="Run", exact=True).click()
