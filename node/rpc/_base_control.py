@@ -276,13 +276,13 @@ class BaseControl:
         passage = Passage(source, to, PROBE, 0, None)
         for rule in self._gate.rules:
             if rule.action is Action.HOLD and rule.fits(passage):
-                return f"held by the filter rule {rule.name}"
+                return f"held by the gate's rule {rule.name}"
         try:
             async with asyncio.timeout(timeout_ms / 1000):
                 admitted = await self._gate.admits(passage)
         except TimeoutError:
-            return "delayed by a filter rule for longer than the timeout"
-        return None if admitted else "dropped by a filter rule"
+            return "delayed by the gate for longer than the time-out"
+        return None if admitted else "lost by a rule of the gate"
 
     def _rule(self, rule: wire.GateRule) -> Rule:
         action = _ACTIONS.get(rule.action)

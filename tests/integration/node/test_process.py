@@ -521,7 +521,7 @@ class TestGate:
         n1 = three["n1"]
         assert _probe(n1, 2).status == "OK"
         n1.gate(RULE(name="replies", action=RULE.CUT, source=2, to=1))
-        assert _probe(n1, 2).status == "dropped by a filter rule"
+        assert _probe(n1, 2).status == "lost by a rule of the gate"
         n1.gate(RULE(name="still", action=RULE.HOLD, kinds=["probe"]))
         assert "still" in _probe(n1, 2).status
         n1.gate()
