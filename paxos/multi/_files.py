@@ -1,11 +1,12 @@
 """A locked directory on a real disk. Unlike ``node/state/files.py``, it injects no faults."""
 
-import errno
 import os
+from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 
 from paxos.storage import StorageError
+from paxos.storage._fsync import sync_content, sync_names
 
 # Only `Disk` needs this module. The rest of the package also runs where it is missing.
 with suppress(ImportError):
@@ -25,7 +26,7 @@ class LockedFiles:
     def create(self) -> None:
         """Create the directory if it is missing, and make its name durable."""
         self._folder.mkdir(exist_ok=True)
-        _sync(self._folder.parent)
+        _sync(self._folder.parent, sync_names)
 
     def lock(self) -> None:
         """Lock the directory, because two writers would overwrite each other's promises."""
@@ -63,29 +64,15 @@ class LockedFiles:
         (self._folder / name).unlink()
 
     def sync(self, name: str) -> None:
-        _sync(self._folder / name)
+        _sync(self._folder / name, sync_content)
 
     def sync_directory(self) -> None:
-        _sync(self._folder)
+        _sync(self._folder, sync_names)
 
 
-def _sync(path: Path) -> None:
+def _sync(path: Path, sync: Callable[[int], None]) -> None:
     descriptor = os.open(path, os.O_RDONLY)
     try:
-        if not _sync_fully(descriptor):
-            os.fsync(descriptor)
+        sync(descriptor)
     finally:
         os.close(descriptor)
-
-
-def _sync_fully(descriptor: int) -> bool:
-    """Flush the drive's cache, which fsync omits on macOS. Return whether that is supported."""
-    if (command := getattr(fcntl, "F_FULLFSYNC", None)) is None:
-        return False
-    try:
-        fcntl.fcntl(descriptor, command)
-    except OSError as error:
-        if error.errno not in {errno.ENOTSUP, errno.EOPNOTSUPP, errno.ENOTTY, errno.EINVAL}:
-            raise
-        return False
-    return True

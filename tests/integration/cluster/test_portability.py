@@ -17,7 +17,6 @@ from types import SimpleNamespace
 
 import pytest
 
-from node.state import fsync
 from node.state.files import NoLock, RealFiles
 from node.state.formatting import format_all
 from orchestrator.__main__ import main
@@ -33,6 +32,7 @@ from orchestrator.utils.paths import HOME_VARIABLE, Places
 from orchestrator.utils.signals import interruptible_once
 from paxos.explorer import Ended, Model, ModelError, explore, search
 from paxos.explorer.plain import PlainSearch
+from paxos.storage import _fsync as fsync
 from tests.support.fakes import pretend_disk_of_windows
 
 NOBODY = 65_534
@@ -97,7 +97,7 @@ class TestSync:
             for path in sorted((root / package).rglob("*.py"))
             if re.search(r"\bos\.f(data)?sync\b", path.read_text(encoding="utf-8"))
         ]
-        assert calling == ["node/state/fsync.py"]
+        assert calling == ["paxos/storage/_fsync.py"]
 
 
 class TestProcesses:
