@@ -16,9 +16,10 @@ export function lessonList(app, acts) {
       <div class="guide-head">
         <h2 id="guide-title" tabindex="-1"><span class="guide-name">${words.lessonsTitle}</span></h2>
         <span class="spacer"></span>
+        <a href="questions.html">${words.commonQuestions}</a>
         <button class="guide-close" @click=${() => acts.update(left)}>${words.leave}</button>
       </div>
-      <p class="muted">${words.lessonsIntro} <a href="questions.html">${words.commonQuestions}</a></p>
+      <p class="muted">${words.lessonsIntro}</p>
       <h3>${words.singleLessons}</h3>
       <ol class="plain gallery-cards lesson-list">
         ${SINGLE_LESSONS.map(({ id }, index) => card(app, acts, id, index + 1))}

@@ -20,7 +20,7 @@ export const words = {
   // Controls and labels
   tourTitle: "The tour",
   tourIntro: "Paxos in ten minutes. The tour starts from the consensus problem, and adds one idea in each step.",
-  commonQuestions: "See also the common questions.",
+  commonQuestions: "Common questions",
   lessonsTitle: "Lessons",
   lessonsIntro: "Each lesson covers one idea of Paxos. Predict what happens, watch the run, then try it yourself in the sandbox.",
   lesson: "Lesson",

@@ -104,7 +104,7 @@ export const multiLessons = {
   },
   reads: {
     title: "A leader must not read alone",
-    insight: "A leader may have been replaced without knowing it, so its own store may be out of date.",
+    insight: "A leader may have been replaced without knowing it, so its store may be stale.",
     beats: [
       "With a bug, the leader answers reads from its own store. That seems safe, because every write goes through the leader, n1. A client has written fruit=apple; each bar shows one operation, from its call to its reply.",
       "A partition cuts n1 off, and n2 becomes the leader. A client asked n2 to write fruit=pear, so n2 ran phase 1 with n3. n1 has not heard of ballot 2.n2, and still believes that it leads.",
