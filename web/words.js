@@ -156,6 +156,7 @@ export const words = {
   flights: (flying, held, lost) =>
     `${counted(flying, "message")} in flight${held > 0 ? `, ${held} held` : ""} · ${lost.toLocaleString("en")} lost so far`,
   faultsInForce: "Active faults:",
+  doneOutside: " (done outside the lab)",
   /** @param {string} fault @param {string[]} targets @param {any} detail */
   faultOf: (fault, targets, detail) => {
     const verb = fault.replace("_", " ");

@@ -145,7 +145,7 @@ def _report_dead_process(places: Places, note: bytes, kind: type[LiveClient]) ->
     with contextlib.suppress(ValueError, TypeError):
         gone = kind(**json.loads(note))
         drop_empty(complaints_of(places, gone))
-        left = "ended with it" if gone.world == "local" else "will be repaired by the next run"
+        left = "ended with it" if gone.world == "local" else "keep their faults"
         print(
             "The process that controlled the live run was killed, or the machine was restarted. "
             f"Its {gone.cluster} {left}. Its log is in {Places.shown(places.logs / gone.run)}"

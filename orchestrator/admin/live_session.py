@@ -16,6 +16,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.paths import Places
 from orchestrator.utils.wrapping import text_width, wrapped
 from paxos._protocols import SINGLE
+from paxos.events._faults import DONE_OUTSIDE
 
 
 def tell(*sentences: str, aside: bool = False) -> None:
@@ -97,10 +98,11 @@ def borrowed(
     real = [one for one in dict.fromkeys(clusters) if one[0] != "sim"]
     daemons = [found for one in real if (found := daemon_of(places, *one)) and not found.unsafe]
     daemons = [daemon for daemon in daemons if daemon.protocol == protocol]
+    about_node = f"{but_for} is down", f"{but_for} has no container"
     for daemon in daemons:
-        # A run that has lost a container cannot list its faults, and must still be ended.
+        # A run that has lost the Docker engine cannot list its faults, and must still be ended.
         standing = daemon.ask("/terminal/look").get("standing", ())
-        orders = [one for one in standing if one != f"{but_for} is down"]
+        orders = [one for one in standing if not one.startswith(about_node)]
         if orders:
             _confirm_undo(daemon, orders)
     with contextlib.ExitStack() as afterwards:
@@ -118,6 +120,9 @@ def _confirm_undo(daemon: LiveClient, orders: list[str]) -> None:
         tell(f"Injected faults {faults}.", aside=True)
         if click.confirm("Undo them and continue?", err=True):
             return
+    elif all(order.endswith(f"{DONE_OUTSIDE})") for order in orders):
+        # Scripts use `make up` to repair what their Docker commands have broken.
+        return
     raise LabError(
         f"injected faults {faults}. Nothing was done. Undo them (`paxos-lab heal`, `start all`, "
         "`resume all`), or end the live run with `make down`"

@@ -9,6 +9,7 @@ from typing import Final, TypeVar
 from rich.console import Console
 from rich.text import Text
 
+from orchestrator.admin._fault_log import FaultLog
 from orchestrator.admin.discovery import FoundCluster, inside
 from orchestrator.backends.base import Follower, Sink
 from orchestrator.backends.docker.engine import connect
@@ -99,10 +100,14 @@ def follow(
     opened = _of_docker if found.world == "docker" else _of_local
     # Not every event produces a sentence, so read more events than will be printed.
     looked_at = last_count * _LINES_PER_SENTENCE + _FEW_LINES
+    # The JSON output has only the nodes' own events.
+    read_faults = list if printer._raw else FaultLog(places, found).read
     with contextlib.suppress(KeyboardInterrupt), opened(places, found, printer.put, looked_at):
+        printer.put(read_faults())
         printer.print_all(last_count)
         while on:
             time.sleep(_WAIT_S)
+            printer.put(read_faults())
             printer.print_all()
 
 

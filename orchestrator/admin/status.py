@@ -27,7 +27,7 @@ from orchestrator.backends.docker._disk_commands import membership_by_disks
 from orchestrator.backends.docker.cluster import DockerCluster
 from orchestrator.backends.docker.networks import DockerCables
 from orchestrator.backends.docker.volumes import survey_volumes
-from orchestrator.backends.membership import Membership
+from orchestrator.backends.membership import NO_CONTAINER, Membership
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
 from orchestrator.backends.state_directory import read_state_directory
 from orchestrator.console.report import new_table, paragraph, show_table
@@ -41,6 +41,11 @@ from paxos.events import node_key
 from paxos.events._multi.slots import slot_name
 
 _OUT = "unavailable"
+_STATES = {
+    "paused": "is paused",
+    "removed": "has no container",
+    "off_control": "is off the control network, or has the wrong address on it",
+}
 _STYLES = {
     _OUT: "red",
     Condition.RUNNING: "green",
@@ -124,7 +129,11 @@ def _of_docker(places: Places, found: FoundCluster) -> dict[str, Any]:
             disks = survey_volumes(cluster.api, cluster.layout, cluster.layout.image)
             roster = Membership.of("docker", disks, protocol=found.protocol)
             return {"world": "docker", "cluster": name, **_at_rest(nodes, roster)}
-        unplugged = DockerCables(cluster.api, cluster.layout, cluster.removed).unplugged()
+        cables = DockerCables(cluster.api, cluster.layout, cluster.removed)
+        unplugged = cables.unplugged()
+        for node in nodes:
+            if node["node"] in cluster.containers and not cables.has_control(node["node"]):
+                node["off_control"] = True
         # `muster` does not inspect throwaway disks, but only the disks show which nodes vote.
         by_disks = None
         if found.protocol == MULTI.name:
@@ -162,6 +171,11 @@ def _of_running(
         "faults": [
             *({"fault": "unplugged", "cable": "-".join(pair)} for pair in unplugged),
             *_of_conditions([node for node in nodes if node["node"] not in roster.out]),
+            *(
+                {"fault": "removed", "node": node["node"]}
+                for node in nodes
+                if node["condition"] == NO_CONTAINER
+            ),
             *_of_gates(infos),
         ],
         "ports": {node["node"]: _ports(node) for node in nodes},
@@ -191,7 +205,7 @@ def _ask(cluster: Cluster, nodes: list[dict[str, Any]]) -> dict[str, control_pb2
 
         def ask(node: dict[str, Any]) -> None:
             name = node["node"]
-            if node["condition"] != Condition.RUNNING:
+            if node["condition"] != Condition.RUNNING or node.get("off_control"):
                 return
             try:
                 info = clients.info(name, CALL_TIMEOUT_S)
@@ -213,6 +227,8 @@ def _of_conditions(nodes: list[dict[str, Any]]) -> Iterator[dict[str, Any]]:
             yield {"fault": "paused", "node": node["node"]}
         if node["condition"] == Condition.EXITED:
             yield {"fault": "down", "node": node["node"], "exit_code": node["exit_code"]}
+        if node.get("off_control"):
+            yield {"fault": "off_control", "node": node["node"]}
         for failpoint in node.get("failpoints", ()):
             yield {"fault": "failpoint", "node": node["node"], "point": failpoint.lower()}
 
@@ -343,8 +359,8 @@ def _describe_fault(fault: dict[str, Any]) -> str:
     match fault["fault"]:
         case "unplugged":
             return f"the link {fault['cable']} is disconnected"
-        case "paused":
-            return f"{fault['node']} is paused"
+        case "paused" | "removed" | "off_control":
+            return f"{fault['node']} {_STATES[fault['fault']]}"
         case "down":
             return f"{fault['node']} is down, exit code {fault['exit_code']}"
         case "failpoint":

@@ -2,8 +2,10 @@
 
 import time
 from collections.abc import Collection, Iterable
+from functools import partial
 from typing import Final
 
+from orchestrator.backends._connectivity import RealNetworks, disconnected_links, is_reachable
 from orchestrator.backends._timeouts import LabTimeout
 from orchestrator.backends.base import Cluster, Condition, Pair
 from orchestrator.backends.rpc import CALL_TIMEOUT_S, Clients, NodeSilent, at_once
@@ -16,11 +18,12 @@ _ASK_LIMIT_S: Final = 0.5
 _LONGEST_PAUSE_S: Final = 0.5
 
 
-def make_whole(cluster: Cluster, clients: Clients) -> list[str]:
+def make_whole(cluster: Cluster, clients: Clients, *, keeps_cuts: bool = False) -> list[str]:
     """Undo all faults that an earlier run left behind, and describe what was done.
 
     An orchestrator that was killed could not undo its faults, so they are still active on a
-    cluster that outlived it. Nodes without a usable disk are not started.
+    cluster that outlived it. Nodes without a usable disk are not started. With ``keeps_cuts``,
+    disconnected Docker links stay disconnected.
 
     Raises:
         LabError: a node does not come back, or fewer than a majority take part.
@@ -28,6 +31,9 @@ def make_whole(cluster: Cluster, clients: Clients) -> list[str]:
     roster = cluster.muster()
     roster.need_majority()
     done = []
+    if isinstance(cluster.cables, RealNetworks):
+        reconnected = cluster.cables.restore_addresses()
+        done += [f"{node} was reconnected to the control network" for node in reconnected]
     for node in roster.out:
         if cluster.condition(node) is not Condition.EXITED:
             cluster.kill(node)
@@ -40,7 +46,7 @@ def make_whole(cluster: Cluster, clients: Clients) -> list[str]:
         elif condition is Condition.EXITED:
             cluster.start([node])
             done.append(f"{node} was down and was started")
-    if cluster.cables is not None:
+    if cluster.cables is not None and not keeps_cuts:
         done.extend(
             f"the link {low}-{high} was reconnected" for low, high in cluster.cables.replug()
         )
@@ -61,8 +67,8 @@ def make_whole(cluster: Cluster, clients: Clients) -> list[str]:
 
 
 def running(cluster: Cluster) -> list[str]:
-    """Return the running nodes, in order."""
-    return [node for node in cluster.members if cluster.condition(node) is Condition.RUNNING]
+    """Return the running nodes to which the orchestrator has a route, in order."""
+    return [node for node in cluster.members if is_reachable(cluster, node)]
 
 
 def await_serving(cluster: Cluster, clients: Clients, nodes: Iterable[str], limit_s: float) -> None:
@@ -103,7 +109,7 @@ def await_links(cluster: Cluster, clients: Clients, cut: Collection[Pair], limit
     began = time.monotonic()
     nodes = running(cluster)
     while True:
-        missing = at_once(lambda node: _missing(clients, node, nodes, cut, began), nodes)
+        missing = at_once(partial(_missing, clients, nodes=nodes, cut=cut, began=began), nodes)
         lacking = [link for links in missing for link in links]
         if not lacking:
             pairs = len(nodes) * (len(nodes) - 1) // 2
@@ -111,6 +117,9 @@ def await_links(cluster: Cluster, clients: Clients, cut: Collection[Pair], limit
         for node in nodes:
             if cluster.condition(node) is Condition.EXITED:
                 raise _ended(cluster, node)
+        # Do not wait for a node or a link that a Docker command has taken away.
+        nodes = [node for node in nodes if is_reachable(cluster, node)]
+        cut = {*cut, *disconnected_links(cluster)}
         waited_s = time.monotonic() - began
         if waited_s > limit_s:
             named = ", ".join(lacking)

@@ -15,9 +15,10 @@ from grpc_health.v1 import health_pb2, health_pb2_grpc
 from node.codec import NUMBER_LIMIT
 from node.rpc._logged_reason import REASON_KEY
 from node.wire import control_pb2, control_pb2_grpc, paxos_pb2, paxos_pb2_grpc
+from orchestrator.backends._connectivity import is_reachable
 from orchestrator.backends._node_api import node_api
 from orchestrator.backends._timeouts import MANUAL_LIMIT_S, WAIT_LIMIT_S
-from orchestrator.backends.base import Cluster, Condition
+from orchestrator.backends.base import Cluster
 from paxos.events import node_key
 from paxos.lab._timeouts import TimedOut
 from paxos.lab.world import ClientAnswer
@@ -308,7 +309,7 @@ class Clients:
             raise _silence(node, method, error, began) from error
 
     def _may_answer_later(self, node: str, error: grpc.RpcError) -> bool:
-        return _code(error) in _TRANSIENT and self._cluster.condition(node) is Condition.RUNNING
+        return _code(error) in _TRANSIENT and is_reachable(self._cluster, node)
 
     def _paxos_stub(self, node: str) -> Any:
         # The generated stubs work with synchronous channels, but are typed for asyncio ones.

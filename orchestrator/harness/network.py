@@ -47,6 +47,10 @@ class Network:
         else:
             self._cluster.cables.unplug(pairs)
 
+    def observe_cut(self, name: str, pairs: Sequence[Pair]) -> None:
+        """Record links that were cut from outside. Without ``pairs``, the cut has ended."""
+        self._cuts[name] = pairs
+
     def mend(self, name: str, pairs: Sequence[Pair]) -> list[Way]:
         """Undo a cut, wait for the restored links, and return them as (from, to) pairs."""
         with _without(self._cuts, name):
@@ -119,6 +123,15 @@ class Network:
     def bring_up_to_date(self, nodes: Iterable[str]) -> None:
         """Send the active rules to nodes that were paused or have restarted."""
         self._gates.set_at(nodes)
+
+    def catch_up(self, node: str, installed: Iterable[str]) -> list[str]:
+        """Update a node that has the rules ``installed``, and return the faults that it lacked."""
+        had, wanted = set(installed), {rule.name for rule in self._gates.flat()}
+        if had or wanted:
+            self._gates.set_at([node])
+        if had - wanted:
+            self._release(node, had - wanted, Release(""))
+        return [name for name in self._rules if not self._gate_names(name) <= had]
 
     def await_links(self) -> int:
         """Wait until every link that is not cut is ready, and return their number."""

@@ -8,6 +8,7 @@ from functools import partial
 from typing import Final
 
 from node.wire.control_pb2 import InfoReply
+from orchestrator.backends._connectivity import is_reachable
 from orchestrator.backends._multi.client import current_stores
 from orchestrator.backends._node_api import node_api
 from orchestrator.backends._timeouts import WAIT_LIMIT_S
@@ -15,6 +16,7 @@ from orchestrator.backends.base import Cluster, Condition, Sink
 from orchestrator.backends.readiness import running
 from orchestrator.backends.rpc import Clients, NodeSilent, at_once
 from orchestrator.harness._errors import RunAborted
+from orchestrator.harness._lost_log import write_log_lost
 from orchestrator.harness._step_limits import steps_for_real_nodes
 from orchestrator.harness.instances import first_free
 from orchestrator.harness.log_watcher import Start, Watch
@@ -125,13 +127,19 @@ class Runner:
         world = RealWorld(self._cluster, self._clients, watch, manual=scenario.manual)
         record = RealRun(scenario, run, instances, world)
         follower = self._cluster.follow(watch.put)
+
+        def drain(node: str, limit_s: float) -> bool:
+            if not (is_drained := follower.drain(node, limit_s)) and world.name == "docker":
+                write_log_lost(world.journal, watch, node, "Docker no longer has all of its log")
+            return is_drained
+
         started = time.monotonic()
         try:
             self._begin(record, on_begin)
             error: Exception | None = self._perform(record, brake)
             record.elapsed_s = time.monotonic() - started
             try:
-                self._end(record, follower.drain)
+                self._end(record, drain)
             except (LabError, NodeSilent) as unfinished:
                 error = error or unfinished
                 self._note_failure(record, unfinished)
@@ -271,13 +279,18 @@ class Runner:
         # The disk shows whether the node's last writes completed, but not which events are
         # missing. So the disk is read only if the node's whole log has arrived. If a fault was
         # injected into the disk, the disk was read before the fault and is not read again.
-        if drain(node, _DRAIN_LIMIT_S) and not _was_read(record, node):
+        is_drained = drain(node, _DRAIN_LIMIT_S)
+        if (
+            is_drained
+            and self._cluster.condition(node) is Condition.EXITED
+            and not _was_read(record, node)
+        ):
             write_disk_read(self._cluster, record.journal, node)
         return None
 
     def _final_info(self, node: str) -> InfoReply | None:
-        """Return a node's reply to ``Info``, or ``None`` if it is down or just exiting."""
-        if self._cluster.condition(node) is not Condition.RUNNING:
+        """Return a node's reply to ``Info``, or ``None`` if it is unreachable or exiting."""
+        if not is_reachable(self._cluster, node):
             return None
         try:
             return self._clients.info(node)

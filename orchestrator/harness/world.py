@@ -8,6 +8,8 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, Final, Self
 
+from node.wire.control_pb2 import InfoReply
+from orchestrator.backends._connectivity import is_reachable
 from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
 from orchestrator.backends.base import Cluster, Condition
 from orchestrator.backends.readiness import SERVE_LIMIT_S, await_serving, running
@@ -25,7 +27,7 @@ from orchestrator.utils.errors import LabError
 from orchestrator.utils.signals import undisturbed
 from paxos._protocols import MULTI
 from paxos.events import Line, line_id
-from paxos.lab._multi.backend import MultiBackend
+from paxos.lab._multi.backend import MultiBackend, multi_backend_of
 from paxos.lab.world import KILLED, SECOND, ClientAnswer, Exit, World
 from paxos.scenario import Lines
 from paxos.scenario import model as do
@@ -191,13 +193,27 @@ class RealWorld(WatchedWorld):
         self._network.bring_up_to_date([node])
         self.give_settings(node)
 
+    def catch_up(self, node: str, info: InfoReply, *, is_restarted: bool) -> list[str]:
+        """Update a node that came back without a command, and return the faults that it lacked."""
+        missed = self._network.catch_up(node, [rule.name for rule in info.gate])
+        if is_restarted or node in self._behind:
+            self.give_settings(node)
+        if self._replacer is not None:
+            self._replacer.note_start(node, info.incarnation)
+        if multi := multi_backend_of(self):
+            multi.incarnations[node] = info.incarnation
+        if is_restarted and self.manual:
+            self._by_hand.started(node, SERVE_LIMIT_S)
+        return missed
+
     def pause(self, nodes: Sequence[str]) -> list[str]:
         return at_once(self._cluster.pause, nodes)
 
     def resume(self, nodes: Sequence[str], tell: Callable[[str, str], None]) -> None:
         proofs = at_once(self._cluster.resume, nodes)
-        self._network.bring_up_to_date(nodes)
-        at_once(self.give_settings, self._behind.intersection(nodes))
+        reachable = [node for node in nodes if is_reachable(self._cluster, node)]
+        self._network.bring_up_to_date(reachable)
+        at_once(self.give_settings, self._behind.intersection(reachable))
         self._network.await_links()
         for node, proof in zip(nodes, proofs, strict=True):
             tell(node, proof)
@@ -298,6 +314,8 @@ def write_disk_read(cluster: Cluster, journal: Journal, node: str) -> None:
         LabError: the disk cannot be read.
     """
     found = cluster.read_disk(node)
+    if cluster.condition(node) is not Condition.EXITED:
+        raise LabError(f"{node} was started while its disk was being read")
     journal.write(
         "disk_read",
         of=node,

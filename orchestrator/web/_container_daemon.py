@@ -24,6 +24,8 @@ from orchestrator.utils.paths import Places
 from orchestrator.web._daemon_server import run_daemon
 from orchestrator.web.live.terminal_api import SharedWorld
 
+_RESTART_LIMIT_S: Final = 5.0
+"""The run continues if a node starts within this time, as in `docker compose restart`."""
 _ALIVE: Final = frozenset({"running", "paused"})
 _FATAL: Final = frozenset({str(signal.SIGTERM.value), str(signal.SIGKILL.value)})
 _FROM_OUTSIDE: Final = frozenset({"stop", "destroy", "remove"})
@@ -63,6 +65,7 @@ def _watch(
     found = engine.containers_of(api, layout)
     alive = {name for name in names & found.keys() if found[name]["State"] in _ALIVE}
     serving, is_stopped = set(alive), False
+    ending: threading.Timer | None = None
     for event in events:
         action, about = event["Action"], event["Actor"]["Attributes"]
         if (name := about.get("name")) not in names:
@@ -72,6 +75,9 @@ def _watch(
                 alive.add(name)
                 serving.add(name)
                 is_stopped = False
+                if ending is not None:
+                    ending.cancel()
+                    ending = None
                 lab_service.join_control(api, layout)
             elif action == "die" or (action == "kill" and about.get("signal") in _FATAL):
                 if action == "die":
@@ -80,9 +86,9 @@ def _watch(
                     lab_service.leave_control(api, layout, lab_service.own_id())
                 serving.discard(name)
         is_stopped |= action in _FROM_OUTSIDE and not serving
-        if is_stopped and not alive:
-            shared._end_with_cluster()
-            return
+        if is_stopped and not alive and ending is None:
+            ending = threading.Timer(_RESTART_LIMIT_S, shared._end_with_cluster)
+            ending.start()
 
 
 if __name__ == "__main__":

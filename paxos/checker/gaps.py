@@ -138,6 +138,11 @@ class Gaps:
         for node, own in self.nodes.items():
             self._measure(node, own)
         self._find_lines_only_quoted()
+        for line in self._order.of_event("log_lost"):
+            if (node := line["of"]) in self.nodes:
+                key = named(line["last_read"])[1] + 1 if line["last_read"] else START
+                reason = f"events of {node} may be missing: {line['reason']}"
+                self.nodes[node].gaps.append((key, reason))
         for flaw in self._manifest.flaws:
             self._doubt(ALL_RULES, flaw)
         if self._manifest.started is not None:

@@ -53,6 +53,7 @@ USED: Final = frozenset(
         "fault_applied",
         "node_exited",
         "disk_read",
+        "log_lost",
         "expectation_checked",
         *_multi_kinds.USED,
     }

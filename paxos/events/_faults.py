@@ -3,3 +3,7 @@
 from typing import Final
 
 LINK_FAULTS: Final = frozenset({"isolate", "partition", "cut", "cut one way"})
+
+OUTSIDE: Final = "outside"
+"""The ``mechanism`` of a change that the orchestrator observed but did not make."""
+DONE_OUTSIDE: Final = "done outside the lab"

@@ -9,6 +9,7 @@ from functools import partial
 from typing import Any, Final, Self
 
 from paxos.events import node_key
+from paxos.events._faults import OUTSIDE
 from paxos.lab._multi.backend import multi_backend_of
 from paxos.lab._timeouts import TimedOut
 from paxos.lab.ledger import Ledger
@@ -75,6 +76,11 @@ class Faults:
     def down(self) -> tuple[str, ...]:
         """The nodes that have exited and have not been restarted."""
         return tuple(self._down)
+
+    @property
+    def paused(self) -> frozenset[str]:
+        """The nodes that were paused, and have not been resumed or restarted."""
+        return frozenset(self._paused)
 
     # --- processes ------------------------------------------------------------------
 
@@ -277,6 +283,46 @@ class Faults:
         count = self._world.links.probe(ways, answered=answered)
         return f"all {count} probes over it {'answered' if answered else 'failed'}"
 
+    # --- changes that were made from outside --------------------------------------------
+
+    def observe_node(self, verb: str, node: str, evidence: str, exit_: Exit | None = None) -> None:
+        """Record a kill, stop, start, pause or resume that has happened already.
+
+        A kill or stop is logged only with its ``exit_``.
+        """
+        event, fault = _APPLIED, verb
+        self._paused.discard(node)
+        if verb == "pause":
+            self._paused.add(node)
+            self._ledger.enter(f"the pause of {node}", partial(self._end_pause, node))
+        elif verb == "resume":
+            event, fault = _UNDONE, "pause"
+        elif verb == "start":
+            self._ledger.strike(f"the end of {node}")
+            event, fault = _UNDONE, self._down.pop(node)
+        else:
+            self._enter_down(node, verb)
+            if exit_ is None:
+                return
+            self._log_exit(node, exit_)
+            evidence = f"{self._world.evidence(verb, exit_)}, {evidence}"
+        self._log_fault(event, fault, [node], evidence, self._world.now_ns(), OUTSIDE)
+
+    def observe_cut(self, cut: do.Cut, evidence: str, *, is_active: bool) -> None:
+        """Record that a cut has already begun or ended."""
+        if is_active:
+            self.cuts[cut.name] = cut
+            self._ledger.enter(_key(cut.name), partial(self.heal, [cut.name]))
+        else:
+            del self.cuts[cut.name]
+            self._ledger.strike(_key(cut.name))
+        event, pairs = _APPLIED if is_active else _UNDONE, cut.pairs(self._world.members)
+        self._log_cut(event, cut, pairs, evidence, self._world.now_ns(), OUTSIDE)
+
+    def abandon(self, node: str) -> None:
+        """Leave a node down when the faults are undone."""
+        self._ledger.strike(f"the end of {node}")
+
     # --- log events -------------------------------------------------------------------
 
     def _log_exit(self, node: str, exit_: Exit, expected: int | None = None) -> None:
@@ -294,12 +340,12 @@ class Faults:
         self._log_fault(_APPLIED, verb, [node], self._world.evidence(verb, exit_), began, by)
 
     def _log_cut(
-        self, event: str, cut: do.Cut, pairs: Sequence[Way], evidence: str, began: int
+        self, event: str, cut: do.Cut, pairs: Sequence[Way], evidence: str, began: int, by: str = ""
     ) -> None:
         targets = cut.groups[0] if cut.fault == "isolate" else {n for pair in pairs for n in pair}
         detail = {"groups": [list(g) for g in cut.groups], "pairs": [list(p) for p in pairs]}
         self._log_fault(
-            event, cut.fault, targets, evidence, began, self._world.mechanism("cut"), detail
+            event, cut.fault, targets, evidence, began, by or self._world.mechanism("cut"), detail
         )
 
     def _log_rule(self, event: str, rule: do.GateRule, evidence: str, began: int) -> None:

@@ -99,6 +99,9 @@ def test_kill_button_kills_a_container_and_the_web_ui_shows_it(
         do(page, "Start")
         done(page, "start n1")
         assert lab.inspect(1)["State"]["Running"]
+        lab.api.pause(lab.layout.container_name(2))
+        expect(node(page, "n2")).to_have_class(re.compile(r"\bpaused\b"))
+        expect(page.locator("body")).to_contain_text("n2 paused: done outside the lab")
         page.get_by_role("button", name="End the run").click()
         expect(page.locator(".ended")).to_be_visible()
 
@@ -143,15 +146,6 @@ def test_partition_disconnects_links_and_the_end_of_the_run_reconnects_them(
     assert (status, told["verdict"]) == (200, "ok"), told
     assert lab.addresses() == before
     assert lab.json("status")["faults"] == []
-
-
-def test_external_kill_is_noticed(lab: Lab, site: Page, run: str) -> None:
-    assert run
-    with Listener(site) as listener:
-        lab.api.kill(lab.layout.container_name(2))
-        assert listener.until("node_exited")["of"] == "n2"
-    assert site.post("live/end", {})[0] == 200
-    assert lab.inspect(2)["State"]["Running"]
 
 
 def test_faults_from_a_terminal_outlive_the_web_server(lab: Lab) -> None:
@@ -233,13 +227,13 @@ def test_foreign_container_with_the_name_of_a_removed_node_is_left_alone(
     site.command(kill="n3")
     lab.api.remove_container(name, force=True)
     with foreign_container(lab, name) as foreign:
-        for step in ({"start": "n3"}, {"kill": "n3"}, {"pause": "n3"}, {"isolate": "n3"}):
-            status, told = site.post("live/commands", step)
-            assert status == 503, told
-            assert "No such container" in told["sentence"]
+        for step in ({"start": "n3"}, {"kill": "n3"}, {"pause": "n3"}):
+            status, reply = site.post("live/commands", step)
+            assert status == 409, reply
+        site.command(isolate="n3")
         # Undoing must not start it, plug it in, or end it either.
-        status, told = site.post("live/end", {})
-        assert (status, told["ok"]) == (500, False)
+        status, reply = site.post("live/end", {})
+        assert (status, reply["is_undone"]) == (200, False)
         assert is_running(lab, foreign)
         assert list(lab.api.inspect_container(foreign)["NetworkSettings"]["Networks"]) == ["bridge"]
         # A run that begins now does not take it for one of ours.

@@ -21,7 +21,7 @@ export function inForce(app, state) {
       ${words.flights(flying.length, held, lost)}
       ${faults.length === 0
         ? nothing
-        : html`· ${words.faultsInForce} ${faults.map((fault) => html`<span class="chip warn">${words.faultOf(fault.fault, fault.targets, fault.detail)}</span> `)}`}
+        : html`· ${words.faultsInForce} ${faults.map((fault) => html`<span class="chip warn">${words.faultOf(fault.fault, fault.targets, fault.detail)}${fault.mechanism === "outside" ? words.doneOutside : ""}</span> `)}`}
     </p>
   `;
 }

@@ -21,7 +21,7 @@ from paxos.events import node_key
 def with_container(places: Places, client: LiveClient, node: str) -> LiveClient:
     """Return the client of a live run that controls a container for the node.
 
-    A live run controls only the containers that existed when it started. So if the node's container
+    A live run controls a new container only if its disk is intact. So if the node's container
     was removed, the run is ended and another is started. The other nodes keep serving meanwhile.
 
     Raises:

@@ -19,6 +19,7 @@ import docker
 import requests
 from docker.errors import APIError
 
+from orchestrator.backends._connectivity import is_reachable
 from orchestrator.backends._multi.volume_swapper import VolumeSwapper
 from orchestrator.backends._timeouts import WAIT_LIMIT_S, LabTimeout
 from orchestrator.backends.base import Cables, Condition, Endpoints, Sink
@@ -28,6 +29,7 @@ from orchestrator.backends.docker._disk_commands import STATE_FOLDER as STATE_FO
 from orchestrator.backends.docker._disk_commands import copy_state as copy_state
 from orchestrator.backends.docker._disk_commands import image_for, membership_by_disks
 from orchestrator.backends.docker._lab import lab_service
+from orchestrator.backends.docker._wiring import inspect_if_exists
 from orchestrator.backends.docker.context import engine_address, other_machine
 from orchestrator.backends.docker.logs import ContainerFollower
 from orchestrator.backends.docker.networks import DockerCables
@@ -121,6 +123,7 @@ class DockerCluster:
             self._endpoints = {node: self._endpoints_of(node) for node in self.members}
             if IN_CONTAINER:
                 self._endpoints = self._join_control()
+            self.cables: Cables | None = DockerCables(self._api, self._layout, self._removed)
             if not only_look:
                 self._need_answer()
         except LabError:
@@ -129,7 +132,6 @@ class DockerCluster:
         self.state_place = (
             f"the volumes {self._layout.volume_name(1)} to {self._layout.volume_name(node_count)}"
         )
-        self.cables: Cables | None = DockerCables(self._api, self._layout, self._removed)
         self._disk_swapper = VolumeSwapper(self._api, self._layout, places)
 
     def muster(self) -> Membership:
@@ -147,7 +149,7 @@ class DockerCluster:
         return self.roster
 
     def _by_nodes(self) -> Membership | None:
-        if set(at_once(self.condition, self.members)) != {Condition.RUNNING}:
+        if not all(at_once(lambda node: is_reachable(self, node), self.members)):
             return None
         with contextlib.closing(Clients(self)) as clients:
             try:
@@ -217,7 +219,9 @@ class DockerCluster:
     def complaint(self, node: str) -> str:
         """Return the end of a node's standard error since its last start."""
         with contextlib.suppress(LabError), engine.doing(f"reading the standard error of {node}"):
-            since = datetime.fromisoformat(self._state(node)["StartedAt"][:19] + "+00:00")
+            if (started := self._state(node).get("StartedAt")) is None:
+                return "its container was removed"
+            since = datetime.fromisoformat(started[:19] + "+00:00")
             data = self._api.logs(
                 self._container(node), stdout=False, stderr=True, since=since.timestamp()
             )
@@ -291,9 +295,11 @@ class DockerCluster:
         return self._layout.container_name(node_key(node))
 
     def _state(self, node: str) -> dict[str, Any]:
-        if node in self._removed:
-            return {"Running": False, "Paused": False}
-        return dict(engine.inspect(self._api, self._container(node), node)["State"])
+        if node not in self._removed and (
+            found := inspect_if_exists(self._api, self._container(node))
+        ):
+            return dict(found["State"])
+        return {"Running": False, "Paused": False, "OOMKilled": False}
 
     def _end(self, node: str, name: str, verb: str) -> Exit:
         try:
@@ -342,6 +348,9 @@ class DockerCluster:
         for node in self.members:
             state = self._state(node)
             serves = state.get("Health", {}).get("Status") == "healthy"
+            with contextlib.suppress(LabError):
+                # Docker publishes no ports of a container that is off the control network.
+                serves = serves and is_reachable(self, node)
             if serves and engine.condition_of(state) is Condition.RUNNING:
                 need_answer(node, self._endpoints[node].control)
                 return

@@ -81,8 +81,13 @@ def compose_up(
     compose: Compose,
     nodes: Sequence[str],
     identity: str = "",
+    *,
+    start: bool = True,
 ) -> None:
-    """Start these nodes' containers. With no nodes, start the container that formats the disks."""
+    """Start these nodes' containers. With no nodes, start the container that formats the disks.
+
+    Without ``start``, the containers are only created.
+    """
     program, version = compose
     file = compose_file(PROJECT, layout, missing_limits(api))
     command = [*program, "-p", layout.project, "-f", str(file)]
@@ -96,7 +101,8 @@ def compose_up(
         hashes = {row.split()[0]: row.split()[-1] for row in rows if row}
         wanted = {f"{layout.project}_{node}": hashes[node] for node in nodes if node in hashes}
     _remove_old(api, layout, wanted)
-    argv = ["up", "--detach", "--no-build", "--no-deps", *(nodes or ["format"])]
+    mode = "--detach" if start else "--no-start"
+    argv = ["up", mode, "--no-build", "--no-deps", *(nodes or ["format"])]
     done = _run([*command, *argv], _COMPOSE_LIMIT_S, variables)
     if done.returncode == 0:
         return

@@ -63,6 +63,10 @@ class ContainerFollower:
             return found.catch_up()
         return False
 
+    def switch(self, node: str, container: str) -> None:
+        """Continue with the container that has replaced a node's removed one."""
+        next(stream for stream in self._streams if stream.node == node)._container = container
+
     def close(self) -> None:
         """Stop delivering events."""
         self._closed.set()
@@ -90,6 +94,7 @@ class _NodeStream:
         self._stream: CancellableStream[bytes] | None = None
         self._lock = threading.Lock()
         self._known: tuple[int, int] | None = None
+        self._known_in = self._container
 
     def open(self) -> None:
         """Open a stream that starts with the last few existing events.
@@ -186,6 +191,11 @@ class _NodeStream:
             whole = data[: data.rfind(b"\n") + 1]
             lines = read_lines(self.node, _without_fragment(whole))
             reaches_back = known is None or any(_at(line) <= known for line in lines)
+            if known is not None and not count and not reaches_back:
+                # The log of a new container begins with an incarnation's first event.
+                reaches_back = self._known_in != self._container and all(
+                    line["seq"] == 1 for line in lines[:1]
+                )
             if reaches_back or not count:
                 self._put([line for line in lines if known is None or _at(line) > known])
                 return reaches_back
@@ -193,7 +203,7 @@ class _NodeStream:
 
     def _put(self, lines: list[Line]) -> None:
         if lines:
-            self._known = _at(lines[-1])
+            self._known, self._known_in = _at(lines[-1]), self._container
             self._sink(lines)
 
 

@@ -17,6 +17,7 @@ from orchestrator.backends.docker._start_lock import own_for_start
 from orchestrator.backends.docker.cluster import DockerCluster, need_answer
 from orchestrator.backends.docker.compose_cli import OTHER_PORTS, Compose, compose_up, find_compose
 from orchestrator.backends.docker.images import Say, build_images
+from orchestrator.backends.docker.networks import DockerCables
 from orchestrator.backends.docker.ownership import claim, need_own, other_owner, release
 from orchestrator.backends.docker.volumes import answer_of
 from orchestrator.backends.membership import Membership
@@ -80,6 +81,16 @@ def start_cluster(api: docker.APIClient, places: Places, layout: Layout, say: Sa
             say(f"{name} was paused; resuming it")
             with engine.doing(f"resuming {name}"):
                 api.unpause(name)
+    # Compose cannot start a node whose address another node has taken. This fails if the networks
+    # do not exist yet, and then there is nothing to repair.
+    with contextlib.suppress(LabError):
+        there = engine.containers_of(api, layout)
+        removed = [f"n{n}" for n in layout.node_ids if layout.container_name(n) not in there]
+        cables = DockerCables(api, layout, removed)
+        for node in cables.restore_addresses() if there else ():
+            say(f"{node} was reconnected to the control network")
+        for low, high in cables.replug():
+            say(f"the link {low}-{high} was reconnected")
     _start(api, places, layout, say)
     say("waiting until every link is ready")
     cluster = DockerCluster(places, layout.node_count, only_look=True)

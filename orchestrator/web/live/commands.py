@@ -20,6 +20,7 @@ from orchestrator.utils.command_hints import typed
 from orchestrator.web.live._kv_commands import CLIENT_VERBS
 from orchestrator.web.security import Refusal, sentence
 from paxos._protocols import MULTI, SINGLE, protocol_info
+from paxos.events._faults import DONE_OUTSIDE
 from paxos.lab.operations import Operation
 from paxos.scenario import Names, ScenarioError, Step, read_step, steps, verbs
 from paxos.scenario import model as do
@@ -59,10 +60,12 @@ class InForce:
     Attributes:
         file_names: the fault's names in the exported scenario. There are several if a scenario
             needs several message filter rules to express the fault.
+        is_outside: whether a Docker command caused it, rather than a command of this run.
     """
 
     action: do.Cut | do.GateRule
     file_names: tuple[str, ...]
+    is_outside: bool = field(default=False, kw_only=True)
 
     def as_json(self) -> dict[str, str]:
         """Return the fault as it is listed in ``live.json``."""
@@ -71,6 +74,10 @@ class InForce:
             shape = " | ".join(", ".join(group) for group in action.groups)
             if action.fault == "cut":
                 shape = action.name.removeprefix("cut ")
+            elif action.fault == "disconnect":
+                shape = f"{action.groups[0][0]} is off the control network"
+            if self.is_outside:
+                shape += f"; {DONE_OUTSIDE}"
             return {"name": action.name, "verb": action.fault, "text": shape}
         verb = verbs.verb_of(action).name
         return {"name": action.name, "verb": verb, "text": do.gate_text(action)}
@@ -434,7 +441,7 @@ def _as_rules(name: str, ends: Sequence[str]) -> tuple[Mapping[str, Any], ...]:
 
 
 def _heal(order: Order, heal: do.Heal, situation: Situation) -> Order:
-    if not heal.names:
-        return Order(order.step, ({"heal": "all"},))
-    file_names = [name for fault in heal.names for name in situation.in_force[fault].file_names]
-    return Order(order.step, ({"heal": file_names},))
+    healed = heal.names or situation.in_force
+    file_names = [name for fault in healed for name in situation.in_force[fault].file_names]
+    step = {"heal": file_names if heal.names else "all"}
+    return Order(order.step, (step,) if file_names else ())

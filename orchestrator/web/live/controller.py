@@ -146,6 +146,7 @@ class LiveController:
         self._state: dict[str, Any] = {}
         self._phase = "none"
         self._closing = False
+        self._is_poll_queued = False
         self._stop_bells = Bells()
         self._stopped = False
         self.bells = Bells()
@@ -214,6 +215,21 @@ class LiveController:
             return work()
 
         return self._queue(_Job(with_run))
+
+    def poll_soon(self) -> None:
+        """Queue a poll of the active run, unless one is waiting already."""
+
+        def poll() -> dict[str, Any]:
+            self._is_poll_queued = False
+            self._poll()
+            return {}
+
+        if not self._is_poll_queued:
+            self._is_poll_queued = True
+            try:
+                self._queue(_Job(poll))
+            except Refusal:
+                self._is_poll_queued = False
 
     def _queue(self, job: _Job) -> "Future[dict[str, Any]]":
         if self._closing:

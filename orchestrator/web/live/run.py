@@ -9,9 +9,9 @@ import contextlib
 import sys
 import time
 import traceback
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import asdict, replace
-from typing import Any, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from orchestrator.backends.base import Cluster, Condition, Follower
 from orchestrator.backends.membership import NO_CONTAINER
@@ -23,6 +23,7 @@ from orchestrator.harness.instances import first_free
 from orchestrator.harness.runner import RealRun, Runner
 from orchestrator.harness.world import RealWorld, write_disk_read
 from orchestrator.results.consistent_cut import At
+from orchestrator.results.journal import NODE as LAB
 from orchestrator.results.metrics import Figures, figures
 from orchestrator.results.writer import collect, new_run_name
 from orchestrator.utils.command_hints import typed
@@ -51,6 +52,7 @@ from orchestrator.web.live.wait_conditions import Seen, cut_off
 from orchestrator.web.security import Refusal, sentence
 from paxos._protocols import protocol_info
 from paxos.events import narrate
+from paxos.events._faults import DONE_OUTSIDE
 from paxos.lab._multi.backend import multi_backend_of
 from paxos.lab._multi.kv_operations import KvOperation
 from paxos.lab._multi.replace_procedure import NoQuorum
@@ -59,6 +61,10 @@ from paxos.lab.script import Cue
 from paxos.lab.world import KILLED, ClientAnswer
 from paxos.scenario import model as do
 from paxos.scenario._multi.actions import Applied, NewDisk, Replace, Request, Retry, Workload
+
+if TYPE_CHECKING:
+    from orchestrator.web.live._outside.earlier import EarlierFaults
+    from orchestrator.web.live._outside.reconciler import Reconciler
 
 FIRST: Final = "live-1"
 _DRAIN_LIMIT_S: Final = 5.0
@@ -96,11 +102,13 @@ class LiveRun(Runner):
         self._known: dict[str, Condition] = {}
         self._part_state: dict[str, Any] = {}
         self._is_cluster_stopped = False
+        self._reconciler: Reconciler | None = None
         with contextlib.ExitStack() as opened:
             opened.callback(cluster.close)
             opened.callback(clients.close)
             try:
-                make_whole(cluster, clients)
+                earlier = _earlier_faults(cluster)
+                make_whole(cluster, clients, keeps_cuts=earlier is not None)
                 # The real instance number is assigned when the run starts.
                 protocol = protocol_info(cluster.roster.protocol)
                 instances = {FIRST: 1} if protocol.has_instances else {}
@@ -109,6 +117,8 @@ class LiveRun(Runner):
                 )
                 with contextlib.ExitStack() as made:
                     self._set_up(new_run_name(places, "live"), opened, made)
+                    if earlier is not None:
+                        self._follow_engine(earlier)
                     made.pop_all()
             except NodeSilent as silent:
                 raise LabError(str(silent)) from silent
@@ -149,6 +159,32 @@ class LiveRun(Runner):
         recorder.begin(max(info.highest_instance for info in infos))
         if failure := recorder.log_failure:
             raise LabError(f"{failure}; make room in {Places.shown(self._places.logs)}")
+
+    def _follow_engine(self, earlier: "EarlierFaults") -> None:
+        """Start recording what Docker's own commands do to the containers."""
+        from orchestrator.backends.docker.logs import ContainerFollower  # noqa: PLC0415
+        from orchestrator.web.live._outside import reconciler, record  # noqa: PLC0415
+
+        assert isinstance(self._follower, ContainerFollower), "containers have their own follower"
+        run = self._clients, self._follower, self._world, self._faults, self._situation
+        self._reconciler = reconciler.Reconciler(
+            record.Record(earlier.cluster, *run, self._add_observed, self._log_exit)
+        )
+        earlier.restore(self._reconciler)
+
+    def notify_changes(self, callback: Callable[[], None]) -> None:
+        """Have ``callback`` called, on another thread, whenever the containers may have changed."""
+        if self._reconciler is not None:
+            self._reconciler.record.cluster.tracker.events.on_change = callback
+
+    @property
+    def has_lost_cluster(self) -> bool:
+        """Whether containers with other disks have replaced all of this run's containers."""
+        return self._reconciler is not None and self._reconciler.record.cluster.tracker.is_replaced
+
+    @property
+    def _removed(self) -> set[str]:
+        return self._reconciler.processes.removed if self._reconciler else set()
 
     @property
     def _replacing(self) -> RealReplacing | None:
@@ -214,8 +250,8 @@ class LiveRun(Runner):
         return " ".join(sentences)
 
     def look(self) -> bool:
-        """Log node exits, and start a new part if needed; return whether anything changed."""
-        noticed = self._notice_exits()
+        """Log outside changes, and start a new part if needed; return whether anything changed."""
+        noticed = self._notice_changes()
         if self._recorder.is_full:
             try:
                 with undisturbed():
@@ -225,23 +261,29 @@ class LiveRun(Runner):
         before, self._part_state = self._part_state, self._recorder.state()
         return noticed or before != self._part_state
 
-    def _notice_exits(self) -> bool:
-        """Log nodes that exited on their own or were stopped from outside; return if any did."""
-        noticed = False
-        for node, condition in self._conditions().items():
-            if condition is not Condition.EXITED or node in self._faults.down:
-                continue
-            struck = node in self._armed
-            self._armed.discard(node)
-            notice = self._faults.await_exit if struck else self._faults.notice
-            exit_ = notice(node, _NOTICE_LIMIT_S)
-            if exit_ is not None:
-                noticed = True
-                verb = "kill" if exit_.code == KILLED else "stop"
-                step = {"exits": {"node": node, "code": exit_.code}}
-                self._recorder.notes.add([step if struck else {verb: [node]}], self._seen())
-                self._read_disks([node])
-        return noticed
+    def _notice_changes(self) -> bool:
+        """Log the changes that no command of this run caused; return whether there were any."""
+        if self._reconciler is None:
+            down = [n for n, found in self._conditions().items() if found is Condition.EXITED]
+            return sum(self._log_exit(node) for node in down if node not in self._faults.down) > 0
+        before = self._watch.of_node(LAB)[-1]["seq"]
+        self._recorder.faults.recent.clear()
+        self._reconciler.reconcile()
+        self._conditions()
+        return bool(before != self._watch.of_node(LAB)[-1]["seq"])
+
+    def _log_exit(self, node: str) -> bool:
+        """Log the exit of a node that no command has stopped; return whether it is still down."""
+        struck = node in self._armed
+        self._armed.discard(node)
+        notice = self._faults.await_exit if struck else self._faults.notice
+        exit_ = notice(node, _NOTICE_LIMIT_S)
+        if exit_ is not None:
+            verb = "kill" if exit_.code == KILLED else "stop"
+            step = {"exits": {"node": node, "code": exit_.code}}
+            self._recorder.notes.add([step if struck else {verb: [node]}], self._seen())
+            self._read_disks([node])
+        return exit_ is not None
 
     def end(self) -> dict[str, Any]:
         """Undo every fault, and write the run directory."""
@@ -249,16 +291,20 @@ class LiveRun(Runner):
             self._report_progress("Undoing all faults and collecting each node's last events.")
             with contextlib.suppress(LabError, NodeSilent):
                 # Poll first, so that a node that has just exited is restarted too.
-                self._notice_exits()
+                self._notice_changes()
+                if self._reconciler is not None:
+                    self._reconciler.prepare_end()
             try:
                 self._recorder.notes.end(self._seen())
             except Exception:  # A bug in the export must not keep the faults from being undone.
                 traceback.print_exc(file=sys.stderr)
             down, disks, record = self._faults.down, self._recorder.faults.disk_faults, self._record
             if not self._is_cluster_stopped:
-                record.failure = undo_faults(self._faults, self._conditions, disks)
-                record.left = faults_left(self._conditions, disks)
-            elif self._cluster.cables is not None:
+                record.failure = undo_faults(self._faults, self._remaining, disks)
+                record.left = faults_left(self._remaining, disks)
+            if self._reconciler is not None:
+                self._reconciler.close_logs()
+            if self._is_cluster_stopped and self._cluster.cables is not None:
                 # Every other fault has ended with the nodes' processes.
                 with contextlib.suppress(LabError):
                     self._cluster.cables.replug()
@@ -278,8 +324,13 @@ class LiveRun(Runner):
         """Return each node's condition and exit code, and a description of each active fault."""
         conditions = self._conditions()
         down = [node for node, found in conditions.items() if found is Condition.EXITED]
-        exits = {node: self._cluster.wait_exit(node, _NOTICE_LIMIT_S) for node in down}
+        exited = [node for node in down if node not in self._removed]
+        exits = {node: self._cluster.wait_exit(node, _NOTICE_LIMIT_S) for node in exited}
         faults = [fault.as_json() for fault in self._situation.in_force.values()]
+        states = dict.fromkeys(down, "is down") | dict.fromkeys(self._removed, "has no container")
+        states |= {n: "is paused" for n, found in conditions.items() if found is Condition.PAUSED}
+        outside = self._reconciler.record.outside | self._removed if self._reconciler else set()
+        out = self._cluster.roster.out
         changed = [
             f"{name} is set to {value}"
             for name, value in self._world.settings.items()
@@ -289,12 +340,11 @@ class LiveRun(Runner):
             **({"log_failure": failure} if (failure := self._recorder.log_failure) else {}),
             "conditions": conditions,
             "exit_codes": {node: exit_.code for node, exit_ in exits.items() if exit_},
-            "no_container": [
-                node for node, one in self._cluster.roster.out.items() if one.cause == NO_CONTAINER
-            ],
+            "no_container": sorted(
+                self._removed | {n for n in out if out[n].cause == NO_CONTAINER}
+            ),
             "standing": [
-                *(f"{node} is down" for node in down),
-                *(f"{n} is paused" for n, found in conditions.items() if found is Condition.PAUSED),
+                *(f"{n} {states[n]}{f' ({DONE_OUTSIDE})' if n in outside else ''}" for n in states),
                 *(f"{node} is set to crash" for node in sorted(self._armed.difference(down))),
                 *(f"{fault['name']!r} ({fault['text']})" for fault in faults),
                 *changed,
@@ -386,6 +436,11 @@ class LiveRun(Runner):
         logged = self._recorder.faults.recent
         logged.clear()
         action = order.step.action
+        if self._reconciler is not None:
+            try:
+                self._reconciler.prepare(action)
+            except LabError as error:
+                raise Refusal(409, typed(sentence(f"The command failed: {error}"))) from error
         try:
             self._player.play([Cue(order.step)], self._player.give)
         except StepFailed as failed:
@@ -414,7 +469,21 @@ class LiveRun(Runner):
             waiting = self._world.hand.messages(getattr(action, "instance", ""))
             reply += f" To be delivered: {'; '.join(waiting) or 'nothing'}."
         self._recorder.notes.add(order.file, seen)
+        if isinstance(action, do.Command) and action.verb == "start" and self._faults.rules:
+            # A node serves its peers a moment before the lab can send it the rules.
+            for node in action.nodes:
+                self._world.write("faults_restored", of=node, faults=list(self._faults.rules))
+        if self._reconciler is not None:
+            self._reconciler.note_command(action)
         return reply
+
+    def _add_observed(self, order: Order) -> None:
+        """Record a change from outside the lab like a command."""
+        if order.file:
+            self._recorder.notes.add(order.file, self._seen())
+            self._recorder.notes.name(order.file[0])
+        self._remember(order)
+        self._recorder.faults.take_order(order, self._situation)
 
     def _remember(self, order: Order) -> None:
         """Update the state that the next command is checked against."""
@@ -437,7 +506,7 @@ class LiveRun(Runner):
                 in_force[fault.name] = InForce(fault, tuple(names))
             case do.Heal(names=names):
                 for name in names or tuple(in_force):
-                    del in_force[name]
+                    in_force.pop(name, None)
             case do.Release(name=name, first=None):
                 del in_force[name]
             case do.Command(verb=verb, nodes=nodes) if verb in {"kill", "power_loss", "stop"}:
@@ -480,6 +549,10 @@ class LiveRun(Runner):
         self._known = dict(zip(members, found, strict=True))
         return self._known
 
+    def _remaining(self) -> dict[str, Condition]:
+        """Return the conditions of the nodes whose containers were not removed."""
+        return {n: found for n, found in self._conditions().items() if n not in self._removed}
+
     def _seen(self) -> Seen:
         """Take a snapshot of the progress that an exported scenario could wait for."""
         faults = [fault.action for fault in self._situation.in_force.values()]
@@ -509,8 +582,9 @@ class LiveRun(Runner):
         self._watch.keep_all(part.events)
         try:
             self._end(record, self._follower.drain)
-        except NodeSilent as silent:
-            raise LabError(f"the run was aborted: {silent}") from silent
+        except (LabError, NodeSilent) as error:
+            # The log is closed nevertheless, so the run still gets a verdict.
+            record.failure = record.failure or str(error)
         self._follower.close()
         # The final check covers the whole run, and should have all the CPU.
         part.checker.close()
@@ -535,14 +609,28 @@ class LiveRun(Runner):
     def _result(self, outcomes: Sequence[Outcome]) -> dict[str, Any]:
         result = summary(self._recorder.part.folder, outcomes)
         failure, stays = self._record.failure, self._record.left
+        for loss in self._reconciler.processes.losses.values() if self._reconciler else ():
+            result["sentence"] += f" {loss}"
         if failure is not None:
             result["sentence"] += f" Some faults could not be undone: {failure}."
         elif stays:
             result["sentence"] += f" {'; '.join(stays)}."
         # Temporary disks are removed with their cluster, so their faults do not count.
-        result["is_undone"] = failure is None and not (stays and self._cluster.outlives_run)
+        result["is_undone"] = failure is None and not (
+            (stays or self._removed) and self._cluster.outlives_run
+        )
         return result
 
     def _report_progress(self, sentence: str) -> None:
         self.live.progress = sentence
         self._bells.ring()
+
+
+def _earlier_faults(cluster: Cluster) -> "EarlierFaults | None":
+    """Note the faults of a cluster of containers. Only containers need the slow Docker SDK."""
+    if cluster.world != "docker":
+        return None
+    from orchestrator.backends.docker._tracked_cluster import TrackedCluster  # noqa: PLC0415
+    from orchestrator.web.live._outside.earlier import EarlierFaults  # noqa: PLC0415
+
+    return EarlierFaults(cluster) if isinstance(cluster, TrackedCluster) else None

@@ -75,6 +75,7 @@ class SharedWorld:
     def begin(self, bells: Bells) -> AtWork:
         """Start a live run, and write the file by which the CLI finds it."""
         self._run = self.world.begin(bells)
+        self._run.notify_changes(self.controller.poll_soon)
         self.live = self._run.live
         try:
             state, plan = self.state(), self.plan
@@ -106,10 +107,12 @@ class SharedWorld:
             self.live = self._run.live
 
     def look(self) -> bool:
-        """Poll for changes. Stop a daemon whose discovery file or owning server is gone."""
+        """Poll for changes. Stop a daemon whose discovery file, server or cluster is gone."""
         if self.plan and (not self._note.exists() or self._owner_pid not in {0, os.getppid()}):
             self.controller.stop()
         is_changed = self._run.look()
+        if self.plan and self._run.has_lost_cluster:
+            self.controller.stop()
         self.live = self._run.live
         return is_changed
 
@@ -137,9 +140,10 @@ class SharedWorld:
             try:
                 return {"sentence": "", "run": self.live.run, **self._run.inside()}
             except LabError as error:
-                # For example, a container was removed.
+                # For example, the Docker engine is gone.
                 raise Refusal(503, str(error)) from error
 
+        self.controller.poll_soon()
         return self.controller.do(look).result()
 
     def _let_go(self, _data: Mapping[str, Any]) -> Answer:

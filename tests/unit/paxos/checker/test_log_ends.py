@@ -162,3 +162,21 @@ def test_recorded_ends_of_a_running_cluster_are_moved() -> None:
         assert all(ends[node] >= last for node, last in named.items())
         moved += ends != named
     assert moved > 3
+
+
+@pytest.mark.parametrize("is_lost", [False, True])
+def test_write_that_a_removed_container_did_not_report_is_no_violation(is_lost):
+    lines = build("""
+        client n1 apple
+        phase1 1.n1 by n1 n2
+        n1 accept 1.n1 apple to n2
+        n2 killed
+        n2 back 1.n1 with 1.n1 apple
+    """)
+    if is_lost:
+        *_, own = (one for one in lines if (one["node"], one["incarnation"]) == ("n2", 1))
+        *_, last = (one for one in lines if one["node"] == "orchestrator")
+        header = {name: last[name] for name in ("v", "node", "incarnation", "at_ns")}
+        fields = {"of": "n2", "last_read": f"n2/1/{own['seq']}", "reason": "it was removed"}
+        lines.append({**header, "seq": last["seq"] + 1, "event": "log_lost", **fields})
+    assert check_lines(lines).verdict == ("unknown" if is_lost else "violated")

@@ -1,0 +1,174 @@
+"""The address that each node must have on each Docker network, and the repair of differences.
+
+Nodes listen on fixed addresses. So a container that is on a network with another address, as it
+may be after a plain `docker network connect`, is as good as disconnected.
+"""
+
+from collections.abc import Collection, Iterable, Mapping
+from dataclasses import dataclass
+from functools import cached_property
+from ipaddress import IPv4Network
+from typing import Any
+
+import docker
+
+from orchestrator.backends.base import Pair
+from orchestrator.backends.docker.engine import doing, inspect
+from orchestrator.backends.rpc import at_once
+from orchestrator.backends.topology import Cable, Layout
+from orchestrator.utils.errors import LabError
+from paxos.events import node_key
+
+Container = Mapping[str, Any]
+"""The engine's description of a container."""
+
+
+@dataclass(frozen=True, slots=True)
+class Attachment:
+    """A node's place on one network."""
+
+    node: str
+    network: str
+    address: str
+
+    def entry(self, container: Container) -> Mapping[str, Any] | None:
+        """Return the container's settings for this network, if it is connected."""
+        networks: Mapping[str, Mapping[str, Any]] = container["NetworkSettings"]["Networks"] or {}
+        return networks.get(self.network)
+
+    def requested(self, container: Container) -> str:
+        """Return the address for the container's next start, or "" if Docker will choose one."""
+        return str(((self.entry(container) or {}).get("IPAMConfig") or {}).get("IPv4Address", ""))
+
+    def works(self, container: Container) -> bool:
+        """Return whether the container is connected, and not with another address."""
+        if (entry := self.entry(container)) is None:
+            return False
+        if container["State"]["Running"]:
+            return bool(entry["IPAddress"] == self.address)
+        return self.requested(container) in {self.address, ""}
+
+
+class Wiring:
+    """The attachments of one cluster.
+
+    Args:
+        removed: the nodes that have no container. The caller may keep it up to date.
+    """
+
+    def __init__(self, api: docker.APIClient, layout: Layout, removed: Collection[str]) -> None:
+        self._api = api
+        self._layout = layout
+        self._removed = removed
+
+    @cached_property
+    def control(self) -> dict[str, Attachment]:
+        """Each node's attachment to the control network."""
+        name = self._layout.control_network_name
+        subnet = self._subnet(name)
+        # The bridge has the first address, and the nodes follow in order.
+        return {n: Attachment(n, name, str(subnet[1 + node_key(n)])) for n in self._layout.members}
+
+    @cached_property
+    def links(self) -> dict[Pair, list[Attachment]]:
+        """The two ends of each link, lower node first."""
+        return dict(at_once(self._ends, self._layout.cables))
+
+    def containers(self, nodes: Collection[str] = ()) -> dict[str, Container]:
+        """Inspect the containers that exist, of these nodes or of all."""
+        there = [node for node in nodes or self._layout.members if node not in self._removed]
+        found = at_once(lambda node: inspect_if_exists(self._api, self._name(node)), there)
+        return {node: one for node, one in zip(there, found, strict=True) if one is not None}
+
+    def broken_links(self, containers: Mapping[str, Container]) -> list[Pair]:
+        """Return the links with an end in these containers that does not work."""
+        return [pair for pair, ends in self.links.items() if broken(ends, containers)]
+
+    def repair(self, wanted: Collection[Attachment]) -> list[Attachment]:
+        """Connect those of these attachments that do not work, and return them."""
+        containers = self.containers()
+        found = broken(wanted, containers)
+        self._reconnect(found, containers)
+        return found
+
+    def reserve(self, nodes: Collection[str]) -> None:
+        """Make sure that those of these nodes that are down get their addresses when they start."""
+        containers = self.containers()
+        own = [
+            one
+            for one in self._all(containers)
+            if one.node in nodes
+            and not containers[one.node]["State"]["Running"]
+            and one.entry(containers[one.node]) is not None
+        ]
+        self._free_addresses(own, containers)
+        unreserved = [one for one in own if one.requested(containers[one.node]) != one.address]
+        self._reconnect(unreserved, containers)
+
+    def disconnect(self, one: Attachment) -> None:
+        """Disconnect a container from a network, unless it is disconnected or removed already."""
+        if one.node in self._removed:
+            return
+        try:
+            with doing(f"disconnecting {one.node} from {one.network}"):
+                self._api.disconnect_container_from_network(self._name(one.node), one.network)
+        except LabError:
+            # Disconnecting a container twice fails, which is harmless. The error text differs
+            # between engines, so check the container's networks instead.
+            if any(one.entry(own) is not None for own in self.containers([one.node]).values()):
+                raise
+
+    def _reconnect(self, wanted: list[Attachment], containers: Mapping[str, Container]) -> None:
+        self._free_addresses(wanted, containers)
+        connected = [one for one in wanted if one.entry(containers[one.node]) is not None]
+        at_once(self.disconnect, connected)
+        at_once(self._connect, wanted)
+
+    def _free_addresses(
+        self, wanted: Collection[Attachment], containers: Mapping[str, Container]
+    ) -> None:
+        """Disconnect each node that has taken one of these addresses from another node."""
+        addresses = {one.address for one in wanted}
+        for one in broken(self._all(containers), containers):
+            if (one.entry(containers[one.node]) or {}).get("IPAddress") in addresses:
+                self.disconnect(one)
+
+    def _connect(self, one: Attachment) -> None:
+        with doing(f"connecting {one.node} to {one.network}"):
+            # By default Docker would assign another address and no alias.
+            self._api.connect_container_to_network(
+                self._name(one.node), one.network, ipv4_address=one.address, aliases=[one.node]
+            )
+
+    def _all(self, nodes: Collection[str]) -> list[Attachment]:
+        ends = (end for both in self.links.values() for end in both)
+        return [one for one in (*self.control.values(), *ends) if one.node in nodes]
+
+    def _ends(self, planned: Cable) -> tuple[Pair, list[Attachment]]:
+        name, pair = self._layout.network_name(planned), (f"n{planned.low}", f"n{planned.high}")
+        cable = Cable(planned.low, planned.high, self._subnet(name))
+        return pair, [Attachment(n, name, str(cable.address(node_key(n)))) for n in pair]
+
+    def _subnet(self, network: str) -> IPv4Network:
+        # Ask the engine, because a cluster that was created with other settings keeps its addresses.
+        with doing(f"inspecting the network {network}"):
+            return IPv4Network(self._api.inspect_network(network)["IPAM"]["Config"][0]["Subnet"])
+
+    def _name(self, node: str) -> str:
+        return self._layout.container_name(node_key(node))
+
+
+def broken(wanted: Iterable[Attachment], containers: Mapping[str, Container]) -> list[Attachment]:
+    """Return the attachments of these containers that do not work."""
+    return [one for one in wanted if one.node in containers and not one.works(containers[one.node])]
+
+
+def inspect_if_exists(api: docker.APIClient, container: str) -> Container | None:
+    """Inspect a container; return ``None`` if it was removed or is being removed."""
+    try:
+        found = inspect(api, container)
+    except LabError as error:
+        if isinstance(error.__cause__, docker.errors.NotFound):
+            return None
+        raise
+    return None if found["State"].get("Status") in {"removing", "dead"} else found

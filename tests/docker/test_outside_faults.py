@@ -1,0 +1,220 @@
+"""Faults that are injected with Docker's own commands are shown, recorded, undone and checked."""
+
+# The random commands are printed, so that a failure shows them.
+# ruff: noqa: T201
+
+import json
+import os
+import random
+from dataclasses import replace
+
+import pytest
+
+from orchestrator.admin.live_client import run_owners
+from orchestrator.scenarios.files import read_scenario
+from orchestrator.utils.paths import Places
+from paxos.scenario import model as do
+from tests.support.docker_commands import User
+from tests.support.docker_lab import lab_of, lab_that_is_up
+from tests.support.thorough import THOROUGH
+
+pytestmark = [pytest.mark.timeout(3_000 if THOROUGH else 600), pytest.mark.slow]
+
+HEALTHY = dict.fromkeys(("n1", "n2", "n3"), "running"), set()
+STEP_COUNT = 150 if THOROUGH else 8
+SEED = int(os.environ.get("PAXOS_TEST_SEED", "1"))
+
+
+def end_run(user):
+    """End the live run, and return its name and its verdict."""
+    (owner,) = run_owners(Places(user.home))
+    reply = owner.ask("/live/end")
+    assert reply["ok"], reply
+    assert reply["exit_code"] in {0, 3}, reply
+    assert not any(
+        b"Traceback" in one.read_bytes() for one in user.home.glob("state/live/*.stderr")
+    )
+    return owner.run, json.loads((user.home / "logs" / owner.run / "verdict.json").read_bytes())
+
+
+def outside(user, run):
+    """Return each change that the run logged as made outside the lab, such as `+kill n1`."""
+    return [
+        f"{'+' if line['event'] == 'fault_applied' else '-'}{line['fault']} {' '.join(line['targets'])}"
+        for line in user.events(run)
+        if line.get("mechanism") == "outside"
+    ]
+
+
+def assert_agrees_with_docker(user):
+    """Compare `status`, and the faults that are active in the log, with `docker inspect`."""
+    status, (conditions, broken) = user.lab("status"), user.inspect()
+    links = {network for network, _ in broken} - {"control"}
+    off_control = {node for network, node in broken if network == "control"}
+    removed = {node for node in conditions if conditions[node] == "no container"}
+    assert {one["node"]: one["condition"] for one in status["nodes"]} == conditions
+    assert {one["cable"] for one in status["faults"] if one["fault"] == "unplugged"} == links
+    assert {one["node"] for one in status["faults"] if one["fault"] == "off_control"} == off_control
+    listed = {text.split()[0] for text in status["standing"]} & conditions.keys()
+    assert listed == {node for node in conditions if conditions[node] != "running"}
+    logged, active = dict(HEALTHY[0]), []
+    for line in user.events(status["run"]):
+        if "fault" in line and line["detail"]:
+            change = active.append if line["event"] == "fault_applied" else active.remove
+            change((line["fault"], line["targets"][0], line["detail"].get("pairs", [])))
+        elif line["event"] == "fault_applied":
+            logged[line["targets"][0]] = "paused" if line["fault"] == "pause" else "exited"
+        elif line["event"] == "fault_undone":
+            logged[line["targets"][0]] = "running"
+    logged |= {node: "no container" for fault, node, _ in active if fault == "remove"}
+    assert logged == conditions
+    assert {node for fault, node, _ in active if fault == "disconnect"} - removed == off_control
+    cut = {"-".join(pair) for *_, pairs in active for pair in pairs}
+    assert links <= cut
+    assert all(removed.intersection(link.split("-")) for link in cut - links)
+
+
+def mix_commands(user, request):
+    """Give random commands, repair the cluster, and check the run."""
+    draw = random.Random(f"{user.layout.protocol} {SEED}")
+    user.lab(request("n1"))
+    for _ in range(STEP_COUNT):
+        conditions, broken = user.inspect()
+        node = draw.choice(user.layout.members)
+        network = draw.choice([name for name, at in user.addresses if at == node])
+        recreate = "compose up --detach --no-deps --force-recreate"
+        rewire = f"network {'' if (network, node) in broken else 'dis'}connect {network}"
+        of_docker, of_lab = {
+            "running": (
+                ["kill", "stop", "restart", "pause", "rm -f", recreate, rewire, rewire, rewire],
+                ["kill", "stop", "pause", "restart"],
+            ),
+            "paused": (["unpause", "kill", "restart", rewire], ["resume"]),
+            "exited": (["start", "start", "rm", recreate, rewire], ["start"]),
+            "no container": ([recreate], ["start"]),
+        }[conditions[node]]
+        anytime = [request(node) + " --background", f"isolate {node}", "heal", "drop lossy 20"]
+        if draw.random() < 0.55:
+            print("docker", command := f"{draw.choice(of_docker)} {node}")
+            # Docker refuses some commands, such as a start at an address that is taken.
+            user.docker(command, check=False)
+        elif draw.random() < 0.5:
+            print(command := f"{draw.choice(of_lab)} {node}")
+            user.lab(command)
+        else:
+            print(command := draw.choice(anytime))
+            user.lab(command, check=False)
+        assert_agrees_with_docker(user)
+    for command in ("heal", "resume", "start"):
+        user.lab(command, check=False)
+    assert user.inspect() == HEALTHY
+    for node in user.layout.members:
+        user.lab(request(node))
+    run, verdict = end_run(user)
+    is_lost = any(line["event"] == "log_lost" for line in user.events(run))
+    assert verdict["verdict"] == ("unknown" if is_lost else "ok"), verdict
+    assert outside(user, run)
+    assert read_scenario(user.home / "logs" / run / "scenario.yaml").steps
+
+
+def propose(node):
+    return f"propose {node} apple --instance new"
+
+
+@pytest.fixture(scope="class")
+def lab(tmp_path_factory):
+    with lab_that_is_up(3, tmp_path_factory.mktemp("home")) as found:
+        yield found
+
+
+@pytest.fixture
+def user(lab):
+    yield User(lab, lab.layout)
+    for owner in run_owners(Places(lab.home)):
+        owner.ask("/live/end")
+
+
+class TestSingleDecree:
+    def test_faults_from_before_the_run_are_kept_and_delay_no_command(self, user):
+        for command in ("network disconnect n1-n2 n1", "pause n2", "rm -f n3"):
+            user.docker(command)
+        before = user.inspect()
+        run = user.lab(propose("n1") + " --background")["run"]
+        assert user.inspect() == before
+        user.lab("resume n2")
+        user.lab("start n3")
+        assert user.inspect() == (HEALTHY[0], {("n1-n2", "n1")})
+        user.lab("heal")
+        assert user.inspect() == HEALTHY
+        assert end_run(user)[1]["verdict"] == "ok"
+        assert outside(user, run) == ["+pause n2", "+stop n3", "+cut n1 n2", "+remove n3"]
+
+    def test_every_kill_and_start_is_logged_and_exported(self, lab, user):
+        run = user.lab(propose("n1"))["run"]
+        for count in (1, 2):
+            user.docker("kill n3")
+            user.lab(f"wait fault_applied count={count}")
+            user.docker("start n3")
+            user.lab(propose("n3"))
+        assert lab.done("logs", "--no-follow", "--last", "500").count("done outside the lab") == 4
+        assert end_run(user)[1]["verdict"] == "ok"
+        assert outside(user, run) == ["+kill n3", "-kill n3"] * 2
+        file = user.home / "logs" / run / "scenario.yaml"
+        actions = [step.action for step in read_scenario(file).steps]
+        assert [one.verb for one in actions if isinstance(one, do.Command)] == ["kill", "start"] * 2
+        lab.done("scenario", str(file), "--world", "sim")
+
+    def test_restarted_nodes_get_the_message_faults_again(self, user):
+        user.lab("drop deaf 100 --kinds prepare")
+        user.docker("compose restart n1 n2 n3")
+        (answer,) = user.lab(propose("n1") + " --timeout-ms 500", check=False)["answers"]
+        assert answer["outcome"] == "failed"
+        run, verdict = end_run(user)
+        restored = {one["of"]: one["faults"] for one in user.events(run) if "faults" in one}
+        assert restored == {node: ["deaf"] for node in user.layout.members}
+        assert verdict["verdict"] == "ok"
+
+    def test_swapped_control_addresses_are_repaired_by_heal_and_by_a_scenario(self, lab, user):
+        def swap():
+            for verb, node in (("dis", "n1"), ("dis", "n2"), ("", "n2"), ("", "n1")):
+                user.docker(f"network {verb}connect control {node}")
+            assert user.inspect()[1] == {("control", "n1"), ("control", "n2")}
+
+        swap()
+        lab.done("scenario", "sizes", "--nodes", "3", "--world", "docker")
+        user.lab(propose("n3"))
+        swap()
+        assert user.lab(propose("n1"), check=False)["exit_code"] == 2
+        user.lab("heal")
+        assert user.inspect() == HEALTHY
+        user.lab(propose("n1"))
+        assert end_run(user)[1]["verdict"] == "ok"
+
+    def test_container_that_compose_recreates_is_followed(self, user):
+        user.lab("isolate n2")
+        user.docker("compose up --detach --no-deps --force-recreate n3")
+        user.lab(propose("n3"))
+        run, verdict = end_run(user)
+        assert outside(user, run)[-3:] == ["-stop n3", "+cut n1 n2", "-isolate n2"]
+        assert verdict["verdict"] == "ok"
+
+    def test_random_commands(self, user):
+        mix_commands(user, propose)
+
+    def test_forced_removal_gives_an_unknown_verdict_with_the_reason(self, user):
+        user.lab(propose("n1"))
+        user.docker("rm -f n3")
+        user.lab(propose("n1"))
+        _, verdict = end_run(user)
+        assert verdict["verdict"] == "unknown"
+        assert "container was removed" in verdict["unknown"][0]["reason"]
+
+
+def test_random_commands_on_multi_paxos(tmp_path):
+    with lab_of(3, tmp_path) as lab:
+        lab.done("up", "--nodes", "3", "--protocol", "multi")
+        try:
+            user = User(lab, replace(lab.layout, protocol="multi"))
+            mix_commands(user, lambda node: f"put fruit apple --at {node}")
+        finally:
+            lab.run("down", "--nodes", "3")
